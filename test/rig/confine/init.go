@@ -55,6 +55,9 @@ func (s State) setUpMounts() error {
 	if err := mountAll(steps); err != nil {
 		return err
 	}
+	if err := ProtectSysctls("/proc", "/run/sysctls"); err != nil {
+		return err
+	}
 	return bindResolvConf(s, resolv)
 }
 
