@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -244,11 +245,11 @@ func (p *poolPlanner) replaceStale() {
 }
 
 func (p *poolPlanner) overAge(i PoolInstance) bool {
-	limit := 480 * time.Hour
+	limit := topology.Of(p.Spec.Type).SpareMaxAge
 	switch {
 	case p.Spec.SpareMaxAge != nil:
 		limit = p.Spec.SpareMaxAge.Duration.Duration
-	case p.Spec.Type != v1alpha1.TypeCRC:
+	case limit == 0:
 		return false
 	}
 	if i.ReadyTime.IsZero() {

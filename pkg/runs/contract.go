@@ -104,6 +104,15 @@ var (
 		ParamRootVolumeSize, ParamStorageClass, ParamMemory, ParamCores, ParamNodeSelector, ParamArch}
 )
 
+// contracts lists the params that the controller fills for one topology only.
+var contracts = map[v1alpha1.ClusterType]struct {
+	params []string
+	values func(*v1alpha1.ClusterInstance) map[string]string
+}{
+	v1alpha1.TypeCRC: {params: crcParams, values: crcValues},
+	v1alpha1.TypeHCP: {params: hcpParams, values: hcpValues},
+}
+
 // InvalidError says what is wrong with a Pipeline and what to do about it.
 type InvalidError struct {
 	// Pipeline is the name of the Pipeline.
@@ -172,11 +181,8 @@ func Build(in Input) (*pipelinev1.PipelineRun, error) {
 // params fills what the Pipeline declares; Validate has seen that the rest has defaults.
 func params(in Input) pipelinev1.Params {
 	values := values(in.Instance)
-	switch in.Instance.Spec.Type {
-	case v1alpha1.TypeCRC:
-		maps.Copy(values, crcValues(in.Instance))
-	case v1alpha1.TypeHCP:
-		maps.Copy(values, hcpValues(in.Instance))
+	if more := contracts[in.Instance.Spec.Type].values; more != nil {
+		maps.Copy(values, more(in.Instance))
 	}
 	for name, value := range in.Instance.Spec.Template.Params {
 		values[name] = string(value)
@@ -220,7 +226,5 @@ func host(endpoint string) string {
 
 // filled says whether the controller fills a param for instances of a type.
 func filled(kind v1alpha1.ClusterType, name string) bool {
-	return slices.Contains(filledParams, name) ||
-		(kind == v1alpha1.TypeCRC && slices.Contains(crcParams, name)) ||
-		(kind == v1alpha1.TypeHCP && slices.Contains(hcpParams, name))
+	return slices.Contains(filledParams, name) || slices.Contains(contracts[kind].params, name)
 }

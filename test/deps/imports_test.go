@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"fmt"
+	"maps"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,7 +17,8 @@ import (
 const module = "opdev.io/guestcluster/"
 
 // imports maps every package that ours depend on to what it imports.
-// Packages of this module have no module prefix.
+// Packages of this module have no module prefix. Those of the standard library
+// are not keys: it has a folder internal too.
 func imports(t *testing.T) map[string][]string {
 	t.Helper()
 	graph, err := listed()
@@ -27,7 +29,7 @@ func imports(t *testing.T) map[string][]string {
 }
 
 var listed = sync.OnceValues(func() (map[string][]string, error) {
-	out, err := exec.Command("go", "list", "-e", "-deps", "-f", `{{.ImportPath}} {{join .Imports " "}}`,
+	out, err := exec.Command("go", "list", "-e", "-deps", "-f", `{{if not .Standard}}{{.ImportPath}} {{join .Imports " "}}{{end}}`,
 		module+"cmd/...", module+"pkg/...", module+"examples/...").Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", err)
@@ -47,12 +49,14 @@ func within(name string, folders ...string) bool {
 	return slices.ContainsFunc(folders, func(f string) bool { return name == f || strings.HasPrefix(name, f+"/") })
 }
 
-func ours(name string) bool { return within(name, "cmd", "pkg", "examples", "tasks", "test", "hack") }
+func ours(name string) bool {
+	return within(name, "cmd", "pkg", "internal", "examples", "tasks", "test", "hack")
+}
 
 // shared packages of the reconcilers and of the steps may be imported by their siblings.
 var (
 	sharedReconcilers = below("pkg/reconciler", "access", "bootkey", "catalog", "claim", "clocks", "event", "follow", "holder", "index", "metrics", "probe")
-	sharedSteps       = append(below("pkg/steps", "bundle", "step", "kube", "virt", "guest", "fakeapi"), "pkg/redact", "pkg/lessee")
+	sharedSteps       = append(below("pkg/steps", "bundle", "step", "kube", "virt", "guest", "fakeapi"), "pkg/redact", "pkg/lessee", "internal")
 )
 
 func below(folder string, names ...string) []string {
@@ -71,13 +75,16 @@ var mayImport = []struct {
 	{"cmd/controller", []string{"pkg/reconciler"}},
 	{"cmd/steps", []string{"pkg/steps"}},
 	{"examples", []string{"pkg/apis", "pkg/steps"}},
+	{"internal", []string{"pkg/apis"}},
+	{"internal/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
+		"pkg/reconciler/instance/resources", "pkg/reconciler/pool/resources"}, sharedReconcilers...)},
 	{"pkg/apis", []string{"pkg/apis/guestcluster"}},
 	{"pkg/client", []string{"pkg/apis", "pkg/client"}},
 	{"pkg/lessee", []string{"pkg/apis"}},
-	{"pkg/plan", []string{"pkg/apis", "pkg/lessee"}},
+	{"pkg/plan", []string{"pkg/apis", "pkg/lessee", "internal/topology"}},
 	{"pkg/redact", nil},
 	{"pkg/runs", []string{"pkg/apis", "pkg/redact", "pkg/lessee"}},
-	{"pkg/reconciler", append([]string{"pkg/apis", "pkg/lessee", "pkg/plan", "pkg/runs", "pkg/client"}, sharedReconcilers...)},
+	{"pkg/reconciler", append([]string{"pkg/apis", "pkg/lessee", "pkg/plan", "pkg/runs", "pkg/client", "internal"}, sharedReconcilers...)},
 	{"pkg/reconciler/probe", nil},
 	{"pkg/steps", []string{"pkg/steps", "pkg/apis"}},
 	{"pkg/steps/kube", []string{"pkg/steps/step", "pkg/client", "pkg/apis"}},
@@ -92,7 +99,7 @@ func allowed(name string) []string {
 	}
 	switch parts := strings.Split(name, "/"); {
 	case strings.HasSuffix(name, "/resources"):
-		return []string{"pkg/apis"}
+		return []string{"pkg/apis", "internal/topology"}
 	case within(name, "pkg/reconciler") && len(parts) == 3 && !slices.Contains(sharedReconcilers, name):
 		return append(slices.Clone(allow), name)
 	case within(name, "pkg/steps") && len(parts) > 2 && name != "pkg/steps/kube":
@@ -103,7 +110,7 @@ func allowed(name string) []string {
 
 func TestOnlyArrowsOfTheDesign(t *testing.T) {
 	for name, list := range imports(t) {
-		if !within(name, "cmd", "pkg", "examples") {
+		if !within(name, "cmd", "pkg", "internal", "examples") {
 			continue
 		}
 		for _, imported := range list {
@@ -131,7 +138,7 @@ func TestBannedDependencies(t *testing.T) {
 		"the step image knows no controller": {
 			from: []string{"cmd/steps", "pkg/steps", "examples"},
 			banned: []string{"knative.dev/pkg/apis", "knative.dev/pkg/controller", "knative.dev/pkg/injection", "knative.dev/pkg/reconciler", "knative.dev/pkg/logging",
-				"github.com/tektoncd", "k8s.io/client-go/informers", "k8s.io/client-go/listers", "pkg/plan", "pkg/runs", "pkg/reconciler"}},
+				"github.com/tektoncd", "k8s.io/client-go/informers", "k8s.io/client-go/listers", "pkg/plan", "pkg/runs", "pkg/reconciler", "internal/provider"}},
 		"the controller knows no step": {
 			from: []string{"cmd/controller", "pkg/reconciler"}, banned: []string{"pkg/steps"}},
 	}
@@ -182,7 +189,7 @@ func TestStepsUseNoClientset(t *testing.T) {
 // Decisions are pure: nothing that asks the world is imported directly.
 func TestPlanImportsOnlyPurePackages(t *testing.T) {
 	pure := []string{"bytes", "cmp", "crypto", "encoding", "errors", "fmt", "maps", "math", "slices", "sort", "strconv", "strings", "time",
-		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee"}
+		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/topology"}
 	for _, imported := range imports(t)["pkg/plan"] {
 		if !within(imported, pure...) {
 			t.Errorf("pkg/plan imports %s", imported)
@@ -202,8 +209,15 @@ func TestNothingAsksTheWorld(t *testing.T) {
 		{"pkg", "os.Getenv(", []string{"pkg/client"}},
 		{"pkg/plan", "rand.", nil},
 		{"pkg/reconciler", "context.Background()", nil},
+		{"internal/provider", "time.Now(", nil},
+		{"internal/provider", "time.Since(", nil},
+		{"internal/provider", "time.Sleep(", nil},
+		{"internal/provider", "os.Getenv(", nil},
+		{"internal/provider", "context.Background()", nil},
 	}
-	for path, text := range sources(t, "pkg") {
+	all := sources(t, "pkg")
+	maps.Copy(all, sources(t, "internal"))
+	for path, text := range all {
 		for _, rule := range rules {
 			if within(path, rule.folder) && strings.Contains(text, rule.call) && !within(path, rule.except...) {
 				t.Errorf("%s calls %s: let the caller give it", path, rule.call)

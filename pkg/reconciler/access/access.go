@@ -12,6 +12,7 @@ import (
 	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -59,7 +60,7 @@ func New(client authorizationclient.SelfSubjectAccessReviewInterface, clock cloc
 func (c *Checker) Instances(ctx context.Context, namespace string, kind v1alpha1.ClusterType) (command string, ok bool, err error) {
 	command, ok, err = c.check(ctx, key{namespace, InstancesRole},
 		right("", "secrets", "create"), right("rbac.authorization.k8s.io", "rolebindings", "create"))
-	if err != nil || !ok || kind != v1alpha1.TypeHCP {
+	if err != nil || !ok || !topology.Of(kind).RoutesInAllNamespaces {
 		return command, ok, err
 	}
 	return c.check(ctx, key{metav1.NamespaceAll, HostedRoutesRole}, right("route.openshift.io", "routes", "create"))

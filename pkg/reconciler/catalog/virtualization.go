@@ -1,27 +1,20 @@
 package catalog
 
 import (
+	"cmp"
 	"fmt"
 	"sync"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // VirtualizationPause is how old an answer about KubeVirt and CDI may be, and
 // how often one that waits for them should ask.
 const VirtualizationPause = time.Minute
-
-// madeOf are the APIs and kinds that the instances of a type are made of.
-var madeOf = map[v1alpha1.ClusterType]map[string][]string{
-	v1alpha1.TypeCRC: {
-		"kubevirt.io/v1":          {"virtualmachines", "virtualmachineinstances"},
-		"cdi.kubevirt.io/v1beta1": {"datavolumes"},
-	},
-	v1alpha1.TypeHCP: {"hypershift.openshift.io/v1beta1": {"hostedclusters", "nodepools"}},
-}
 
 // VirtualizationError says which API is missing that instances of a type are made of.
 type VirtualizationError struct {
@@ -31,19 +24,13 @@ type VirtualizationError struct {
 }
 
 func (e *VirtualizationError) Error() string {
-	install := "OpenShift Virtualization (KubeVirt and CDI)"
-	if e.Type == v1alpha1.TypeHCP {
-		install = "HyperShift, by the multicluster engine for example"
-	}
+	install := cmp.Or(topology.Of(e.Type).Operator, "OpenShift Virtualization (KubeVirt and CDI)")
 	return fmt.Sprintf("the cluster does not serve %s: install %s", e.API, install)
 }
 
 // Reason is the condition reason that says so.
 func (e *VirtualizationError) Reason() v1alpha1.Reason {
-	if e.Type == v1alpha1.TypeHCP {
-		return v1alpha1.ReasonHyperShiftMissing
-	}
-	return v1alpha1.ReasonVirtualizationMissing
+	return cmp.Or(topology.Of(e.Type).OperatorMissing, v1alpha1.ReasonVirtualizationMissing)
 }
 
 // virtualization remembers for a while whether the APIs are served. A cached
@@ -63,7 +50,7 @@ type answer struct {
 // CheckVirtualization says whether the cluster serves what instances of a type
 // are made of. The error is a *VirtualizationError when it does not.
 func (v *virtualization) CheckVirtualization(kind v1alpha1.ClusterType, now time.Time) error {
-	if madeOf[kind] == nil {
+	if len(topology.Of(kind).Kinds) == 0 {
 		return nil
 	}
 	v.mu.Lock()
@@ -84,7 +71,7 @@ func (v *virtualization) CheckVirtualization(kind v1alpha1.ClusterType, now time
 }
 
 func (v *virtualization) ask(kind v1alpha1.ClusterType) error {
-	for api, resources := range madeOf[kind] {
+	for api, resources := range topology.Of(kind).APIs() {
 		served, err := served(v.discovery, api)
 		if apierrors.IsNotFound(err) {
 			return &VirtualizationError{Type: kind, API: api}

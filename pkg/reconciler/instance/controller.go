@@ -16,9 +16,10 @@ import (
 	"knative.dev/pkg/injection/clients/dynamicclient"
 	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	client "opdev.io/guestcluster/pkg/client/injection/client"
+	"opdev.io/guestcluster/pkg/client/injection/client"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"
 	poolinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterpool"
@@ -42,11 +43,12 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	r := &Reconciler{
 		client: client.Get(ctx), kube: kubeclient.Get(ctx), tekton: pipelineclient.Get(ctx), dynamic: dynamicclient.Get(ctx),
 		instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister(),
-		pools: poolinformer.Get(ctx).Lister(), bundles: bundleinformer.Get(ctx).Lister(), namespaces: namespaceinformer.Get(ctx).Lister(), runs: pipelineruninformer.Get(ctx).Lister(),
+		pools: poolinformer.Get(ctx).Lister(), namespaces: namespaceinformer.Get(ctx).Lister(), runs: pipelineruninformer.Get(ctx).Lister(),
 		catalog: config.Catalog, access: config.Access, domain: config.IngressDomain, clock: config.Clock,
 		metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
 		turns: clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
 	}
+	r.useProviders(provider.Base{Bundles: bundleinformer.Get(ctx).Lister()})
 	impl := instancereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.InstanceFinalizer}
 	})
@@ -81,10 +83,19 @@ func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
 	must(namespaceinformer.Get(ctx).Informer().AddEventHandler(index.HandleAll(func(obj any) {
 		if ns, ok := index.FinalState(obj).(*corev1.Namespace); ok {
 			r.enqueueUnready(impl, ns.Name)
-			r.enqueueHosted(impl, ns.Name)
 		}
 	})))
-	must(bundleinformer.Get(ctx).Informer().AddEventHandler(index.HandleAll(func(obj any) { r.enqueueWaiting(impl, obj) })))
+	for _, w := range r.providers.Watches(ctx) {
+		if w.Instances == nil {
+			continue
+		}
+		must(w.Informer.AddEventHandler(provider.Handler(w.Instances, func(i *v1alpha1.ClusterInstance) {
+			if w.Network {
+				r.repaired.forget(i.UID)
+			}
+			impl.Enqueue(i)
+		})))
+	}
 	must(nil, r.catalog.AddHandler(func() { r.enqueueUnready(impl, corev1.NamespaceAll) }))
 }
 

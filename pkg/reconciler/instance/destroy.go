@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/runs"
@@ -27,7 +29,11 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 	if begun, err := r.begun(ctx, i); err != nil || !begun {
 		return err
 	}
-	left, err := r.destroy(ctx, i, func(child) bool { return false })
+	if supported := r.providers.Check(i.Spec.Type); !supported.OK {
+		i.MarkDeleting("cannot destroy: " + supported.Message)
+		return cmp.Or(r.writeStatus(ctx, original, i), controller.NewRequeueAfter(repairEvery))
+	}
+	left, err := r.destroy(ctx, i, func(provider.Child) bool { return false })
 	if err == nil || len(left) > 0 {
 		i.MarkDeleting(waitText(left))
 	}
@@ -35,7 +41,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 		return nil
 	}
 	if apierrors.IsForbidden(err) {
-		i.MarkDeleting("cannot destroy: " + r.forbidden(ctx, i, err).message)
+		i.MarkDeleting("cannot destroy: " + r.forbidden(ctx, i, err).Message)
 		err = nil
 	}
 	if writeErr := r.writeStatus(ctx, original, i); writeErr != nil || err != nil {
@@ -103,7 +109,7 @@ func (r *Reconciler) cleanUp(ctx context.Context, i *v1alpha1.ClusterInstance) (
 	}
 	r.forget(i)
 	ended := r.runEnded(i)
-	left, err := r.destroy(ctx, i, func(c child) bool { return c.isEvidence() || (ended && c.resource == runGVR) })
+	left, err := r.destroy(ctx, i, func(c provider.Child) bool { return c.Evidence || (ended && c.Resource == runGVR) })
 	if err != nil {
 		return 0, err
 	}
@@ -139,7 +145,7 @@ func (r *Reconciler) dropRun(ctx context.Context, i *v1alpha1.ClusterInstance) (
 		if keep, left := plan.KeepRun(i, r.clock.Now()); keep {
 			return left, nil
 		}
-		_, err = r.remove(ctx, i, child{resource: runGVR, kind: "PipelineRun", name: run.Name})
+		_, err = r.remove(ctx, i, provider.Child{Resource: runGVR, Kind: "PipelineRun", Name: run.Name})
 		errs = append(errs, err)
 	}
 	return 0, errors.Join(errs...)
@@ -148,21 +154,22 @@ func (r *Reconciler) dropRun(ctx context.Context, i *v1alpha1.ClusterInstance) (
 // destroy deletes all children but those to keep, in order, and names those that are not gone
 // yet. One that cannot be deleted does not delay the next, but for what a guest
 // that is still there needs.
-func (r *Reconciler) destroy(ctx context.Context, i *v1alpha1.ClusterInstance, keep func(child) bool) (left []plan.Remnant, err error) {
-	list, err := r.children(ctx, i)
+func (r *Reconciler) destroy(ctx context.Context, i *v1alpha1.ClusterInstance, keep func(provider.Child) bool) (left []plan.Remnant, err error) {
+	teardown := r.provider(i).Teardown(i)
+	list, err := r.children(ctx, i, teardown)
 	errs := []error{err}
 	guest := false
-	if what := r.controlPlaneLeft(i); what != nil {
+	if what := teardown.Awaited; what != nil {
 		left, guest = append(left, *what), true
 	}
 	for _, c := range list {
-		if keep(c) || (guest && c.last) {
+		if keep(c) || (guest && c.Last) {
 			continue
 		}
 		what, err := r.remove(ctx, i, c)
 		if what != nil {
 			left = append(left, *what)
-			guest = guest || c.isGuest()
+			guest = guest || c.Guest
 		}
 		errs = append(errs, err)
 	}

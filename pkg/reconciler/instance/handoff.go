@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -38,7 +37,7 @@ func (r *Reconciler) accept(ctx context.Context, i *v1alpha1.ClusterInstance) er
 		problem = resultsProblem(i, secret, results)
 	}
 	if problem == "" {
-		if problem, err = r.acceptGuest(ctx, i, secret); err != nil {
+		if problem, err = r.provider(i).Verify(ctx, i, secret); err != nil {
 			return err
 		}
 	}
@@ -50,50 +49,11 @@ func (r *Reconciler) accept(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	return nil
 }
 
-func (r *Reconciler) acceptGuest(ctx context.Context, i *v1alpha1.ClusterInstance, secret *corev1.Secret) (string, error) {
-	switch i.Spec.Type {
-	case v1alpha1.TypeCRC:
-		return r.acceptMachine(ctx, i, secret)
-	case v1alpha1.TypeHCP:
-		return r.acceptHosted(ctx, i, secret)
-	}
-	return "", nil
-}
-
-// errRestarted: what the run did may be undone, or a straggler wrote the
-// kubeconfig. Another attempt finds out; it adopts what it finds.
-var errRestarted = errors.New("ended, but its VirtualMachine stopped or restarted since")
-
-// acceptMachine records the machine behind a kubeconfig, or says why it is refused.
-func (r *Reconciler) acceptMachine(ctx context.Context, i *v1alpha1.ClusterInstance, secret *corev1.Secret) (string, error) {
-	wrote := types.UID(secret.Data[guestcluster.VMIUIDKey])
-	for _, key := range []string{guestcluster.VMIUIDKey, guestcluster.SSHHostKeyKey} {
-		if len(secret.Data[key]) == 0 {
-			return fmt.Sprintf("Secret %s has no key %s", secret.Name, key), nil
-		}
-	}
-	machine, err := r.live(ctx, i, machineGVR, i.DerivedName())
-	if err != nil {
-		return "", err
-	}
-	running, err := r.live(ctx, i, runningGVR, i.DerivedName())
-	switch {
-	case err != nil:
-		return "", err
-	case machine == nil || !stands(i, machine):
-		return fmt.Sprintf("VirtualMachine %s does not exist or is not this instance's", i.DerivedName()), nil
-	case running == nil || !isRunning(machine, running) || running.GetUID() != wrote:
-		return "", errRestarted
-	}
-	i.MarkMachine(wrote)
-	return "", nil
-}
-
 // revoke deletes the rights of the steps. A straggler, of a run that vanished
 // say, could otherwise rewrite the kubeconfig that a lease already has.
 func (r *Reconciler) revoke(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	var errs []error
-	for _, c := range rights(i) {
+	for _, c := range rights(i, r.provider(i).Teardown(i)) {
 		_, err := r.remove(ctx, i, c)
 		errs = append(errs, err)
 	}

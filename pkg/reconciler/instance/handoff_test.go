@@ -20,6 +20,7 @@ const goodKubeconfig = `{apiVersion: v1, kind: Config, current-context: c,
 
 func provisioning() *v1alpha1.ClusterInstance {
 	i := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: "ci", Name: "p-0", UID: "i1"}}
+	i.Spec.Type = v1alpha1.TypeCustom
 	i.Status.APIEndpoint = "https://gc.apps.example.org"
 	i.Status.Run = &v1alpha1.RunStatus{Name: "run", UID: "r1"}
 	return i

@@ -13,6 +13,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
 	instancereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterinstance"
@@ -36,10 +37,10 @@ type Reconciler struct {
 	instances  listers.ClusterInstanceLister
 	leases     listers.ClusterLeaseLister
 	pools      listers.ClusterPoolLister
-	bundles    listers.CRCBundleLister
 	namespaces corelisters.NamespaceLister
 	runs       pipelinelisters.PipelineRunLister
 	kinds      *kinds
+	providers  provider.Registry
 
 	catalog  *catalog.Catalog
 	access   *access.Checker
@@ -78,9 +79,12 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, i *v1alpha1.ClusterInsta
 // latest, zero that an event will tell.
 func (r *Reconciler) advance(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
 	unwanted, err := r.deleteUnwanted(ctx, i)
+	supported := r.providers.Check(i.Spec.Type)
 	switch {
 	case err != nil || unwanted:
 		return 0, err
+	case !supported.OK:
+		return 0, &provider.WaitError{Reason: supported.Reason, Message: supported.Message, Denied: true}
 	case i.IsFailed():
 		return r.cleanUp(ctx, i)
 	case i.IsProvisioned():
@@ -89,8 +93,6 @@ func (r *Reconciler) advance(ctx context.Context, i *v1alpha1.ClusterInstance) (
 		return r.follow(ctx, i)
 	case i.Status.APIEndpoint == "":
 		return 0, r.assign(ctx, i)
-	case i.Bundle() != "" && i.ChosenBundle() == nil:
-		return 0, r.chooseBundle(ctx, i)
 	default:
 		return 0, r.prepare(ctx, i)
 	}

@@ -14,26 +14,22 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
-var (
-	machineGVR    = schema.GroupVersionResource{Group: "kubevirt.io", Version: "v1", Resource: "virtualmachines"}
-	runningGVR    = schema.GroupVersionResource{Group: "kubevirt.io", Version: "v1", Resource: "virtualmachineinstances"}
-	dataVolumeGVR = schema.GroupVersionResource{Group: "cdi.kubevirt.io", Version: "v1beta1", Resource: "datavolumes"}
-	hostedGVR     = schema.GroupVersionResource{Group: "hypershift.openshift.io", Version: "v1beta1", Resource: "hostedclusters"}
-	nodePoolGVR   = schema.GroupVersionResource{Group: "hypershift.openshift.io", Version: "v1beta1", Resource: "nodepools"}
-)
-
 // optional are the kinds that a cluster may not serve, with the label that
 // those of instances carry: a cluster may have many other machines.
-var optional = map[schema.GroupVersionResource]string{
-	machineGVR: guestcluster.InstanceUIDLabel, runningGVR: guestcluster.EndpointLabel,
-	dataVolumeGVR: guestcluster.InstanceUIDLabel, routeGVR: guestcluster.InstanceUIDLabel,
-	hostedGVR: guestcluster.InstanceUIDLabel, nodePoolGVR: guestcluster.InstanceUIDLabel,
-}
+var optional = func() map[schema.GroupVersionResource]string {
+	all := map[schema.GroupVersionResource]string{provider.Routes: guestcluster.InstanceUIDLabel}
+	for _, k := range topology.AllKinds() {
+		all[k.Resource] = k.Label
+	}
+	return all
+}()
 
 // kinds watches those of the optional kinds that the cluster serves. What it
 // knows may be old or missing: whatever leads to a write is read live.
@@ -96,7 +92,7 @@ func (k *kinds) start(ctx context.Context, gvr schema.GroupVersionResource) {
 	}
 	k.watching[gvr] = watching{informer, stop}
 	go func() {
-		if gvr != routeGVR || cache.WaitForCacheSync(ctx.Done(), k.first...) {
+		if gvr != provider.Routes || cache.WaitForCacheSync(ctx.Done(), k.first...) {
 			informer.RunWithContext(ctx)
 		}
 		stop()
@@ -122,7 +118,7 @@ func (k *kinds) handler(gvr schema.GroupVersionResource) cache.ResourceEventHand
 	return cache.ResourceEventHandlerDetailedFuncs{
 		AddFunc: func(obj any, initial bool) {
 			// The first look at an instance reads its Route anyway.
-			if !initial || gvr != routeGVR {
+			if !initial || gvr != provider.Routes {
 				tell(obj)
 			}
 		},

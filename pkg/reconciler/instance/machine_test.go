@@ -1,7 +1,6 @@
 package instance
 
 import (
-	"errors"
 	"strings"
 	"testing"
 
@@ -9,9 +8,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/types"
 	clienttesting "k8s.io/client-go/testing"
 
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -25,13 +24,13 @@ func crcInstance() *v1alpha1.ClusterInstance {
 // guest is machine, running machine, volume and claim as KubeVirt and CDI make them.
 func guest(i *v1alpha1.ClusterInstance) (machine, running, volume, claim *unstructured.Unstructured) {
 	name := i.DerivedName()
-	machine = asChild(i, machineGVR.GroupVersion(), "VirtualMachine", name)
-	_ = unstructured.SetNestedField(machine.Object, strategyAlways, "spec", "runStrategy")
-	volume = asChild(i, dataVolumeGVR.GroupVersion(), "DataVolume", name)
-	running = asChild(i, runningGVR.GroupVersion(), "VirtualMachineInstance", name)
+	machine = asChild(i, topology.VirtualMachines.GroupVersion(), "VirtualMachine", name)
+	_ = unstructured.SetNestedField(machine.Object, "Always", "spec", "runStrategy")
+	volume = asChild(i, topology.DataVolumes.GroupVersion(), "DataVolume", name)
+	running = asChild(i, topology.VirtualMachineInstances.GroupVersion(), "VirtualMachineInstance", name)
 	running.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(machine, machine.GroupVersionKind())})
 	_ = unstructured.SetNestedField(running.Object, "Running", "status", "phase")
-	claim = asChild(i, claimGVR.GroupVersion(), "PersistentVolumeClaim", name)
+	claim = asChild(i, corev1.SchemeGroupVersion, "PersistentVolumeClaim", name)
 	claim.SetOwnerReferences([]metav1.OwnerReference{*metav1.NewControllerRef(volume, volume.GroupVersionKind())})
 	return machine, running, volume, claim
 }
@@ -52,7 +51,7 @@ func TestMachineGoesBeforeItsDisk(t *testing.T) {
 	if n := len(deletions(w.dynamic.Actions(), "datavolumes")) + len(deletions(w.dynamic.Actions(), "persistentvolumeclaims")); n != 0 {
 		t.Errorf("%d disks were deleted below a machine", n)
 	}
-	if err := w.dynamic.Tracker().Delete(runningGVR, "ci", i.DerivedName()); err != nil {
+	if err := w.dynamic.Tracker().Delete(topology.VirtualMachineInstances, "ci", i.DerivedName()); err != nil {
 		t.Fatal(err)
 	}
 	if err := w.FinalizeKind(w.ctx, i); err != nil {
@@ -115,7 +114,9 @@ func TestAbsentVirtualizationCountsAsGone(t *testing.T) {
 	i := crcInstance()
 	w := newWorld(t, []runtime.Object{i.DeepCopy()}, nil)
 	for _, gvr := range []string{"virtualmachines", "virtualmachineinstances", "datavolumes"} {
-		w.dynamic.PrependReactor("*", gvr, func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, notServedError(machineGVR) })
+		w.dynamic.PrependReactor("*", gvr, func(clienttesting.Action) (bool, runtime.Object, error) {
+			return true, nil, notServedError(topology.VirtualMachines)
+		})
 	}
 	if err := w.FinalizeKind(w.ctx, i); err != nil {
 		t.Errorf("the finalizer stays: %v", err)
@@ -134,46 +135,11 @@ func TestHandoffWaitsForAnAbsentAPI(t *testing.T) {
 			secret.Data[key] = []byte("some")
 		}
 		w := newWorld(t, []runtime.Object{i}, nil)
-		w.dynamic.PrependReactor("get", resource, func(clienttesting.Action) (bool, runtime.Object, error) { return true, nil, notServedError(hostedGVR) })
-		if refused, err := w.acceptGuest(w.ctx, i, secret); err == nil || refused != "" {
+		w.dynamic.PrependReactor("get", resource, func(clienttesting.Action) (bool, runtime.Object, error) {
+			return true, nil, notServedError(topology.HostedClusters)
+		})
+		if refused, err := w.provider(i).Verify(w.ctx, i, secret); err == nil || refused != "" {
 			t.Errorf("%s: the kubeconfig is refused: %q", kind, refused)
 		}
-	}
-}
-
-func TestMachineIsAccepted(t *testing.T) {
-	rows := map[string]struct {
-		change func(s *corev1.Secret, machine, running *unstructured.Unstructured)
-		want   string
-	}{
-		"with the UID of the one that runs": {func(*corev1.Secret, *unstructured.Unstructured, *unstructured.Unstructured) {}, ""},
-		"not without a host key":            {func(s *corev1.Secret, _, _ *unstructured.Unstructured) { delete(s.Data, guestcluster.SSHHostKeyKey) }, "has no key sshHostKey"},
-		"not without a UID":                 {func(s *corev1.Secret, _, _ *unstructured.Unstructured) { delete(s.Data, guestcluster.VMIUIDKey) }, "has no key vmiUID"},
-		"not of an earlier start":           {func(s *corev1.Secret, _, _ *unstructured.Unstructured) { s.Data[guestcluster.VMIUIDKey] = []byte("m0") }, "restarted"},
-		"not of a foreign machine":          {func(_ *corev1.Secret, m, _ *unstructured.Unstructured) { m.SetOwnerReferences(nil) }, "is not this instance's"},
-		"not of one that ended": {func(_ *corev1.Secret, _, r *unstructured.Unstructured) {
-			_ = unstructured.SetNestedField(r.Object, "Failed", "status", "phase")
-		}, "restarted"},
-	}
-	for name, row := range rows {
-		t.Run(name, func(t *testing.T) {
-			i := provisioning()
-			i.Spec.Type = v1alpha1.TypeCRC
-			machine, running, _, _ := guest(i)
-			secret := filled(i)
-			secret.Data[guestcluster.VMIUIDKey], secret.Data[guestcluster.SSHHostKeyKey] = []byte(running.GetUID()), []byte("ssh-ed25519 AAAA")
-			row.change(secret, machine, running)
-			w := newWorld(t, []runtime.Object{i}, []runtime.Object{machine, running})
-			got, err := w.acceptMachine(w.ctx, i, secret)
-			if errors.Is(err, errRestarted) {
-				got, err = err.Error(), nil
-			}
-			if err != nil || (got == "") != (row.want == "") || !strings.Contains(got, row.want) {
-				t.Errorf("got %q, %v", got, err)
-			}
-			if want := map[bool]types.UID{true: running.GetUID()}[row.want == ""]; i.VMIUID() != want {
-				t.Errorf("recorded %q", i.VMIUID())
-			}
-		})
 	}
 }

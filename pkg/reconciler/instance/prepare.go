@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -25,19 +26,19 @@ func (r *Reconciler) authorise(ctx context.Context, i *v1alpha1.ClusterInstance)
 		return fmt.Errorf("read namespace %s: %w", i.Namespace, err)
 	}
 	if ns.DeletionTimestamp != nil {
-		return &waitError{reason: v1alpha1.ReasonNamespaceTerminating, denied: true,
-			message: fmt.Sprintf("namespace %s is being deleted", ns.Name)}
+		return &provider.WaitError{Reason: v1alpha1.ReasonNamespaceTerminating, Denied: true,
+			Message: fmt.Sprintf("namespace %s is being deleted", ns.Name)}
 	}
 	if ns.Labels[guestcluster.EnabledLabel] != "true" {
-		return &waitError{reason: v1alpha1.ReasonNamespaceDisabled, denied: true,
-			message: fmt.Sprintf("namespace %s is not opted in: kubectl label namespace %s %s=true", ns.Name, ns.Name, guestcluster.EnabledLabel)}
+		return &provider.WaitError{Reason: v1alpha1.ReasonNamespaceDisabled, Denied: true,
+			Message: fmt.Sprintf("namespace %s is not opted in: kubectl label namespace %s %s=true", ns.Name, ns.Name, guestcluster.EnabledLabel)}
 	}
 	command, ok, err := r.access.Instances(ctx, i.Namespace, i.Spec.Type)
 	if err != nil {
 		return err
 	}
 	if !ok {
-		return &waitError{reason: v1alpha1.ReasonAccessMissing, denied: true, after: lookAgain, message: plan.AccessMissing(i.Namespace, command)}
+		return &provider.WaitError{Reason: v1alpha1.ReasonAccessMissing, Denied: true, After: provider.RetryInterval, Message: plan.AccessMissing(i.Namespace, command)}
 	}
 	i.MarkAllowed()
 	return nil
@@ -48,8 +49,8 @@ func (r *Reconciler) assign(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if err := r.authorise(ctx, i); err != nil {
 		return err
 	}
-	if problem := plan.HostedNamespaceProblem(i.Namespace); problem != "" && i.Spec.Type == v1alpha1.TypeHCP {
-		return &refusedError{v1alpha1.ReasonNamespaceNameTooLong, problem}
+	if fits := r.provider(i).CheckNamespace(i.Namespace); !fits.OK {
+		return &provider.RefusedError{Reason: fits.Reason, Message: fits.Message}
 	}
 	domain, err := r.ingressDomain(ctx)
 	if err != nil {
@@ -73,8 +74,8 @@ func (r *Reconciler) ingressDomain(ctx context.Context) (string, error) {
 			return domain, nil
 		}
 	}
-	return "", &waitError{reason: v1alpha1.ReasonIngressDomainMissing, after: lookAgain,
-		message: "ingresses.config.openshift.io/cluster names no spec.domain: set it, or start the controller with --ingress-domain"}
+	return "", &provider.WaitError{Reason: v1alpha1.ReasonIngressDomainMissing, After: provider.RetryInterval,
+		Message: "ingresses.config.openshift.io/cluster names no spec.domain: set it, or start the controller with --ingress-domain"}
 }
 
 // prepare makes the children and starts the run of the current attempt.
@@ -82,7 +83,10 @@ func (r *Reconciler) prepare(ctx context.Context, i *v1alpha1.ClusterInstance) e
 	if err := r.authorise(ctx, i); err != nil {
 		return err
 	}
-	inputs, err := r.inputs(ctx, i)
+	if err := r.catalog.CheckVirtualization(i.Spec.Type, r.clock.Now()); err != nil {
+		return waitForCatalog(err)
+	}
+	setup, err := r.provider(i).Prepare(ctx, i)
 	if err != nil {
 		return err
 	}
@@ -101,10 +105,10 @@ func (r *Reconciler) prepare(ctx context.Context, i *v1alpha1.ClusterInstance) e
 	if err != nil {
 		return waitForCatalog(err)
 	}
-	if err := r.checkFresh(ctx, i); err != nil {
+	if err := provider.CheckFresh(ctx, r.client, i); err != nil {
 		return err
 	}
-	if err := r.makeChildren(ctx, i, pipeline.Annotations[guestcluster.StepRoleAnnotation], inputs); err != nil {
+	if err := r.makeChildren(ctx, i, pipeline.Annotations[guestcluster.StepRoleAnnotation], setup); err != nil {
 		return err
 	}
 	return r.startRun(ctx, i, run, in.Attempt)
@@ -116,20 +120,7 @@ func waitForCatalog(err error) error {
 	case "":
 		return err
 	case v1alpha1.ReasonVirtualizationMissing, v1alpha1.ReasonHyperShiftMissing:
-		return &waitError{reason: reason, message: err.Error(), after: catalog.VirtualizationPause}
+		return &provider.WaitError{Reason: reason, Message: err.Error(), After: catalog.VirtualizationPause}
 	}
-	return &waitError{reason: reason, message: err.Error()}
-}
-
-// checkFresh refuses to make anything for an instance that changed since it was
-// read: a leader with an old cache could otherwise start a second run.
-func (r *Reconciler) checkFresh(ctx context.Context, i *v1alpha1.ClusterInstance) error {
-	live, err := r.client.GuestclusterV1alpha1().ClusterInstances(i.Namespace).Get(ctx, i.Name, metav1.GetOptions{})
-	if err != nil {
-		return fmt.Errorf("read instance: %w", err)
-	}
-	if live.UID != i.UID || live.ResourceVersion != i.ResourceVersion {
-		return apierrors.NewConflict(v1alpha1.Resource("clusterinstances"), i.Name, fmt.Errorf("it changed since it was read"))
-	}
-	return nil
+	return &provider.WaitError{Reason: reason, Message: err.Error()}
 }

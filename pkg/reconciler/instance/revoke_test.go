@@ -7,14 +7,15 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
 func rightsOf(i *v1alpha1.ClusterInstance) []runtime.Object {
 	return []runtime.Object{
-		asChild(i, roleBindingGVR.GroupVersion(), "RoleBinding", resources.StepsBindingName(i)),
-		asChild(i, roleBindingGVR.GroupVersion(), "RoleBinding", i.DerivedName()),
+		asChild(i, provider.RoleBindings.GroupVersion(), "RoleBinding", resources.StepsBindingName(i)),
+		asChild(i, provider.RoleBindings.GroupVersion(), "RoleBinding", i.DerivedName()),
 		asChild(i, roleGVR.GroupVersion(), "Role", i.DerivedName()),
 	}
 }

@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/follow"
@@ -17,7 +18,7 @@ import (
 )
 
 func (r *Reconciler) startRun(ctx context.Context, i *v1alpha1.ClusterInstance, want *pipelinev1.PipelineRun, attempt int32) error {
-	run, err := ensure(ctx, r.tekton.TektonV1().PipelineRuns(i.Namespace), i, "PipelineRun", want.Name, ifFresh(ctx, r, i, want))
+	run, err := provider.Ensure(ctx, r.tekton.TektonV1().PipelineRuns(i.Namespace), i, "PipelineRun", want.Name, provider.IfFresh(ctx, r.client, i, want))
 	if err != nil {
 		return err
 	}
@@ -48,17 +49,18 @@ func (r *Reconciler) follow(ctx context.Context, i *v1alpha1.ClusterInstance) (t
 	}
 	next := plan.Run(facts, r.clock.Now())
 	if next.Step == plan.RunAccept {
-		if err := r.accept(ctx, i); !errors.Is(err, errRestarted) {
+		var interrupted provider.InterruptedError
+		if err := r.accept(ctx, i); !errors.As(err, &interrupted) {
 			return 0, err
 		}
-		facts.State, facts.Lost = plan.RunInterrupted, errRestarted.Error()
+		facts.State, facts.Lost = plan.RunInterrupted, interrupted.Error()
 		next = plan.Run(facts, r.clock.Now())
 	}
 	switch next.Step {
 	case plan.RunRetry:
 		// The next attempt may be of a newer Pipeline, which needs other rights.
 		// A leader that slept must not take them from an attempt of its successor.
-		if err := r.checkFresh(ctx, i); err != nil {
+		if err := provider.CheckFresh(ctx, r.client, i); err != nil {
 			return 0, err
 		}
 		if err := r.revoke(ctx, i); err != nil {

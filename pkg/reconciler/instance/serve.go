@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -20,7 +21,7 @@ import (
 )
 
 const (
-	repairEvery = 3 * time.Minute
+	repairEvery = provider.PollInterval
 	// repairSoon is for a guest that does not answer: its Service may be gone.
 	repairSoon  = 30 * time.Second
 	revokeEvery = 24 * time.Hour
@@ -66,7 +67,7 @@ func (r *Reconciler) repairSometimes(ctx context.Context, i *v1alpha1.ClusterIns
 	if !r.repaired.due(i.UID, r.clock.Now(), r.repairPause(i)) {
 		return nil
 	}
-	err := r.repairNetwork(ctx, i)
+	err := r.provider(i).EnsureNetwork(ctx, i)
 	if err != nil {
 		r.repaired.forget(i.UID)
 		return err

@@ -3,6 +3,8 @@ package instance
 import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+
+	"opdev.io/guestcluster/internal/topology"
 )
 
 // trim keeps of a watched object what is read or compared: machines are large.
@@ -30,7 +32,13 @@ func trim(obj any) (any, error) {
 
 // judged are the conditions of machines, HostedClusters and NodePools that say how
 // an instance is; they have twenty more, whose changes would wake it for nothing.
-var judged = map[string]bool{conditionAvailable: true, conditionNodesHealthy: true, conditionPaused: true}
+var judged = func() map[string]bool {
+	all := map[string]bool{}
+	for _, k := range topology.AllKinds() {
+		all[k.Condition] = k.Condition != ""
+	}
+	return all
+}()
 
 func keepConditions(full, kept *unstructured.Unstructured) {
 	list, _, _ := unstructured.NestedSlice(full.Object, "status", "conditions")

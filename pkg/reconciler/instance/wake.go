@@ -2,7 +2,6 @@ package instance
 
 import (
 	"context"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -16,11 +15,10 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
-	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"
-	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
@@ -35,7 +33,7 @@ func watchKinds(ctx context.Context, impl *controller.Impl, r *Reconciler, every
 			if !ok {
 				return
 			}
-			if gvr == routeGVR {
+			if gvr == provider.Routes {
 				r.repaired.forget(uid)
 			}
 			impl.EnqueueKey(key)
@@ -65,39 +63,4 @@ func (r *Reconciler) ownerOf(object *unstructured.Unstructured) (types.Namespace
 		}
 	}
 	return types.NamespacedName{}, "", false
-}
-
-// enqueueHosted wakes the instance whose control plane gets or loses its
-// namespace: the Route goes into it.
-func (r *Reconciler) enqueueHosted(impl *controller.Impl, namespace string) {
-	if !strings.Contains(namespace, "-gc-") {
-		return
-	}
-	list, err := r.instances.List(labels.Everything())
-	if err != nil {
-		return
-	}
-	for _, i := range list {
-		if i.Spec.Type == v1alpha1.TypeHCP && i.ControlPlaneNamespace() == namespace {
-			r.repaired.forget(i.UID)
-			impl.Enqueue(i)
-		}
-	}
-}
-
-// enqueueWaiting wakes the instances that wait for a bundle.
-func (r *Reconciler) enqueueWaiting(impl *controller.Impl, obj any) {
-	bundle, ok := index.FinalState(obj).(*v1alpha1.CRCBundle)
-	if !ok {
-		return
-	}
-	list, err := r.instances.List(labels.Everything())
-	if err != nil {
-		return
-	}
-	for _, i := range list {
-		if i.Bundle() == bundle.Name && i.Status.Run == nil && !i.IsFailed() {
-			impl.Enqueue(i)
-		}
-	}
 }

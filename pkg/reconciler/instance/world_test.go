@@ -23,6 +23,7 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	clientfake "opdev.io/guestcluster/pkg/client/clientset/versioned/fake"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
@@ -70,8 +71,9 @@ func newWorld(t *testing.T, ours, children []runtime.Object) *world {
 		pools: listers.NewClusterPoolLister(w.cached), namespaces: corelisters.NewNamespaceLister(namespaces(t)),
 		runs: pipelinelisters.NewPipelineRunLister(newIndexer()), prober: noProbes{},
 		clock: clocktesting.NewFakeClock(worldNow), metrics: metrics.New(t.Context()), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
-		bundles: listers.NewCRCBundleLister(newIndexer()), kinds: &kinds{},
+		kinds: &kinds{},
 	}
+	w.useProviders(provider.Base{Bundles: listers.NewCRCBundleLister(newIndexer())})
 	return w
 }
 

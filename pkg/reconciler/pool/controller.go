@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,7 +16,7 @@ import (
 	"knative.dev/pkg/logging"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
-	client "opdev.io/guestcluster/pkg/client/injection/client"
+	"opdev.io/guestcluster/pkg/client/injection/client"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"
 	poolinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterpool"
@@ -60,7 +61,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	index.Persist(impl)
 	r.EnqueueAfter = impl.EnqueueAfter
 
-	if err := r.unseen.Forget(pools.Informer()); err != nil {
+	if err := errors.Join(r.unseen.Forget(pools.Informer()), r.watchProviders(ctx, impl)); err != nil {
 		logger.Fatalw("add event handler", "error", err)
 	}
 	resync := func() { impl.GlobalResync(pools.Informer()) }
@@ -78,7 +79,6 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		pools.Informer():      impl.Enqueue,
 		instances.Informer():  index.EnqueuePoolOfInstance(soon),
 		leases.Informer():     index.EnqueuePoolOfLease(soon),
-		bundles.Informer():    enqueuePoolsOfBundle(impl.EnqueueKey, pools.Lister()),
 		namespaces.Informer(): func(obj any) { r.enqueuePoolsOf(impl, pools.Lister(), obj) },
 	}
 	for informer, handle := range handlers {

@@ -131,7 +131,7 @@ func (r *Reconciler) mayDemand(pool *v1alpha1.ClusterPool, l *v1alpha1.ClusterLe
 }
 
 // allowed says whether instances may be made: namespace, RoleBinding, Pipeline,
-// virtualization, bundle.
+// virtualization, the provider's own checks.
 func (r *Reconciler) allowed(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
 	namespace, err := r.Namespaces.Get(pool.Namespace)
 	if apierrors.IsNotFound(err) {
@@ -147,8 +147,12 @@ func (r *Reconciler) allowed(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonNamespaceDisabled, Message: fmt.Sprintf(
 			"namespace %s did not opt in: kubectl label namespace %s %s=true", pool.Namespace, pool.Namespace, guestcluster.EnabledLabel)}, nil
 	}
-	if problem := plan.HostedNamespaceProblem(pool.Namespace); problem != "" && pool.Spec.Type == v1alpha1.TypeHCP {
-		return v1alpha1.Verdict{Reason: v1alpha1.ReasonNamespaceNameTooLong, Message: problem}, nil
+	if supported := r.providers().Check(pool.Spec.Type); !supported.OK {
+		return supported, nil
+	}
+	p := r.providers()[pool.Spec.Type]
+	if fits := p.CheckNamespace(pool.Namespace); !fits.OK {
+		return fits, nil
 	}
 	command, ok, err := r.Access.Instances(ctx, pool.Namespace, pool.Spec.Type)
 	if err != nil {
@@ -167,5 +171,5 @@ func (r *Reconciler) allowed(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	if err != nil {
 		return v1alpha1.Verdict{}, err
 	}
-	return r.bundle(pool)
+	return p.CheckPool(ctx, pool)
 }

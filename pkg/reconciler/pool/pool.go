@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -17,8 +18,9 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
+	"opdev.io/guestcluster/pkg/client/clientset/versioned"
 	poolreconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterpool"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -48,7 +50,9 @@ type Reconciler struct {
 	// EnqueueAfter looks at a pool again when time alone changes its plan.
 	EnqueueAfter func(obj any, after time.Duration)
 
-	unseen index.Unseen
+	unseen   index.Unseen
+	register sync.Once
+	registry provider.Registry
 }
 
 var (
@@ -76,7 +80,7 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 	if err != nil {
 		return err
 	}
-	bundleErr := r.makeBundle(ctx, pool, &facts.Allowed) // what else the pool must do does not wait for it
+	prepareErr := r.prepare(ctx, pool, &facts.Allowed) // what else the pool must do does not wait for it
 	next := plan.Pool(facts, r.Clock.Now())
 	if next.LookAgain > 0 {
 		r.EnqueueAfter(pool, next.LookAgain)
@@ -87,7 +91,7 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 	if len(next.Create) > 0 {
 		r.EnqueueAfter(pool, plan.UnseenPause)
 	}
-	err = errors.Join(bundleErr, r.delete(ctx, pool, next.Delete), r.create(ctx, pool, next.Create, hash))
+	err = errors.Join(prepareErr, r.delete(ctx, pool, next.Delete), r.create(ctx, pool, next.Create, hash))
 	return errors.Join(err, r.writeStatus(ctx, cached, pool, next))
 }
 

@@ -65,6 +65,7 @@ const (
 	ReasonMaxSizeTooSmall      Reason = "MaxSizeTooSmall"
 	ReasonNamespaceEnabled     Reason = "NamespaceEnabled"
 	ReasonNamespaceDisabled    Reason = "NamespaceDisabled"
+	ReasonUnsupportedType      Reason = "UnsupportedType"
 	ReasonPipelineNotFound     Reason = "PipelineNotFound"
 	ReasonPipelineInvalid      Reason = "PipelineInvalid"
 	ReasonProvisioningHealthy  Reason = "ProvisioningHealthy"

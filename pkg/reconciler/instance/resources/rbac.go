@@ -4,6 +4,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -16,25 +17,11 @@ func ServiceAccount(i *v1alpha1.ClusterInstance) *corev1.ServiceAccount {
 // kubeconfig Secret, and for type crc the ConfigMap of step gather. For type hcp
 // they also read the credentials that HyperShift makes.
 func Role(i *v1alpha1.ClusterInstance) *rbacv1.Role {
-	rules := []rbacv1.PolicyRule{mayFill("secrets", i.KubeconfigSecretName())}
-	switch i.Spec.Type {
-	case v1alpha1.TypeCRC:
-		rules = append(rules, mayFill("configmaps", i.GatherName()))
-	case v1alpha1.TypeHCP:
-		name := i.HostedClusterName()
-		rules = append(rules, rbacv1.PolicyRule{
-			APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"},
-			ResourceNames: []string{name + "-admin-kubeconfig", name + "-kubeadmin-password"},
-		})
+	rules := []rbacv1.PolicyRule{topology.WriteRule("secrets", i.KubeconfigSecretName())}
+	if more := topology.Of(i.Spec.Type).StepRules; more != nil {
+		rules = append(rules, more(i)...)
 	}
 	return &rbacv1.Role{ObjectMeta: i.ChildMeta(i.DerivedName()), Rules: rules}
-}
-
-func mayFill(resource, name string) rbacv1.PolicyRule {
-	return rbacv1.PolicyRule{
-		APIGroups: []string{""}, Resources: []string{resource}, ResourceNames: []string{name},
-		Verbs: []string{"get", "update", "patch"},
-	}
 }
 
 // RoleBinding binds Role to the ServiceAccount.

@@ -6,6 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -18,9 +19,8 @@ func KubeconfigSecret(i *v1alpha1.ClusterInstance) *corev1.Secret {
 // is killed half way can go on with a guest that already trusts them. Inputs
 // are copied for the same reason; nil for a topology that has none.
 func IdentitySecret(i *v1alpha1.ClusterInstance, host string, in Inputs, now time.Time) (*corev1.Secret, error) {
-	// HyperShift refuses a certificate with a name that its own has.
 	hosts, addresses := []string{host}, []net.IP(nil)
-	if i.Spec.Type != v1alpha1.TypeHCP {
+	if !topology.Of(i.Spec.Type).ExternalHostOnly {
 		hosts, addresses = append(hosts, i.DerivedName()+"."+i.Namespace+".svc", "localhost"), []net.IP{net.IPv4(127, 0, 0, 1)}
 	}
 	data, err := newIdentity(hosts, addresses, now)

@@ -1,4 +1,4 @@
-package instance
+package hcp
 
 import (
 	"context"
@@ -14,6 +14,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -32,53 +34,53 @@ var mirrorKinds = []struct {
 
 // hostedInputs checks and reads what a hosted cluster is made from; nil when
 // the identity Secret has its copies.
-func (r *Reconciler) hostedInputs(ctx context.Context, i *v1alpha1.ClusterInstance) (resources.Inputs, error) {
-	identity, err := index.FindSecret(ctx, r.kube, i.Namespace, i.IdentitySecretName())
+func (p *Provider) hostedInputs(ctx context.Context, i *v1alpha1.ClusterInstance) (resources.Inputs, error) {
+	identity, err := index.FindSecret(ctx, p.Kube, i.Namespace, i.IdentitySecretName())
 	if err != nil || identity != nil {
 		return nil, err
 	}
-	if err := r.nameFree(ctx, i); err != nil {
+	if err := p.nameFree(ctx, i); err != nil {
 		return nil, err
 	}
 	in := &resources.HostedInputs{}
-	if in.PullSecret, err = r.pullSecret(ctx, i); err != nil {
+	if in.PullSecret, err = p.PullSecret(ctx, i); err != nil {
 		return nil, err
 	}
-	if in.NodeSSHKey, err = r.nodeSSHKey(ctx, i); err != nil {
+	if in.NodeSSHKey, err = p.nodeSSHKey(ctx, i); err != nil {
 		return nil, err
 	}
-	in.Mirrors, err = r.mirrors(ctx, i)
+	in.Mirrors, err = p.mirrors(ctx, i)
 	return in, err
 }
 
 // nameFree refuses the HostedCluster of somebody else, and the namespace:
 // HyperShift would put the control plane into it, and delete it afterwards.
-func (r *Reconciler) nameFree(ctx context.Context, i *v1alpha1.ClusterInstance) error {
-	hosted, err := r.seeHosted(ctx, i, hostedGVR)
+func (p *Provider) nameFree(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+	hosted, err := p.seeHosted(ctx, i, topology.HostedClusters)
 	if err != nil {
 		return err
 	}
 	if hosted != nil && !resources.Owns(i, hosted) {
-		return &refusedError{v1alpha1.ReasonForeignObject, (&foreignError{"HostedCluster", i.Namespace, hosted.GetName()}).Error()}
+		return &provider.RefusedError{Reason: v1alpha1.ReasonForeignObject, Message: (&provider.ForeignError{Kind: "HostedCluster", Namespace: i.Namespace, Name: hosted.GetName()}).Error()}
 	}
 	name := i.ControlPlaneNamespace()
-	_, err = r.namespaces.Get(name)
+	_, err = p.Namespaces.Get(name)
 	if apierrors.IsNotFound(err) {
 		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("read namespace %s: %w", name, err)
 	}
-	return &refusedError{v1alpha1.ReasonForeignObject, fmt.Sprintf(
+	return &provider.RefusedError{Reason: v1alpha1.ReasonForeignObject, Message: fmt.Sprintf(
 		"namespace %s exists, and HyperShift would run the control plane in it: delete it if nobody needs it; the next instance gets another name", name)}
 }
 
-func (r *Reconciler) nodeSSHKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
+func (p *Provider) nodeSSHKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
 	ref := i.Spec.Template.HCPWorkerSSHKeyRef
 	if ref == nil {
 		return nil, nil
 	}
-	secret, err := index.FindSecret(ctx, r.kube, i.Namespace, ref.Name)
+	secret, err := index.FindSecret(ctx, p.Kube, i.Namespace, ref.Name)
 	if err != nil {
 		return nil, err
 	}
@@ -90,20 +92,20 @@ func (r *Reconciler) nodeSSHKey(ctx context.Context, i *v1alpha1.ClusterInstance
 		}
 		problem = "has no SSH public key under key " + guestcluster.NodeSSHKeyKey
 	}
-	return nil, &refusedError{v1alpha1.ReasonInvalidSSHKey, fmt.Sprintf(
+	return nil, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidSSHKey, Message: fmt.Sprintf(
 		"Secret %s/%s %s. Delete the Secret if it exists, and: kubectl -n %s create secret generic %s --from-file=%s=$HOME/.ssh/id_rsa.pub",
 		i.Namespace, ref.Name, problem, i.Namespace, ref.Name, guestcluster.NodeSSHKeyKey)}
 }
 
 // mirrors reads what template.idmsRef names: an object of either kind, or one of each.
-func (r *Reconciler) mirrors(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
+func (p *Provider) mirrors(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
 	ref := i.Spec.Template.IDMSRef
 	if ref == nil {
 		return nil, nil
 	}
 	var sets []plan.MirrorSet
 	for _, k := range mirrorKinds {
-		object, err := r.dynamic.Resource(k.gvr).Get(ctx, ref.Name, metav1.GetOptions{})
+		object, err := p.Dynamic.Resource(k.gvr).Get(ctx, ref.Name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {
 			continue // also where the kind is not served: a newer OpenShift drops the older
 		}
@@ -117,12 +119,12 @@ func (r *Reconciler) mirrors(ctx context.Context, i *v1alpha1.ClusterInstance) (
 		sets = append(sets, set)
 	}
 	if len(sets) == 0 {
-		return nil, &refusedError{v1alpha1.ReasonInvalidMirrors, fmt.Sprintf(
+		return nil, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidMirrors, Message: fmt.Sprintf(
 			"template.idmsRef names %s, but there is neither an ImageDigestMirrorSet nor an ImageContentSourcePolicy of that name: kubectl get imagedigestmirrorsets", ref.Name)}
 	}
 	text, lost, err := plan.ImageContentSources(sets)
 	if err != nil {
-		return nil, &refusedError{v1alpha1.ReasonInvalidMirrors, err.Error()}
+		return nil, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidMirrors, Message: err.Error()}
 	}
 	if len(lost) > 0 {
 		controller.GetEventRecorder(ctx).Eventf(i, corev1.EventTypeWarning, string(v1alpha1.ReasonMirrorPolicyLost),

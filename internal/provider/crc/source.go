@@ -1,4 +1,4 @@
-package instance
+package crc
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -17,17 +19,11 @@ import (
 // chooseBundle records what the disk is cloned from. It is written before
 // anything is made: a bundle that is prepared anew meanwhile has another disk
 // and another key.
-func (r *Reconciler) chooseBundle(ctx context.Context, i *v1alpha1.ClusterInstance) error {
-	if err := r.authorise(ctx, i); err != nil {
+func (p *Provider) chooseBundle(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+	if _, err := p.PullSecret(ctx, i); err != nil {
 		return err
 	}
-	if err := r.catalog.CheckVirtualization(i.Spec.Type, r.clock.Now()); err != nil {
-		return waitForCatalog(err)
-	}
-	if _, err := r.pullSecret(ctx, i); err != nil {
-		return err
-	}
-	bundle, err := r.bundles.Get(i.Bundle())
+	bundle, err := p.Bundles.Get(i.Bundle())
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("read CRCBundle %s: %w", i.Bundle(), err)
 	}
@@ -36,22 +32,21 @@ func (r *Reconciler) chooseBundle(ctx context.Context, i *v1alpha1.ClusterInstan
 	}
 	chosen, verdict := plan.CloneSource(i, bundle)
 	if !verdict.OK {
-		return &waitError{reason: verdict.Reason, message: verdict.Message}
+		return &provider.WaitError{Reason: verdict.Reason, Message: verdict.Message}
 	}
 	i.MarkBundle(chosen)
-	i.MarkProvisioning(v1alpha1.ReasonPreparing, "the disk will be cloned from CRCBundle "+chosen.Name)
-	return nil
+	return &provider.WaitError{Reason: v1alpha1.ReasonPreparing, Message: "the disk will be cloned from CRCBundle " + chosen.Name}
 }
 
 // bundleKey reads the boot key first and looks at the volume then: both are
 // made together, so that a key of another volume cannot pass.
-func (r *Reconciler) bundleKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
+func (p *Provider) bundleKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
 	name := v1alpha1.BootKeySecretName(i.Bundle())
-	secret, err := index.FindSecret(ctx, r.kube, guestcluster.BundleNamespace, name)
+	secret, err := index.FindSecret(ctx, p.Kube, guestcluster.BundleNamespace, name)
 	if err != nil {
 		return nil, err
 	}
-	if err := r.sourceStands(ctx, i); err != nil {
+	if err := p.sourceStands(ctx, i); err != nil {
 		return nil, err
 	}
 	key, problem := keyIn(secret)
@@ -66,36 +61,36 @@ func bundleChanged(i *v1alpha1.ClusterInstance, what string) error {
 	if i.Spec.PoolRef == nil { // nobody else makes its bundle
 		advice = fmt.Sprintf("Make this instance again when CRCBundle %[1]s is Ready; if it says BundleLost, first kubectl delete crcbundle %[1]s; if it is gone, make it", i.Bundle())
 	}
-	return &refusedError{v1alpha1.ReasonBundleChanged, what + " after the instance chose it. " + advice}
+	return &provider.RefusedError{Reason: v1alpha1.ReasonBundleChanged, Message: what + " after the instance chose it. " + advice}
 }
 
 // keepSource guards an attempt that has its identity but perhaps no disk yet:
 // the key of one bundle does not open the disk of another.
-func (r *Reconciler) keepSource(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+func (p *Provider) keepSource(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	if i.Bundle() == "" {
 		return nil
 	}
-	_, err := r.dynamic.Resource(dataVolumeGVR).Namespace(i.Namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
+	_, err := p.Dynamic.Resource(topology.DataVolumes).Namespace(i.Namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
 	if err == nil {
 		return nil
 	}
 	if !apierrors.IsNotFound(err) {
 		return fmt.Errorf("read DataVolume %s: %w", i.DerivedName(), err)
 	}
-	return r.sourceStands(ctx, i)
+	return p.sourceStands(ctx, i)
 }
 
 // sourceStands says, from live objects, that the recorded bundle can still be cloned.
-func (r *Reconciler) sourceStands(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+func (p *Provider) sourceStands(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	chosen := i.ChosenBundle()
-	bundle, err := r.client.GuestclusterV1alpha1().CRCBundles().Get(ctx, chosen.Name, metav1.GetOptions{})
+	bundle, err := p.Client.GuestclusterV1alpha1().CRCBundles().Get(ctx, chosen.Name, metav1.GetOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("read CRCBundle %s: %w", chosen.Name, err)
 	}
 	if err != nil {
 		bundle = nil
 	}
-	claim, err := r.kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Get(ctx, chosen.Name, metav1.GetOptions{})
+	claim, err := p.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Get(ctx, chosen.Name, metav1.GetOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("read golden volume %s: %w", chosen.Name, err)
 	}

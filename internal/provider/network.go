@@ -1,0 +1,78 @@
+package provider
+
+import (
+	"context"
+	"fmt"
+	"net/url"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/dynamic"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/claim"
+	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
+)
+
+// Expose creates or repairs a Service and the Route to it.
+func (b *Base) Expose(ctx context.Context, i *v1alpha1.ClusterInstance, want *corev1.Service) error {
+	services := b.Kube.CoreV1().Services(i.Namespace)
+	live, err := Ensure(ctx, services, i, "Service", want.Name, IfFresh(ctx, b.Client, i, want))
+	if err != nil {
+		return err
+	}
+	if fixed := resources.RepairService(live, want); fixed != nil {
+		if _, err := services.Update(ctx, fixed, metav1.UpdateOptions{}); err != nil {
+			return fmt.Errorf("repair Service %s: %w", want.Name, err)
+		}
+	}
+	route, err := resources.Route(i, EndpointHost(i))
+	if err != nil {
+		return fmt.Errorf("build Route: %w", err)
+	}
+	return b.EnsureRoute(ctx, i, route)
+}
+
+// plain gives a dynamic client the methods of a typed one.
+type plain struct{ dynamic.ResourceInterface }
+
+func (p plain) Get(ctx context.Context, name string, o metav1.GetOptions) (*unstructured.Unstructured, error) {
+	return p.ResourceInterface.Get(ctx, name, o)
+}
+
+func (p plain) Create(ctx context.Context, object *unstructured.Unstructured, o metav1.CreateOptions) (*unstructured.Unstructured, error) {
+	return p.ResourceInterface.Create(ctx, object, o)
+}
+
+// EnsureRoute creates a Route, or recreates one that was changed.
+func (b *Base) EnsureRoute(ctx context.Context, i *v1alpha1.ClusterInstance, want *unstructured.Unstructured) error {
+	c := plain{b.Dynamic.Resource(Routes).Namespace(want.GetNamespace())}
+	live, err := Ensure(ctx, creator[*unstructured.Unstructured](c), i, "Route", want.GetName(), IfFresh(ctx, b.Client, i, want))
+	if catalog.NotServed(err) {
+		return &WaitError{Reason: v1alpha1.ReasonRouteAPIMissing, After: RetryInterval, Message: "this cluster does not serve routes of " +
+			Routes.GroupVersion().String() + ", by which guests are reached: run on OpenShift, or install the CRD and a router"}
+	}
+	if err != nil || !resources.RouteDiffers(live, want) {
+		return err
+	}
+	// A Route's host cannot be changed without a right of its own: make it anew.
+	if err := c.Delete(ctx, want.GetName(), claim.OnlyThis(live.GetUID())); err != nil && !apierrors.IsNotFound(err) {
+		return fmt.Errorf("delete changed Route %s: %w", want.GetName(), err)
+	}
+	if _, err := c.Create(ctx, want, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+		return fmt.Errorf("make Route %s: %w", want.GetName(), err)
+	}
+	return nil
+}
+
+// EndpointHost is the hostname of the instance's API endpoint.
+func EndpointHost(i *v1alpha1.ClusterInstance) string {
+	u, err := url.Parse(i.Status.APIEndpoint)
+	if err != nil {
+		return ""
+	}
+	return u.Hostname()
+}

@@ -1,0 +1,73 @@
+// Package topology holds the static facts of each cluster type, for packages
+// that cannot depend on a provider: decisions, builders and access checks.
+package topology
+
+import (
+	"time"
+
+	rbacv1 "k8s.io/api/rbac/v1"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// Topology describes a cluster type. The zero value requires nothing.
+type Topology struct {
+	// Kinds are the third-party kinds that an instance consists of.
+	Kinds []Kind
+	// Operator names what to install when Kinds are not served, and
+	// OperatorMissing is the condition reason. Both default to KubeVirt's.
+	Operator        string
+	OperatorMissing v1alpha1.Reason
+	// RoutesInAllNamespaces is set when Routes are created outside the instance's namespace.
+	RoutesInAllNamespaces bool
+	// ExternalHostOnly limits the serving certificate to the external hostname.
+	ExternalHostOnly bool
+	// SpareMaxAge is the default of a pool's spec.spareMaxAge; zero is no limit.
+	SpareMaxAge time.Duration
+	// StepRules returns additional permissions for an instance's steps. It may be nil.
+	StepRules func(*v1alpha1.ClusterInstance) []rbacv1.PolicyRule
+}
+
+var topologies = map[v1alpha1.ClusterType]Topology{
+	v1alpha1.TypeCRC: {
+		Kinds: []Kind{
+			{Resource: VirtualMachines, Label: guestcluster.InstanceUIDLabel},
+			{Resource: VirtualMachineInstances, Label: guestcluster.EndpointLabel, Condition: ConditionPaused},
+			{Resource: DataVolumes, Label: guestcluster.InstanceUIDLabel},
+		},
+		SpareMaxAge: 480 * time.Hour,
+		StepRules: func(i *v1alpha1.ClusterInstance) []rbacv1.PolicyRule {
+			return []rbacv1.PolicyRule{WriteRule("configmaps", i.GatherName())}
+		},
+	},
+	v1alpha1.TypeHCP: {
+		Kinds: []Kind{
+			{Resource: HostedClusters, Label: guestcluster.InstanceUIDLabel, Condition: ConditionAvailable},
+			{Resource: NodePools, Label: guestcluster.InstanceUIDLabel, Condition: ConditionNodesHealthy},
+		},
+		Operator:              "HyperShift, by the multicluster engine for example",
+		OperatorMissing:       v1alpha1.ReasonHyperShiftMissing,
+		RoutesInAllNamespaces: true,
+		// HyperShift refuses a certificate that shares a name with its own.
+		ExternalHostOnly: true,
+		StepRules: func(i *v1alpha1.ClusterInstance) []rbacv1.PolicyRule {
+			name := i.HostedClusterName()
+			return []rbacv1.PolicyRule{{
+				APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"},
+				ResourceNames: []string{name + "-admin-kubeconfig", name + "-kubeadmin-password"},
+			}}
+		},
+	},
+}
+
+// Of returns the facts of a cluster type.
+func Of(kind v1alpha1.ClusterType) Topology { return topologies[kind] }
+
+// WriteRule permits reading and updating one object of the core API group.
+func WriteRule(resource, name string) rbacv1.PolicyRule {
+	return rbacv1.PolicyRule{
+		APIGroups: []string{""}, Resources: []string{resource}, ResourceNames: []string{name},
+		Verbs: []string{"get", "update", "patch"},
+	}
+}

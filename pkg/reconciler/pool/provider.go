@@ -1,0 +1,44 @@
+package pool
+
+import (
+	"context"
+
+	"knative.dev/pkg/controller"
+
+	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/provider/builtin"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// providers are built on first use, so that a Reconciler literal has them too.
+func (r *Reconciler) providers() provider.Registry {
+	r.register.Do(func() {
+		r.registry = builtin.Providers(provider.Base{Client: r.Client, Kube: r.Kube, Bundles: r.Bundles, Namespaces: r.Namespaces})
+	})
+	return r.registry
+}
+
+// prepare lets the provider create what the pool is waiting for.
+func (r *Reconciler) prepare(ctx context.Context, pool *v1alpha1.ClusterPool, allowed *v1alpha1.Verdict) error {
+	p, ok := r.providers()[pool.Spec.Type]
+	if !ok {
+		return nil // allowed reports it
+	}
+	after, err := p.PreparePool(ctx, pool, allowed)
+	if after > 0 {
+		r.EnqueueAfter(pool, after)
+	}
+	return err
+}
+
+func (r *Reconciler) watchProviders(ctx context.Context, impl *controller.Impl) error {
+	for _, w := range r.providers().Watches(ctx) {
+		if w.Pools == nil {
+			continue
+		}
+		if _, err := w.Informer.AddEventHandler(provider.Handler(w.Pools, func(pool *v1alpha1.ClusterPool) { impl.Enqueue(pool) })); err != nil {
+			return err
+		}
+	}
+	return nil
+}
