@@ -4,13 +4,17 @@ RIG := $(RIG_CACHE)/rig
 KUBEVIRT ?=
 export RIG_CACHE
 
-.PHONY: rig rig-up rig-down rig-shell rig-status
+.PHONY: rig rig-up rig-hosts rig-down rig-shell rig-status
 
 rig: ## compile the rig's own program
 	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $(RIG) ./test/rig/cmd/rig
 
 rig-up: rig ## start the rig, building what is missing; KUBEVIRT=real runs real virtual machines
 	@$(RIG) up --kubevirt=$(KUBEVIRT)
+
+rig-hosts: rig-up ## prepare the rig for test hosts; HOSTS="10 11" also boots these
+	@$(RIG) hosts prepare
+	@$(if $(HOSTS),$(RIG) hosts up $(HOSTS))
 
 rig-down: rig ## stop the rig and remove its state
 	@$(RIG) down

@@ -41,6 +41,17 @@ func (s State) Run(services ...Service) error {
 	return nil
 }
 
+// Remove tells init to stop a service. It does not wait for that.
+func (s State) Remove(name string) error {
+	return os.RemoveAll(s.Path("services", name+".json"))
+}
+
+// Has reports whether init is to keep the service running.
+func (s State) Has(name string) bool {
+	_, err := os.Stat(s.Path("services", name+".json"))
+	return err == nil
+}
+
 type running struct {
 	definition string
 	pid        int
@@ -65,6 +76,7 @@ func (v *supervisor) run() error {
 	tick := time.NewTicker(200 * time.Millisecond)
 	for {
 		v.reap()
+		v.stopRemoved()
 		if err := v.scan(); err != nil {
 			fmt.Fprintln(os.Stderr, err)
 		}
@@ -90,6 +102,14 @@ func (v *supervisor) reap() {
 				fmt.Fprintf(os.Stderr, "%s %s ended: exit %d signal %d\n", time.Now().Format(time.TimeOnly), name, status.ExitStatus(), status.Signal())
 				r.pid, r.notBefore = 0, time.Now().Add(restartDelay)
 			}
+		}
+	}
+}
+
+func (v *supervisor) stopRemoved() {
+	for name, r := range v.services {
+		if r.pid != 0 && !v.state.Has(name) {
+			_ = syscall.Kill(r.pid, syscall.SIGTERM)
 		}
 	}
 }

@@ -153,6 +153,11 @@ func (s State) removeCgroups() error {
 	})
 }
 
+// RemoveCgroup deletes a cgroup and those below it, once their processes have exited.
+func RemoveCgroup(dir string) error {
+	return retry(func() error { return removeCgroup(dir) })
+}
+
 func removeCgroup(dir string) error {
 	entries, err := os.ReadDir(dir)
 	if errors.Is(err, os.ErrNotExist) {

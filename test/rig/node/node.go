@@ -27,6 +27,8 @@ type Values struct {
 	// MirrorHosts are names of MirrorIP.
 	MirrorIP    string
 	MirrorHosts []string
+	// PodIPv6 gives pods a second address, with which they reach test hosts over IPv6.
+	PodIPv6 bool
 }
 
 // Write fills every file below files/ into STATE/config.

@@ -12,6 +12,7 @@ import (
 	"syscall"
 
 	"opdev.io/guestcluster/test/rig/confine"
+	"opdev.io/guestcluster/test/rig/hosts/boot"
 	"opdev.io/guestcluster/test/rig/images"
 	"opdev.io/guestcluster/test/rig/standins"
 	"opdev.io/guestcluster/test/rig/standins/hypershift"
@@ -28,6 +29,9 @@ const usage = `usage: rig COMMAND
   exec -- COMMAND...          run a command inside the rig
   build                       build the third-party programs only
   bundle VERSION...           make further CRC bundles and put them on the mirror
+  hosts prepare               build and serve what test hosts need
+  hosts up|cut|wipe N...      boot test hosts (10 to 99), cut their power, delete their disks
+  hosts exec N... -- COMMAND...  run a command on test hosts as root
   controlplane up|down --dir D  an API server alone, on loopback`
 
 func main() {
@@ -52,6 +56,12 @@ func run(ctx context.Context, args []string) error {
 		return serveStandins(ctx, confine.State(rest[0]), rest[1])
 	case "serve-mirror":
 		return serveMirror(ctx, confine.State(rest[0]))
+	case "serve-downloads":
+		return serveDownloads(ctx, confine.State(rest[0]))
+	case "serve-host":
+		return runHostProcess(ctx, rest, boot.Serve)
+	case "init-host":
+		return runHostProcess(ctx, rest, boot.Init)
 	case "controlplane":
 		return controlPlaneAlone(ctx, rest)
 	default:
@@ -79,6 +89,8 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		return r.startBuilds(ctx, nil).wait(ctx)
 	case "bundle":
 		return r.bundles(ctx, args)
+	case "hosts":
+		return r.hosts(ctx, args)
 	case "status":
 		return r.status(ctx)
 	case "down":

@@ -22,6 +22,9 @@ var needs = map[string]string{
 	"/usr/sbin/conntrack":                "conntrack",
 	"/usr/sbin/ip":                       "iproute2",
 	"/usr/bin/qemu-img":                  "qemu-utils",
+	"/usr/sbin/debootstrap":              "debootstrap",
+	"/usr/bin/ssh-keygen":                "openssh-client",
+	"/bin/busybox":                       "busybox",
 	"/usr/bin/zstd":                      "zstd",
 	"/etc/ssl/certs/ca-certificates.crt": "ca-certificates",
 }

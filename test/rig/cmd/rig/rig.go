@@ -1,6 +1,7 @@
 package main
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -133,7 +134,7 @@ func (r *rig) down(keep bool) error {
 	if !filepath.IsAbs(string(r.state)) || r.state == "/" {
 		return fmt.Errorf("RIG_STATE is %q: give the absolute path of a folder of its own", r.state)
 	}
-	if err := r.state.Stop(keep); err != nil {
+	if err := errors.Join(r.cutHosts(), r.state.Stop(keep)); err != nil {
 		return err
 	}
 	r.log("the rig is down")

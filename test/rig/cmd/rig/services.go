@@ -68,7 +68,7 @@ func (r *rig) values(runc string) node.Values {
 	return node.Values{
 		State: r.state, NodeIP: confine.NodeIP, NodeName: confine.NodeName, CgroupRoot: r.state.CgroupRoot(),
 		Registry: registryAddress, PauseImage: pauseImage, Runc: runc, IngressDomain: ingressDomain,
-		MirrorIP: mirror.Address, MirrorHosts: mirror.Hosts,
+		MirrorIP: mirror.Address, MirrorHosts: mirror.Hosts, PodIPv6: !r.real(),
 	}
 }
 

@@ -1,0 +1,29 @@
+package builds
+
+import "path"
+
+// The programs that test hosts install. Each is a binary of its own, a fraction
+// of Kube's size, because every host copies and checksums them.
+var (
+	Kubeadm   = kubernetes("cmd/kubeadm")
+	Kubelet   = kubernetes("cmd/kubelet")
+	KubeProxy = kubernetes("cmd/kube-proxy")
+	Ctr       = containerd("ctr")
+	// StaticRunc needs no library of the host, like runc's own releases.
+	StaticRunc = Program{
+		Name: Runc.Name, Module: Runc.Module, Package: Runc.Package, Cgo: true,
+		Flags: []string{"-tags=seccomp,netgo,osusergo", "-ldflags=-s -w -linkmode=external -extldflags=-static"},
+	}
+	CNIPlugins = []Program{cniPlugin("main/bridge"), cniPlugin("ipam/host-local"), cniPlugin("main/loopback"), cniPlugin("meta/portmap")}
+)
+
+func kubernetes(dir string) Program {
+	return Program{Name: path.Base(dir), Module: Kube.Module, Package: "k8s.io/kubernetes/" + dir, Flags: Kube.Flags}
+}
+
+func cniPlugin(dir string) Program {
+	return Program{
+		Name: path.Base(dir), Module: "third_party/node", Package: "github.com/containernetworking/plugins/plugins/" + dir,
+		Flags: []string{"-ldflags=-s -w"},
+	}
+}

@@ -1,0 +1,57 @@
+package downloads
+
+import (
+	"context"
+	"fmt"
+	"os/exec"
+	"path"
+	"strings"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+
+	"opdev.io/guestcluster/test/rig/hosts"
+	"opdev.io/guestcluster/test/rig/images"
+)
+
+// PushImages pushes the workload image and those that kubeadm lists. The tags
+// are kubeadm's; etcd and CoreDNS have the versions that the rig builds.
+func PushImages(ctx context.Context, client images.Client, registry string, binaries Binaries) error {
+	list, err := exec.CommandContext(ctx, binaries["kubeadm"], "config", "images", "list",
+		"--kubernetes-version", hosts.KubernetesVersion, "--image-repository", hosts.ImageRepository).Output()
+	if err != nil {
+		return fmt.Errorf("list kubeadm's images: %w", err)
+	}
+	known := imageSpecs(binaries)
+	for _, reference := range append(strings.Fields(string(list)), hosts.WorkloadImage) {
+		name, _, _ := strings.Cut(path.Base(reference), ":")
+		spec, ok := known[name]
+		if !ok {
+			return fmt.Errorf("kubeadm needs image %s, which the rig does not build", reference)
+		}
+		image, err := spec.Build()
+		if err != nil {
+			return fmt.Errorf("build image %s: %w", name, err)
+		}
+		if err := client.Push(ctx, image, registry+strings.TrimPrefix(reference, hosts.DownloadServer)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func imageSpecs(binaries Binaries) map[string]images.Spec {
+	const bin = "/usr/local/bin/"
+	single := func(name string) images.Spec {
+		return images.Spec{Config: v1.Config{Entrypoint: []string{bin + name}}, Files: map[string]string{bin + name: binaries[name]}}
+	}
+	proxy, etcd, controlPlane := single("kube-proxy"), single("etcd"), single("kube")
+	proxy.Tools = []string{"/usr/sbin/nft"}
+	// A test host's power cut loses no writes, so syncing only slows the shared disk.
+	etcd.Config.Env = []string{"ETCD_UNSAFE_NO_FSYNC=true"}
+	controlPlane.Links = map[string]string{bin + "kube-apiserver": "kube", bin + "kube-controller-manager": "kube", bin + "kube-scheduler": "kube"}
+	return map[string]images.Spec{
+		"kube-apiserver": controlPlane, "kube-controller-manager": controlPlane, "kube-scheduler": controlPlane,
+		"kube-proxy": proxy, "etcd": etcd, "coredns": single("coredns"), "pause": single("pause"),
+		"busybox": {BusyBox: true, Config: v1.Config{Cmd: []string{"sh"}}},
+	}
+}

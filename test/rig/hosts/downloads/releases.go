@@ -1,0 +1,104 @@
+package downloads
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"opdev.io/guestcluster/test/rig/builds"
+	"opdev.io/guestcluster/test/rig/hosts"
+)
+
+// Programs are what the release files and the images contain.
+var Programs = append([]builds.Program{
+	builds.Kubeadm, builds.Kubelet, builds.KubeProxy, builds.Kube, builds.Etcd, builds.CoreDNS, builds.Pause,
+	builds.Containerd, builds.Shim, builds.Ctr, builds.StaticRunc,
+}, builds.CNIPlugins...)
+
+// Binaries maps the name of each of Programs to its file.
+type Binaries map[string]string
+
+// release is a file on the mirror.
+type release struct {
+	dir, name, checksumName string
+	// bareChecksum omits the file's name from the checksum file.
+	bareChecksum bool
+	// archiveDir is where an archive has its programs; it is empty for a plain binary.
+	archiveDir string
+	programs   []builds.Program
+}
+
+func releases() []release {
+	cni := "cni-plugins-linux-amd64-" + hosts.CNIPluginsVersion + ".tgz"
+	all := []release{{
+		dir:  "github.com/opencontainers/runc/releases/download/" + hosts.RuncVersion,
+		name: "runc.amd64", checksumName: "runc.sha256sum", programs: []builds.Program{builds.StaticRunc},
+	}, {
+		dir:  "github.com/containernetworking/plugins/releases/download/" + hosts.CNIPluginsVersion,
+		name: cni, checksumName: cni + ".sha256", archiveDir: "./", programs: builds.CNIPlugins,
+	}}
+	for _, p := range []builds.Program{builds.Kubeadm, builds.Kubelet} {
+		all = append(all, release{
+			dir:  "dl.k8s.io/release/" + hosts.KubernetesVersion + "/bin/linux/amd64",
+			name: p.Name, checksumName: p.Name + ".sha256", bareChecksum: true, programs: []builds.Program{p},
+		})
+	}
+	for _, variant := range []string{"containerd-", "containerd-static-"} {
+		name := variant + strings.TrimPrefix(hosts.ContainerdVersion, "v") + "-linux-amd64.tar.gz"
+		all = append(all, release{
+			dir:  "github.com/containerd/containerd/releases/download/" + hosts.ContainerdVersion,
+			name: name, checksumName: name + ".sha256sum",
+			archiveDir: "bin/", programs: []builds.Program{builds.Containerd, builds.Shim, builds.Ctr},
+		})
+	}
+	return all
+}
+
+// WriteReleases writes all release files and their checksums below root.
+func WriteReleases(root string, binaries Binaries) error {
+	for _, r := range releases() {
+		content, err := r.content(binaries)
+		if err != nil {
+			return fmt.Errorf("build %s: %w", r.name, err)
+		}
+		checksum := fmt.Sprintf("%x", sha256.Sum256(content))
+		if !r.bareChecksum {
+			checksum += "  " + r.name + "\n"
+		}
+		dir := filepath.Join(root, r.dir)
+		if err := errors.Join(os.MkdirAll(dir, 0o755),
+			os.WriteFile(filepath.Join(dir, r.name), content, 0o644),
+			os.WriteFile(filepath.Join(dir, r.checksumName), []byte(checksum), 0o644)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// content does not compress archives: all hosts unpack them on one machine's processors.
+func (r release) content(binaries Binaries) ([]byte, error) {
+	if r.archiveDir == "" {
+		return os.ReadFile(binaries[r.programs[0].Name])
+	}
+	var out bytes.Buffer
+	zip, err := gzip.NewWriterLevel(&out, gzip.NoCompression)
+	if err != nil {
+		return nil, err
+	}
+	archive := tar.NewWriter(zip)
+	err = archive.WriteHeader(&tar.Header{Name: r.archiveDir, Typeflag: tar.TypeDir, Mode: 0o755})
+	for _, p := range r.programs {
+		data, readErr := os.ReadFile(binaries[p.Name])
+		headerErr := archive.WriteHeader(&tar.Header{Name: r.archiveDir + p.Name, Mode: 0o755, Size: int64(len(data))})
+		_, writeErr := archive.Write(data)
+		err = errors.Join(err, readErr, headerErr, writeErr)
+	}
+	err = errors.Join(err, archive.Close(), zip.Close())
+	return out.Bytes(), err
+}
