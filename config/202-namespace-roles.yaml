@@ -57,6 +57,17 @@ rules:
 - apiGroups: [hypershift.openshift.io]
   resources: [hostedclusters, nodepools]
   verbs: [get, list, delete]
+# host: the API's endpoint is a host's address; a reset waits for the pods of the
+# last consumer; the Role of an inventory's runs names the ConfigMap of each Host.
+- apiGroups: [discovery.k8s.io]
+  resources: [endpointslices]
+  verbs: [get, list, create, update, delete]
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [list]
+- apiGroups: [rbac.authorization.k8s.io]
+  resources: [roles]
+  verbs: [update]
 ---
 # guestcluster-lease-namespace: where leases of a pool elsewhere get their access Secret.
 #   kubectl create rolebinding guestcluster-lease-namespace -n NAMESPACE --clusterrole=guestcluster-lease-namespace --serviceaccount=guestcluster-system:guestcluster-controller

@@ -9,7 +9,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-view: "true"
 rules:
 - apiGroups: [guestcluster.opdev.io]
-  resources: [clusterpools, clusterinstances, clusterleases, crcbundles]
+  resources: [clusterpools, clusterinstances, clusterleases, crcbundles, hostinventories, hosts]
   verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -45,3 +45,10 @@ rules:
 - apiGroups: [guestcluster.opdev.io]
   resources: [clusterpools/scale]
   verbs: [get, update, patch]
+- apiGroups: [guestcluster.opdev.io]
+  resources: [hostinventories]
+  verbs: [create, update, patch, delete, deletecollection]
+# Patch is for the annotations that act on a Host.
+- apiGroups: [guestcluster.opdev.io]
+  resources: [hosts]
+  verbs: [patch, delete, deletecollection]

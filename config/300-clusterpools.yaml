@@ -300,6 +300,207 @@ spec:
                     required:
                     - name
                     type: object
+                  host:
+                    description: Host describes the cluster and selects its hosts
+                      (host).
+                    properties:
+                      cni:
+                        description: CNI is the pod network; default Bridge.
+                        enum:
+                        - Bridge
+                        - None
+                        type: string
+                      controlPlane:
+                        description: ControlPlane selects the control-plane host;
+                          default is any one host.
+                        properties:
+                          hostSelector:
+                            description: HostSelector selects Hosts by label; default
+                              is all of the inventory.
+                            properties:
+                              matchExpressions:
+                                description: MatchExpressions must all hold.
+                                items:
+                                  description: NamespaceRequirement is one expression
+                                    of a NamespaceSelector.
+                                  properties:
+                                    key:
+                                      description: Key of the label.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                    operator:
+                                      description: Operator relates key and values.
+                                      enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                      type: string
+                                    values:
+                                      description: Values for In and NotIn.
+                                      items:
+                                        description: LabelValue is the value of a
+                                          label.
+                                        maxLength: 63
+                                        type: string
+                                      maxItems: 32
+                                      type: array
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                  x-kubernetes-validations:
+                                  - message: In and NotIn need values; Exists and
+                                      DoesNotExist take none
+                                    rule: (self.operator in ['In', 'NotIn']) == (has(self.values)
+                                      && size(self.values) > 0)
+                                maxItems: 16
+                                type: array
+                              matchLabels:
+                                additionalProperties:
+                                  description: LabelValue is the value of a label.
+                                  maxLength: 63
+                                  type: string
+                                description: MatchLabels must all be present.
+                                maxProperties: 16
+                                type: object
+                            type: object
+                          replicas:
+                            description: Replicas is the number of hosts; default
+                              1.
+                            format: int32
+                            maximum: 999
+                            minimum: 0
+                            type: integer
+                        type: object
+                        x-kubernetes-validations:
+                        - message: controlPlane.replicas must be 1
+                          rule: '!has(self.replicas) || self.replicas == 1'
+                      controlPlaneEndpoint:
+                        description: ControlPlaneEndpoint is the host[:port] at which
+                          nodes reach the API server; default is the control plane's
+                          address.
+                        maxLength: 259
+                        pattern: ^[a-zA-Z0-9]([-.a-zA-Z0-9]*[a-zA-Z0-9])?(:[0-9]{1,5})?$
+                        type: string
+                      inventoryRef:
+                        description: InventoryRef names a HostInventory in the same
+                          namespace.
+                        properties:
+                          name:
+                            description: Name of the object.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      kubeadmPatches:
+                        description: |-
+                          KubeadmPatches holds YAML documents. Each is a JSON merge patch for the configuration that its field kind names:
+                          InitConfiguration, JoinConfiguration, ClusterConfiguration, KubeletConfiguration or KubeProxyConfiguration.
+                        maxLength: 16384
+                        type: string
+                      kubernetesVersion:
+                        description: KubernetesVersion of the cluster; default is
+                          the inventory's.
+                        maxLength: 40
+                        pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$
+                        type: string
+                      manifestsRef:
+                        description: ManifestsRef names a ConfigMap whose values are
+                          applied to the cluster, in the order of their keys.
+                        properties:
+                          name:
+                            description: Name of the object.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      podCIDR:
+                        description: PodCIDR is the pod network; default 10.244.0.0/16.
+                        maxLength: 43
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an IPv4 CIDR such as 10.244.0.0/16
+                          rule: isCIDR(self) && !self.contains(':')
+                      serviceCIDR:
+                        description: ServiceCIDR is the Service network; default 10.96.0.0/12.
+                        maxLength: 43
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an IPv4 CIDR such as 10.96.0.0/12
+                          rule: isCIDR(self) && !self.contains(':')
+                      workers:
+                        description: Workers selects the worker hosts. Without workers,
+                          pods run on the control plane.
+                        properties:
+                          hostSelector:
+                            description: HostSelector selects Hosts by label; default
+                              is all of the inventory.
+                            properties:
+                              matchExpressions:
+                                description: MatchExpressions must all hold.
+                                items:
+                                  description: NamespaceRequirement is one expression
+                                    of a NamespaceSelector.
+                                  properties:
+                                    key:
+                                      description: Key of the label.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                    operator:
+                                      description: Operator relates key and values.
+                                      enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                      type: string
+                                    values:
+                                      description: Values for In and NotIn.
+                                      items:
+                                        description: LabelValue is the value of a
+                                          label.
+                                        maxLength: 63
+                                        type: string
+                                      maxItems: 32
+                                      type: array
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                  x-kubernetes-validations:
+                                  - message: In and NotIn need values; Exists and
+                                      DoesNotExist take none
+                                    rule: (self.operator in ['In', 'NotIn']) == (has(self.values)
+                                      && size(self.values) > 0)
+                                maxItems: 16
+                                type: array
+                              matchLabels:
+                                additionalProperties:
+                                  description: LabelValue is the value of a label.
+                                  maxLength: 63
+                                  type: string
+                                description: MatchLabels must all be present.
+                                maxProperties: 16
+                                type: object
+                            type: object
+                          replicas:
+                            description: Replicas is the number of hosts; default
+                              1.
+                            format: int32
+                            maximum: 999
+                            minimum: 0
+                            type: integer
+                        type: object
+                    required:
+                    - inventoryRef
+                    type: object
                   idmsRef:
                     description: |-
                       IDMSRef names an ImageDigestMirrorSet, an ImageContentSourcePolicy or one of each, whose mirrors the hosted
@@ -403,6 +604,7 @@ spec:
                 enum:
                 - crc
                 - hcp
+                - host
                 - custom
                 type: string
               updateStrategy:
@@ -456,6 +658,15 @@ spec:
               rule: self.type != 'custom' || !has(self.template.releaseImage)
             - message: template.params is for type custom only
               rule: self.type == 'custom' || !has(self.template.params)
+            - message: type host needs template.host, which is for that type only
+              rule: (self.type == 'host') == has(self.template.host)
+            - message: 'type host takes no releaseImage, memory, cores, rootVolumeSize,
+                storageClassName, vmNodeSelector or pullSecretRef: choose hosts with
+                hostSelector'
+              rule: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory)
+                || has(self.template.cores) || has(self.template.rootVolumeSize) ||
+                has(self.template.storageClassName) || has(self.template.vmNodeSelector)
+                || has(self.template.pullSecretRef))
           status:
             description: ClusterPoolStatus is the observed supply.
             properties:

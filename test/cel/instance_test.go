@@ -20,7 +20,7 @@ func TestInstanceSpec(t *testing.T) {
 		{name: "type hcp without a release", with: "spec: {type: hcp}", refused: "type hcp needs template.releaseImage"},
 		{name: "type hcp", with: "spec: {type: hcp, template: {releaseImage: 'quay.io/x/y:4.20.5', nodePoolReplicas: 2}}"},
 		{name: "nodePoolReplicas without type hcp", with: "spec: {template: {nodePoolReplicas: 2}}", refused: "are for type hcp only"},
-		{name: "type host", with: "spec: {type: host}", refused: `Unsupported value: "host"`},
+		{name: "type host", with: "spec: {type: host}", refused: "type host needs template.host"},
 		{name: "custom without a pipeline", with: "spec: {provisioning: null}", refused: "type custom needs provisioning.pipeline"},
 
 		{name: "the type changed", update: "spec: {type: crc, template: {crcVersion: 4.19.3}}", refused: "type is immutable"},

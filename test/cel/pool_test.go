@@ -29,7 +29,7 @@ func TestPoolSpec(t *testing.T) {
 		{name: "maxConcurrent 1", with: "spec: {maxConcurrent: 1}"},
 		{name: "a fraction as a size", with: "spec: {maxSize: 1.5}", refused: "spec.maxSize"},
 
-		{name: "type host", with: "spec: {type: host}", refused: `Unsupported value: "host"`},
+		{name: "type host", with: "spec: {type: host}", refused: "type host needs template.host"},
 		{name: "type missing", with: "spec: {type: null}", refused: "spec.type: Required value"},
 		{name: "template missing", with: "spec: {template: null}", refused: "spec.template: Required value"},
 		{name: "type changed", update: "spec: {type: crc, template: {crcVersion: 4.19.3}}", refused: "type is immutable: make another pool"},

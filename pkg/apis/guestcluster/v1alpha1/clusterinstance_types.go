@@ -44,6 +44,8 @@ type ClusterInstance struct {
 // +kubebuilder:validation:XValidation:rule="self.type != 'hcp' || (has(self.template.releaseImage) && !self.template.releaseImage.contains('://'))",message="type hcp needs template.releaseImage, the image of an OpenShift release such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi"
 // +kubebuilder:validation:XValidation:rule="self.type == 'hcp' || !(has(self.template.nodePoolReplicas) || has(self.template.controllerAvailabilityPolicy) || has(self.template.idmsRef) || has(self.template.hcpWorkerSSHKeyRef))",message="template.nodePoolReplicas, controllerAvailabilityPolicy, idmsRef and hcpWorkerSSHKeyRef are for type hcp only"
 // +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.template.params)",message="template.params is for type custom only"
+// +kubebuilder:validation:XValidation:rule="(self.type == 'host') == has(self.template.host)",message="type host needs template.host, which is for that type only"
+// +kubebuilder:validation:XValidation:rule="self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))",message="type host takes no releaseImage, memory, cores, rootVolumeSize, storageClassName, vmNodeSelector or pullSecretRef: choose hosts with hostSelector"
 type ClusterInstanceSpec struct {
 	// Type is the topology.
 	Type ClusterType `json:"type"`

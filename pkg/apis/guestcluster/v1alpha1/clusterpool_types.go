@@ -47,6 +47,8 @@ type ClusterPool struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'hcp' || !(has(self.template.nodePoolReplicas) || has(self.template.controllerAvailabilityPolicy) || has(self.template.idmsRef) || has(self.template.hcpWorkerSSHKeyRef))",message="template.nodePoolReplicas, controllerAvailabilityPolicy, idmsRef and hcpWorkerSSHKeyRef are for type hcp only"
 // +kubebuilder:validation:XValidation:rule="self.type != 'custom' || !has(self.template.releaseImage)",message="template.releaseImage is for types crc and hcp only: hand values to a custom Pipeline through template.params"
 // +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.template.params)",message="template.params is for type custom only"
+// +kubebuilder:validation:XValidation:rule="(self.type == 'host') == has(self.template.host)",message="type host needs template.host, which is for that type only"
+// +kubebuilder:validation:XValidation:rule="self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))",message="type host takes no releaseImage, memory, cores, rootVolumeSize, storageClassName, vmNodeSelector or pullSecretRef: choose hosts with hostSelector"
 type ClusterPoolSpec struct {
 	// Type is the topology of the clusters. Immutable.
 	Type ClusterType `json:"type"`

@@ -34,6 +34,8 @@ func addKnownTypes(scheme *runtime.Scheme) error {
 		&ClusterInstance{}, &ClusterInstanceList{},
 		&ClusterLease{}, &ClusterLeaseList{},
 		&CRCBundle{}, &CRCBundleList{},
+		&HostInventory{}, &HostInventoryList{},
+		&Host{}, &HostList{},
 	)
 	metav1.AddToGroupVersion(scheme, SchemeGroupVersion)
 	return nil

@@ -6,9 +6,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// ClusterType is the topology of a pool's clusters. Topology host is refused
-// until it exists.
-// +kubebuilder:validation:Enum=crc;hcp;custom
+// ClusterType is the topology of a pool's clusters.
+// +kubebuilder:validation:Enum=crc;hcp;host;custom
 type ClusterType string
 
 const (
@@ -16,6 +15,8 @@ const (
 	TypeCRC ClusterType = "crc"
 	// TypeHCP is a HyperShift hosted cluster whose nodes are VMs on KubeVirt.
 	TypeHCP ClusterType = "hcp"
+	// TypeHost is Kubernetes that kubeadm installs on the SSH hosts of a HostInventory.
+	TypeHost ClusterType = "host"
 	// TypeCustom is whatever the Pipeline in spec.provisioning.pipeline makes.
 	TypeCustom ClusterType = "custom"
 )
@@ -111,6 +112,9 @@ type ClusterTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Params map[string]ParamValue `json:"params,omitempty"`
+	// Host describes the cluster and selects its hosts (host).
+	// +optional
+	Host *HostTemplate `json:"host,omitempty"`
 }
 
 // LabelValue is the value of a label.

@@ -1,0 +1,354 @@
+---
+apiVersion: apiextensions.k8s.io/v1
+kind: CustomResourceDefinition
+metadata:
+  annotations:
+    controller-gen.kubebuilder.io/version: v0.20.0
+  name: hostinventories.guestcluster.opdev.io
+spec:
+  group: guestcluster.opdev.io
+  names:
+    categories:
+    - guestcluster
+    kind: HostInventory
+    listKind: HostInventoryList
+    plural: hostinventories
+    shortNames:
+    - hinv
+    singular: hostinventory
+  scope: Namespaced
+  versions:
+  - additionalPrinterColumns:
+    - jsonPath: .status.conditions[?(@.type=="Ready")].status
+      name: Ready
+      type: string
+    - jsonPath: .status.totalHosts
+      name: Hosts
+      type: integer
+    - jsonPath: .status.availableHosts
+      name: Available
+      type: integer
+    - jsonPath: .status.inUseHosts
+      name: In-Use
+      type: integer
+    - jsonPath: .status.unavailableHosts
+      name: Unavailable
+      type: integer
+    - jsonPath: .status.quarantinedHosts
+      name: Quarantined
+      type: integer
+    - jsonPath: .status.conditions[?(@.type=="Ready")].reason
+      name: Reason
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1alpha1
+    schema:
+      openAPIV3Schema:
+        description: |-
+          HostInventory lists Linux machines that are reachable by SSH. The controller
+          keeps one Host for each entry.
+        properties:
+          apiVersion:
+            description: |-
+              APIVersion defines the versioned schema of this representation of an object.
+              Servers should convert recognized schemas to the latest internal value, and
+              may reject unrecognized values.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#resources
+            type: string
+          kind:
+            description: |-
+              Kind is a string value representing the REST resource this object represents.
+              Servers may infer this from the endpoint the client submits requests to.
+              Cannot be updated.
+              In CamelCase.
+              More info: https://git.k8s.io/community/contributors/devel/sig-architecture/api-conventions.md#types-kinds
+            type: string
+          metadata:
+            type: object
+          spec:
+            description: HostInventorySpec lists the hosts and the settings that they
+              share.
+            properties:
+              bastion:
+                description: Bastion is the SSH server through which all hosts are
+                  reached.
+                properties:
+                  address:
+                    description: Address is an IPv4 address, an IPv6 address or a
+                      DNS name.
+                    maxLength: 253
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be an IP address or a DNS name, without user,
+                        brackets or port
+                      rule: isIP(self) || self.matches('^[\\w.-]*[a-zA-Z][\\w.-]*$')
+                  credentialsRef:
+                    description: CredentialsRef replaces the inventory's credentials
+                      for the bastion.
+                    properties:
+                      name:
+                        description: Name of the object.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                    required:
+                    - name
+                    type: object
+                  port:
+                    default: 22
+                    description: Port of the SSH server.
+                    format: int32
+                    maximum: 65535
+                    minimum: 1
+                    type: integer
+                required:
+                - address
+                type: object
+              cniPluginsVersion:
+                description: CNIPluginsVersion replaces the default release of the
+                  CNI plugins.
+                maxLength: 40
+                pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$
+                type: string
+              containerdConfig:
+                description: ContainerdConfig is a TOML drop-in for containerd's configuration,
+                  version 3.
+                maxLength: 16384
+                type: string
+              containerdVersion:
+                description: ContainerdVersion replaces the default release of containerd;
+                  2.0 or later.
+                maxLength: 40
+                pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$
+                type: string
+              credentialsRef:
+                description: |-
+                  CredentialsRef names a Secret with the keys sshUser, sshKey or ssh-privatekey, sshPassword and known_hosts.
+                  It needs the user, and a key or a password. The password also serves sudo.
+                properties:
+                  name:
+                    description: Name of the object.
+                    maxLength: 253
+                    minLength: 1
+                    type: string
+                required:
+                - name
+                type: object
+              downloadMirror:
+                description: DownloadMirror is an https URL that serves each upstream
+                  file as <mirror>/<upstream host>/<upstream path>.
+                maxLength: 1024
+                pattern: ^https://[^\s/?#@\\]+(/[^\s?#]*)?$
+                type: string
+              hosts:
+                description: Hosts are the machines. A host that is removed from the
+                  list is deleted after its release and reset.
+                items:
+                  description: HostEntry is one machine of an inventory.
+                  properties:
+                    address:
+                      description: Address is an IPv4 address, an IPv6 address or
+                        a DNS name.
+                      maxLength: 253
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be an IP address or a DNS name, without user,
+                          brackets or port
+                        rule: isIP(self) || self.matches('^[\\w.-]*[a-zA-Z][\\w.-]*$')
+                    credentialsRef:
+                      description: CredentialsRef replaces the inventory's credentials.
+                      properties:
+                        name:
+                          description: Name of the object.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - name
+                      type: object
+                    kubernetesVersion:
+                      description: KubernetesVersion restricts the host to clusters
+                        of this version.
+                      maxLength: 40
+                      pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$
+                      type: string
+                    labels:
+                      additionalProperties:
+                        description: LabelValue is the value of a label.
+                        maxLength: 63
+                        type: string
+                      description: Labels are copied to the Host while it has no consumer.
+                        The prefix guestcluster.opdev.io/ is reserved.
+                      maxProperties: 32
+                      type: object
+                    paused:
+                      description: Paused stops new checks, allocations and resets
+                        of the host.
+                      type: boolean
+                    port:
+                      default: 22
+                      description: Port of the SSH server.
+                      format: int32
+                      maximum: 65535
+                      minimum: 1
+                      type: integer
+                  required:
+                  - address
+                  type: object
+                maxItems: 1000
+                type: array
+                x-kubernetes-list-map-keys:
+                - address
+                - port
+                x-kubernetes-list-type: map
+              imageRepository:
+                description: ImageRepository replaces registry.k8s.io.
+                maxLength: 253
+                pattern: ^[a-zA-Z0-9]([-.a-zA-Z0-9]*[a-zA-Z0-9])?(:[0-9]+)?(/[a-z0-9][-._a-z0-9]*)*$
+                type: string
+              kubernetesVersion:
+                description: KubernetesVersion is the version of clusters whose template
+                  names none.
+                maxLength: 40
+                pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$
+                type: string
+              paused:
+                description: Paused stops the sync of Hosts, and new checks, allocations
+                  and resets. Clusters and runs continue.
+                type: boolean
+              proxy:
+                description: Proxy is used for downloads and image pulls.
+                properties:
+                  httpProxy:
+                    description: HTTPProxy is the proxy's URL for http.
+                    maxLength: 512
+                    pattern: ^https?://[^\s/?#@\\]+/?$
+                    type: string
+                  httpsProxy:
+                    description: HTTPSProxy is the proxy's URL for https.
+                    maxLength: 512
+                    pattern: ^https?://[^\s/?#@\\]+/?$
+                    type: string
+                  noProxy:
+                    description: NoProxy is a comma-separated list of domains, addresses
+                      and CIDRs that are reached directly.
+                    maxLength: 4096
+                    pattern: ^[-A-Za-z0-9.:/*_, \[\]]*$
+                    type: string
+                type: object
+              regenerateMachineID:
+                description: |-
+                  RegenerateMachineID allows a new machine-id on a free host that shares one with another machine.
+                  A DHCP client that derives its identity from the machine-id may then get another address.
+                type: boolean
+              runcVersion:
+                description: RuncVersion replaces the default release of runc.
+                maxLength: 40
+                pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$
+                type: string
+              trustedCA:
+                description: TrustedCA holds PEM certificates that hosts trust for
+                  the image repository and for downloads.
+                maxLength: 65536
+                type: string
+            required:
+            - credentialsRef
+            type: object
+          status:
+            description: HostInventoryStatus counts the inventory's Hosts.
+            properties:
+              availableHosts:
+                description: AvailableHosts counts the Hosts in phase Available.
+                format: int32
+                type: integer
+              conditions:
+                description: 'Conditions: Ready.'
+                items:
+                  description: Condition contains details for one aspect of the current
+                    state of this API Resource.
+                  properties:
+                    lastTransitionTime:
+                      description: |-
+                        lastTransitionTime is the last time the condition transitioned from one status to another.
+                        This should be when the underlying condition changed.  If that is not known, then using the time when the API field changed is acceptable.
+                      format: date-time
+                      type: string
+                    message:
+                      description: |-
+                        message is a human readable message indicating details about the transition.
+                        This may be an empty string.
+                      maxLength: 32768
+                      type: string
+                    observedGeneration:
+                      description: |-
+                        observedGeneration represents the .metadata.generation that the condition was set based upon.
+                        For instance, if .metadata.generation is currently 12, but the .status.conditions[x].observedGeneration is 9, the condition is out of date
+                        with respect to the current state of the instance.
+                      format: int64
+                      minimum: 0
+                      type: integer
+                    reason:
+                      description: |-
+                        reason contains a programmatic identifier indicating the reason for the condition's last transition.
+                        Producers of specific condition types may define expected values and meanings for this field,
+                        and whether the values are considered a guaranteed API.
+                        The value should be a CamelCase string.
+                        This field may not be empty.
+                      maxLength: 1024
+                      minLength: 1
+                      pattern: ^[A-Za-z]([A-Za-z0-9_,:]*[A-Za-z0-9_])?$
+                      type: string
+                    status:
+                      description: status of the condition, one of True, False, Unknown.
+                      enum:
+                      - "True"
+                      - "False"
+                      - Unknown
+                      type: string
+                    type:
+                      description: type of condition in CamelCase or in foo.example.com/CamelCase.
+                      maxLength: 316
+                      pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?(\.[a-z0-9]([-a-z0-9]*[a-z0-9])?)*/)?(([A-Za-z0-9][-A-Za-z0-9_.]*)?[A-Za-z0-9])$
+                      type: string
+                  required:
+                  - lastTransitionTime
+                  - message
+                  - reason
+                  - status
+                  - type
+                  type: object
+                maxItems: 16
+                type: array
+                x-kubernetes-list-map-keys:
+                - type
+                x-kubernetes-list-type: map
+              inUseHosts:
+                description: InUseHosts counts the Hosts in phase InUse.
+                format: int32
+                type: integer
+              quarantinedHosts:
+                description: QuarantinedHosts counts the Hosts in phase Quarantined.
+                format: int32
+                type: integer
+              totalHosts:
+                description: TotalHosts counts the Hosts in all phases.
+                format: int32
+                type: integer
+              unavailableHosts:
+                description: UnavailableHosts counts the Hosts in phase Unavailable.
+                format: int32
+                type: integer
+            type: object
+            x-kubernetes-map-type: atomic
+        required:
+        - spec
+        type: object
+        x-kubernetes-validations:
+        - message: an inventory's name may have at most 40 characters
+          rule: self.metadata.name.size() <= 40
+    served: true
+    storage: true
+    subresources:
+      status: {}

@@ -1,0 +1,122 @@
+// Package hostjob defines what the controller and the SSH steps exchange: the
+// jobs that steps read and the reports that they write. Neither holds credentials.
+package hostjob
+
+import (
+	"cmp"
+	"slices"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const (
+	// ProvisionKey holds a Provision as JSON, in the instance's identity Secret.
+	ProvisionKey = "host-job.json"
+	// ReportKey holds a Report as JSON, in a host's state ConfigMap.
+	ReportKey = "report"
+	// BaselineKey holds the baseline in a host's state ConfigMap. Only steps read it.
+	BaselineKey = "baseline"
+)
+
+// Server is an SSH server and the way to authenticate to it.
+type Server struct {
+	v1alpha1.SSHAddress
+	// Credentials is the name of a Secret, and of its folder in the workspace credentials.
+	Credentials string `json:"credentials"`
+	// HostKey is the pinned key in authorized_keys format; empty on first contact.
+	HostKey string `json:"hostKey,omitempty"`
+}
+
+// Target is a host that a step works on.
+type Target struct {
+	// Name is the name of the Host, and of its Node.
+	Name string `json:"name"`
+	Server
+	Bastion *Server `json:"bastion,omitempty"`
+	// State is the name of the host's state ConfigMap.
+	State string `json:"state"`
+	// MachineID is the expected machine-id. Provisioning and reset refuse another.
+	MachineID string `json:"machineID,omitempty"`
+	// Claim is what the claim file must hold; nil in a check.
+	Claim *v1alpha1.HostClaim `json:"claim,omitempty"`
+}
+
+// NewTarget describes a Host of an inventory.
+func NewTarget(inventory *v1alpha1.HostInventory, h *v1alpha1.Host) Target {
+	shared := &inventory.Spec.CredentialsRef
+	t := Target{
+		Name: h.Name, State: h.StateName(), MachineID: h.Spec.MachineID, Claim: h.Spec.Claim,
+		Server: Server{SSHAddress: h.Spec.SSHAddress, Credentials: cmp.Or(h.Spec.CredentialsRef, shared).Name, HostKey: h.Spec.HostKey},
+	}
+	if b := inventory.Spec.Bastion; b != nil {
+		t.Bastion = &Server{SSHAddress: b.SSHAddress, Credentials: cmp.Or(b.CredentialsRef, shared).Name, HostKey: h.Spec.BastionHostKey}
+	}
+	return t
+}
+
+// Secrets returns the sorted names of the credentials Secrets that targets need.
+func Secrets(targets ...Target) []string {
+	var names []string
+	for _, t := range targets {
+		names = append(names, t.Credentials)
+		if t.Bastion != nil {
+			names = append(names, t.Bastion.Credentials)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
+}
+
+// Check is the job of the step check-hosts.
+type Check struct {
+	// ID is copied into each Report.
+	ID    string        `json:"id"`
+	Hosts []CheckTarget `json:"hosts"`
+}
+
+// CheckTarget is one host of a Check.
+type CheckTarget struct {
+	Target
+	// Revision lets the controller discard the result for a Host that changed during the check.
+	Revision string `json:"revision"`
+	// RegenerateMachineID replaces the machine-id of a vacant host if it still equals MachineID.
+	RegenerateMachineID bool `json:"regenerateMachineID,omitempty"`
+}
+
+// Reset is the job of the step reset-host.
+type Reset struct {
+	// ID is copied into the Report.
+	ID   string                 `json:"id"`
+	Host Target                 `json:"host"`
+	Mode v1alpha1.HostResetMode `json:"mode"`
+}
+
+// Provision is the job of the step provision-host.
+type Provision struct {
+	// Template is the instance's, with KubernetesVersion resolved.
+	Template v1alpha1.HostTemplate `json:"template"`
+	Software v1alpha1.HostSoftware `json:"software"`
+	// Manifests is the data of the ConfigMap that the template names.
+	Manifests map[string]string `json:"manifests,omitempty"`
+	// Nodes lists the control plane first.
+	Nodes []Node `json:"nodes"`
+}
+
+// Node is one host of a Provision.
+type Node struct {
+	Target
+	Role v1alpha1.HostRole `json:"role"`
+}
+
+// Report is the result of a check or a reset of one host.
+type Report struct {
+	// ID is that of the job.
+	ID string `json:"id"`
+	// Problem is nil when the host is fit for a consumer.
+	Problem *v1alpha1.HostProblem `json:"problem,omitempty"`
+	// HostKey and BastionHostKey are the keys that the step accepted.
+	HostKey        string `json:"hostKey,omitempty"`
+	BastionHostKey string `json:"bastionHostKey,omitempty"`
+	// NodeInfo is set whenever the facts could be read, also beside a Problem.
+	NodeInfo *v1alpha1.HostNodeInfo `json:"nodeInfo,omitempty"`
+}

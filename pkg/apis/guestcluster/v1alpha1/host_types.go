@@ -1,0 +1,273 @@
+package v1alpha1
+
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// Host is one machine of a HostInventory. The controller writes it;
+// administrators edit the inventory and act on a Host through annotations.
+//
+// +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
+// +kubebuilder:object:root=true
+// +kubebuilder:resource:shortName=chost,categories=guestcluster
+// +kubebuilder:subresource:status
+// +kubebuilder:printcolumn:name="Address",type=string,JSONPath=`.spec.address`
+// +kubebuilder:printcolumn:name="Phase",type=string,JSONPath=`.status.phase`
+// +kubebuilder:printcolumn:name="Consumer",type=string,JSONPath=`.spec.consumerRef.name`
+// +kubebuilder:printcolumn:name="Arch",type=string,JSONPath=`.status.nodeInfo.architecture`
+// +kubebuilder:printcolumn:name="CPUs",type=integer,JSONPath=`.status.nodeInfo.cpus`
+// +kubebuilder:printcolumn:name="Memory-MiB",type=integer,JSONPath=`.status.nodeInfo.memoryMiB`
+// +kubebuilder:printcolumn:name="OS",type=string,priority=1,JSONPath=`.status.nodeInfo.operatingSystem`
+// +kubebuilder:printcolumn:name="Machine-ID",type=string,priority=1,JSONPath=`.spec.machineID`
+// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+type Host struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitempty"`
+
+	Spec   HostSpec   `json:"spec"`
+	Status HostStatus `json:"status,omitempty"`
+}
+
+// HostSpec holds the host's settings, and the state that a backup must keep.
+//
+// +kubebuilder:validation:XValidation:rule="self.address == oldSelf.address && self.port == oldSelf.port",message="address and port are immutable"
+// +kubebuilder:validation:XValidation:rule="self.inventoryRef == oldSelf.inventoryRef",message="inventoryRef is immutable"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.consumerRef) || !has(self.consumerRef) || self.consumerRef == oldSelf.consumerRef",message="consumerRef cannot change from one consumer to another"
+// +kubebuilder:validation:XValidation:rule="has(oldSelf.consumerRef) || !has(self.consumerRef) || !has(oldSelf.claim)",message="a host cannot get a consumer before its reset has passed"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.claim) || has(self.claim) || has(oldSelf.reset)",message="only a reset removes the claim"
+// +kubebuilder:validation:XValidation:rule="!has(self.reset) || (has(self.claim) && !has(self.consumerRef))",message="reset needs a claim and no consumerRef"
+type HostSpec struct {
+	// InventoryRef names the HostInventory that lists the host.
+	InventoryRef LocalReference `json:"inventoryRef"`
+
+	HostSettings `json:",inline"`
+
+	// HostKey is the pinned SSH host key, in authorized_keys format.
+	// +optional
+	// +kubebuilder:validation:MaxLength=4096
+	HostKey string `json:"hostKey,omitempty"`
+	// BastionHostKey is the pinned SSH host key of the bastion.
+	// +optional
+	// +kubebuilder:validation:MaxLength=4096
+	BastionHostKey string `json:"bastionHostKey,omitempty"`
+	// MachineID is the machine-id that the host last reported while it had no claim.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	MachineID string `json:"machineID,omitempty"`
+	// ConsumerRef is the object for which the host is reserved.
+	// +optional
+	ConsumerRef *HostConsumer `json:"consumerRef,omitempty"`
+	// Claim allows the consumer to change the host. It is set once all of the consumer's hosts are reserved,
+	// and removed when a reset has passed verification.
+	// +optional
+	Claim *HostClaim `json:"claim,omitempty"`
+	// Reset is set when the consumer or an administrator releases the host.
+	// +optional
+	Reset *HostReset `json:"reset,omitempty"`
+}
+
+// HostRole is the role of a host in its cluster.
+// +kubebuilder:validation:Enum=ControlPlane;Worker
+type HostRole string
+
+// Roles of a host.
+const (
+	HostRoleControlPlane HostRole = "ControlPlane"
+	HostRoleWorker       HostRole = "Worker"
+)
+
+// HostConsumer names the object that uses a host, in the Host's namespace.
+type HostConsumer struct {
+	// Kind of the consumer.
+	// +kubebuilder:validation:MaxLength=63
+	Kind string `json:"kind"`
+	// Name of the consumer.
+	// +kubebuilder:validation:MaxLength=253
+	Name string `json:"name"`
+	// UID of the consumer.
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	UID types.UID `json:"uid"`
+	// Role of the host in the consumer's cluster.
+	Role HostRole `json:"role"`
+}
+
+// HostClaim identifies one use of a host. The claim file on the host holds the same values.
+type HostClaim struct {
+	// ClusterUID is the UID of the management cluster's namespace kube-system.
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	ClusterUID types.UID `json:"clusterUID"`
+	// HostUID is the UID that the Host had when it was claimed.
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	HostUID types.UID `json:"hostUID"`
+	// ConsumerUID is the UID of the consumer.
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	ConsumerUID types.UID `json:"consumerUID"`
+}
+
+// HostResetMode says what a reset may do.
+// +kubebuilder:validation:Enum=Normal;Force;AcceptState
+type HostResetMode string
+
+const (
+	// HostResetNormal cleans a host whose claim file matches, then compares it with the baseline.
+	HostResetNormal HostResetMode = "Normal"
+	// HostResetForce also cleans a host whose claim file was deleted, and needs no baseline.
+	HostResetForce HostResetMode = "Force"
+	// HostResetAcceptState cleans nothing and ignores the baseline. It passes if no Kubernetes is on the host.
+	HostResetAcceptState HostResetMode = "AcceptState"
+)
+
+// HostReset is a request to reset a host.
+type HostReset struct {
+	// HostUID is the UID of the Host at the time of the request. A restored Host does not act on it.
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	HostUID types.UID `json:"hostUID"`
+	// Generation is the Host's generation at the time of the request. It makes the names of runs unique.
+	Generation int64 `json:"generation"`
+	// Mode of the reset.
+	Mode HostResetMode `json:"mode"`
+	// Attempt counts the runs that ended without a report.
+	// +optional
+	Attempt int32 `json:"attempt,omitempty"`
+	// Failure says why the reset failed. It quarantines the host.
+	// +optional
+	Failure *HostProblem `json:"failure,omitempty"`
+}
+
+// HostProblem says why a host cannot be used.
+type HostProblem struct {
+	// Reason becomes the reason of the condition Ready.
+	// +kubebuilder:validation:MaxLength=128
+	Reason Reason `json:"reason"`
+	// Message states the cause and what to do.
+	// +kubebuilder:validation:MaxLength=1024
+	Message string `json:"message"`
+	// PresentedKey is the SSH host key that differs from the pinned one.
+	// +optional
+	// +kubebuilder:validation:MaxLength=4096
+	PresentedKey string `json:"presentedKey,omitempty"`
+	// Bastion is true when the bastion presented that key.
+	// +optional
+	Bastion bool `json:"bastion,omitempty"`
+	// Claim is the content of an unexpected claim file on the host.
+	// +optional
+	Claim *HostClaim `json:"claim,omitempty"`
+}
+
+// HostPhase summarizes a Host's state.
+// +kubebuilder:validation:Enum=Checking;Available;Unavailable;InUse;Resetting;Quarantined
+type HostPhase string
+
+// Phases of a Host. Only an Available host is allocated.
+const (
+	HostChecking    HostPhase = "Checking"
+	HostAvailable   HostPhase = "Available"
+	HostUnavailable HostPhase = "Unavailable"
+	HostInUse       HostPhase = "InUse"
+	HostResetting   HostPhase = "Resetting"
+	HostQuarantined HostPhase = "Quarantined"
+)
+
+// HostStatus is the observed host.
+//
+// +structType=atomic
+type HostStatus struct {
+	// Phase is derived from the spec and the last check.
+	// +optional
+	Phase HostPhase `json:"phase,omitempty"`
+	// NodeInfo holds the facts that were last read from the host.
+	// +optional
+	NodeInfo *HostNodeInfo `json:"nodeInfo,omitempty"`
+	// LastCheck is the result of the last check or passed reset.
+	// +optional
+	LastCheck *HostCheck `json:"lastCheck,omitempty"`
+	// Conditions are Ready, HostnameUnique and Deleting.
+	// +optional
+	// +listType=map
+	// +listMapKey=type
+	// +kubebuilder:validation:MaxItems=16
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
+
+// HostCheck is the result of checking a host.
+type HostCheck struct {
+	// ID identifies the check.
+	// +kubebuilder:validation:MaxLength=128
+	ID string `json:"id"`
+	// Time at which the result was recorded.
+	Time metav1.Time `json:"time"`
+	// Inputs is a hash of the connection settings. A change repeats the check.
+	// +kubebuilder:validation:MaxLength=64
+	Inputs string `json:"inputs"`
+	// Problem is set when the check failed.
+	// +optional
+	Problem *HostProblem `json:"problem,omitempty"`
+	// Failures counts consecutive failed checks, for the backoff.
+	// +optional
+	Failures int32 `json:"failures,omitempty"`
+}
+
+// HostNodeInfo holds facts about a host.
+type HostNodeInfo struct {
+	// MachineID is the content of /etc/machine-id.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	MachineID string `json:"machineID,omitempty"`
+	// BootID changes with every boot.
+	// +optional
+	// +kubebuilder:validation:MaxLength=64
+	BootID string `json:"bootID,omitempty"`
+	// Hostname of the host. Its Node has the name of the Host instead.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	Hostname string `json:"hostname,omitempty"`
+	// Architecture is amd64 or arm64 on a supported host.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	Architecture string `json:"architecture,omitempty"`
+	// OperatingSystem is ID and VERSION_ID of os-release, such as debian-12.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	OperatingSystem string `json:"operatingSystem,omitempty"`
+	// KernelVersion is the kernel's release.
+	// +optional
+	// +kubebuilder:validation:MaxLength=128
+	KernelVersion string `json:"kernelVersion,omitempty"`
+	// CgroupVersion is 1 or 2.
+	// +optional
+	CgroupVersion int32 `json:"cgroupVersion,omitempty"`
+	// CPUs is the number of logical processors.
+	// +optional
+	CPUs int32 `json:"cpus,omitempty"`
+	// MemoryMiB is the total memory.
+	// +optional
+	MemoryMiB int64 `json:"memoryMiB,omitempty"`
+	// RootVolumeGiB is the size of the root file system.
+	// +optional
+	RootVolumeGiB int64 `json:"rootVolumeGiB,omitempty"`
+	// InternalIP is the IPv4 address of the host's Node.
+	// +optional
+	// +kubebuilder:validation:MaxLength=45
+	InternalIP string `json:"internalIP,omitempty"`
+	// Interface is the network interface that has InternalIP.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	Interface string `json:"interface,omitempty"`
+}
+
+// HostList is a list of Hosts.
+//
+// +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
+// +kubebuilder:object:root=true
+type HostList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitempty"`
+	Items           []Host `json:"items"`
+}

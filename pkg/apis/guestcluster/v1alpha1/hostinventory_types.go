@@ -1,0 +1,196 @@
+package v1alpha1
+
+import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+// HostInventory lists Linux machines that are reachable by SSH. The controller
+// keeps one Host for each entry.
+//
+// +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
+// +kubebuilder:object:root=true
+// +kubebuilder:resource:shortName=hinv,categories=guestcluster
+// +kubebuilder:subresource:status
+// +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
+// +kubebuilder:printcolumn:name="Hosts",type=integer,JSONPath=`.status.totalHosts`
+// +kubebuilder:printcolumn:name="Available",type=integer,JSONPath=`.status.availableHosts`
+// +kubebuilder:printcolumn:name="In-Use",type=integer,JSONPath=`.status.inUseHosts`
+// +kubebuilder:printcolumn:name="Unavailable",type=integer,JSONPath=`.status.unavailableHosts`
+// +kubebuilder:printcolumn:name="Quarantined",type=integer,JSONPath=`.status.quarantinedHosts`
+// +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 40",message="an inventory's name may have at most 40 characters"
+type HostInventory struct {
+	metav1.TypeMeta   `json:",inline"`
+	metav1.ObjectMeta `json:"metadata,omitempty"`
+
+	Spec   HostInventorySpec   `json:"spec"`
+	Status HostInventoryStatus `json:"status,omitempty"`
+}
+
+// HostInventorySpec lists the hosts and the settings that they share.
+type HostInventorySpec struct {
+	// CredentialsRef names a Secret with the keys sshUser, sshKey or ssh-privatekey, sshPassword and known_hosts.
+	// It needs the user, and a key or a password. The password also serves sudo.
+	CredentialsRef LocalReference `json:"credentialsRef"`
+	// KubernetesVersion is the version of clusters whose template names none.
+	// +optional
+	KubernetesVersion ReleaseVersion `json:"kubernetesVersion,omitempty"`
+	// Hosts are the machines. A host that is removed from the list is deleted after its release and reset.
+	// +optional
+	// +listType=map
+	// +listMapKey=address
+	// +listMapKey=port
+	// +kubebuilder:validation:MaxItems=1000
+	Hosts []HostEntry `json:"hosts,omitempty"`
+	// Paused stops the sync of Hosts, and new checks, allocations and resets. Clusters and runs continue.
+	// +optional
+	Paused bool `json:"paused,omitempty"`
+	// Bastion is the SSH server through which all hosts are reached.
+	// +optional
+	Bastion *Bastion `json:"bastion,omitempty"`
+	// RegenerateMachineID allows a new machine-id on a free host that shares one with another machine.
+	// A DHCP client that derives its identity from the machine-id may then get another address.
+	// +optional
+	RegenerateMachineID bool `json:"regenerateMachineID,omitempty"`
+
+	HostSoftware `json:",inline"`
+}
+
+// HostSoftware says where hosts get their software, and how the container runtime is configured.
+type HostSoftware struct {
+	// ImageRepository replaces registry.k8s.io.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9]([-.a-zA-Z0-9]*[a-zA-Z0-9])?(:[0-9]+)?(/[a-z0-9][-._a-z0-9]*)*$`
+	ImageRepository string `json:"imageRepository,omitempty"`
+	// DownloadMirror is an https URL that serves each upstream file as <mirror>/<upstream host>/<upstream path>.
+	// +optional
+	// +kubebuilder:validation:MaxLength=1024
+	// +kubebuilder:validation:Pattern=`^https://[^\s/?#@\\]+(/[^\s?#]*)?$`
+	DownloadMirror string `json:"downloadMirror,omitempty"`
+	// TrustedCA holds PEM certificates that hosts trust for the image repository and for downloads.
+	// +optional
+	// +kubebuilder:validation:MaxLength=65536
+	TrustedCA string `json:"trustedCA,omitempty"`
+	// Proxy is used for downloads and image pulls.
+	// +optional
+	Proxy *Proxy `json:"proxy,omitempty"`
+	// ContainerdConfig is a TOML drop-in for containerd's configuration, version 3.
+	// +optional
+	// +kubebuilder:validation:MaxLength=16384
+	ContainerdConfig string `json:"containerdConfig,omitempty"`
+	// ContainerdVersion replaces the default release of containerd; 2.0 or later.
+	// +optional
+	ContainerdVersion ReleaseVersion `json:"containerdVersion,omitempty"`
+	// RuncVersion replaces the default release of runc.
+	// +optional
+	RuncVersion ReleaseVersion `json:"runcVersion,omitempty"`
+	// CNIPluginsVersion replaces the default release of the CNI plugins.
+	// +optional
+	CNIPluginsVersion ReleaseVersion `json:"cniPluginsVersion,omitempty"`
+}
+
+// Proxy is an HTTP proxy. Its URLs cannot hold a user or a password.
+type Proxy struct {
+	// HTTPProxy is the proxy's URL for http.
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	// +kubebuilder:validation:Pattern=`^https?://[^\s/?#@\\]+/?$`
+	HTTPProxy string `json:"httpProxy,omitempty"`
+	// HTTPSProxy is the proxy's URL for https.
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	// +kubebuilder:validation:Pattern=`^https?://[^\s/?#@\\]+/?$`
+	HTTPSProxy string `json:"httpsProxy,omitempty"`
+	// NoProxy is a comma-separated list of domains, addresses and CIDRs that are reached directly.
+	// +optional
+	// +kubebuilder:validation:MaxLength=4096
+	// +kubebuilder:validation:Pattern=`^[-A-Za-z0-9.:/*_, \[\]]*$`
+	NoProxy string `json:"noProxy,omitempty"`
+}
+
+// ReleaseVersion is a full version such as v1.36.3. The v is optional.
+// +kubebuilder:validation:MaxLength=40
+// +kubebuilder:validation:Pattern=`^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$`
+type ReleaseVersion string
+
+// SSHAddress locates an SSH server.
+type SSHAddress struct {
+	// Address is an IPv4 address, an IPv6 address or a DNS name.
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:XValidation:rule="isIP(self) || self.matches('^[\\\\w.-]*[a-zA-Z][\\\\w.-]*$')",message="must be an IP address or a DNS name, without user, brackets or port"
+	Address string `json:"address"`
+	// Port of the SSH server.
+	// +optional
+	// +kubebuilder:default=22
+	// +kubebuilder:validation:Minimum=1
+	// +kubebuilder:validation:Maximum=65535
+	Port int32 `json:"port,omitempty"`
+}
+
+// Bastion is an SSH jump host.
+type Bastion struct {
+	SSHAddress `json:",inline"`
+	// CredentialsRef replaces the inventory's credentials for the bastion.
+	// +optional
+	CredentialsRef *LocalReference `json:"credentialsRef,omitempty"`
+}
+
+// HostSettings are the settings of one host, which the inventory copies to its Host.
+type HostSettings struct {
+	SSHAddress `json:",inline"`
+	// CredentialsRef replaces the inventory's credentials.
+	// +optional
+	CredentialsRef *LocalReference `json:"credentialsRef,omitempty"`
+	// KubernetesVersion restricts the host to clusters of this version.
+	// +optional
+	KubernetesVersion ReleaseVersion `json:"kubernetesVersion,omitempty"`
+	// Paused stops new checks, allocations and resets of the host.
+	// +optional
+	Paused bool `json:"paused,omitempty"`
+}
+
+// HostEntry is one machine of an inventory.
+type HostEntry struct {
+	HostSettings `json:",inline"`
+	// Labels are copied to the Host while it has no consumer. The prefix guestcluster.opdev.io/ is reserved.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=32
+	Labels map[string]LabelValue `json:"labels,omitempty"`
+}
+
+// HostInventoryStatus counts the inventory's Hosts.
+//
+// +structType=atomic
+type HostInventoryStatus struct {
+	// TotalHosts counts the Hosts in all phases.
+	// +optional
+	TotalHosts int32 `json:"totalHosts"`
+	// AvailableHosts counts the Hosts in phase Available.
+	// +optional
+	AvailableHosts int32 `json:"availableHosts"`
+	// InUseHosts counts the Hosts in phase InUse.
+	// +optional
+	InUseHosts int32 `json:"inUseHosts"`
+	// UnavailableHosts counts the Hosts in phase Unavailable.
+	// +optional
+	UnavailableHosts int32 `json:"unavailableHosts"`
+	// QuarantinedHosts counts the Hosts in phase Quarantined.
+	// +optional
+	QuarantinedHosts int32 `json:"quarantinedHosts"`
+	// Conditions: Ready.
+	// +optional
+	// +listType=map
+	// +listMapKey=type
+	// +kubebuilder:validation:MaxItems=16
+	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
+
+// HostInventoryList is a list of HostInventories.
+//
+// +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
+// +kubebuilder:object:root=true
+type HostInventoryList struct {
+	metav1.TypeMeta `json:",inline"`
+	metav1.ListMeta `json:"metadata,omitempty"`
+	Items           []HostInventory `json:"items"`
+}

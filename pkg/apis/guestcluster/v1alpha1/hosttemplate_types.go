@@ -1,0 +1,78 @@
+package v1alpha1
+
+// HostTemplate describes a cluster that kubeadm installs on SSH hosts.
+type HostTemplate struct {
+	// InventoryRef names a HostInventory in the same namespace.
+	InventoryRef LocalReference `json:"inventoryRef"`
+	// KubernetesVersion of the cluster; default is the inventory's.
+	// +optional
+	KubernetesVersion ReleaseVersion `json:"kubernetesVersion,omitempty"`
+	// ControlPlane selects the control-plane host; default is any one host.
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.replicas == 1",message="controlPlane.replicas must be 1"
+	ControlPlane *HostGroup `json:"controlPlane,omitempty"`
+	// Workers selects the worker hosts. Without workers, pods run on the control plane.
+	// +optional
+	Workers *HostGroup `json:"workers,omitempty"`
+	// PodCIDR is the pod network; default 10.244.0.0/16.
+	// +optional
+	// +kubebuilder:validation:MaxLength=43
+	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && !self.contains(':')",message="must be an IPv4 CIDR such as 10.244.0.0/16"
+	PodCIDR string `json:"podCIDR,omitempty"`
+	// ServiceCIDR is the Service network; default 10.96.0.0/12.
+	// +optional
+	// +kubebuilder:validation:MaxLength=43
+	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && !self.contains(':')",message="must be an IPv4 CIDR such as 10.96.0.0/12"
+	ServiceCIDR string `json:"serviceCIDR,omitempty"`
+	// CNI is the pod network; default Bridge.
+	// +optional
+	CNI HostCNI `json:"cni,omitempty"`
+	// ManifestsRef names a ConfigMap whose values are applied to the cluster, in the order of their keys.
+	// +optional
+	ManifestsRef *LocalReference `json:"manifestsRef,omitempty"`
+	// KubeadmPatches holds YAML documents. Each is a JSON merge patch for the configuration that its field kind names:
+	// InitConfiguration, JoinConfiguration, ClusterConfiguration, KubeletConfiguration or KubeProxyConfiguration.
+	// +optional
+	// +kubebuilder:validation:MaxLength=16384
+	KubeadmPatches string `json:"kubeadmPatches,omitempty"`
+	// ControlPlaneEndpoint is the host[:port] at which nodes reach the API server; default is the control plane's address.
+	// +optional
+	// +kubebuilder:validation:MaxLength=259
+	// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9]([-.a-zA-Z0-9]*[a-zA-Z0-9])?(:[0-9]{1,5})?$`
+	ControlPlaneEndpoint string `json:"controlPlaneEndpoint,omitempty"`
+}
+
+// HostCNI selects the pod network.
+// +kubebuilder:validation:Enum=Bridge;None
+type HostCNI string
+
+const (
+	// HostCNIBridge uses a bridge on each host and routes between them. The hosts must share a subnet.
+	HostCNIBridge HostCNI = "Bridge"
+	// HostCNINone leaves the pod network to the template's manifests.
+	HostCNINone HostCNI = "None"
+)
+
+// HostGroup selects the hosts of one role.
+type HostGroup struct {
+	// Replicas is the number of hosts; default 1.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=999
+	Replicas *int32 `json:"replicas,omitempty"`
+	// HostSelector selects Hosts by label; default is all of the inventory.
+	// +optional
+	HostSelector *HostSelector `json:"hostSelector,omitempty"`
+}
+
+// HostSelector is a label selector over Hosts.
+type HostSelector struct {
+	// MatchLabels must all be present.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	MatchLabels map[string]LabelValue `json:"matchLabels,omitempty"`
+	// MatchExpressions must all hold.
+	// +optional
+	// +kubebuilder:validation:MaxItems=16
+	MatchExpressions []NamespaceRequirement `json:"matchExpressions,omitempty"`
+}
