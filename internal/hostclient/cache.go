@@ -1,0 +1,109 @@
+package hostclient
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/fields"
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/tools/cache"
+	"knative.dev/pkg/controller"
+	"knative.dev/pkg/injection"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/client/injection/client"
+	"opdev.io/guestcluster/pkg/plan"
+)
+
+// Client is the API with shared informers. Cached objects must not be changed.
+type Client struct {
+	API
+	HostInformer, InventoryInformer cache.SharedIndexInformer
+}
+
+type contextKey struct{}
+
+// From returns the injected Client, or nil in a context without one.
+func From(ctx context.Context) *Client {
+	c, _ := ctx.Value(contextKey{}).(*Client)
+	return c
+}
+
+func init() {
+	injection.Default.RegisterFilteredInformers(func(ctx context.Context) (context.Context, []controller.Informer) {
+		c := &Client{API: NewAPI(client.Get(ctx))}
+		informer := func(resource string, example runtime.Object, indexers cache.Indexers) cache.SharedIndexInformer {
+			source := cache.NewListWatchFromClient(c.rest, resource, injection.GetNamespaceScope(ctx), fields.Everything())
+			return cache.NewSharedIndexInformer(source, example, controller.GetResyncPeriod(ctx), indexers)
+		}
+		c.HostInformer = informer("hosts", &v1alpha1.Host{}, cache.Indexers{hostIndex: hostKeys})
+		c.InventoryInformer = informer("hostinventories", &v1alpha1.HostInventory{}, cache.Indexers{})
+		return context.WithValue(ctx, contextKey{}, c), []controller.Informer{c.HostInformer, c.InventoryInformer}
+	})
+}
+
+const hostIndex = "host"
+
+func hostKeys(obj any) ([]string, error) {
+	h := obj.(*v1alpha1.Host)
+	keys := []string{"inventory/" + h.Namespace + "/" + h.Spec.InventoryRef.Name}
+	if h.Spec.MachineID != "" {
+		keys = append(keys, "machine/"+h.Spec.MachineID)
+	}
+	if key := hostnameKey(h); key != "" {
+		keys = append(keys, key)
+	}
+	return keys, nil
+}
+
+func hostnameKey(h *v1alpha1.Host) string {
+	if h.Status.NodeInfo == nil || h.Status.NodeInfo.Hostname == "" {
+		return ""
+	}
+	return "hostname/" + h.Namespace + "/" + h.Spec.InventoryRef.Name + "/" + h.Status.NodeInfo.Hostname
+}
+
+// indexed returns the Hosts under a key by namespace and name, without except.
+func (c *Client) indexed(key string, except *v1alpha1.Host) []*v1alpha1.Host {
+	found, _ := c.HostInformer.GetIndexer().ByIndex(hostIndex, key) // fails for an unknown index only
+	hosts := make([]*v1alpha1.Host, 0, len(found))
+	for _, obj := range found {
+		if h := obj.(*v1alpha1.Host); except == nil || h.UID != except.UID {
+			hosts = append(hosts, h)
+		}
+	}
+	slices.SortFunc(hosts, func(a, b *v1alpha1.Host) int {
+		return cmp.Or(cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))
+	})
+	return hosts
+}
+
+// Host returns a cached Host, or nil.
+func (c *Client) Host(namespace, name string) *v1alpha1.Host {
+	obj, _, _ := c.HostInformer.GetStore().GetByKey(namespace + "/" + name)
+	h, _ := obj.(*v1alpha1.Host)
+	return h
+}
+
+// Inventory returns a cached HostInventory, or nil.
+func (c *Client) Inventory(namespace, name string) *v1alpha1.HostInventory {
+	obj, _, _ := c.InventoryInformer.GetStore().GetByKey(namespace + "/" + name)
+	inventory, _ := obj.(*v1alpha1.HostInventory)
+	return inventory
+}
+
+// HostsOf returns the cached Hosts that refer to an inventory, by name.
+func (c *Client) HostsOf(namespace, inventory string) []*v1alpha1.Host {
+	return c.indexed("inventory/"+namespace+"/"+inventory, nil)
+}
+
+// SameHostname returns the other cached Hosts of the inventory with h's hostname.
+func (c *Client) SameHostname(h *v1alpha1.Host) []*v1alpha1.Host {
+	return c.indexed(hostnameKey(h), h)
+}
+
+// Facts returns what the caches know about a Host of an inventory, which may be nil.
+func (c *Client) Facts(inventory *v1alpha1.HostInventory, h *v1alpha1.Host) plan.HostFacts {
+	return plan.HostFacts{Host: h, Inventory: inventory, SameMachineID: c.indexed("machine/"+h.Spec.MachineID, h)}
+}

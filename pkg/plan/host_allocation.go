@@ -1,0 +1,153 @@
+package plan
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	"k8s.io/apimachinery/pkg/types"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// starvationAge is how long a request waits before it holds back matching hosts.
+const starvationAge = 10 * time.Minute
+
+// HostAllocation is the next step in allocating an inventory's hosts.
+type HostAllocation struct {
+	// RollBack lists hosts whose reservation ends. None has a claim.
+	RollBack []*v1alpha1.Host
+	Grants   []HostGrant
+}
+
+// HostGrant advances one consumer. It has either Reserve or Claim.
+type HostGrant struct {
+	// Consumer has no role.
+	Consumer v1alpha1.HostConsumer
+	// Reserve completes the consumer's set of hosts.
+	Reserve []HostReservation
+	// Claim lists the unclaimed hosts of a complete set.
+	Claim []*v1alpha1.Host
+}
+
+// HostReservation is a free host and the role that it gets.
+type HostReservation struct {
+	Host *v1alpha1.Host
+	Role v1alpha1.HostRole
+}
+
+// AllocateHosts gives each instance all its hosts or none (invariant 17). A set
+// is claimed only when it is observed complete, so a stale cache can cause a
+// surplus reservation but no surplus claim.
+func AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance, now time.Time) HostAllocation {
+	held := make(map[types.UID][]*v1alpha1.Host)
+	free := make([]*v1alpha1.Host, 0, len(hosts))
+	for _, h := range hosts {
+		if ref := h.Spec.ConsumerRef; ref != nil {
+			held[ref.UID] = append(held[ref.UID], h)
+		} else if allocatable(h) && !inventory.Spec.Paused && inventory.DeletionTimestamp == nil {
+			free = append(free, h)
+		}
+	}
+	slices.SortFunc(free, byHostName)
+	supply := newHostSupply(free)
+
+	var next HostAllocation
+	var waiting []*hostRequest
+	for _, r := range hostRequests(inventory, instances) {
+		if own := held[r.consumer.UID]; len(own) == 0 {
+			waiting = append(waiting, r)
+		} else if next.complete(r, own, supply) {
+			delete(held, r.consumer.UID)
+		}
+	}
+	for _, own := range held {
+		next.RollBack = append(next.RollBack, unclaimedHosts(own)...)
+	}
+	if len(next.RollBack) > 0 {
+		// New requests compete once these hosts are free again.
+		slices.SortFunc(next.RollBack, byHostName)
+		return next
+	}
+	starved := starvedRequest(waiting, hosts, now)
+	if starved != nil && !next.reserve(starved, starved.needs, supply) {
+		supply.withhold(starved.needs)
+	}
+	for _, r := range waiting {
+		if r != starved {
+			next.reserve(r, r.needs, supply)
+		}
+	}
+	return next
+}
+
+// complete advances a request that holds hosts, and says whether it keeps them.
+func (a *HostAllocation) complete(r *hostRequest, held []*v1alpha1.Host, supply *hostSupply) bool {
+	open := r.remaining(held)
+	if len(open) > 0 {
+		return !slices.ContainsFunc(open, func(n hostNeed) bool { return n.count < 0 }) && a.reserve(r, open, supply)
+	}
+	if hosts := unclaimedHosts(held); len(hosts) > 0 {
+		slices.SortFunc(hosts, byHostName)
+		a.Grants = append(a.Grants, HostGrant{Consumer: r.consumer, Claim: hosts})
+	}
+	return true
+}
+
+func (a *HostAllocation) reserve(r *hostRequest, needs []hostNeed, supply *hostSupply) bool {
+	found := supply.take(needs)
+	if found != nil {
+		a.Grants = append(a.Grants, HostGrant{Consumer: r.consumer, Reserve: found})
+	}
+	return found != nil
+}
+
+func unclaimedHosts(hosts []*v1alpha1.Host) []*v1alpha1.Host {
+	return slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool { return h.Spec.Claim != nil })
+}
+
+// hostRequests returns the requests by priority, then name.
+func hostRequests(inventory *v1alpha1.HostInventory, instances []*v1alpha1.ClusterInstance) []*hostRequest {
+	var requests []*hostRequest
+	for _, i := range instances {
+		if !WantsHosts(i) {
+			continue
+		}
+		if r, err := newHostRequest(i.Spec.Template.Host, inventory); err == nil {
+			r.consumer, r.since = v1alpha1.HostConsumer{Kind: "ClusterInstance", Name: i.Name, UID: i.UID}, i.CreationTimestamp.Time
+			requests = append(requests, &r)
+		}
+	}
+	slices.SortFunc(requests, func(a, b *hostRequest) int {
+		return cmp.Or(b.priority-a.priority, cmp.Compare(a.consumer.Name, b.consumer.Name))
+	})
+	return requests
+}
+
+// starvedRequest is the oldest request past starvationAge that the healthy hosts could satisfy.
+func starvedRequest(waiting []*hostRequest, hosts []*v1alpha1.Host, now time.Time) *hostRequest {
+	old := slices.DeleteFunc(slices.Clone(waiting), func(r *hostRequest) bool { return now.Sub(r.since) < starvationAge })
+	if len(old) == 0 {
+		return nil
+	}
+	slices.SortStableFunc(old, func(a, b *hostRequest) int { return a.since.Compare(b.since) })
+	healthy := newHostSupply(slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool {
+		return h.Spec.Paused || h.DeletionTimestamp != nil || h.Status.Phase == v1alpha1.HostUnavailable || h.Status.Phase == v1alpha1.HostQuarantined
+	}))
+	for _, r := range old {
+		if healthy.take(r.needs) != nil {
+			return r
+		}
+	}
+	return nil
+}
+
+// allocatable requires a phase that was derived from the current spec and check.
+func allocatable(h *v1alpha1.Host) bool {
+	ready, check := meta.FindStatusCondition(h.Status.Conditions, v1alpha1.ConditionReady), h.Status.LastCheck
+	return h.Status.Phase == v1alpha1.HostAvailable && ready != nil && ready.ObservedGeneration == h.Generation &&
+		check != nil && check.Problem == nil && hostIsFree(h) && !h.Spec.Paused && h.DeletionTimestamp == nil
+}
+
+func hostIsFree(h *v1alpha1.Host) bool { return h.Spec.ConsumerRef == nil && h.Spec.Claim == nil }

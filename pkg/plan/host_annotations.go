@@ -1,0 +1,128 @@
+package plan
+
+import (
+	"crypto/sha256"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"strings"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// HostAction is the effect of one annotation.
+type HostAction struct {
+	Annotation string
+	// Host is a copy without the annotation, with the changes to its spec.
+	Host *v1alpha1.Host
+	// Recheck discards the last check.
+	Recheck bool
+	// Refused says why the annotation changes nothing.
+	Refused error
+}
+
+// Action applies the first of an administrator's annotations; nil if the Host has none.
+func (f HostFacts) Action() *HostAction {
+	for _, key := range []string{guestcluster.AcceptHostKeyAnnotation, guestcluster.RecheckAnnotation,
+		guestcluster.AcceptStateAnnotation, guestcluster.ForceResetAnnotation, guestcluster.RetryResetAnnotation} {
+		value, ok := f.Host.Annotations[key]
+		if !ok {
+			continue
+		}
+		a := &HostAction{Annotation: key, Host: f.Host.DeepCopy()}
+		delete(a.Host.Annotations, key)
+		switch value = strings.TrimSpace(value); key {
+		case guestcluster.RecheckAnnotation:
+			if a.Recheck = hostIsFree(f.Host); !a.Recheck {
+				a.Refused = fmt.Errorf("the host is %s, and only free hosts are checked", f.State().Phase)
+			}
+		case guestcluster.AcceptHostKeyAnnotation:
+			a.Refused = f.acceptKey(a.Host, value)
+		default:
+			a.Refused = f.requestReset(a.Host, key, value)
+		}
+		return a
+	}
+	return nil
+}
+
+// problem is what the last run reported, if it is the cause of the current state.
+func (f HostFacts) problem() v1alpha1.HostProblem {
+	var p *v1alpha1.HostProblem
+	if reset := f.Host.Spec.Reset; reset != nil {
+		p = reset.Failure
+	} else if check := f.Host.Status.LastCheck; check != nil {
+		p = check.Problem
+	}
+	if p == nil || p.Reason != f.State().Reason {
+		return v1alpha1.HostProblem{}
+	}
+	return *p
+}
+
+func (f HostFacts) acceptKey(h *v1alpha1.Host, fingerprint string) error {
+	p := f.problem()
+	switch presented := keyFingerprint(p.PresentedKey); {
+	case presented == "":
+		return errors.New("the host reports no changed key")
+	case presented != fingerprint:
+		return fmt.Errorf("the value is not the fingerprint of the presented key, %s", presented)
+	case p.Bastion:
+		h.Spec.BastionHostKey = p.PresentedKey
+	default:
+		h.Spec.HostKey = p.PresentedKey
+	}
+	if h.Spec.Reset != nil {
+		h.RequestReset(h.Spec.Reset.Mode)
+	}
+	return nil
+}
+
+func (f HostFacts) requestReset(h *v1alpha1.Host, annotation, machineID string) error {
+	state, found := f.State(), f.problem().Claim
+	switch {
+	case machineID == "" || machineID != h.Spec.MachineID:
+		return fmt.Errorf("the value is not the host's machine-id, %q", h.Spec.MachineID)
+	case state.Phase != v1alpha1.HostQuarantined && found == nil:
+		return fmt.Errorf("the host is %s (%s); it must be Quarantined, or occupied by an earlier Guestcluster claim", state.Phase, state.Reason)
+	case annotation == guestcluster.RetryResetAnnotation:
+		if h.Spec.Reset == nil || state.Reason == v1alpha1.ReasonConsumerLost {
+			return fmt.Errorf("no consumer released this host; %s destroys its cluster", guestcluster.ForceResetAnnotation)
+		}
+		mode := v1alpha1.HostResetNormal
+		if h.Spec.Reset.Mode == v1alpha1.HostResetForce {
+			mode = v1alpha1.HostResetForce
+		}
+		h.RequestReset(mode)
+		return nil
+	}
+	if found != nil {
+		for _, other := range f.SameMachineID {
+			if other.Spec.Claim != nil && *other.Spec.Claim == *found {
+				return fmt.Errorf("the claim on the machine belongs to Host %s/%s", other.Namespace, other.Name)
+			}
+		}
+		h.Spec.Claim = found
+	}
+	if annotation == guestcluster.ForceResetAnnotation {
+		h.RequestReset(v1alpha1.HostResetForce)
+	} else {
+		h.RequestReset(v1alpha1.HostResetAcceptState)
+	}
+	return nil
+}
+
+// keyFingerprint is what ssh-keygen -l prints for a key in authorized_keys format; empty for other text.
+func keyFingerprint(key string) string {
+	fields := strings.Fields(key)
+	if len(fields) < 2 {
+		return ""
+	}
+	blob, err := base64.StdEncoding.DecodeString(fields[1])
+	if err != nil {
+		return ""
+	}
+	sum := sha256.Sum256(blob)
+	return "SHA256:" + base64.RawStdEncoding.EncodeToString(sum[:])
+}

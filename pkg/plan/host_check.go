@@ -1,0 +1,126 @@
+package plan
+
+import (
+	"cmp"
+	"crypto/sha256"
+	"fmt"
+	"strconv"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const (
+	firstCheckBackoff = 15 * time.Second
+	// checkInterval is the longest backoff, and the interval for Available hosts.
+	checkInterval = 10 * time.Minute
+)
+
+// checkInputs hashes the settings whose change invalidates a check.
+func (f HostFacts) checkInputs() string {
+	t := hostjob.NewTarget(f.Inventory, f.Host)
+	sum := sha256.Sum256(fmt.Appendf(nil, "%v %v %v", t.Server, t.Bastion, f.Inventory.Spec.RegenerateMachineID))
+	return fmt.Sprintf("%x", sum[:8])
+}
+
+func (f HostFacts) checked() bool {
+	check := f.Host.Status.LastCheck
+	return check != nil && check.Inputs == f.checkInputs()
+}
+
+// NextCheck says how long it is until the host's next check, zero or less if it is due.
+// It returns false for a host that must not be checked.
+func (f HostFacts) NextCheck(now time.Time) (time.Duration, bool) {
+	h := f.Host
+	if !hostIsFree(h) || f.paused() || h.DeletionTimestamp != nil || !metav1.IsControlledBy(h, f.Inventory) {
+		return 0, false
+	}
+	if !f.checked() {
+		return 0, true
+	}
+	check, wait := h.Status.LastCheck, checkInterval
+	if check.Problem != nil || f.Duplicate() != nil {
+		wait = min(firstCheckBackoff<<min(max(check.Failures-1, 0), 10), checkInterval)
+	}
+	return check.Time.Add(wait).Sub(now), true
+}
+
+// CheckTarget describes the host for a check run. Its Revision changes with the
+// credentials or the bastion, when a result is recorded, and while the host is in use.
+func (f HostFacts) CheckTarget() hostjob.CheckTarget {
+	unpinned := HostFacts{Host: f.Host.DeepCopy(), Inventory: f.Inventory}
+	unpinned.Host.Spec.HostKey, unpinned.Host.Spec.BastionHostKey = "", ""
+	last := cmp.Or(f.Host.Status.LastCheck, &v1alpha1.HostCheck{})
+	return hostjob.CheckTarget{
+		Target:              hostjob.NewTarget(f.Inventory, f.Host),
+		Revision:            fmt.Sprintf("%s/%s/%s/%t", f.Host.UID, last.ID, unpinned.checkInputs(), hostIsFree(f.Host)),
+		RegenerateMachineID: f.Inventory.Spec.RegenerateMachineID && f.State().Reason == v1alpha1.ReasonDuplicateMachineID,
+	}
+}
+
+// Record returns a copy of the Host with a report's keys, facts and result.
+func (f HostFacts) Record(report hostjob.Report, now time.Time) *v1alpha1.Host {
+	h := f.Host.DeepCopy()
+	f.Host = h
+	h.Spec.HostKey = cmp.Or(report.HostKey, h.Spec.HostKey)
+	h.Spec.BastionHostKey = cmp.Or(report.BastionHostKey, h.Spec.BastionHostKey)
+	if info := report.NodeInfo; info != nil {
+		h.Spec.MachineID, h.Status.NodeInfo = info.MachineID, info
+		setFactLabels(h, info)
+	}
+	check := &v1alpha1.HostCheck{ID: report.ID, Time: metav1.NewTime(now), Inputs: f.checkInputs(), Problem: report.Problem}
+	if report.Problem != nil || f.Duplicate() != nil {
+		check.Failures = 1
+		if f.checked() {
+			check.Failures += h.Status.LastCheck.Failures
+		}
+	}
+	h.Status.LastCheck = check
+	return h
+}
+
+// setFactLabels omits facts that are no valid label value.
+func setFactLabels(h *v1alpha1.Host, info *v1alpha1.HostNodeInfo) {
+	for name, value := range map[string]string{
+		"architecture":     info.Architecture,
+		"operating-system": info.OperatingSystem,
+		"hostname":         info.Hostname,
+		"interface":        info.Interface,
+		"cpus":             strconv.Itoa(int(info.CPUs)),
+		"memory-gib":       strconv.FormatInt((info.MemoryMiB+1023)/1024, 10),
+		"root-volume-gib":  strconv.FormatInt(info.RootVolumeGiB, 10),
+	} {
+		key := guestcluster.GroupName + "/" + name
+		delete(h.Labels, key)
+		if value != "" && len(validation.IsValidLabelValue(value)) == 0 {
+			metav1.SetMetaDataLabel(&h.ObjectMeta, key, value)
+		}
+	}
+}
+
+// maxResetAttempts bounds the runs of one reset that end without a report.
+const maxResetAttempts = 3
+
+// EndReset returns a copy of the Host after its reset run ended. Only a report
+// without a problem removes the claim (invariant 15). Without a report, cause
+// says why; the run is repeated unless it timed out.
+func (f HostFacts) EndReset(report *hostjob.Report, cause string, timedOut bool, now time.Time) *v1alpha1.Host {
+	h := f.Host.DeepCopy()
+	switch reset := h.Spec.Reset; {
+	case report != nil && report.Problem == nil:
+		h = f.Record(*report, now)
+		h.Spec.Claim, h.Spec.Reset = nil, nil
+	case report != nil:
+		reset.Failure = report.Problem
+	case timedOut || reset.Attempt+1 >= maxResetAttempts:
+		reset.Failure = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonResetFailed, Message: cause}
+	default:
+		reset.Attempt++
+	}
+	return h
+}

@@ -1,0 +1,96 @@
+package plan
+
+import "opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+
+// hostSupply is a set of hosts from which requests are served. Requests with
+// equal selectors share a candidate list, so a pool's requests scan the hosts once.
+type hostSupply struct {
+	hosts      []*v1alpha1.Host
+	taken      []bool
+	candidates map[string][]int
+}
+
+func newHostSupply(hosts []*v1alpha1.Host) *hostSupply {
+	return &hostSupply{hosts: hosts, taken: make([]bool, len(hosts)), candidates: map[string][]int{}}
+}
+
+// candidatesFor returns the indexes of matching hosts. Any but the first may be taken.
+func (s *hostSupply) candidatesFor(need hostNeed) []int {
+	key := need.version + " " + need.selector.String()
+	list, known := s.candidates[key]
+	if !known {
+		for n, h := range s.hosts {
+			if need.matches(h) {
+				list = append(list, n)
+			}
+		}
+	}
+	for len(list) > 0 && s.taken[list[0]] {
+		list = list[1:]
+	}
+	s.candidates[key] = list
+	return list
+}
+
+// withhold removes every host that matches one of the needs.
+func (s *hostSupply) withhold(needs []hostNeed) {
+	for _, need := range needs {
+		for _, n := range s.candidatesFor(need) {
+			s.taken[n] = true
+		}
+	}
+}
+
+// take removes and returns distinct hosts for all needs, or nil if no such set exists.
+func (s *hostSupply) take(needs []hostNeed) []HostReservation {
+	m := hostMatching{supply: s, needs: needs, chosen: make([][]int, len(needs))}
+	for _, need := range needs {
+		m.untried = append(m.untried, s.candidatesFor(need))
+	}
+	complete := true
+	for n, need := range needs {
+		for complete && len(m.chosen[n]) < need.count {
+			complete = m.augment(n, make([]bool, len(needs)))
+		}
+	}
+	var found []HostReservation
+	for n, chosen := range m.chosen {
+		for _, host := range chosen {
+			if s.taken[host] = complete; complete {
+				found = append(found, HostReservation{Host: s.hosts[host], Role: needs[n].role})
+			}
+		}
+	}
+	return found
+}
+
+// hostMatching is a bipartite matching between needs and hosts.
+type hostMatching struct {
+	supply          *hostSupply
+	needs           []hostNeed
+	untried, chosen [][]int
+}
+
+// augment finds one more host for a need: a free one, or one that another need can replace.
+func (m *hostMatching) augment(need int, visited []bool) bool {
+	visited[need] = true
+	for len(m.untried[need]) > 0 {
+		host := m.untried[need][0]
+		m.untried[need] = m.untried[need][1:]
+		if !m.supply.taken[host] {
+			m.supply.taken[host] = true
+			m.chosen[need] = append(m.chosen[need], host)
+			return true
+		}
+	}
+	for other := range m.needs {
+		for at, host := range m.chosen[other] {
+			if !visited[other] && m.needs[need].matches(m.supply.hosts[host]) && m.augment(other, visited) {
+				m.chosen[other] = append(m.chosen[other][:at], m.chosen[other][at+1:]...)
+				m.chosen[need] = append(m.chosen[need], host)
+				return true
+			}
+		}
+	}
+	return false
+}

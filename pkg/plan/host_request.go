@@ -1,0 +1,144 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// hostRequest is what one consumer needs from an inventory.
+type hostRequest struct {
+	consumer v1alpha1.HostConsumer
+	since    time.Time
+	priority int
+	needs    []hostNeed
+}
+
+// hostNeed is a number of hosts for one role.
+type hostNeed struct {
+	role     v1alpha1.HostRole
+	count    int
+	selector labels.Selector
+	version  string
+}
+
+func (n hostNeed) matches(h *v1alpha1.Host) bool {
+	pin := h.Spec.KubernetesVersion.Tag()
+	return (pin == "" || pin == n.version) && n.selector.Matches(labels.Set(h.Labels))
+}
+
+// HostVersion is the Kubernetes version of a template's clusters, with a leading v; empty if there is none.
+func HostVersion(t *v1alpha1.HostTemplate, inventory *v1alpha1.HostInventory) v1alpha1.ReleaseVersion {
+	return v1alpha1.ReleaseVersion(cmp.Or(t.KubernetesVersion, inventory.Spec.KubernetesVersion).Tag())
+}
+
+// HostTemplateProblem says why no hosts can be allocated for a template; empty if they can.
+func HostTemplateProblem(t *v1alpha1.HostTemplate, inventory *v1alpha1.HostInventory) string {
+	if HostVersion(t, inventory) == "" {
+		return fmt.Sprintf("no Kubernetes version: set template.host.kubernetesVersion, or spec.kubernetesVersion of HostInventory %s", inventory.Name)
+	}
+	if _, err := newHostRequest(t, inventory); err != nil {
+		return err.Error()
+	}
+	return ""
+}
+
+func newHostRequest(t *v1alpha1.HostTemplate, inventory *v1alpha1.HostInventory) (hostRequest, error) {
+	var r hostRequest
+	version := string(HostVersion(t, inventory))
+	if err := r.add(v1alpha1.HostRoleControlPlane, cmp.Or(t.ControlPlane, &v1alpha1.HostGroup{}), version); err != nil {
+		return r, fmt.Errorf("template.host.controlPlane.hostSelector is invalid: %w", err)
+	}
+	if err := r.add(v1alpha1.HostRoleWorker, t.Workers, version); err != nil {
+		return r, fmt.Errorf("template.host.workers.hostSelector is invalid: %w", err)
+	}
+	return r, nil
+}
+
+func (r *hostRequest) add(role v1alpha1.HostRole, group *v1alpha1.HostGroup, version string) error {
+	if group == nil {
+		return nil
+	}
+	given := cmp.Or(group.HostSelector, &v1alpha1.HostSelector{})
+	selector, err := namespaceSelector((*v1alpha1.NamespaceSelector)(given))
+	if count := int(*cmp.Or(group.Replicas, new(int32(1)))); err == nil && count > 0 {
+		r.needs = append(r.needs, hostNeed{role: role, count: count, selector: selector, version: version})
+		r.priority += 10*len(given.MatchExpressions) + len(given.MatchLabels)
+	}
+	return err
+}
+
+// remaining returns the needs that held hosts leave open. A negative count is a surplus.
+func (r *hostRequest) remaining(held []*v1alpha1.Host) []hostNeed {
+	needs := slices.Clone(r.needs)
+	for n := range needs {
+		for _, h := range held {
+			if h.Spec.ConsumerRef.Role == needs[n].role {
+				needs[n].count--
+			}
+		}
+	}
+	return slices.DeleteFunc(needs, func(n hostNeed) bool { return n.count == 0 })
+}
+
+// WantsHosts says whether hosts may be allocated to an instance. The finalizer
+// guarantees that it releases them.
+func WantsHosts(i *v1alpha1.ClusterInstance) bool {
+	return i.Spec.Template.Host != nil && i.DeletionTimestamp == nil && !i.IsFailed() &&
+		i.Status.APIEndpoint != "" && i.Status.Run == nil && slices.Contains(i.Finalizers, guestcluster.InstanceFinalizer)
+}
+
+// HostsOf returns an instance's hosts among those of its inventory, the control
+// plane first. Until all are claimed it returns none, and says what is missing.
+func HostsOf(i *v1alpha1.ClusterInstance, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) (own []*v1alpha1.Host, waiting string) {
+	request, err := newHostRequest(i.Spec.Template.Host, inventory)
+	if err != nil {
+		return nil, err.Error()
+	}
+	for _, h := range hosts {
+		if ref := h.Spec.ConsumerRef; ref != nil && ref.UID == i.UID && h.Spec.Claim != nil {
+			own = append(own, h)
+		}
+	}
+	if len(request.remaining(own)) == 0 {
+		slices.SortFunc(own, func(a, b *v1alpha1.Host) int {
+			return cmp.Or(cmp.Compare(a.Spec.ConsumerRef.Role, b.Spec.ConsumerRef.Role), byHostName(a, b))
+		})
+		return own, ""
+	}
+	if inventory.Spec.Paused {
+		return nil, fmt.Sprintf("HostInventory %s is paused", inventory.Name)
+	}
+	var parts []string
+	for _, need := range request.needs {
+		parts = append(parts, need.describe(hosts))
+	}
+	return nil, fmt.Sprintf("waiting for hosts of HostInventory %s: %s; see kubectl get chost -n %s", inventory.Name, strings.Join(parts, ", "), i.Namespace)
+}
+
+func (n hostNeed) describe(hosts []*v1alpha1.Host) string {
+	counts := map[v1alpha1.HostPhase]int{}
+	for _, h := range hosts {
+		if n.matches(h) {
+			counts[cmp.Or(h.Status.Phase, v1alpha1.HostChecking)]++
+		}
+	}
+	if len(counts) == 0 {
+		return fmt.Sprintf("%s needs %d (no host matches selector %q and version %s)", n.role, n.count, n.selector, n.version)
+	}
+	var parts []string
+	for phase, count := range counts {
+		parts = append(parts, fmt.Sprintf("%d %s", count, phase))
+	}
+	slices.Sort(parts)
+	return fmt.Sprintf("%s needs %d (matching: %s)", n.role, n.count, strings.Join(parts, ", "))
+}
+
+func byHostName(a, b *v1alpha1.Host) int { return strings.Compare(a.Name, b.Name) }

@@ -1,0 +1,134 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// HostFacts is what a Host's state is derived from.
+type HostFacts struct {
+	Host *v1alpha1.Host
+	// Inventory is nil when it does not exist.
+	Inventory *v1alpha1.HostInventory
+	// SameMachineID lists the other Hosts with this machine-id, in all namespaces.
+	SameMachineID []*v1alpha1.Host
+	// ConsumerGone is true when a live read found no consumer with the UID of consumerRef.
+	ConsumerGone bool
+}
+
+// HostState is a Host's phase with its cause.
+type HostState struct {
+	Phase   v1alpha1.HostPhase
+	Reason  v1alpha1.Reason
+	Message string
+}
+
+// State derives the Host's phase. A reset may run only for ReasonHostResetting.
+func (f HostFacts) State() HostState {
+	h := f.Host
+	ref, reset := h.Spec.ConsumerRef, h.Spec.Reset
+	switch {
+	case hostIsFree(h):
+		return f.freeState()
+	case ref != nil && (h.Spec.Claim == nil || !f.ConsumerGone):
+		return HostState{v1alpha1.HostInUse, v1alpha1.ReasonHostInUse, fmt.Sprintf("%s of %s %s", ref.Role, ref.Kind, ref.Name)}
+	case reset == nil || reset.HostUID != h.UID:
+		return HostState{v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost,
+			"the consumer disappeared without releasing the host, or the Host was restored; its cluster may still be in use. To destroy it: " +
+				annotateHost(h, guestcluster.ForceResetAnnotation, h.Spec.MachineID)}
+	case reset.Failure != nil:
+		return HostState{v1alpha1.HostQuarantined, reset.Failure.Reason, withRemedy(h, reset.Failure)}
+	case f.Inventory == nil:
+		return f.inventoryMissing(v1alpha1.HostQuarantined)
+	case f.paused() && h.DeletionTimestamp == nil:
+		return HostState{v1alpha1.HostResetting, v1alpha1.ReasonHostPaused, "the reset waits while the host or its inventory is paused"}
+	}
+	return HostState{v1alpha1.HostResetting, v1alpha1.ReasonHostResetting, "the host is being reset"}
+}
+
+func (f HostFacts) freeState() HostState {
+	h, check := f.Host, f.Host.Status.LastCheck
+	switch {
+	case f.Inventory == nil:
+		return f.inventoryMissing(v1alpha1.HostUnavailable)
+	case f.paused():
+		return HostState{v1alpha1.HostUnavailable, v1alpha1.ReasonHostPaused, "the host or its inventory is paused"}
+	case !metav1.IsControlledBy(h, f.Inventory):
+		return HostState{v1alpha1.HostUnavailable, v1alpha1.ReasonForeignObject,
+			fmt.Sprintf("HostInventory %s does not own this Host: list the address there and delete this object", f.Inventory.Name)}
+	case !f.checked():
+		return HostState{v1alpha1.HostChecking, v1alpha1.ReasonHostChecking, "waiting for a check; HostInventory " + f.Inventory.Name + " reports what delays it"}
+	}
+	problem := check.Problem
+	if problem == nil || problem.Reason == v1alpha1.ReasonHostOccupied {
+		problem = cmp.Or(f.Duplicate(), problem)
+	}
+	if problem != nil {
+		return HostState{v1alpha1.HostUnavailable, problem.Reason, withRemedy(h, problem)}
+	}
+	return HostState{v1alpha1.HostAvailable, v1alpha1.ReasonHostAvailable, "the host passed its last check"}
+}
+
+func (f HostFacts) paused() bool { return f.Host.Spec.Paused || f.Inventory.Spec.Paused }
+
+func (f HostFacts) inventoryMissing(phase v1alpha1.HostPhase) HostState {
+	return HostState{phase, v1alpha1.ReasonInventoryNotFound,
+		fmt.Sprintf("HostInventory %s does not exist: create it, or delete this Host", f.Host.Spec.InventoryRef.Name)}
+}
+
+// Duplicate says why a free Host yields to another with its machine-id: that
+// one is in use, or older. It returns nil if there is no such Host.
+func (f HostFacts) Duplicate() *v1alpha1.HostProblem {
+	if !hostIsFree(f.Host) {
+		return nil
+	}
+	var clone *v1alpha1.HostProblem
+	for _, other := range f.SameMachineID {
+		age := cmp.Or(other.CreationTimestamp.Compare(f.Host.CreationTimestamp.Time), cmp.Compare(other.Namespace, f.Host.Namespace), byHostName(other, f.Host))
+		if hostIsFree(other) && age > 0 {
+			continue
+		}
+		name := other.Namespace + "/" + other.Name
+		if !distinctMachines(f.Host.Status.NodeInfo, other.Status.NodeInfo) {
+			return &v1alpha1.HostProblem{Reason: v1alpha1.ReasonDuplicateHost,
+				Message: fmt.Sprintf("this machine is also listed as Host %s: remove one of the two entries", name)}
+		}
+		clone = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonDuplicateMachineID, Message: fmt.Sprintf(
+			"Host %s is another machine with the same machine-id: replace /etc/machine-id on this one, or set spec.regenerateMachineID in the inventory", name)}
+	}
+	return clone
+}
+
+// distinctMachines needs both facts to differ: a machine may have rebooted
+// between two checks, or have two addresses.
+func distinctMachines(a, b *v1alpha1.HostNodeInfo) bool {
+	return a != nil && b != nil && a.BootID != b.BootID && a.InternalIP != b.InternalIP
+}
+
+// withRemedy appends the command that resolves a problem.
+func withRemedy(h *v1alpha1.Host, p *v1alpha1.HostProblem) string {
+	const maxCause = 700 // leaves room for the command in a condition's message
+	cause, id := v1alpha1.Truncate(p.Message, maxCause), h.Spec.MachineID
+	switch {
+	case p.PresentedKey != "":
+		return cause + ". After verifying the key: " + annotateHost(h, guestcluster.AcceptHostKeyAnnotation, keyFingerprint(p.PresentedKey))
+	case p.Claim != nil:
+		return cause + ". To destroy that cluster: " + annotateHost(h, guestcluster.ForceResetAnnotation, id)
+	case h.Spec.Reset == nil:
+		return cause
+	case p.Reason == v1alpha1.ReasonMachineIDChanged:
+		return cause + ". If the host was reinstalled: " + annotateHost(h, guestcluster.AcceptStateAnnotation, id)
+	case p.Reason == v1alpha1.ReasonVerificationFailed:
+		return cause + ". After fixing the host (or with accept-state to keep the changes): " + annotateHost(h, guestcluster.RetryResetAnnotation, id)
+	}
+	return cause + ". To try again: " + annotateHost(h, guestcluster.RetryResetAnnotation, id)
+}
+
+func annotateHost(h *v1alpha1.Host, key, value string) string {
+	return fmt.Sprintf("kubectl annotate chost -n %s %s %s=%s", h.Namespace, h.Name, key, value)
+}
