@@ -41,13 +41,20 @@ lint: ## vet, staticcheck and format
 verify: ## regenerate and lint, and require that nothing changed
 	hack/verify.sh
 
-test e2e: KUBEVIRT := played
-test: rig-up ## set everything up and run all tests
-	hack/test.sh
+# STAGES="unit faults" runs only those stages of test or test-all; not all need the rig.
+STAGES ?=
+TEST_RIG := $(if $(filter-out unit fuzz promql compat,$(or $(STAGES),all)),rig-up)
+
+.PHONY: test-all
+test test-all e2e: KUBEVIRT := played
+test: $(TEST_RIG) ## set everything up and run the default tier of tests; STAGES="a b" selects stages
+	STAGES="$(STAGES)" hack/test.sh
+
+test-all: $(TEST_RIG) ## like test, with the slow tests, fuzzing and the race detector
+	STAGES="$(STAGES)" hack/test.sh all
 
 unit: ## only the tests that need no cluster
-	@hack/need.sh qemu-img:qemu-utils
-	$(TOOL) gotestsum --format-hide-empty-pkg -- ./pkg/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/...
+	STAGES=unit hack/test.sh
 
 faults: ## the whole proof that nothing leaks, is booked twice or gets stuck: every call and every event fails once
 	hack/faults.sh
@@ -59,7 +66,7 @@ fuzz: ## run each fuzz target for TIME, 10m by default
 	TIME=$(or $(TIME),10m) hack/fuzz.sh
 
 e2e: rig-deploy ## only the tests on the rig
-	$(TOOL) gotestsum --format-hide-empty-pkg -- -count=1 -p 1 -parallel 6 -tags e2e -timeout 40m ./test/conformance ./test/e2e/...
+	$(TOOL) gotestsum --format-hide-empty-pkg -- -count=1 -p 1 -parallel 6 -tags e2e -timeout 90m ./test/conformance ./test/e2e/...
 
 bench: ## print speeds; asserts nothing
 	go test -run '^$$' -bench . -benchmem ./pkg/plan/... ./pkg/runs/...

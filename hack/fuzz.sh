@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
-grep -rHo --include='*_test.go' '^func Fuzz[A-Za-z]*' pkg | while IFS=: read -r file func; do
+grep -rHo --include='*_test.go' '^func Fuzz[A-Za-z0-9_]*' pkg internal | while IFS=: read -r file func; do
   name=${func#func }
   echo "== $name"
   if ! go test -run '^$' -fuzz "^$name\$" -fuzztime "${TIME:-5s}" -fuzzminimizetime 10x "./$(dirname "$file")" </dev/null >"$log" 2>&1; then

@@ -1,31 +1,49 @@
 #!/usr/bin/env bash
-# All tests in stages: without a cluster, on a real API server, on real guests, on the rig.
-# The rig must be up. The last line sums up.
+# Runs the stages of a test tier: hack/test.sh [default|all].
+# STAGES="a b" runs only those stages. The last line counts the tests.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 
-sum=$(mktemp -d)
-trap 'rm -rf "$sum"' EXIT
-failed=
-stage() { # name, then go test arguments
-  local name=$1; shift
-  echo "== $name"
-  go tool -modfile=hack/tools.mod gotestsum --format pkgname --format-hide-empty-pkg --jsonfile "$sum/$name.json" -- -timeout 40m "$@" || failed="$failed $name"
+tier=${1:-default}
+case $tier in
+default) stages=(unit promql apiserver faults e2e) ;;
+all) stages=(unit fuzz promql rig apiserver faults guests conformance e2e) ;;
+*) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
+esac
+
+# The default tier runs only these end-to-end tests: full names, as go test -v prints them.
+default_e2e=(
+  TestCRC/a_pipeline_tests_on_a_leased_guest,_and_nothing_is_left
+  TestHostedClusters/a_leased_hosted_cluster_tells_what_ails_it
+  TestLeases/a_pipeline_tests_on_a_leased_cluster
+  TestLeases/every_way_a_run_ends_frees_the_lease/Cancelled
+  TestEveryImageIsPinnedByDigest
+  TestControllerRunsRestricted
+  TestMetricsAreServed
+)
+# The default tier leaves out these top-level tests.
+slow_apiserver=(
+  TestBundleCrashBetweenAnyTwoWrites
+  TestCRCCrashBetweenAnyTwoWrites
+  TestHCPCrashBetweenAnyTwoWrites
+  TestCustomRunCrashes
+)
+slow_faults=(TestRealController)
+[ "$tier" = default ] || default_e2e=() slow_apiserver=() slow_faults=()
+
+stage_unit() {
+  hack/need.sh qemu-img:qemu-utils &&
+    go_test ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/...
 }
-hack/need.sh qemu-img:qemu-utils || failed="$failed packages"
-stage unit ./pkg/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/rig/...
-echo "== fuzz"
-TIME=5s hack/fuzz.sh || failed="$failed fuzz"
-echo "== promql" # a module of its own
-(cd test/promql && go test ./...) || failed="$failed promql"
-stage apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/broker/...
-stage faults -count=1 -parallel 6 ./test/faults/...
-stage guests -count=1 ./test/crc/...
-if hack/rig-deploy.sh; then
-  stage e2e -count=1 -p 1 -parallel 6 -tags e2e ./test/conformance ./test/e2e/...
-else
-  failed="$failed install"
-fi
-count() { cat "$sum"/*.json 2>/dev/null | grep '"Test":' | grep -c "\"Action\":\"$1\""; }
-echo "$(count pass) passed, $(count fail) failed, $(count skip) skipped"
-[ -z "$failed" ] || { echo "test: failed in:$failed" >&2; exit 1; }
+stage_fuzz() { TIME=5s hack/fuzz.sh; }
+stage_promql() { (cd test/promql && go_test ./...); } # a module of its own
+stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/...; }
+stage_apiserver() { except slow_apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/broker/...; }
+stage_faults() { except slow_faults -count=1 -parallel 6 ./test/faults/...; }
+stage_guests() { go_test -count=1 ./test/crc/...; }
+stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e2e ./test/conformance; }
+stage_e2e() { hack/rig-deploy.sh && only default_e2e -count=1 -p 1 -parallel 6 -tags e2e ./test/e2e/...; }
+
+source hack/stages.sh
+[ -z "${STAGES:-}" ] || read -ra stages <<<"$STAGES"
+run_stages "${stages[@]}"

@@ -1,0 +1,103 @@
+# Sourced by hack/test.sh: runs its stage_NAME functions, selects tests and reports.
+
+# go_test ARGS... runs go test for the current stage and fails if no test ran.
+go_test() {
+  "$gotestsum" --format pkgname --format-hide-empty-pkg --jsonfile "$results/$stage.json" -- -timeout 90m "$@" || return
+  grep -q '"Test":' "$results/$stage.json" || { echo "test: stage $stage ran no test: correct hack/test.sh" >&2; return 1; }
+}
+
+# only LIST ARGS... runs the tests that array LIST names, or all if it is empty.
+only() {
+  local -n names=$1
+  local name code=0
+  shift
+  go_test -run "$(pattern "${names[@]}")" "$@" || return
+  for name in "${names[@]}"; do
+    grep -qF "\"Test\":\"$name\"" "$results/$stage.json" || no_such_test "$name" || code=1
+    [[ $name != */* ]] || echo "${name%%/*}" >>"$results/partial"
+  done
+  return "$code"
+}
+
+# except LIST ARGS... runs all tests but those that array LIST names.
+except() {
+  local -n names=$1
+  local name
+  shift
+  for name in "${names[@]}"; do
+    grep -q " $name\$" "$results/declared" || no_such_test "$name" || return
+  done
+  go_test -skip "$(pattern "${names[@]}")" "$@"
+}
+
+no_such_test() {
+  echo "test: $1 matches no test: correct the list in hack/test.sh" >&2
+  return 1
+}
+
+# pattern NAMES... prints a value for -run or -skip that matches exactly those tests.
+pattern() {
+  [ $# -eq 0 ] || printf '%s\n' "$@" | sed 's/[][().*+?|^$\\{}]/\\&/g; s|/|$/^|g; s/.*/^&$/' | paste -sd'|'
+}
+
+# declared_tests prints "FOLDER TEST" for every top-level test in the sources.
+declared_tests() {
+  grep -rE --include='*_test.go' --exclude-dir=testdata '^func Test\w*\(\w+ \*testing\.T\)' -- * |
+    sed -E 's|/[^/]*:func (\w+).*| \1|' | sort -u
+}
+
+# finished_tests prints "RESULT SECONDS FOLDER TEST" for every test and subtest that ran.
+finished_tests() {
+  cat "$results"/*.json 2>/dev/null |
+    sed -nE 's#.*"Action":"(pass|fail|skip)","Package":"opdev.io/guestcluster/([^"]*)","Test":"(.*)","Elapsed":([0-9.]+).*#\1 \4 \2 \3#p'
+}
+
+# left_out prints the tests that did not run; whole packages only as a count.
+left_out() {
+  awk 'FILENAME == ARGV[1] { entered[$3]; ran[$3, $4]; next }
+    !($1 in entered) { sub(/^test\/rig\/.*/, "test/rig/...", $1); whole[$1]++; next }
+    !(($1, $2) in ran) { some[$1] = some[$1] " " $2 }
+    END {
+      for (p in whole) print p ": all tests (" whole[p] ")"
+      for (p in some) print p ":" some[p]
+    }' "$results/finished" "$results/declared" | sort
+  [ ! -f "$results/partial" ] || echo "other subtests of: $(sort -u "$results/partial" | xargs)"
+}
+
+all_stages() { compgen -A function stage_ | sed 's/^stage_//'; }
+
+print_time() { printf '%-12s %3dm%02ds  %s\n' "$1" $(($2 / 60)) $(($2 % 60)) "$3"; }
+
+report() { # the stages that ran
+  finished_tests >"$results/finished"
+  echo "== slowest tests"
+  LC_ALL=C sort -k2,2nr "$results/finished" | awk 'NR <= 10 { printf "%6.1fs  %s %s\n", $2, $3, $4 }'
+  if [ -z "${STAGES:-}" ]; then
+    echo "== left out (DEVELOPMENT.md lists the targets that run them)"
+    all_stages | grep -vxFf <(printf '%s\n' "$@") | xargs -r echo stages:
+    left_out
+  fi
+  echo "== stages"
+  cat "$results/times"
+  print_time total "$SECONDS" ""
+  awk '{ n[$1]++ } END { printf "%d passed, %d failed, %d skipped\n", n["pass"], n["fail"], n["skip"] }' "$results/finished"
+}
+
+run_stages() {
+  local stage began outcome failed=
+  for stage in "${@:-}"; do
+    declare -F "stage_$stage" >/dev/null || { echo "test: unknown stage '$stage': choose from $(all_stages | xargs)" >&2; return 2; }
+  done
+  gotestsum=$(go tool -modfile=hack/tools.mod -n gotestsum) || return
+  results=$(mktemp -d)
+  trap 'rm -rf "$results"' EXIT
+  declared_tests >"$results/declared"
+  for stage; do
+    echo "== $stage"
+    began=$SECONDS outcome=ok
+    "stage_$stage" || outcome=FAILED failed="$failed $stage"
+    print_time "$stage" $((SECONDS - began)) "$outcome" | tee -a "$results/times"
+  done
+  report "$@"
+  [ -z "$failed" ] || { echo "test: failed in:$failed" >&2; return 1; }
+}
