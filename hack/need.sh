@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# Installs Debian packages for programs that are missing: PROGRAM or PROGRAM:PACKAGE.
+# Installs Debian packages for programs that are missing: PROGRAM, PROGRAM:PACKAGE or /FILE:PACKAGE.
 set -euo pipefail
 missing=()
 for need in "$@"; do
-  command -v "${need%%:*}" >/dev/null || missing+=("${need##*:}")
+  command -v "${need%%:*}" >/dev/null || [[ $need == /* && -e ${need%%:*} ]] || missing+=("${need##*:}")
 done
 [ ${#missing[@]} -eq 0 ] && exit
 echo "install Debian packages: ${missing[*]}"

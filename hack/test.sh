@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults e2e) ;;
-all) stages=(unit fuzz promql rig apiserver faults guests conformance e2e) ;;
+all) stages=(unit fuzz promql rig apiserver faults race guests conformance e2e) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -40,6 +40,10 @@ stage_promql() { (cd test/promql && go_test ./...); } # a module of its own
 stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/...; }
 stage_apiserver() { except slow_apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/broker/...; }
 stage_faults() { except slow_faults -count=1 -parallel 6 ./test/faults/...; }
+stage_race() {
+  hack/need.sh gcc /usr/include/stdlib.h:libc6-dev &&
+    CGO_ENABLED=1 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
+}
 stage_guests() { go_test -count=1 ./test/crc/...; }
 stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e2e ./test/conformance; }
 stage_e2e() { hack/rig-deploy.sh && only default_e2e -count=1 -p 1 -parallel 6 -tags e2e ./test/e2e/...; }
