@@ -52,3 +52,50 @@ func TestCredentialsDisappear(t *testing.T) {
 		t.Errorf("removed too much: %q", got)
 	}
 }
+
+func TestKubeadmCredentialsDisappear(t *testing.T) {
+	const token = "abc123.0123456789abcdef"
+	key := strings.Repeat("5e", 32)
+	for _, text := range []string{
+		token,
+		"kubeadm join 192.0.2.1:6443 --token " + token + " --discovery-token-ca-cert-hash sha256:" + strings.Repeat("0a", 32) + " --certificate-key " + key,
+		`{"log":"created\n` + token + `\n"}`,
+		"token-secret: " + token[7:],
+		key,
+		"checksum verified\n[upload-certs] Using certificate key:\n" + key,
+		`sha256 {"certificateKey":"` + key + `"}`,
+		"/var/lib/keys/" + key,
+		"using password: " + token[7:] + " for root",
+		"https://h/p?timeout=5s&sig=" + token[7:],
+		"https://h/p?timeout=5s;sig=" + token[7:],
+		"wJalrXUtnFEMI/K7MDENG/bPxRfiCY/" + token[7:],
+	} {
+		got := Text(text)
+		if strings.Contains(got, token[7:]) || strings.Contains(got, key) {
+			t.Errorf("%q became %q", text, got)
+		}
+		if again := Text(got); again != got {
+			t.Errorf("a second pass changed %q to %q", got, again)
+		}
+	}
+}
+
+func TestCausesAndPathsStay(t *testing.T) {
+	sum := strings.Repeat("0a", 32)
+	for _, text := range []string{
+		"get token: connection refused",
+		"read password: EOF",
+		"auth: permission denied",
+		`create token: Post "https://192.0.2.1:6443/api": context deadline exceeded`,
+		"the registry requires basic authentication",
+		`Get "https://10.96.0.1:443/api/v1/namespaces/default/persistentvolumeclaims/disk?timeout=30s&limit=500": EOF`,
+		"download https://github.com/containernetworking/plugins/releases/download/v1.9.1/cni.tgz: 404",
+		"checksum mismatch for kubeadm: got " + sum + ", want " + sum,
+		"pull registry.k8s.io/pause@sha256:" + sum,
+		"open /var/lib/containerd/content/blobs/sha256/" + sum,
+	} {
+		if got := Text(text); got != text {
+			t.Errorf("%q became %q", text, got)
+		}
+	}
+}
