@@ -1,0 +1,112 @@
+// Package kubeadm validates a host template and renders kubeadm's
+// configuration from it. It does no I/O.
+package kubeadm
+
+import (
+	"cmp"
+	"fmt"
+	"net/netip"
+	"strconv"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/version"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const (
+	// APIPort is the port of the API server on a control-plane host.
+	APIPort = 6443
+	// nodeBits is the prefix length of each node's part of the pod network.
+	nodeBits = 24
+	// oldestMinor reads kubeadm.k8s.io/v1beta4 and needs neither crictl nor conntrack on the host.
+	oldestMinor = 32
+)
+
+// Cluster is a valid template with its defaults filled in.
+type Cluster struct {
+	// Version has a leading v. It is empty if the template names none.
+	Version              string
+	PodCIDR, ServiceCIDR netip.Prefix
+	// Bridge is true for the built-in pod network.
+	Bridge bool
+	// DNSDomain is the cluster's domain, which a patch may change.
+	DNSDomain string
+
+	endpoint string
+	patches  map[string][][]byte
+}
+
+// Validate returns the reason why no cluster can be built from a template, or nil.
+func Validate(t *v1alpha1.HostTemplate) error {
+	_, err := New(t)
+	return err
+}
+
+// New validates a template.
+func New(t *v1alpha1.HostTemplate) (*Cluster, error) {
+	c := &Cluster{Version: t.KubernetesVersion.Tag(), Bridge: t.CNI != v1alpha1.HostCNINone, endpoint: t.ControlPlaneEndpoint}
+	if err := cmp.Or(c.checkVersion(), c.checkEndpoint(), c.setNetworks(t)); err != nil {
+		return nil, err
+	}
+	if err := c.setPatches(t.KubeadmPatches); err != nil {
+		return nil, fmt.Errorf("kubeadmPatches: %w", err)
+	}
+	return c, nil
+}
+
+func (c *Cluster) checkVersion() error {
+	if c.Version == "" {
+		return nil
+	}
+	if v, err := version.ParseSemantic(c.Version); err != nil || v.Major() != 1 || v.Minor() < oldestMinor {
+		return fmt.Errorf("kubernetesVersion %s is not supported; use Kubernetes v1.%d.0 or a later v1 release", c.Version, oldestMinor)
+	}
+	return nil
+}
+
+func (c *Cluster) checkEndpoint() error {
+	_, port, found := strings.Cut(c.endpoint, ":")
+	if n, err := strconv.ParseUint(port, 10, 16); found && (err != nil || n == 0) {
+		return fmt.Errorf("controlPlaneEndpoint %s has an invalid port; use 1 to 65535", c.endpoint)
+	}
+	return nil
+}
+
+func (c *Cluster) setNetworks(t *v1alpha1.HostTemplate) (err error) {
+	// The bounds are those of kubeadm's own validation.
+	if c.PodCIDR, err = parseCIDR("podCIDR", cmp.Or(t.PodCIDR, "10.244.0.0/16"), 8, nodeBits); err != nil {
+		return err
+	}
+	if c.ServiceCIDR, err = parseCIDR("serviceCIDR", cmp.Or(t.ServiceCIDR, "10.96.0.0/12"), 12, 28); err != nil {
+		return err
+	}
+	if c.PodCIDR.Overlaps(c.ServiceCIDR) {
+		return fmt.Errorf("podCIDR %s overlaps serviceCIDR %s; change one of them", c.PodCIDR, c.ServiceCIDR)
+	}
+	switch {
+	case t.Workers == nil:
+		return nil
+	case t.Workers.Replicas == nil:
+		return c.checkSize(2)
+	}
+	return c.checkSize(1 + int(*t.Workers.Replicas))
+}
+
+func parseCIDR(field, text string, minBits, maxBits int) (netip.Prefix, error) {
+	prefix, err := netip.ParsePrefix(text)
+	if err != nil || !prefix.Addr().Is4() || !prefix.Addr().IsGlobalUnicast() {
+		return prefix, fmt.Errorf("%s %q is not an IPv4 unicast network; use a CIDR such as 10.200.0.0/16", field, text)
+	}
+	if prefix.Bits() < minBits || prefix.Bits() > maxBits {
+		return prefix, fmt.Errorf("%s %s has an unsupported size; use /%d to /%d", field, text, minBits, maxBits)
+	}
+	return prefix.Masked(), nil
+}
+
+func (c *Cluster) checkSize(nodes int) error {
+	if room := 1 << (nodeBits - c.PodCIDR.Bits()); nodes > room {
+		return fmt.Errorf("podCIDR %s has room for %d of %d nodes, at a /%d each; use a larger network", c.PodCIDR, room, nodes, nodeBits)
+	}
+	return nil
+}

@@ -1,0 +1,80 @@
+package kubeadm
+
+import (
+	"encoding/json"
+	"slices"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+// configuration has the fields of the five kinds that this package sets or
+// checks. kubeadm's own types are in k8s.io/kubernetes, which is not a library.
+type configuration struct {
+	metav1.TypeMeta
+
+	// InitConfiguration and JoinConfiguration
+	NodeRegistration registration `json:"nodeRegistration,omitzero"`
+	SkipPhases       []string     `json:"skipPhases,omitzero"`
+	BootstrapTokens  []token      `json:"bootstrapTokens,omitzero"`
+	LocalAPIEndpoint struct {
+		AdvertiseAddress string `json:"advertiseAddress"`
+	} `json:"localAPIEndpoint,omitzero"`
+	Patches struct {
+		Directory string `json:"directory"`
+	} `json:"patches,omitzero"`
+	Discovery struct {
+		File struct {
+			KubeConfigPath string `json:"kubeConfigPath"`
+		} `json:"file"`
+	} `json:"discovery,omitzero"`
+
+	// ClusterConfiguration
+	KubernetesVersion    string     `json:"kubernetesVersion,omitzero"`
+	ControlPlaneEndpoint string     `json:"controlPlaneEndpoint,omitzero"`
+	ImageRepository      string     `json:"imageRepository,omitzero"`
+	Networking           networking `json:"networking,omitzero"`
+	APIServer            component  `json:"apiServer,omitzero"`
+	ControllerManager    component  `json:"controllerManager,omitzero"`
+	Scheduler            component  `json:"scheduler,omitzero"`
+
+	// KubeletConfiguration
+	CgroupDriver string `json:"cgroupDriver,omitzero"`
+	ResolvConf   string `json:"resolvConf,omitzero"`
+}
+
+type registration struct {
+	Name      string `json:"name,omitzero"`
+	CRISocket string `json:"criSocket,omitzero"`
+	// Taints: nil means kubeadm's default, empty means none.
+	Taints                []json.RawMessage `json:"taints,omitzero"`
+	KubeletExtraArgs      []argument        `json:"kubeletExtraArgs,omitzero"`
+	IgnorePreflightErrors []string          `json:"ignorePreflightErrors,omitzero"`
+	ImagePullSerial       *bool             `json:"imagePullSerial,omitzero"`
+}
+
+type token struct {
+	Description string `json:"description"`
+}
+
+type networking struct {
+	PodSubnet     string `json:"podSubnet,omitzero"`
+	ServiceSubnet string `json:"serviceSubnet,omitzero"`
+	DNSDomain     string `json:"dnsDomain,omitzero"`
+}
+
+type component struct {
+	CertSANs  []string   `json:"certSANs,omitzero"`
+	ExtraArgs []argument `json:"extraArgs,omitzero"`
+}
+
+type argument struct {
+	Name  string `json:"name"`
+	Value string `json:"value"`
+}
+
+// setDefault adds a flag unless a patch has set it.
+func (c *component) setDefault(name, value string) {
+	if !slices.ContainsFunc(c.ExtraArgs, func(a argument) bool { return a.Name == name }) {
+		c.ExtraArgs = append(c.ExtraArgs, argument{name, value})
+	}
+}

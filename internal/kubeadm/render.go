@@ -1,0 +1,134 @@
+package kubeadm
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	jsonpatch "github.com/evanphx/json-patch/v5"
+	"sigs.k8s.io/yaml"
+)
+
+const (
+	// PatchesDir holds kubeadm's patches for add-ons, on the control plane.
+	PatchesDir = "/etc/kubernetes/patches"
+	// DiscoveryFile is the kubeconfig with which a node joins.
+	DiscoveryFile = "/etc/kubernetes/discovery.conf"
+	// ResolvConf links to the resolver file that suits each host. kubeadm would give
+	// all nodes that of the control plane, which may be the only one with systemd-resolved.
+	ResolvConf = "/etc/guestcluster/resolv.conf"
+	// TokenDescription marks the bootstrap tokens that are deleted once all nodes have joined.
+	TokenDescription = "Guestcluster provisioning"
+
+	criSocket = "unix:///run/containerd/containerd.sock"
+)
+
+// Init describes the first control plane.
+type Init struct {
+	Node
+	// APIHost is the external name of the API server.
+	APIHost         string
+	ImageRepository string
+	// Schedulable leaves out the control-plane taint.
+	Schedulable bool
+}
+
+// Endpoint is the host:port at which nodes reach the API server.
+func (c *Cluster) Endpoint(controlPlane Node) string {
+	if strings.Contains(c.endpoint, ":") {
+		return c.endpoint
+	}
+	return fmt.Sprintf("%s:%d", cmp.Or(c.endpoint, controlPlane.Address.Addr().String()), APIPort)
+}
+
+// InitConfig renders the configuration file of kubeadm init. It holds no credentials.
+func (c *Cluster) InitConfig(in Init) ([]byte, error) {
+	defaults := configuration{NodeRegistration: registration{ImagePullSerial: new(false)}}
+	defaults.Patches.Directory = PatchesDir
+	if in.Schedulable {
+		defaults.NodeRegistration.Taints = []json.RawMessage{}
+	}
+	node := configuration{NodeRegistration: registration{Name: in.Name, CRISocket: criSocket}, BootstrapTokens: []token{{TokenDescription}}}
+	node.LocalAPIEndpoint.AdvertiseAddress = in.Address.Addr().String()
+	cluster, err := c.clusterConfiguration(in)
+	if err != nil {
+		return nil, err
+	}
+	return c.render(
+		document{kind: initKind, defaults: defaults, required: node},
+		document{kind: clusterKind, required: cluster},
+		document{kind: kubeletKind, defaults: configuration{CgroupDriver: "systemd", ResolvConf: ResolvConf}},
+		document{kind: proxyKind},
+	)
+}
+
+// JoinConfig renders the configuration file of kubeadm join for a worker. The token is in DiscoveryFile.
+func (c *Cluster) JoinConfig(name string) ([]byte, error) {
+	node := configuration{NodeRegistration: registration{Name: name, CRISocket: criSocket}}
+	node.Discovery.File.KubeConfigPath = DiscoveryFile
+	return c.render(document{kind: joinKind, required: node})
+}
+
+// clusterConfiguration starts from the patched lists, because a merge patch replaces a list as a whole.
+func (c *Cluster) clusterConfiguration(in Init) (configuration, error) {
+	cluster, err := c.patchedCluster()
+	cluster.KubernetesVersion, cluster.ImageRepository, cluster.ControlPlaneEndpoint = c.Version, in.ImageRepository, c.Endpoint(in.Node)
+	cluster.Networking = networking{PodSubnet: c.PodCIDR.String(), ServiceSubnet: c.ServiceCIDR.String()}
+	cluster.APIServer.CertSANs = append(cluster.APIServer.CertSANs, in.APIHost)
+	// With one control plane, an election only delays each start and ends the process when etcd is slow.
+	cluster.ControllerManager.setDefault("leader-elect", "false")
+	cluster.Scheduler.setDefault("leader-elect", "false")
+	if c.Bridge { // the hosts are configured with NodeCIDR before their Nodes exist
+		cluster.ControllerManager.setDefault("allocate-node-cidrs", "false")
+	}
+	return cluster, err
+}
+
+func (c *Cluster) patchedCluster() (cluster configuration, err error) {
+	merged, err := c.merge(document{kind: clusterKind})
+	if err == nil {
+		err = json.Unmarshal(merged, &cluster)
+	}
+	return cluster, err
+}
+
+// document is rendered from its defaults, then the template's patches, then the required values.
+type document struct {
+	kind               string
+	defaults, required configuration
+}
+
+func (c *Cluster) render(documents ...document) ([]byte, error) {
+	texts := make([][]byte, len(documents))
+	for i, d := range documents {
+		merged, err := c.merge(d)
+		if err == nil {
+			texts[i], err = yaml.JSONToYAML(merged)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("render %s: %w", d.kind, err)
+		}
+	}
+	return bytes.Join(texts, []byte("---\n")), nil
+}
+
+func (c *Cluster) merge(d document) ([]byte, error) {
+	d.required.Kind, d.required.APIVersion = d.kind, kinds[d.kind].apiVersion
+	merged, err := json.Marshal(d.defaults)
+	if err != nil {
+		return nil, err
+	}
+	required, err := json.Marshal(d.required)
+	if err != nil {
+		return nil, err
+	}
+	for _, patch := range append(slices.Clone(c.patches[d.kind]), required) {
+		if merged, err = jsonpatch.MergePatch(merged, patch); err != nil {
+			return nil, err
+		}
+	}
+	return merged, nil
+}

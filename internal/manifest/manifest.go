@@ -1,0 +1,133 @@
+// Package manifest reads Kubernetes objects from YAML and JSON files as users
+// save them: with several documents, Lists, a byte order mark or CRLF.
+package manifest
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/api/validate/content"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
+	"sigs.k8s.io/yaml"
+)
+
+var (
+	apiVersion = regexp.MustCompile(`^([a-z0-9][-.a-z0-9]*/)?[a-z][-a-z0-9]*$`)
+	kindLine   = regexp.MustCompile(`(?m)^kind:`)
+)
+
+// Object is one Kubernetes object.
+type Object struct {
+	metav1.TypeMeta
+	Namespace, Name string
+	// File is the name of the file that holds the object.
+	File string
+	JSON []byte
+}
+
+// Parse returns the objects of all files, in the order of the files' names.
+func Parse(files map[string]string) ([]Object, error) {
+	var objects []Object
+	for _, file := range slices.Sorted(maps.Keys(files)) {
+		documents, err := Documents(files[file])
+		if err != nil {
+			return nil, fmt.Errorf("manifest %s: %w", file, err)
+		}
+		for n, document := range documents {
+			if objects, err = appendObjects(objects, file, document); err != nil {
+				return nil, fmt.Errorf("manifest %s: document %d: %w", file, n+1, err)
+			}
+		}
+	}
+	return objects, nil
+}
+
+func appendObjects(objects []Object, file string, document []byte) ([]Object, error) {
+	var o struct {
+		metav1.TypeMeta
+		Metadata metav1.ObjectMeta `json:"metadata"`
+		Items    json.RawMessage   `json:"items"`
+	}
+	if err := json.Unmarshal(document, &o); err != nil {
+		return nil, err
+	}
+	name, namespace := o.Metadata.Name, o.Metadata.Namespace
+	switch {
+	case o.Kind == "":
+		return nil, errors.New("kind is missing")
+	case strings.HasSuffix(o.Kind, "List") && o.Items != nil:
+		return appendItems(objects, file, o.Items)
+	case !apiVersion.MatchString(o.APIVersion):
+		return nil, fmt.Errorf("%s has apiVersion %q; use a value such as v1 or apps/v1", o.Kind, o.APIVersion)
+	case name == "":
+		return nil, fmt.Errorf("%s has no metadata.name", o.Kind)
+	case len(content.IsPathSegmentName(name))+len(content.IsPathSegmentName(namespace)) > 0:
+		return nil, fmt.Errorf("%s %q has an invalid name or namespace", o.Kind, name)
+	}
+	return append(objects, Object{TypeMeta: o.TypeMeta, Namespace: namespace, Name: name, File: file, JSON: document}), nil
+}
+
+func appendItems(objects []Object, file string, list []byte) (_ []Object, err error) {
+	var items []json.RawMessage
+	if json.Unmarshal(list, &items) != nil {
+		return nil, errors.New("items is not a list")
+	}
+	for n, item := range items {
+		if objects, err = appendObjects(objects, file, item); err != nil {
+			return nil, fmt.Errorf("item %d: %w", n+1, err)
+		}
+	}
+	return objects, nil
+}
+
+// Documents returns each document that is not empty as a JSON object.
+func Documents(text string) ([][]byte, error) {
+	// Concatenated files have a byte order mark at the start of each.
+	text = strings.ReplaceAll(strings.TrimPrefix(text, "\ufeff"), "\n\ufeff", "\n")
+	if !strings.HasSuffix(text, "\n") {
+		text += "\n" // the reader drops an unterminated line that fills its buffer exactly
+	}
+	reader := utilyaml.NewYAMLReader(bufio.NewReader(strings.NewReader(text)))
+	var documents [][]byte
+	for {
+		section, err := reader.Read()
+		if errors.Is(err, io.EOF) {
+			return documents, nil
+		}
+		if err == nil {
+			documents, err = appendDocuments(documents, section)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("document %d: %w", len(documents)+1, err)
+		}
+	}
+}
+
+// appendDocuments reads the text between two separators: one YAML document, or a stream of JSON objects.
+func appendDocuments(documents [][]byte, section []byte) ([][]byte, error) {
+	var object json.RawMessage
+	section = bytes.TrimPrefix(section, []byte("---\n"))
+	for decoder, all := json.NewDecoder(bytes.NewReader(section)), section; decoder.Decode(&object) == nil && object[0] == '{'; {
+		documents, section = append(documents, bytes.Clone(object)), all[decoder.InputOffset():]
+	}
+	if len(kindLine.FindAll(section, 2)) > 1 {
+		return documents, errors.New("kind appears twice; separate documents with a line ---")
+	}
+	document, err := yaml.YAMLToJSON(section)
+	switch {
+	case err != nil || string(document) == "null":
+		return documents, err
+	case document[0] != '{':
+		return documents, errors.New("not a YAML or JSON object")
+	}
+	return append(documents, document), nil
+}
