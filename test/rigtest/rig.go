@@ -3,6 +3,7 @@ package rigtest
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
@@ -17,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
+	"opdev.io/guestcluster/test/rig/hosts"
 )
 
 // Rig is a running rig, seen from the machine.
@@ -103,7 +105,7 @@ func (r *Rig) ApplyText(ctx context.Context, namespace, text string) error {
 	if namespace != "" {
 		args = append(args, "-n", namespace)
 	}
-	_, err := r.Exec(ctx, strings.NewReplacer(PlaceholderImage, r.GuestImage, kubectlImage, r.GuestImage).Replace(text), args...)
+	_, err := r.Exec(ctx, strings.NewReplacer(PlaceholderImage, r.GuestImage, kubectlImage, r.GuestImage, busyboxImage, hosts.WorkloadImage).Replace(text), args...)
 	return err
 }
 
@@ -112,6 +114,12 @@ const PlaceholderImage = "registry.example.com/guest-kubernetes:latest"
 
 // kubectlImage is the public one in examples/: the rig has no internet.
 const kubectlImage = "registry.k8s.io/kubectl:v1.34.0"
+
+// busyboxImage runs on leased hosts, which pull from the rig's registry.
+const busyboxImage = "docker.io/library/busybox:1.37"
+
+// ErrFailed marks an error that ends a Wait at once. Other errors are retried.
+var ErrFailed = errors.New("failed")
 
 // Wait asks until done is true; the last reason is in the error.
 func Wait(ctx context.Context, what string, limit time.Duration, ask func(context.Context) (done bool, reason string, err error)) error {
@@ -123,6 +131,8 @@ func Wait(ctx context.Context, what string, limit time.Duration, ask func(contex
 	for {
 		done, reason, err := ask(ctx)
 		switch {
+		case errors.Is(err, ErrFailed):
+			return fmt.Errorf("%s: %w", what, err)
 		case err != nil && ctx.Err() == nil:
 			last = err.Error()
 		case done:

@@ -1,0 +1,24 @@
+# The namespace of the pool and of the SSH credentials. Whoever can read Secrets
+# or create pods here is root on all hosts, so CI runs in another namespace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: clusters
+  labels:
+    guestcluster.opdev.io/enabled: "true"
+    # Host pools also work with restricted; crc pools in this namespace may not.
+    pod-security.kubernetes.io/enforce: baseline
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: guestcluster-namespace
+  namespace: clusters
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: guestcluster-namespace
+subjects:
+  - kind: ServiceAccount
+    name: guestcluster-controller
+    namespace: guestcluster-system

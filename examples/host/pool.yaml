@@ -1,0 +1,26 @@
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterPool
+metadata:
+  name: host-pool
+  namespace: clusters
+spec:
+  type: host
+  warmSpares: 1
+  # Each cluster takes three hosts.
+  maxSize: 1
+  allowedNamespaces:
+    matchLabels:
+      kubernetes.io/metadata.name: ci
+  lease:
+    defaultTTL: 2h
+    maxTTL: 8h
+  template:
+    host:
+      inventoryRef:
+        name: lab
+      controlPlane:
+        hostSelector:
+          matchLabels:
+            role: control-plane
+      workers:
+        replicas: 2

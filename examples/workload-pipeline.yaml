@@ -1,0 +1,195 @@
+# Rolls out a Deployment on two nodes of a leased cluster and calls it through
+# its Service's DNS name. Needs the pool of examples/host, and the Tasks of
+# tasks/lessee in this namespace: ko apply -f tasks/lessee -- -n ci
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: workload
+  namespace: ci
+data:
+  workload.yaml: |
+    apiVersion: v1
+    kind: Namespace
+    metadata: {name: example-workload}
+    ---
+    apiVersion: v1
+    kind: Service
+    metadata: {name: web, namespace: example-workload}
+    spec:
+      selector: {app: web}
+      ports: [{port: 80, targetPort: 8080}]
+    ---
+    # Each replica serves the name of its node.
+    apiVersion: apps/v1
+    kind: Deployment
+    metadata: {name: web, namespace: example-workload}
+    spec:
+      replicas: 2
+      selector:
+        matchLabels: {app: web}
+      template:
+        metadata:
+          labels: {app: web}
+        spec:
+          # With only one worker, the second node is the control plane.
+          tolerations: [{key: node-role.kubernetes.io/control-plane, effect: NoSchedule}]
+          affinity:
+            podAntiAffinity:
+              requiredDuringSchedulingIgnoredDuringExecution:
+                - topologyKey: kubernetes.io/hostname
+                  labelSelector:
+                    matchLabels: {app: web}
+          volumes: [{name: www, emptyDir: {}}]
+          containers:
+            - name: web
+              image: docker.io/library/busybox:1.37
+              command: [sh, -c, 'echo "$NODE" >/www/index.html && exec httpd -f -p 8080 -h /www']
+              env: [{name: NODE, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}]
+              volumeMounts: [{name: www, mountPath: /www}]
+              readinessProbe: {httpGet: {port: 8080}, periodSeconds: 1}
+    ---
+    # Completes when two nodes have answered, so at least one call has crossed nodes.
+    apiVersion: batch/v1
+    kind: Job
+    metadata: {name: client, namespace: example-workload}
+    spec:
+      template:
+        spec:
+          restartPolicy: Never
+          containers:
+            - name: client
+              image: docker.io/library/busybox:1.37
+              command: [sh, -c]
+              args:
+                - |
+                  service=web.example-workload.svc.cluster.local
+                  until [ "$first" ] && [ "$node" ] && [ "$node" != "$first" ]; do
+                    sleep 0.5
+                    node=$(timeout 5 wget -qO- "http://$service")
+                    first=${first:-$node}
+                  done
+                  echo "$service answered from nodes $first and $node"
+---
+apiVersion: tekton.dev/v1
+kind: Pipeline
+metadata:
+  name: test-a-workload
+  namespace: ci
+spec:
+  description: Lease a cluster, run a workload on two nodes, release the cluster.
+  params:
+    - name: pool
+      description: Name of the ClusterPool.
+    - name: pool-namespace
+      description: Namespace of the ClusterPool.
+    - name: image
+      description: Image with kubectl.
+  tasks:
+    - name: acquire
+      taskRef:
+        name: acquire-cluster
+      timeout: 25m0s
+      params:
+        - name: pool
+          value: $(params.pool)
+        - name: pool-namespace
+          value: $(params.pool-namespace)
+        - name: acquire-timeout
+          value: 20m
+        - name: ttl
+          value: 1h
+    - name: test
+      runAfter: [acquire]
+      timeout: 20m0s
+      params:
+        - name: kubeconfig-secret
+          value: $(tasks.acquire.results.kubeconfig-secret)
+        - name: image
+          value: $(params.image)
+      taskSpec:
+        params:
+          - name: kubeconfig-secret
+            description: Secret with the cluster's kubeconfig.
+          - name: image
+            description: Image with kubectl.
+        volumes:
+          - name: cluster
+            secret:
+              secretName: $(params.kubeconfig-secret)
+          - name: workload
+            configMap:
+              name: workload
+          - name: tmp
+            emptyDir: {}
+        stepTemplate:
+          env:
+            - {name: KUBECONFIG, value: /cluster/kubeconfig}
+            - {name: HOME, value: /tmp}
+          volumeMounts:
+            - {name: cluster, mountPath: /cluster, readOnly: true}
+            - {name: workload, mountPath: /workload, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+        steps:
+          - name: create
+            image: $(params.image)
+            command: [kubectl]
+            args: [create, --filename=/workload/workload.yaml]
+            computeResources: &resources
+              requests: {cpu: 20m, memory: 64Mi}
+              limits: {cpu: 500m, memory: 256Mi}
+            securityContext: &restricted
+              runAsNonRoot: true
+              allowPrivilegeEscalation: false
+              readOnlyRootFilesystem: true
+              capabilities: {drop: [ALL]}
+              seccompProfile: {type: RuntimeDefault}
+          - name: roll-out
+            image: $(params.image)
+            command: [kubectl]
+            args: [rollout, status, deployment/web, --namespace=example-workload, --timeout=5m]
+            computeResources: *resources
+            securityContext: *restricted
+          - name: call
+            image: $(params.image)
+            command: [kubectl]
+            args: [wait, job/client, --for=condition=Complete, --namespace=example-workload, --timeout=5m]
+            computeResources: *resources
+            securityContext: *restricted
+          - name: report
+            image: $(params.image)
+            command: [kubectl]
+            args: [logs, job/client, --namespace=example-workload]
+            computeResources: *resources
+            securityContext: *restricted
+  finally:
+    - name: release
+      taskRef:
+        name: release-cluster
+      timeout: 5m0s
+---
+apiVersion: tekton.dev/v1
+kind: PipelineRun
+metadata:
+  name: test-a-workload-1
+  namespace: ci
+spec:
+  pipelineRef:
+    name: test-a-workload
+  # Set all three, so that finally also runs after a timeout.
+  timeouts:
+    pipeline: 1h0m0s
+    tasks: 50m0s
+    finally: 10m0s
+  taskRunTemplate:
+    serviceAccountName: pipeline
+    podTemplate:
+      securityContext:
+        seccompProfile: {type: RuntimeDefault}
+        runAsUser: 65532   # the image names none; remove this where only SCC restricted-v2 admits your pods
+  params:
+    - name: pool
+      value: host-pool
+    - name: pool-namespace
+      value: clusters
+    - name: image
+      value: registry.k8s.io/kubectl:v1.34.0

@@ -1,0 +1,86 @@
+package rigtest
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// HostCluster is a leased cluster on test hosts.
+type HostCluster struct {
+	Lease *v1alpha1.ClusterLease
+	// Kubeconfig works inside the rig; Kube also works outside.
+	Kubeconfig []byte
+	Kube       kubernetes.Interface
+}
+
+// Acquire creates a lease and waits until it is bound.
+func (p *HostPool) Acquire(ctx context.Context, name string) (*HostCluster, error) {
+	lease, err := p.CreateLease(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	return p.WaitBound(ctx, lease)
+}
+
+// CreateLease creates a lease in the pool's namespace.
+func (p *HostPool) CreateLease(ctx context.Context, name string) (*v1alpha1.ClusterLease, error) {
+	lease := &v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: name}}
+	lease.Spec.PoolRef.Namespace, lease.Spec.PoolRef.Name = p.Namespace, p.Pool.Name
+	return p.rig.Guest.GuestclusterV1alpha1().ClusterLeases(p.Namespace).Create(ctx, lease, metav1.CreateOptions{})
+}
+
+// WaitBound waits for a lease's cluster. A failed provisioning run is an error, although the pool would retry.
+func (p *HostPool) WaitBound(ctx context.Context, lease *v1alpha1.ClusterLease) (*HostCluster, error) {
+	client := p.rig.Guest.GuestclusterV1alpha1()
+	err := Wait(ctx, "binding of lease "+lease.Name, hostTimeout, func(ctx context.Context) (bool, string, error) {
+		pool, err := client.ClusterPools(p.Namespace).Get(ctx, p.Pool.Name, metav1.GetOptions{})
+		if err != nil {
+			return false, "", err
+		}
+		if failure := pool.Status.LastFailure; failure != nil {
+			return false, "", fmt.Errorf("provisioning %w: %s", ErrFailed, failure.Message)
+		}
+		live, err := client.ClusterLeases(lease.Namespace).Get(ctx, lease.Name, metav1.GetOptions{})
+		if err != nil {
+			return false, "", err
+		}
+		lease = live
+		return lease.Status.Phase == v1alpha1.LeaseBound, lease.Status.BoundMessage(), nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return p.connect(ctx, lease)
+}
+
+func (p *HostPool) connect(ctx context.Context, lease *v1alpha1.ClusterLease) (*HostCluster, error) {
+	secret, err := p.rig.Kube.CoreV1().Secrets(lease.Namespace).Get(ctx, lease.AccessSecretName(), metav1.GetOptions{})
+	if err != nil {
+		return nil, err
+	}
+	cluster := &HostCluster{Lease: lease, Kubeconfig: secret.Data[guestcluster.KubeconfigKey]}
+	config, err := clientcmd.RESTConfigFromKubeConfig(cluster.Kubeconfig)
+	if err != nil {
+		return nil, err
+	}
+	config.Dial = p.Lab.Dial
+	config.Proxy = http.ProxyURL(nil)
+	cluster.Kube, err = kubernetes.NewForConfig(config)
+	return cluster, err
+}
+
+// Release releases a lease and does not wait for the reset.
+func (p *HostPool) Release(ctx context.Context, lease *v1alpha1.ClusterLease) error {
+	_, err := p.rig.Guest.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Patch(ctx, lease.Name,
+		types.MergePatchType, []byte(`{"spec":{"release":true}}`), metav1.PatchOptions{})
+	return err
+}

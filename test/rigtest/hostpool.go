@@ -1,0 +1,196 @@
+package rigtest
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"sigs.k8s.io/yaml"
+
+	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/test/rig/hosts"
+)
+
+const (
+	// exampleNamespace is shared by the examples of all topologies.
+	exampleNamespace = "clusters"
+	// hostTimeout bounds one provisioning or reset on a busy machine.
+	hostTimeout = 10 * time.Minute
+)
+
+// HostPool is examples/host on test hosts. Callers may edit Inventory and Pool before they are created.
+type HostPool struct {
+	Namespace string
+	Lab       *hosts.Lab
+	// Machines has the control plane first.
+	Machines  []hosts.Host
+	Inventory v1alpha1.HostInventory
+	Pool      v1alpha1.ClusterPool
+
+	rig *Rig
+	api hostclient.API
+}
+
+// HostPool reads the example and substitutes the namespace, the rig's settings and
+// one to three test hosts, which form one cluster. It creates nothing.
+func (r *Rig) HostPool(namespace string, numbers ...int) (*HostPool, error) {
+	lab, err := hosts.Connect()
+	if err != nil {
+		return nil, err
+	}
+	p := &HostPool{Namespace: namespace, Lab: lab, rig: r, api: hostclient.NewAPI(r.Guest)}
+	if err := errors.Join(p.decode("inventory.yaml", &p.Inventory), p.decode("pool.yaml", &p.Pool)); err != nil {
+		return nil, err
+	}
+	// The example has one address of each kind, in this order.
+	addresses := []func(hosts.Host) string{hosts.Host.IPv4, hosts.Host.DNSName, hosts.Host.IPv6}
+	if len(numbers) == 0 || len(numbers) > len(addresses) {
+		return nil, fmt.Errorf("got %d hosts, want 1 to %d", len(numbers), len(addresses))
+	}
+	spec := &p.Inventory.Spec
+	spec.Hosts = spec.Hosts[:len(numbers)]
+	for i, number := range numbers {
+		p.Machines = append(p.Machines, lab.Host(number))
+		spec.Hosts[i].Address = addresses[i](p.Machines[i])
+	}
+	spec.DownloadMirror, spec.ImageRepository = hosts.MirrorURL, hosts.ImageRepository
+	spec.TrustedCA, spec.ContainerdConfig = string(lab.CA), hosts.ContainerdConfig
+	template := p.Pool.Spec.Template.Host
+	template.KubeadmPatches = strings.Join(hosts.KubeadmPatches, "---\n")
+	template.Workers.Replicas = new(int32(len(numbers) - 1))
+	return p, nil
+}
+
+func (p *HostPool) example(file string) (string, error) {
+	text, err := os.ReadFile(filepath.Join(p.rig.Root, "examples", "host", file))
+	return strings.ReplaceAll(string(text), ": "+exampleNamespace+"\n", ": "+p.Namespace+"\n"), err
+}
+
+func (p *HostPool) decode(file string, into metav1.Object) error {
+	text, err := p.example(file)
+	if err != nil {
+		return err
+	}
+	return yaml.UnmarshalStrict([]byte(text), into)
+}
+
+// Start deletes what an earlier run left, boots new hosts, waits until they are
+// Available and creates the pool. Call Stop even if it fails.
+func (p *HostPool) Start(ctx context.Context) error {
+	if err := p.Stop(ctx); err != nil {
+		return err
+	}
+	if err := hosts.Each(ctx, p.Machines, hosts.Host.Up); err != nil {
+		return err
+	}
+	if err := p.CreateInventory(ctx); err != nil {
+		return err
+	}
+	if _, err := p.WaitHosts(ctx, v1alpha1.HostAvailable); err != nil {
+		return err
+	}
+	return p.CreatePool(ctx)
+}
+
+// CreateInventory creates the namespace, the credentials and the inventory.
+func (p *HostPool) CreateInventory(ctx context.Context) error {
+	namespace, err := p.example("namespace.yaml")
+	if err != nil {
+		return err
+	}
+	if p.Namespace != exampleNamespace {
+		namespace = strings.Replace(namespace, "enforce: baseline", "enforce: restricted\n    rig.guestcluster.opdev.io/scc: restricted-v2", 1)
+		if err := waitDeleted(ctx, p.rig.Kube.CoreV1().Namespaces(), p.Namespace); err != nil {
+			return err
+		}
+	}
+	if err := p.rig.ApplyText(ctx, "", namespace); err != nil {
+		return err
+	}
+	if _, err := p.rig.Exec(ctx, "", "kubectl", "-n", p.Namespace, "create", "secret", "generic", p.Inventory.Spec.CredentialsRef.Name,
+		"--from-literal=sshUser="+hosts.User, "--from-file=sshKey="+p.Lab.KeyFile()); err != nil {
+		return err
+	}
+	_, err = p.api.Inventories(p.Namespace).Create(ctx, &p.Inventory, metav1.CreateOptions{})
+	return err
+}
+
+// CreatePool creates the pool.
+func (p *HostPool) CreatePool(ctx context.Context) error {
+	_, err := p.rig.Guest.GuestclusterV1alpha1().ClusterPools(p.Namespace).Create(ctx, &p.Pool, metav1.CreateOptions{})
+	return err
+}
+
+// DeletePool deletes the pool and its leases, and waits until they are gone.
+func (p *HostPool) DeletePool(ctx context.Context) error {
+	client := p.rig.Guest.GuestclusterV1alpha1()
+	pools := client.ClusterPools(p.Namespace)
+	// The pool is first, so that it replaces no released cluster.
+	if err := ignoreNotFound(pools.Delete(ctx, p.Pool.Name, metav1.DeleteOptions{})); err != nil {
+		return err
+	}
+	leases, err := client.ClusterLeases(metav1.NamespaceAll).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	for _, lease := range leases.Items {
+		if ref := lease.Spec.PoolRef; ref.Namespace == p.Namespace && ref.Name == p.Pool.Name {
+			if err := deleteAndWait(ctx, client.ClusterLeases(lease.Namespace), lease.Name); err != nil {
+				return err
+			}
+		}
+	}
+	return waitDeleted(ctx, pools, p.Pool.Name)
+}
+
+// Stop deletes all that Start created, except the examples' shared namespace,
+// and wipes the hosts. It also works after ctx is cancelled.
+func (p *HostPool) Stop(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), hostTimeout)
+	defer cancel()
+	core := p.rig.Kube.CoreV1()
+	err := errors.Join(p.DeletePool(ctx),
+		deleteAndWait(ctx, p.api.Inventories(p.Namespace), p.Inventory.Name),
+		deleteAndWait(ctx, core.Secrets(p.Namespace), p.Inventory.Spec.CredentialsRef.Name),
+		hosts.Each(ctx, p.Machines, hosts.Host.Wipe))
+	if p.Namespace == exampleNamespace {
+		return err
+	}
+	return errors.Join(err, ignoreNotFound(core.Namespaces().Delete(ctx, p.Namespace, metav1.DeleteOptions{})))
+}
+
+type deleter[T metav1.Object] interface {
+	Get(context.Context, string, metav1.GetOptions) (T, error)
+	Delete(context.Context, string, metav1.DeleteOptions) error
+}
+
+func deleteAndWait[T metav1.Object](ctx context.Context, client deleter[T], name string) error {
+	if err := client.Delete(ctx, name, metav1.DeleteOptions{}); err != nil {
+		return ignoreNotFound(err)
+	}
+	return waitDeleted(ctx, client, name)
+}
+
+func waitDeleted[T metav1.Object](ctx context.Context, client deleter[T], name string) error {
+	return Wait(ctx, "deletion of "+name, hostTimeout, func(ctx context.Context) (bool, string, error) {
+		object, err := client.Get(ctx, name, metav1.GetOptions{})
+		if err != nil {
+			return apierrors.IsNotFound(err), "", ignoreNotFound(err)
+		}
+		return false, fmt.Sprintf("%T with finalizers %v", object, object.GetFinalizers()), nil
+	})
+}
+
+func ignoreNotFound(err error) error {
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	return err
+}
