@@ -76,6 +76,9 @@ func (b Builder) build(ctx context.Context, p Program, dir string) error {
 		return fmt.Errorf("prepare the build of %s: %w", p.Name, err)
 	}
 	args := append([]string{"build", "-trimpath", "-buildvcs=false", "-mod=readonly"}, p.Flags...)
+	if p.Test {
+		args = append([]string{"test", "-c", "-vet=off"}, args[1:]...)
+	}
 	cmd := exec.CommandContext(ctx, "go", append(args, "-o", filepath.Join(tmp, p.Name), p.Package)...)
 	cmd.Dir = b.moduleDir(p)
 	cmd.Env = append(os.Environ(), "GOFLAGS=", "GOWORK=off", "CGO_ENABLED="+map[bool]string{true: "1", false: "0"}[p.Cgo])

@@ -27,3 +27,10 @@ func cniPlugin(dir string) Program {
 		Flags: []string{"-ldflags=-s -w"},
 	}
 }
+
+// The programs of Kubernetes' own end-to-end tests.
+var (
+	E2ETest = Program{Name: "e2e.test", Module: Kube.Module, Package: "k8s.io/kubernetes/test/e2e", Flags: Kube.Flags, Test: true}
+	Ginkgo  = Program{Name: "ginkgo", Module: Kube.Module, Package: "github.com/onsi/ginkgo/v2/ginkgo", Flags: []string{"-ldflags=-s -w"}}
+	Agnhost = kubernetes("test/images/agnhost")
+)

@@ -15,6 +15,8 @@ type Program struct {
 	Package string
 	Flags   []string
 	Cgo     bool
+	// Test compiles the test binary of the package.
+	Test bool
 	// Links are further names of the binary, which chooses by argv[0].
 	Links []string
 }
