@@ -59,6 +59,8 @@ var (
 	sharedSteps       = append(below("pkg/steps", "bundle", "step", "kube", "virt", "guest", "fakeapi"), "pkg/redact", "pkg/lessee", "internal")
 )
 
+var sshImports = []string{"pkg/apis", "pkg/redact", "pkg/steps/step", "pkg/steps/kube", "internal/hostjob", "internal/sshcreds", "internal/sshconn"}
+
 func below(folder string, names ...string) []string {
 	var all []string
 	for _, n := range names {
@@ -78,6 +80,8 @@ var mayImport = []struct {
 	{"internal", []string{"pkg/apis"}},
 	{"internal/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
 		"pkg/reconciler/instance/resources", "pkg/reconciler/pool/resources"}, sharedReconcilers...)},
+	{"internal/sshconn", sshImports},
+	{"internal/sshhost", sshImports},
 	{"pkg/apis", []string{"pkg/apis/guestcluster"}},
 	{"pkg/client", []string{"pkg/apis", "pkg/client"}},
 	{"pkg/lessee", []string{"pkg/apis"}},
