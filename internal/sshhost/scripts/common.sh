@@ -1,0 +1,46 @@
+# Paths and functions that all scripts share. Expects: claim.
+
+state_dir=/var/lib/guestcluster
+claim_file=$state_dir/claim
+journal_dir=$state_dir/journal
+work_dir=$state_dir/work
+cache_dir=/var/cache/guestcluster
+run_dir=/run/guestcluster
+exit_fenced=90
+exit_repeat=99
+
+# Reset deletes what is new in these. The baseline lists them to path_depth.
+kubernetes_paths=(
+  /etc/{kubernetes,cni,containerd} /opt/{cni,containerd} /usr/libexec/kubernetes
+  /var/lib/{kubelet,etcd,containerd,cni,calico} /var/log/{pods,containers,calico}
+  /run/{containerd,nri,flannel,calico,cilium}
+)
+path_depth=3
+
+have() { type -P "$1" >/dev/null; }
+exists() { [[ -e $1 || -L $1 ]]; }
+
+# section NAME starts a part of the output.
+section() { printf '\0=%s\0' "$1"; }
+
+# claim_is PATTERN succeeds if the claim file holds our claim in a matching state.
+claim_is() {
+  local state holder
+  { read -r state && read -r holder; } 2>/dev/null <"$claim_file" || return 1
+  [[ $state == $1 && $holder == "$claim" ]]
+}
+
+# lock OPTION locks the state directory, which also works on a full disk.
+# Children inherit descriptor 9, by which a reset finds them.
+lock() {
+  [[ -d $state_dir ]] || exit "$exit_fenced"
+  exec 9<"$state_dir"
+  flock "$1" -w 60 9 || { echo "another command holds the lock on $state_dir" >&2; exit 1; }
+}
+
+# read_entry FILE reads a journal entry into the array entry. It fails for an
+# incomplete one, whose change never began.
+read_entry() {
+  mapfile -d '' entry <"$1"
+  ((${#entry[@]} > 1)) && [[ ${entry[-1]} == .end ]] && unset 'entry[-1]'
+}

@@ -1,0 +1,39 @@
+# Prints facts about the host, and what occupies it. Writes nothing.
+
+required=(systemctl systemd-run flock findmnt umount swapon timeout sha256sum find grep sed ip ss tar gzip curl)
+
+print_file() { if [[ -f $1 ]]; then printf '%s\n' "$(<"$1")"; fi; }
+
+print_occupants() {
+  local name dir
+  for name in kubelet containerd dockerd crio k3s k0s rke2 microshift; do type -P "$name" || true; done
+  printf '%s\n' {/etc,/usr/lib,/usr/local/lib}/systemd/system/{kubele[t],container[d],k3s*,k0s*,rke2-*,snap.microk8s.*}.service /sys/class/net/cni[0]
+  grep -shxE 'kubelet|kubelite|kube-apiserver|containerd(-shim)?|crio|k3s(-.*)?|k0s|rke2' /proc/[0-9]*/comm | sed 's/^/process /' || true
+  for dir in /etc/kubernetes /var/lib/{kubelet,etcd,containerd,k0s} /etc/rancher/{k3s,rke2}; do
+    if [[ -d $dir ]]; then find -H "$dir" -name lost+found -prune -o ! -type d ! -name .kubelet-keep -print -quit; fi
+  done
+}
+
+section machine-id; print_file /etc/machine-id
+section boot-id; print_file /proc/sys/kernel/random/boot_id
+section hostname; printf '%s\n' "$HOSTNAME"
+section kernel; uname -rm
+section time; printf '%(%s)T\n' -1
+section os-release; print_file /usr/lib/os-release; print_file /etc/os-release
+section cpus; nproc
+section memory; print_file /proc/meminfo
+section cgroup; if [[ -e /sys/fs/cgroup/cgroup.controllers ]]; then echo 2; else echo 1; fi
+section disks; stat -f -c '%n %S %b %a %c %d' / /var/lib /var/cache /usr/local /opt 2>/dev/null || true
+if exists "$claim_file"; then section claim; head -c 1024 "$claim_file" || true; fi
+section released; print_file "$state_dir/released"
+
+missing=()
+for name in "${required[@]}"; do have "$name" || missing+=("$name"); done
+have iptables || have nft || missing+=("iptables or nft")
+[[ -d /run/systemd/system ]] || missing+=("a running systemd")
+section missing; printf '%s\n' "${missing[@]}"
+((${#missing[@]} == 0)) || exit 0
+
+section addresses; ip -o -4 address show scope global
+section default-routes; ip -o -4 route show default
+section occupants; print_occupants

@@ -1,0 +1,48 @@
+# Prints what verification compares, except the network. Writes nothing. Expects: login.
+
+# select_existing PATH... sets the array existing, and fails if it is empty.
+select_existing() {
+  local path
+  existing=()
+  for path; do if exists "$path"; then existing+=("$path"); fi; done
+  ((${#existing[@]} > 0))
+}
+
+watched=(
+  /etc/systemd/{system,user} /usr/local/lib/systemd /run/systemd/system /var/lib/systemd/linger /etc/rc.local
+  /etc/{crontab,anacrontab} /etc/cron.* /var/spool/{cron,at}
+  /etc/{shadow,sudoers,sudoers.d} /etc/ssh/{sshd_config,sshd_config.d,sshrc,authorized_keys*}
+  /etc/{fstab,sysctl.conf,sysctl.d,modules-load.d,selinux/config,ld.so.preload,cni,containerd}
+)
+
+section users
+while IFS=: read -r name _ uid gid _ home shell; do
+  printf '%s\n' "$name:$uid:$gid:$home:$shell"
+  watched+=("$home"/.ssh/{authorized_keys,authorized_keys2,rc} "$home/.config/systemd")
+done < <(cat /etc/passwd; getent passwd -- "$login")
+section groups
+while IFS=: read -r name _ members; do printf '%s\n' "$name:$members"; done </etc/group
+
+section files
+if select_existing "${watched[@]}"; then
+  find -H "${existing[@]}" -ignore_readdir_race -type f -exec sha256sum -- {} +
+  find "${existing[@]}" -ignore_readdir_race -type l -printf '%l  %p\n'
+fi
+# Names only, because updates change the content.
+if select_existing /usr/lib/systemd/system /usr/local/{bin,sbin}; then
+  find -H "${existing[@]}" ! -type d -printf '%y  %p\n'
+fi
+
+mapfile -d '' roots < <(realpath -mz -- "${kubernetes_paths[@]}")
+section roots; printf '%s\0' "${roots[@]}"
+section paths
+if select_existing "${roots[@]}"; then
+  find "${existing[@]}" -maxdepth "$path_depth" -xdev -ignore_readdir_race -print0
+fi
+
+section services; systemctl show --state=running -p Id,Type,Transient,TriggeredBy,UnitFileState '*.service'
+section listeners; ss -Hlntu
+section ephemeral-ports; print_file /proc/sys/net/ipv4/ip_local_port_range
+section mounts; findmnt --raw --noheadings -o TARGET,FSTYPE
+section swap; swapon --show=NAME --noheadings --raw
+section selinux; if have getenforce; then getenforce; fi

@@ -1,0 +1,52 @@
+# Begins a reset: fences the consumer's commands, then stops them and Kubernetes.
+# Expects: claim, force.
+
+# kill_all LIST kills the processes whose /proc files LIST prints, until none is left.
+kill_all() {
+  local pids
+  for _ in {1..300}; do
+    mapfile -t pids < <("$1" 2>/dev/null)
+    ((${#pids[@]} > 0)) || return 0
+    pids=("${pids[@]#/proc/}")
+    pids=("${pids[@]%%/*}")
+    kill -KILL "${pids[@]}" 2>/dev/null || true
+    sleep 0.1
+  done
+  echo "processes ${pids[*]} survive SIGKILL; reboot the host" >&2
+  exit 1
+}
+
+lock_holders() {
+  local descriptor
+  for descriptor in /proc/[0-9]*/fd/9; do
+    if [[ $descriptor -ef $state_dir ]]; then echo "$descriptor"; fi
+  done
+}
+
+# Shims outlive containerd but stay in its cgroup. So this needs no working runtime.
+kubernetes_processes() {
+  grep -lE '^[0-9]+:[^:]*:/(kubepods(\.slice)?|k8s\.io|system\.slice/(kubelet|containerd|guestcluster-[^/]*)\.service)(/|$)' /proc/[0-9]*/cgroup
+}
+
+if [[ $force == true ]] && ! exists "$claim_file"; then
+  mkdir -p -m 700 "$state_dir"
+  printf 'resetting\n%s\n' "$claim" >"$claim_file.forced"
+  mv -nT "$claim_file.forced" "$claim_file"
+fi
+claim_is '*' || exit "$exit_fenced"
+printf resetting 1<>"$claim_file"
+sync "$claim_file"
+kill_all lock_holders
+lock --exclusive
+claim_is resetting || exit "$exit_fenced"
+
+entries=("$journal_dir"/*.entry)
+units=(kubelet.service containerd.service 'guestcluster-*.service')
+for file in "${entries[@]}"; do
+  if read_entry "$file" && [[ ${entry[0]} == unit ]]; then units+=("${entry[1]}"); fi
+done
+# A stop fails for a unit that was never installed. The first one prevents restarts.
+systemctl stop --no-block -- "${units[@]}" 2>/dev/null || true
+kill_all kubernetes_processes
+systemctl stop -- "${units[@]}" 'kubepods*.slice' 2>/dev/null || true
+find /sys/fs/cgroup/{,*/}{kubepods,kubepods.slice,k8s.io} -depth -type d -delete 2>/dev/null || true
