@@ -8,6 +8,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/steps/acquire"
 	"opdev.io/guestcluster/pkg/steps/bootvm"
+	"opdev.io/guestcluster/pkg/steps/checkhosts"
 	"opdev.io/guestcluster/pkg/steps/createdatavolume"
 	"opdev.io/guestcluster/pkg/steps/creategoldenvolume"
 	"opdev.io/guestcluster/pkg/steps/createhostedcluster"
@@ -18,6 +19,7 @@ import (
 	"opdev.io/guestcluster/pkg/steps/publishbundle"
 	"opdev.io/guestcluster/pkg/steps/publishkubeconfig"
 	"opdev.io/guestcluster/pkg/steps/release"
+	"opdev.io/guestcluster/pkg/steps/resethost"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -26,6 +28,7 @@ func Table() []step.Command {
 	return []step.Command{
 		acquire.Command(),
 		bootvm.Command(),
+		checkhosts.Command(),
 		createdatavolume.Command(),
 		creategoldenvolume.Command(),
 		createhostedcluster.Command(),
@@ -36,6 +39,7 @@ func Table() []step.Command {
 		publishbundle.Command(),
 		publishkubeconfig.Command(),
 		release.Command(),
+		resethost.Command(),
 	}
 }
 

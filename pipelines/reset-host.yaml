@@ -1,0 +1,28 @@
+apiVersion: tekton.dev/v1
+kind: Pipeline
+metadata:
+  name: reset-host
+  namespace: guestcluster-system
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  description: >-
+    Removes Kubernetes from an SSH host and compares the host with its baseline.
+  params:
+    - name: namespace
+      description: Namespace of the Hosts and their state ConfigMaps.
+    - name: job
+      description: The host, its claim and the mode, as JSON; the controller fills it.
+  workspaces:
+    - name: credentials
+      description: SSH credentials, as files <Secret name>/<key>.
+      optional: true
+  tasks:
+    - name: reset-host
+      taskRef: {name: reset-host}
+      timeout: 19m
+      params:
+        - {name: namespace, value: $(params.namespace)}
+        - {name: job, value: $(params.job)}
+      workspaces:
+        - {name: credentials, workspace: credentials}

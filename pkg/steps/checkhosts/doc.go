@@ -1,0 +1,2 @@
+// Package checkhosts is the step check-hosts. It writes one report per host.
+package checkhosts
