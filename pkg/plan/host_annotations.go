@@ -14,10 +14,8 @@ import (
 // HostAction is the effect of one annotation.
 type HostAction struct {
 	Annotation string
-	// Host is a copy without the annotation, with the changes to its spec.
+	// Host is a copy without the annotation, with its effect.
 	Host *v1alpha1.Host
-	// Recheck discards the last check.
-	Recheck bool
 	// Refused says why the annotation changes nothing.
 	Refused error
 }
@@ -34,7 +32,9 @@ func (f HostFacts) Action() *HostAction {
 		delete(a.Host.Annotations, key)
 		switch value = strings.TrimSpace(value); key {
 		case guestcluster.RecheckAnnotation:
-			if a.Recheck = hostIsFree(f.Host); !a.Recheck {
+			if hostIsFree(f.Host) {
+				a.Host.Status.LastCheck = nil
+			} else {
 				a.Refused = fmt.Errorf("the host is %s, and only free hosts are checked", f.State().Phase)
 			}
 		case guestcluster.AcceptHostKeyAnnotation:

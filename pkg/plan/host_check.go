@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"slices"
 	"strconv"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 )
 
 const (
+	maxCheckBatch     = 50
 	firstCheckBackoff = 15 * time.Second
 	// checkInterval is the longest backoff, and the interval for Available hosts.
 	checkInterval = 10 * time.Minute
@@ -33,15 +35,41 @@ func (f HostFacts) checked() bool {
 	return check != nil && check.Inputs == f.checkInputs()
 }
 
-// NextCheck says how long it is until the host's next check, zero or less if it is due.
+// DueChecks returns the hosts to check now, by credentials Secret, and the time
+// until the next other host is due. A batch also takes hosts that are almost due.
+func DueChecks(hosts []HostFacts, now time.Time) (batches map[string][]HostFacts, next time.Duration) {
+	type pending struct {
+		facts HostFacts
+		wait  time.Duration
+	}
+	var queue []pending
+	for _, f := range hosts {
+		if wait, ok := f.nextCheck(now); ok {
+			queue = append(queue, pending{f, wait})
+		}
+	}
+	slices.SortStableFunc(queue, func(a, b pending) int { return cmp.Compare(a.wait, b.wait) })
+	batches, next = map[string][]HostFacts{}, checkInterval
+	for _, p := range queue {
+		secret := hostjob.NewTarget(p.facts.Inventory, p.facts.Host).Credentials
+		if size := len(batches[secret]); size < maxCheckBatch && (p.wait <= 0 || (size > 0 && p.wait < firstCheckBackoff)) {
+			batches[secret] = append(batches[secret], p.facts)
+		} else if p.wait > 0 {
+			next = min(next, p.wait)
+		}
+	}
+	return batches, next
+}
+
+// nextCheck says how long it is until the host's next check, zero or less if it is due.
 // It returns false for a host that must not be checked.
-func (f HostFacts) NextCheck(now time.Time) (time.Duration, bool) {
+func (f HostFacts) nextCheck(now time.Time) (time.Duration, bool) {
 	h := f.Host
 	if !hostIsFree(h) || f.paused() || h.DeletionTimestamp != nil || !metav1.IsControlledBy(h, f.Inventory) {
 		return 0, false
 	}
 	if !f.checked() {
-		return 0, true
+		return -checkInterval, true // ahead of repeated checks
 	}
 	check, wait := h.Status.LastCheck, checkInterval
 	if check.Problem != nil || f.Duplicate() != nil {
@@ -73,7 +101,7 @@ func (f HostFacts) Record(report hostjob.Report, now time.Time) *v1alpha1.Host {
 		h.Spec.MachineID, h.Status.NodeInfo = info.MachineID, info
 		setFactLabels(h, info)
 	}
-	check := &v1alpha1.HostCheck{ID: report.ID, Time: metav1.NewTime(now), Inputs: f.checkInputs(), Problem: report.Problem}
+	check := &v1alpha1.HostCheck{ID: report.ID, Time: metav1.NewTime(now), Inputs: f.checkInputs(), Problem: bounded(report.Problem)}
 	if report.Problem != nil || f.Duplicate() != nil {
 		check.Failures = 1
 		if f.checked() {
@@ -82,6 +110,14 @@ func (f HostFacts) Record(report hostjob.Report, now time.Time) *v1alpha1.Host {
 	}
 	h.Status.LastCheck = check
 	return h
+}
+
+// bounded shortens a problem's message, to leave room for the remedy in a condition.
+func bounded(p *v1alpha1.HostProblem) *v1alpha1.HostProblem {
+	if p = p.DeepCopy(); p != nil {
+		p.Message = v1alpha1.Truncate(p.Message, 700)
+	}
+	return p
 }
 
 // setFactLabels omits facts that are no valid label value.
@@ -116,9 +152,9 @@ func (f HostFacts) EndReset(report *hostjob.Report, cause string, timedOut bool,
 		h = f.Record(*report, now)
 		h.Spec.Claim, h.Spec.Reset = nil, nil
 	case report != nil:
-		reset.Failure = report.Problem
+		reset.Failure = bounded(report.Problem)
 	case timedOut || reset.Attempt+1 >= maxResetAttempts:
-		reset.Failure = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonResetFailed, Message: cause}
+		reset.Failure = bounded(&v1alpha1.HostProblem{Reason: v1alpha1.ReasonResetFailed, Message: cause})
 	default:
 		reset.Attempt++
 	}

@@ -124,12 +124,7 @@ func HostsOf(i *v1alpha1.ClusterInstance, inventory *v1alpha1.HostInventory, hos
 }
 
 func (n hostNeed) describe(hosts []*v1alpha1.Host) string {
-	counts := map[v1alpha1.HostPhase]int{}
-	for _, h := range hosts {
-		if n.matches(h) {
-			counts[cmp.Or(h.Status.Phase, v1alpha1.HostChecking)]++
-		}
-	}
+	counts := CountHosts(slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool { return !n.matches(h) }))
 	if len(counts) == 0 {
 		return fmt.Sprintf("%s needs %d (no host matches selector %q and version %s)", n.role, n.count, n.selector, n.version)
 	}

@@ -74,6 +74,11 @@ func (f HostFacts) freeState() HostState {
 	return HostState{v1alpha1.HostAvailable, v1alpha1.ReasonHostAvailable, "the host passed its last check"}
 }
 
+// Deletable says whether a Host's deletion has no release or reset to wait for.
+func (f HostFacts) Deletable() bool {
+	return hostIsFree(f.Host) || f.ConsumerGone || f.State().Phase == v1alpha1.HostQuarantined
+}
+
 func (f HostFacts) paused() bool { return f.Host.Spec.Paused || f.Inventory.Spec.Paused }
 
 func (f HostFacts) inventoryMissing(phase v1alpha1.HostPhase) HostState {
@@ -112,8 +117,7 @@ func distinctMachines(a, b *v1alpha1.HostNodeInfo) bool {
 
 // withRemedy appends the command that resolves a problem.
 func withRemedy(h *v1alpha1.Host, p *v1alpha1.HostProblem) string {
-	const maxCause = 700 // leaves room for the command in a condition's message
-	cause, id := v1alpha1.Truncate(p.Message, maxCause), h.Spec.MachineID
+	cause, id := p.Message, h.Spec.MachineID
 	switch {
 	case p.PresentedKey != "":
 		return cause + ". After verifying the key: " + annotateHost(h, guestcluster.AcceptHostKeyAnnotation, keyFingerprint(p.PresentedKey))

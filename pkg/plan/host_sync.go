@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
@@ -18,11 +19,13 @@ import (
 // HostSync is what brings an inventory's Hosts in line with its entries.
 type HostSync struct {
 	Create, Delete []*v1alpha1.Host
-	// Update holds copies of the listed Hosts as they should be, changed or not.
-	Update []*v1alpha1.Host
+	Update         []HostUpdate
 	// Problems names the entries that were skipped.
 	Problems []string
 }
+
+// HostUpdate is a Host as it was read, and a changed copy.
+type HostUpdate struct{ From, To *v1alpha1.Host }
 
 // SyncHosts compares an inventory with the Hosts that refer to it. An invalid
 // entry affects no other, and its existing Host stays as it is.
@@ -53,7 +56,9 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 				Spec:       v1alpha1.HostSpec{InventoryRef: v1alpha1.LocalReference{Name: inventory.Name}, HostSettings: entry.HostSettings},
 			}))
 		default:
-			sync.Update = append(sync.Update, syncedHost(inventory, entry, h.DeepCopy()))
+			if to := syncedHost(inventory, entry, h.DeepCopy()); !equality.Semantic.DeepEqual(h, to) {
+				sync.Update = append(sync.Update, HostUpdate{From: h, To: to})
+			}
 		}
 	}
 	for _, h := range hosts {
