@@ -16,6 +16,11 @@ if [ -n "$installed" ]; then
     $kubectl delete "$kind.guestcluster.opdev.io" --all --all-namespaces --timeout=10m
   done
 fi
+inventories=$($kubectl get crd hostinventories.guestcluster.opdev.io --ignore-not-found -o name)
+if [ -n "$inventories" ]; then
+  echo "undeploy: deleting all hostinventories and waiting for the resets of their hosts"
+  $kubectl delete hostinventories.guestcluster.opdev.io,hosts.guestcluster.opdev.io --all --all-namespaces --timeout=25m
+fi
 echo "undeploy: removing the installation"
 $kubectl delete --ignore-not-found --wait --timeout=5m -f config/ -f tasks/ -f pipelines/
 echo "undeploy: done; yours to remove: RoleBindings and ClusterRoleBindings to guestcluster-* roles, lessee Tasks in CI namespaces, examples"

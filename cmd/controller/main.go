@@ -1,4 +1,4 @@
-// Command controller reconciles pools, instances, leases, bundles and our CustomRuns.
+// Command controller reconciles pools, instances, leases, bundles, hosts and our CustomRuns.
 package main
 
 import (
@@ -31,6 +31,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/customrun"
 	"opdev.io/guestcluster/pkg/reconciler/holder"
+	"opdev.io/guestcluster/pkg/reconciler/host"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/instance"
 	"opdev.io/guestcluster/pkg/reconciler/lease"
@@ -78,7 +79,8 @@ func main() {
 	}
 	injection.Default.RegisterClient(index.ListPlainly)
 	sharedmain.MainWithConfig(ctx, component, cfg, prepared(pool.NewController), instance.NewController,
-		timed(lease.NewController, server), timed(binding.NewController, server), customrun.NewController, bundle.NewController, bundle.NewPersonsRunsController, sweep.NewController)
+		timed(lease.NewController, server), timed(binding.NewController, server), customrun.NewController, bundle.NewController, bundle.NewPersonsRunsController, sweep.NewController,
+		timed(host.NewController, server), timed(host.NewInventoryController, server), timed(host.NewAllocationController, server))
 }
 
 // timed gives a controller the API server's clock: the one for leases, whose

@@ -49,6 +49,14 @@ spec:
       annotations:
         summary: More than half of the runs of {{ $labels.pipeline }} fail (pool {{ $labels.pool_namespace }}/{{ $labels.pool }}).
         description: Events and status.lastFailure of the pool, or status of the CRCBundle, name the step.
+    - alert: GuestclusterHostsOutOfService
+      expr: max by (inventory_namespace, inventory, phase) (guestcluster_hosts{phase=~"Quarantined|Unavailable"}) > 0
+      for: 30m
+      labels:
+        severity: warning
+      annotations:
+        summary: Inventory {{ $labels.inventory_namespace }}/{{ $labels.inventory }} has {{ $labels.phase }} hosts.
+        description: "kubectl describe chost -n {{ $labels.inventory_namespace }}: the condition Ready names the cause and what to do."
     - alert: GuestclusterOrphans
       expr: max by (kind, proof) (guestcluster_orphans) > 0
       for: 90m

@@ -435,6 +435,52 @@ data:
               "legendFormat": "{{kind}} deleted per hour"
             }
           ]
+        },
+        {
+          "id": 11,
+          "title": "Hosts",
+          "type": "row",
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 40
+          }
+        },
+        {
+          "id": 12,
+          "title": "Hosts by phase",
+          "type": "timeseries",
+          "datasource": {
+            "type": "prometheus",
+            "uid": "$datasource"
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 24,
+            "x": 0,
+            "y": 41
+          },
+          "fieldConfig": {
+            "defaults": {
+              "unit": "short",
+              "min": 0,
+              "custom": {
+                "stacking": {
+                  "mode": "normal"
+                },
+                "fillOpacity": 20
+              }
+            },
+            "overrides": []
+          },
+          "targets": [
+            {
+              "refId": "A",
+              "expr": "max by (inventory_namespace, inventory, phase) (guestcluster_hosts{inventory_namespace=~\"$pool_namespace\"})",
+              "legendFormat": "{{inventory_namespace}}/{{inventory}} {{phase}}"
+            }
+          ]
         }
       ]
     }

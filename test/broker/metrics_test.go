@@ -25,6 +25,7 @@ import (
 	"knative.dev/pkg/injection"
 	"knative.dev/pkg/observability/metrics"
 
+	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	ours "opdev.io/guestcluster/pkg/reconciler/metrics"
@@ -92,7 +93,7 @@ func (w *world) values(name string) map[string]float64 {
 		ours := false
 		for _, l := range m.GetLabel() {
 			switch {
-			case l.GetName() == "pool_namespace":
+			case l.GetName() == "pool_namespace" || l.GetName() == "inventory_namespace":
 				ours = l.GetValue() == w.namespace
 			case !strings.HasPrefix(l.GetName(), "otel_"):
 				labels = append(labels, l.GetValue())
@@ -173,6 +174,14 @@ func TestMetricsCountTransitionsOnce(t *testing.T) {
 	if failed := w.values("guestcluster_runs_total")["failed make-it bad"]; failed != 1 {
 		t.Errorf("%v failed runs", failed)
 	}
+	inventory := &v1alpha1.HostInventory{ObjectMeta: metav1.ObjectMeta{Name: "lab"}, Spec: v1alpha1.HostInventorySpec{
+		CredentialsRef: v1alpha1.LocalReference{Name: "absent"},
+		Hosts:          []v1alpha1.HostEntry{{HostSettings: v1alpha1.HostSettings{SSHAddress: v1alpha1.SSHAddress{Address: "host.invalid"}}}}}}
+	if _, err := hostclient.NewAPI(shared.Guest).Inventories(w.namespace).Create(t.Context(), inventory, metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	w.wantValues("guestcluster_hosts", map[string]float64{
+		"lab Checking": 0, "lab Available": 0, "lab Unavailable": 1, "lab InUse": 0, "lab Resetting": 0, "lab Quarantined": 0})
 	t.Run("all have the labels that are written down", w.labelsAreWrittenDown)
 }
 

@@ -78,6 +78,7 @@ var mayImport = []struct {
 	{"cmd/steps", []string{"pkg/steps"}},
 	{"examples", []string{"pkg/apis", "pkg/steps"}},
 	{"internal", []string{"pkg/apis"}},
+	{"internal/hostclient", []string{"pkg/apis", "pkg/client", "pkg/plan"}},
 	{"internal/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
 		"pkg/reconciler/instance/resources", "pkg/reconciler/pool/resources"}, sharedReconcilers...)},
 	{"internal/sshconn", sshImports},
@@ -85,9 +86,9 @@ var mayImport = []struct {
 	{"pkg/apis", []string{"pkg/apis/guestcluster"}},
 	{"pkg/client", []string{"pkg/apis", "pkg/client"}},
 	{"pkg/lessee", []string{"pkg/apis"}},
-	{"pkg/plan", []string{"pkg/apis", "pkg/lessee", "internal/topology"}},
+	{"pkg/plan", []string{"pkg/apis", "pkg/lessee", "internal/topology", "internal/hostjob"}},
 	{"pkg/redact", nil},
-	{"pkg/runs", []string{"pkg/apis", "pkg/redact", "pkg/lessee"}},
+	{"pkg/runs", []string{"internal/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
 	{"pkg/reconciler", append([]string{"pkg/apis", "pkg/lessee", "pkg/plan", "pkg/runs", "pkg/client", "internal"}, sharedReconcilers...)},
 	{"pkg/reconciler/probe", nil},
 	{"pkg/steps", []string{"pkg/steps", "pkg/apis"}},
@@ -193,7 +194,7 @@ func TestStepsUseNoClientset(t *testing.T) {
 // Decisions are pure: nothing that asks the world is imported directly.
 func TestPlanImportsOnlyPurePackages(t *testing.T) {
 	pure := []string{"bytes", "cmp", "crypto", "encoding", "errors", "fmt", "maps", "math", "slices", "sort", "strconv", "strings", "time",
-		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/topology"}
+		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/topology", "internal/hostjob", "net/netip"}
 	for _, imported := range imports(t)["pkg/plan"] {
 		if !within(imported, pure...) {
 			t.Errorf("pkg/plan imports %s", imported)

@@ -31,6 +31,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/customrun"
 	"opdev.io/guestcluster/pkg/reconciler/holder"
+	"opdev.io/guestcluster/pkg/reconciler/host"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/instance"
 	"opdev.io/guestcluster/pkg/reconciler/lease"
@@ -67,7 +68,8 @@ func Bundles() []injection.ControllerConstructor {
 }
 
 func (o SetOptions) controllers() []injection.ControllerConstructor {
-	all := []injection.ControllerConstructor{pool.NewController, instance.NewController, lease.NewController, binding.NewController, customrun.NewController}
+	all := []injection.ControllerConstructor{pool.NewController, instance.NewController, lease.NewController, binding.NewController, customrun.NewController,
+		host.NewController, host.NewInventoryController, host.NewAllocationController}
 	switch {
 	case o.Controllers != nil:
 		return o.Controllers

@@ -1,0 +1,91 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"knative.dev/pkg/logging"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
+)
+
+// allocate reserves, claims and rolls back the hosts of one inventory. Each write
+// is a compare-and-swap, and its event triggers the next step.
+func (r *dependencies) allocate(ctx context.Context, namespace, name string) (time.Duration, error) {
+	inventory := r.hosts.Inventory(namespace, name)
+	if inventory == nil {
+		return 0, nil
+	}
+	instances, err := r.instances.ClusterInstances(namespace).List(labels.Everything())
+	if err != nil {
+		return 0, fmt.Errorf("list instances: %w", err)
+	}
+	instances = slices.DeleteFunc(instances, func(i *v1alpha1.ClusterInstance) bool {
+		return i.Spec.Template.Host == nil || i.Spec.Template.Host.InventoryRef.Name != name
+	})
+	// The phase of a duplicate may lag behind the check of its twin.
+	hosts := slices.DeleteFunc(r.hosts.HostsOf(namespace, name), func(h *v1alpha1.Host) bool {
+		return r.hosts.Facts(inventory, h).Duplicate() != nil
+	})
+	next := plan.AllocateHosts(inventory, hosts, instances, r.clock.Now())
+	var errs []error
+	for _, h := range next.RollBack {
+		free := h.DeepCopy()
+		free.Spec.ConsumerRef = nil
+		errs = append(errs, r.hosts.Save(ctx, h, free))
+	}
+	for _, grant := range next.Grants {
+		errs = append(errs, r.grant(ctx, namespace, grant))
+	}
+	return 0, errors.Join(errs...)
+}
+
+// grant reads the consumer live. If it is deleted after that read, its release
+// sees every reservation that is claimed here.
+func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostGrant) error {
+	consumer, err := r.liveConsumer(ctx, namespace, &g.Consumer)
+	if consumer == nil || !plan.WantsHosts(consumer) {
+		return err
+	}
+	cluster, err := r.namespaces.Get(metav1.NamespaceSystem)
+	if err != nil {
+		return fmt.Errorf("identify the management cluster: %w", err)
+	}
+	for _, reservation := range g.Reserve {
+		reserved := reservation.Host.DeepCopy()
+		reserved.Spec.ConsumerRef = new(g.Consumer)
+		reserved.Spec.ConsumerRef.Role = reservation.Role
+		if err := r.hosts.Save(ctx, reservation.Host, reserved); err != nil {
+			return err
+		}
+	}
+	for _, h := range g.Claim {
+		claimed := h.DeepCopy()
+		claimed.Spec.Claim = &v1alpha1.HostClaim{ClusterUID: cluster.UID, HostUID: h.UID, ConsumerUID: consumer.UID}
+		if err := r.hosts.Save(ctx, h, claimed); err != nil {
+			return err
+		}
+		logging.FromContext(ctx).Infow("Claimed host", "host", h.Name, "consumer", consumer.Name, "role", h.Spec.ConsumerRef.Role)
+	}
+	return nil
+}
+
+// liveConsumer returns nil if no consumer with that UID exists.
+func (r *dependencies) liveConsumer(ctx context.Context, namespace string, ref *v1alpha1.HostConsumer) (*v1alpha1.ClusterInstance, error) {
+	i, err := r.client.GuestclusterV1alpha1().ClusterInstances(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
+	if (apierrors.IsNotFound(err) && !catalog.NotServed(err)) || (err == nil && i.UID != ref.UID) {
+		return nil, nil
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read %s %s: %w", ref.Kind, ref.Name, err)
+	}
+	return i, nil
+}

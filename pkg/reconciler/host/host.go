@@ -1,0 +1,124 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"knative.dev/pkg/controller"
+	"knative.dev/pkg/logging"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/event"
+)
+
+func (r *dependencies) reconcileHost(ctx context.Context, namespace, name string) (time.Duration, error) {
+	h := r.hosts.Host(namespace, name)
+	if h == nil {
+		return 0, nil
+	}
+	facts, err := r.observe(ctx, h)
+	if err != nil {
+		return 0, err
+	}
+	if h.DeletionTimestamp != nil && (facts.Deletable() || r.terminating(namespace)) {
+		return 0, r.finalizeHost(ctx, facts)
+	}
+	if action := facts.Action(); action != nil {
+		return 0, r.apply(ctx, h, action)
+	}
+	state, after := facts.State(), time.Duration(0)
+	if state.Reason == v1alpha1.ReasonHostResetting {
+		var ended *v1alpha1.Host
+		if ended, after, err = r.reset(ctx, facts); ended != nil {
+			return 0, r.hosts.Save(ctx, h, ended)
+		}
+		if blocked := asProblem(err); blocked != nil {
+			state.Reason, state.Message, after, err = blocked.Reason, "the reset waits: "+blocked.Message, cmp.Or(after, retryInterval), nil
+		}
+	}
+	if err != nil {
+		return 0, err
+	}
+	return after, errors.Join(r.deleteEarlierResets(ctx, h), r.writeState(ctx, h, state))
+}
+
+// observe confirms by a live read what would quarantine the host.
+func (r *dependencies) observe(ctx context.Context, h *v1alpha1.Host) (plan.HostFacts, error) {
+	facts := r.hosts.Facts(r.hosts.Inventory(h.Namespace, h.Spec.InventoryRef.Name), h)
+	if facts.Inventory == nil {
+		live, err := r.hosts.Inventories(h.Namespace).Get(ctx, h.Spec.InventoryRef.Name, metav1.GetOptions{})
+		if err == nil {
+			facts.Inventory = live
+		} else if !apierrors.IsNotFound(err) {
+			return facts, fmt.Errorf("read inventory: %w", err)
+		}
+	}
+	ref := h.Spec.ConsumerRef
+	if ref == nil {
+		return facts, nil
+	}
+	if i, err := r.instances.ClusterInstances(h.Namespace).Get(ref.Name); err == nil && i.UID == ref.UID {
+		return facts, nil
+	}
+	consumer, err := r.liveConsumer(ctx, h.Namespace, ref)
+	facts.ConsumerGone = consumer == nil
+	return facts, err
+}
+
+func (r *dependencies) writeState(ctx context.Context, h *v1alpha1.Host, state plan.HostState) error {
+	updated := h.DeepCopy()
+	updated.MarkPhase(state.Phase, state.Reason, state.Message)
+	duplicate := ""
+	if others := r.hosts.SameHostname(h); len(others) > 0 {
+		duplicate = fmt.Sprintf("Host %s also has the hostname %q; both are usable, because Nodes are named after their Hosts", others[0].Name, h.Status.NodeInfo.Hostname)
+	}
+	updated.MarkDuplicateHostname(duplicate)
+	if h.DeletionTimestamp != nil {
+		updated.MarkRemovalPending("the Host is deleted after its consumer has released it and its reset has ended")
+	}
+	if err := r.hosts.Save(ctx, h, updated); err != nil {
+		return err
+	}
+	event.Transition(ctx, updated, h.Status.Conditions, updated.Status.Conditions)
+	return nil
+}
+
+// apply removes an annotation in the write that acts on it, so it applies once.
+func (r *dependencies) apply(ctx context.Context, h *v1alpha1.Host, action *plan.HostAction) error {
+	if err := r.hosts.Save(ctx, h, action.Host); err != nil {
+		return err
+	}
+	events := controller.GetEventRecorder(ctx)
+	if action.Refused != nil {
+		events.Eventf(h, corev1.EventTypeWarning, "AnnotationRefused", "%s had no effect: %v", action.Annotation, action.Refused)
+	} else {
+		events.Eventf(h, corev1.EventTypeNormal, "AnnotationApplied", "applied %s", action.Annotation)
+	}
+	return nil
+}
+
+func (r *dependencies) finalizeHost(ctx context.Context, facts plan.HostFacts) error {
+	h := facts.Host
+	if !slices.Contains(h.Finalizers, guestcluster.HostFinalizer) {
+		return nil
+	}
+	finalized := h.DeepCopy()
+	finalized.Finalizers = without(h.Finalizers, guestcluster.HostFinalizer)
+	if err := r.hosts.Save(ctx, h, finalized); err != nil || h.Spec.Claim == nil {
+		return err
+	}
+	reason := facts.State().Reason
+	logging.FromContext(ctx).Warnw("Deleted Host without a passed reset", "address", h.Spec.Address, "reason", reason)
+	controller.GetEventRecorder(ctx).Eventf(h, corev1.EventTypeWarning, "DeletedWithoutReset",
+		"%s keeps its claim file (%s); if it is listed again, it shows HostOccupied", h.Spec.Address, reason)
+	return nil
+}

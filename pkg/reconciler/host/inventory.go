@@ -1,0 +1,113 @@
+package host
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/claim"
+	"opdev.io/guestcluster/pkg/reconciler/event"
+)
+
+func (r *dependencies) reconcileInventory(ctx context.Context, namespace, name string) (time.Duration, error) {
+	inventory := r.hosts.Inventory(namespace, name)
+	if inventory == nil {
+		return 0, nil
+	}
+	if inventory.DeletionTimestamp == nil && !slices.Contains(inventory.Finalizers, guestcluster.InventoryFinalizer) {
+		return 0, r.hosts.SetInventoryFinalizers(ctx, inventory, append(slices.Clone(inventory.Finalizers), guestcluster.InventoryFinalizer))
+	}
+	hosts := r.hosts.HostsOf(namespace, name)
+	if inventory.DeletionTimestamp != nil {
+		if done, err := r.finalizeInventory(ctx, inventory); done || err != nil {
+			return 0, err
+		}
+	}
+	sync := plan.SyncHosts(inventory, hosts)
+	after, err := r.advanceInventory(ctx, inventory, hosts, sync)
+	blocked := asProblem(err)
+	if blocked != nil {
+		after = retryInterval
+	} else if err != nil {
+		return 0, err
+	}
+	updated := plan.InventoryStatus(inventory, hosts, sync, blocked)
+	if equality.Semantic.DeepEqual(inventory.Status, updated.Status) {
+		return after, nil
+	}
+	if _, err := r.hosts.Inventories(namespace).UpdateStatus(ctx, updated, metav1.UpdateOptions{}); err != nil {
+		return 0, fmt.Errorf("write status: %w", err)
+	}
+	event.Transition(ctx, updated, inventory.Status.Conditions, updated.Status.Conditions)
+	return after, nil
+}
+
+func (r *dependencies) advanceInventory(ctx context.Context, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, sync plan.HostSync) (time.Duration, error) {
+	if inventory.DeletionTimestamp != nil {
+		return 0, r.syncHosts(ctx, inventory, sync)
+	}
+	if err := r.authorize(ctx, inventory.Namespace); err != nil {
+		return 0, err
+	}
+	err := r.syncHosts(ctx, inventory, sync)
+	if err == nil && len(sync.Create) > 0 {
+		return retryInterval, nil // check once the cache has the new Hosts, so that they share a run
+	}
+	after, checkErr := r.checkHosts(ctx, inventory, hosts)
+	return after, errors.Join(err, checkErr)
+}
+
+func (r *dependencies) syncHosts(ctx context.Context, inventory *v1alpha1.HostInventory, sync plan.HostSync) error {
+	if len(sync.Create)+len(sync.Update)+len(sync.Delete) == 0 {
+		return nil
+	}
+	if err := hostclient.Unchanged(ctx, r.hosts.Inventories(inventory.Namespace).Client, inventory); err != nil {
+		return err
+	}
+	hosts := r.hosts.Hosts(inventory.Namespace)
+	var errs []error
+	for _, h := range sync.Create {
+		if _, err := hosts.Create(ctx, h, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+			errs = append(errs, fmt.Errorf("create Host %s: %w", h.Name, err))
+		}
+	}
+	for _, update := range sync.Update {
+		errs = append(errs, r.hosts.Save(ctx, update.From, update.To))
+	}
+	for _, h := range sync.Delete {
+		if err := hosts.Delete(ctx, h.Name, claim.OnlyThis(h.UID)); err != nil && !apierrors.IsNotFound(err) {
+			errs = append(errs, fmt.Errorf("delete Host %s: %w", h.Name, err))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// finalizeInventory removes the finalizer when a live list shows none of the
+// inventory's Hosts: their resets need its credentials.
+func (r *dependencies) finalizeInventory(ctx context.Context, inventory *v1alpha1.HostInventory) (done bool, err error) {
+	if !slices.Contains(inventory.Finalizers, guestcluster.InventoryFinalizer) {
+		return true, nil
+	}
+	list, err := r.hosts.Hosts(inventory.Namespace).List(ctx, metav1.ListOptions{LabelSelector: guestcluster.InventoryLabel + "=" + inventory.Name})
+	if err != nil {
+		return false, fmt.Errorf("list Hosts: %w", err)
+	}
+	if slices.ContainsFunc(list.Items, func(h v1alpha1.Host) bool { return metav1.IsControlledBy(&h, inventory) }) {
+		return false, nil
+	}
+	return true, r.hosts.SetInventoryFinalizers(ctx, inventory, without(inventory.Finalizers, guestcluster.InventoryFinalizer))
+}
+
+func without(finalizers []string, name string) []string {
+	return slices.DeleteFunc(slices.Clone(finalizers), func(f string) bool { return f == name })
+}
