@@ -62,6 +62,7 @@ func (r *Rig) HostPool(namespace string, numbers ...int) (*HostPool, error) {
 	}
 	spec.DownloadMirror, spec.ImageRepository = hosts.MirrorURL, hosts.ImageRepository
 	spec.TrustedCA, spec.ContainerdConfig = string(lab.CA), hosts.ContainerdConfig
+	p.Pool.Spec.MaxConcurrent = 1 // a typed client sends 0, which the API server does not default
 	template := p.Pool.Spec.Template.Host
 	template.KubeadmPatches = strings.Join(hosts.KubeadmPatches, "---\n")
 	template.Workers.Replicas = new(int32(len(numbers) - 1))
