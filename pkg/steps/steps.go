@@ -16,6 +16,7 @@ import (
 	"opdev.io/guestcluster/pkg/steps/fetchbundle"
 	"opdev.io/guestcluster/pkg/steps/fixupguest"
 	"opdev.io/guestcluster/pkg/steps/gather"
+	"opdev.io/guestcluster/pkg/steps/internal/provisionhost"
 	"opdev.io/guestcluster/pkg/steps/publishbundle"
 	"opdev.io/guestcluster/pkg/steps/publishkubeconfig"
 	"opdev.io/guestcluster/pkg/steps/release"
@@ -36,6 +37,7 @@ func Table() []step.Command {
 		fetchbundle.Command(),
 		fixupguest.Command(),
 		gather.Command(),
+		provisionhost.Command(),
 		publishbundle.Command(),
 		publishkubeconfig.Command(),
 		release.Command(),

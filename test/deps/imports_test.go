@@ -56,7 +56,7 @@ func ours(name string) bool {
 // shared packages of the reconcilers and of the steps may be imported by their siblings.
 var (
 	sharedReconcilers = below("pkg/reconciler", "access", "bootkey", "catalog", "claim", "clocks", "event", "follow", "holder", "index", "metrics", "probe")
-	sharedSteps       = append(below("pkg/steps", "bundle", "step", "kube", "virt", "guest", "fakeapi"), "pkg/redact", "pkg/lessee", "internal")
+	sharedSteps       = append(below("pkg/steps", "bundle", "step", "kube", "virt", "guest", "fakeapi", "internal/hostinstall"), "pkg/redact", "pkg/lessee", "internal")
 )
 
 var sshImports = []string{"pkg/apis", "pkg/redact", "pkg/steps/step", "pkg/steps/kube", "internal/hostjob", "internal/sshcreds", "internal/sshconn"}
@@ -79,6 +79,7 @@ var mayImport = []struct {
 	{"examples", []string{"pkg/apis", "pkg/steps"}},
 	{"internal", []string{"pkg/apis"}},
 	{"internal/hostclient", []string{"pkg/apis", "pkg/client", "pkg/plan"}},
+	{"internal/kubeadm", []string{"pkg/apis", "internal/manifest"}},
 	{"internal/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
 		"pkg/reconciler/instance/resources", "pkg/reconciler/pool/resources"}, sharedReconcilers...)},
 	{"internal/sshconn", sshImports},

@@ -1,0 +1,58 @@
+apiVersion: tekton.dev/v1
+kind: Pipeline
+metadata:
+  name: provision-host
+  namespace: guestcluster-system
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  description: Creates a Kubernetes cluster on SSH hosts with kubeadm.
+  params:
+    - name: instance
+      description: Name of the ClusterInstance.
+    - name: namespace
+      description: Namespace of the ClusterInstance.
+    - name: instance-uid
+      description: UID of the ClusterInstance.
+    - name: api-host
+      description: External host of the guest API.
+    - name: kubeconfig-secret
+      description: Secret to fill. It exists and the ClusterInstance owns it.
+    - name: identity-secret
+      description: Secret whose key host-job.json lists the hosts, the template and the software.
+  workspaces:
+    - name: credentials
+      description: SSH credentials, as files <Secret>/<key>.
+      optional: true
+  results:
+    - name: api-endpoint
+      description: External URL of the guest API.
+      value: $(tasks.provision-host.results.api-endpoint)
+    - name: ocp-version
+      description: Version of Kubernetes.
+      value: $(tasks.provision-host.results.ocp-version)
+  tasks:
+    - name: provision-host
+      taskRef:
+        name: provision-host
+      timeout: 55m0s
+      workspaces:
+        - name: credentials
+          workspace: credentials
+      params:
+        - name: instance
+          value: $(params.instance)
+        - name: namespace
+          value: $(params.namespace)
+        - name: instance-uid
+          value: $(params.instance-uid)
+        - name: api-host
+          value: $(params.api-host)
+        - name: kubeconfig-secret
+          value: $(params.kubeconfig-secret)
+        - name: identity-secret
+          value: $(params.identity-secret)
+        - name: run-uid
+          value: $(context.pipelineRun.uid)
+        - name: timeout
+          value: 54m

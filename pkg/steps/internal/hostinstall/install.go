@@ -1,0 +1,83 @@
+package hostinstall
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"net/netip"
+	"strconv"
+	"strings"
+
+	"opdev.io/guestcluster/internal/kubeadm"
+	"opdev.io/guestcluster/internal/sshconn"
+	"opdev.io/guestcluster/internal/sshhost"
+)
+
+var (
+	//go:embed scripts/download.sh
+	downloadScript string
+	//go:embed scripts/configure.sh
+	configureScript string
+	//go:embed scripts/install.sh
+	installScript string
+	//go:embed scripts/pod-network.sh
+	podNetworkScript string
+)
+
+// Node is a host and its place in the cluster.
+type Node struct {
+	*sshhost.Facts
+	ControlPlane         bool
+	PodCIDR, ServiceCIDR netip.Prefix
+	// Subnet is this node's part of PodCIDR. The zero value installs no pod network.
+	Subnet netip.Prefix
+	Peers  []Peer
+}
+
+// Peer is another node of the cluster.
+type Peer struct {
+	Address netip.Addr
+	Subnet  netip.Prefix
+}
+
+// Install leaves containerd running and kubelet waiting for its configuration. It may be repeated.
+func (s *Software) Install(ctx context.Context, host *sshhost.Host, node Node) error {
+	_, err := host.Unit(ctx, "install", sshconn.Command{Name: "install", Script: downloadScript + configureScript + installScript, Vars: s.variables(node)})
+	return err
+}
+
+// variables are the input of the scripts.
+func (s *Software) variables(n Node) map[string]string {
+	var peers, routes strings.Builder
+	for _, p := range n.Peers {
+		fmt.Fprintln(&peers, p.Address)
+		fmt.Fprintf(&routes, "route replace %s via %s proto %v\n", p.Subnet, p.Address, sshhost.RouteProtocol)
+	}
+	noProxy := append(strings.Fields(strings.NewReplacer(",", " ", "*.", ".").Replace(s.proxy.NoProxy)),
+		"localhost", "127.0.0.1", n.InternalIP, n.PodCIDR.String(), n.ServiceCIDR.String())
+	if noProxy[0] == "*" { // curl accepts the wildcard only on its own
+		noProxy = noProxy[:1]
+	}
+	vars := map[string]string{
+		"origin": "https:/", "arch": n.Architecture, "image_repository": s.imageRepository,
+		"kubernetes_version": s.kubernetes, "containerd_version": s.containerd, "runc_version": s.runc, "cni_version": s.cniPlugins,
+		"http_proxy": s.proxy.HTTPProxy, "https_proxy": s.proxy.HTTPSProxy, "no_proxy": strings.Join(noProxy, ","),
+		"trusted_ca": s.ca, "drop_in": s.dropIn, "resolv_conf": kubeadm.ResolvConf,
+		"node_ip": n.Prefix.Addr().String(), "interface": n.Interface, "provider_id": providerID(n.MachineID),
+		"control_plane": strconv.FormatBool(n.ControlPlane), "api_port": strconv.Itoa(kubeadm.APIPort),
+		"pod_cidr": n.PodCIDR.String(), "peers": peers.String(), "subnet": "",
+	}
+	if s.mirror != "" {
+		vars["origin"] = s.mirror
+	}
+	if n.Subnet.IsValid() {
+		vars["subnet"], vars["routes"], vars["pod_network_script"] = n.Subnet.String(), routes.String(), podNetworkScript
+	}
+	return vars
+}
+
+// providerID formats a machine-id as a UUID.
+func providerID(machineID string) string {
+	id := fmt.Sprintf("%032s", machineID)
+	return "guestcluster://" + strings.Join([]string{id[:8], id[8:12], id[12:16], id[16:20], id[20:]}, "-")
+}

@@ -1,0 +1,137 @@
+# Functions that configure the host. They change it only through the journal's
+# functions and through write and link, so that a reset can undo each change.
+
+configure_system() {
+  local source
+  load_module overlay
+  load_module br_netfilter
+  write /etc/modules-load.d/guestcluster.conf <<<$'overlay\nbr_netfilter'
+  set_sysctl net.ipv4.ip_forward 1
+  set_sysctl net.bridge.bridge-nf-call-iptables 1
+  # The name sorts after 99-sysctl.conf, where hardening guides turn forwarding off.
+  write /etc/sysctl.d/99-zz-guestcluster.conf <<<$'net.ipv4.ip_forward = 1\nnet.bridge.bridge-nf-call-iptables = 1'
+  disable_swap
+  selinux_permissive
+  systemctl --quiet is-active firewalld.service || return 0
+  for source in $pod_cidr $peers; do firewalld_add trusted source "$source"; done
+  if [[ $control_plane == true ]]; then
+    firewalld_add "$(firewall-cmd --get-zone-of-interface="$interface" 2>/dev/null || true)" port "$api_port/tcp"
+  fi
+}
+
+# environment NAME VALUE prints a line of a systemd EnvironmentFile.
+environment() {
+  printf '%s="%s"\n' "$1" "$(sed 's/[\\"$`]/\\&/g' <<<"$2")"
+}
+
+containerd_environment() {
+  [[ -z $trusted_ca ]] || environment SSL_CERT_DIR /etc/guestcluster/ca:/etc/ssl/certs:/etc/pki/tls/certs
+  [[ $http_proxy$https_proxy ]] || return 0
+  environment HTTP_PROXY "$http_proxy"
+  environment HTTPS_PROXY "$https_proxy"
+  environment NO_PROXY "$no_proxy"
+}
+
+# configure_containerd SANDBOX_IMAGE
+configure_containerd() {
+  [[ -z $trusted_ca ]] || write /etc/guestcluster/ca/trusted.crt <<<"$trusted_ca"
+  write /etc/guestcluster/containerd.env <<<"$(containerd_environment)"
+  write /etc/guestcluster/containerd.toml <<<"$drop_in"
+  write /etc/containerd/config.toml <<EOF
+version = 3
+imports = ["/etc/guestcluster/containerd.toml"]
+
+[plugins."io.containerd.cri.v1.images".pinned_images]
+sandbox = "$1"
+
+[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc]
+runtime_type = "io.containerd.runc.v2"
+
+[plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
+SystemdCgroup = true
+EOF
+  write /etc/systemd/system/containerd.service <<'EOF'
+[Unit]
+Description=containerd, installed by Guestcluster
+After=network.target dbus.service
+
+[Service]
+Type=notify
+EnvironmentFile=/etc/guestcluster/containerd.env
+ExecStart=/usr/local/bin/containerd
+Restart=always
+RestartSec=5
+Delegate=yes
+KillMode=process
+LimitNPROC=infinity
+TasksMax=infinity
+OOMScoreAdjust=-999
+
+[Install]
+WantedBy=multi-user.target
+EOF
+}
+
+configure_kubelet() {
+  # Pods cannot reach the stub of systemd-resolved, which listens on loopback.
+  if systemctl --quiet is-active systemd-resolved.service && grep -qsE '^nameserver\s+127\.' /etc/resolv.conf; then
+    link /run/systemd/resolve/resolv.conf "$resolv_conf"
+  else
+    link /etc/resolv.conf "$resolv_conf"
+  fi
+  write /etc/guestcluster/kubelet.env <<<"$(environment NODE_IP "$node_ip" && environment PROVIDER_ID "$provider_id")"
+  write /etc/systemd/system/kubelet.service <<'EOF'
+[Unit]
+Description=kubelet, installed by Guestcluster
+After=network-online.target containerd.service
+ConditionPathExists=/var/lib/kubelet/config.yaml
+StartLimitIntervalSec=0
+
+[Service]
+EnvironmentFile=/etc/guestcluster/kubelet.env
+EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env
+ExecStart=/usr/local/bin/kubelet --config=/var/lib/kubelet/config.yaml \
+  --kubeconfig=/etc/kubernetes/kubelet.conf --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf \
+  $KUBELET_KUBEADM_ARGS --node-ip=${NODE_IP} --provider-id=${PROVIDER_ID}
+Restart=always
+RestartSec=2
+
+[Install]
+WantedBy=multi-user.target
+EOF
+}
+
+# configure_pod_network MTU
+configure_pod_network() {
+  write /etc/cni/net.d/00-guestcluster.conflist <<EOF
+{
+  "cniVersion": "1.0.0",
+  "name": "guestcluster",
+  "plugins": [
+    {
+      "type": "bridge", "bridge": "cni0", "mtu": $1, "isDefaultGateway": true, "hairpinMode": true,
+      "ipam": {"type": "host-local", "ranges": [[{"subnet": "$subnet"}]]}
+    },
+    {"type": "portmap", "capabilities": {"portMappings": true}}
+  ]
+}
+EOF
+  write /etc/guestcluster/routes <<<"$routes"
+  write /etc/guestcluster/pod-network.sh <<<"$pod_network_script"
+  write /etc/systemd/system/guestcluster-pod-network.service <<EOF
+[Unit]
+Description=Routes and masquerading of the pod network, installed by Guestcluster
+After=network-online.target firewalld.service iptables.service nftables.service
+StartLimitIntervalSec=0
+
+[Service]
+Environment=POD_CIDR=$pod_cidr NODE_CIDR=$subnet
+ExecStartPre=/bin/bash /etc/guestcluster/pod-network.sh once
+ExecStart=/bin/bash /etc/guestcluster/pod-network.sh repeat
+Restart=always
+RestartSec=2
+
+[Install]
+WantedBy=multi-user.target
+EOF
+}

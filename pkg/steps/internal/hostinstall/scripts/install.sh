@@ -1,0 +1,73 @@
+# Installs the node. It follows download.sh and configure.sh.
+
+stage=$work_dir/stage
+
+# write PATH [MODE]
+write() {
+  put_file "$1" "${2:-644}"
+  echo "$1" >>"$stage/written"
+}
+
+link() {
+  track "$2"
+  ln -sfn "$1" "$2"
+}
+
+# unpack NAME FOLDER TARGET installs the files in FOLDER of an archive.
+unpack() {
+  local files
+  mkdir "$stage/$1.d"
+  tar -xzf "$stage/$1" -C "$stage/$1.d" --no-same-owner --exclude=containerd-stress
+  cd "$stage/$1.d/$2"
+  files=(*)
+  track "${files[@]/#/$3/}"
+  mv -fZ -- "${files[@]}" "$3"
+  printf '%s\n' "${files[@]/#/$3/}" >>"$stage/written"
+}
+
+start() {
+  systemctl restart "$1" 2>/dev/null && return
+  journalctl --sync || true
+  die "$1 did not start: $(journalctl --quiet --boot --output=cat --lines=2 "_SYSTEMD_UNIT=$1" | tr '\n' ' ')"
+}
+
+rm -rf "$stage"
+mkdir "$stage"
+trap 'wait; rm -rf "$stage"' EXIT
+fetch_all
+
+unpack containerd bin /usr/local/bin &
+jobs=($!)
+unpack cni . /opt/cni/bin &
+jobs+=($!)
+write /usr/local/sbin/runc 755 <"$stage/runc"
+write /usr/local/bin/kubelet 755 <"$stage/kubelet"
+write /usr/local/bin/kubeadm 755 <"$stage/kubeadm"
+images=$(kubeadm config images list --kubernetes-version "$kubernetes_version" --image-repository "$image_repository")
+
+services=(containerd.service)
+own_dir /etc/guestcluster
+configure_system
+configure_containerd "$(grep /pause: <<<"$images")"
+configure_kubelet
+if [[ $subnet ]]; then
+  configure_pod_network "$(<"/sys/class/net/$interface/mtu")"
+  services+=(guestcluster-pod-network.service)
+fi
+wait_all "${jobs[@]}"
+
+# After a power cut the step does not install again, so the files must be on disk.
+mapfile -t written <"$stage/written"
+sync -- "${written[@]}" &
+jobs=($!)
+enable_unit kubelet.service "${services[@]}"
+for service in "${services[@]}"; do start "$service"; done
+sync /etc/systemd/system/multi-user.target.wants
+
+# A worker pulls while it waits for the control plane. kubelet repeats a failed pull and reports the cause.
+if [[ $control_plane == false ]]; then
+  for image in $(grep -E '/(pause|kube-proxy):' <<<"$images"); do
+    timeout 60 ctr --namespace k8s.io images pull "$image" &>/dev/null || true
+  done
+fi
+wait_all "${jobs[@]}"
