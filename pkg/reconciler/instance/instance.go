@@ -40,7 +40,7 @@ type Reconciler struct {
 	namespaces corelisters.NamespaceLister
 	runs       pipelinelisters.PipelineRunLister
 	kinds      *kinds
-	providers  provider.Registry
+	providers  *provider.Registry // a pointer keeps Reconciler comparable
 
 	catalog  *catalog.Catalog
 	access   *access.Checker

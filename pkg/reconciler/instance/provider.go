@@ -19,12 +19,12 @@ func (r *Reconciler) useProviders(base provider.Base) {
 	base.Cached = func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured {
 		return r.kinds.get(gvr, namespace, name) // r.kinds is set later
 	}
-	r.providers = builtin.Providers(base)
+	r.providers = new(builtin.Providers(base))
 }
 
 // provider returns the instance's provider. advance and FinalizeKind check that there is one.
 func (r *Reconciler) provider(i *v1alpha1.ClusterInstance) provider.Provider {
-	return r.providers[i.Spec.Type]
+	return (*r.providers)[i.Spec.Type]
 }
 
 // tend syncs a provisioned cluster and sets the conditions that follow.
