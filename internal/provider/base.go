@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
 
+	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
@@ -25,6 +26,8 @@ type Base struct {
 	Kube       kubernetes.Interface
 	Bundles    listers.CRCBundleLister
 	Namespaces corelisters.NamespaceLister
+	// Hosts is nil in a reconciler that was built without injection.
+	Hosts *hostclient.Client
 
 	// Dynamic and Cached are needed only by the methods that take an instance.
 	Dynamic dynamic.Interface
@@ -53,6 +56,9 @@ func (*Base) PoolInputs(context.Context, *v1alpha1.ClusterPool) (*plan.PoolInput
 	return nil, nil
 }
 
+// Admit accepts any instance.
+func (*Base) Admit(context.Context, *v1alpha1.ClusterInstance) error { return nil }
+
 // Prepare adds nothing to the common objects.
 func (*Base) Prepare(context.Context, *v1alpha1.ClusterInstance) (Setup, error) {
 	return Setup{}, nil
@@ -77,3 +83,6 @@ func (*Base) Sync(context.Context, *v1alpha1.ClusterInstance, Monitor) (plan.Gue
 func (*Base) Teardown(i *v1alpha1.ClusterInstance) Teardown {
 	return Teardown{Children: CommonChildren(i)}
 }
+
+// Release has nothing to return.
+func (*Base) Release(context.Context, *v1alpha1.ClusterInstance) error { return nil }

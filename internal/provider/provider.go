@@ -38,6 +38,8 @@ type Provider interface {
 	// PoolInputs reads what goes into status.inputsHash; nil for nothing.
 	PoolInputs(context.Context, *v1alpha1.ClusterPool) (*plan.PoolInputs, error)
 
+	// Admit validates an instance before it gets its endpoint.
+	Admit(context.Context, *v1alpha1.ClusterInstance) error
 	// Prepare validates the inputs of a provisioning attempt and creates nothing.
 	Prepare(context.Context, *v1alpha1.ClusterInstance) (Setup, error)
 	// EnsureNetwork creates or repairs the objects that expose the guest API.
@@ -49,16 +51,24 @@ type Provider interface {
 	Sync(context.Context, *v1alpha1.ClusterInstance, Monitor) (plan.GuestPlan, error)
 	// Teardown lists what to delete or wait for. It reads only caches.
 	Teardown(*v1alpha1.ClusterInstance) Teardown
+	// Release returns the machines that outlive a failed or deleted instance.
+	Release(context.Context, *v1alpha1.ClusterInstance) error
 }
 
 // Setup is what a topology adds to the objects that are created before a run.
 type Setup struct {
 	// Inputs are copied into the identity Secret when it is created.
 	Inputs resources.Inputs
+	// IdentityData adds further keys to it.
+	IdentityData map[string][]byte
 	// DerivedSecret builds another Secret from the identity Secret. It may be nil.
 	DerivedSecret func(i *v1alpha1.ClusterInstance, identity *corev1.Secret) *corev1.Secret
 	ConfigMaps    []*corev1.ConfigMap
 	RoleBindings  []*rbacv1.RoleBinding
+	// Rules are added to the Role of the steps.
+	Rules []rbacv1.PolicyRule
+	// Credentials names the Secrets to mount in the run's workspace credentials.
+	Credentials []string
 }
 
 // Watch maps the events of an informer to the objects to reconcile.

@@ -44,6 +44,9 @@ type PoolInstance struct {
 	Failure   *v1alpha1.FailureStatus
 	// UnreachableSince is zero while its API counts as reachable.
 	UnreachableSince time.Time
+	// WaitingSince is zero unless it waits for hosts; WaitingFor says for which.
+	WaitingSince time.Time
+	WaitingFor   string
 }
 
 func (i PoolInstance) deleting() bool { return !i.DeletionTime.IsZero() }
@@ -105,14 +108,17 @@ type PoolPlan struct {
 //	more work than wanted, 2 min | delete free ones: beyond maxSize, not Ready, stale, newest first
 //	stale, never Ready           | delete at once: what it waits for may never come
 //	stale or over-age spares     | Recreate: stale ones at once; else one at a time while nothing waits or is missing
+//	waiting for hosts, 5 min     | delays no replacement or creation; deleted if not wanted
 func Pool(f PoolFacts, now time.Time) PoolPlan {
 	p := &poolPlanner{PoolFacts: f, now: now, deleting: map[string]bool{}}
 	p.count()
+	p.countWaiting()
 	p.breaker()
 	p.removeFailed()
 	if !f.Spec.Paused {
 		p.replaceStale()
 		p.scaleDown()
+		p.relieveStalled()
 	}
 	if !f.Spec.Paused && f.Allowed.OK {
 		p.scaleUp()
@@ -131,6 +137,8 @@ type poolPlanner struct {
 	// slots are those below maxSize that nobody else's objects occupy.
 	slots       int
 	breakerOpen bool
+	// waiting and stalled have waited for hosts for hostWaitGrace and hostWaitStalled.
+	waiting, stalled []PoolInstance
 }
 
 func (p *poolPlanner) count() {
@@ -221,7 +229,7 @@ func (p *poolPlanner) removeFailed() {
 func (p *poolPlanner) replaceStale() {
 	// A pool that is short waits for its last replacement, which may have failed:
 	// a template that cannot work must not cost the spares that do.
-	whole := p.live >= min(p.wanted, p.slots) && p.provisioning == 0 && p.plan.Status.TerminatingInstances == 0
+	whole := p.live >= min(p.wanted, p.slots) && p.progressing() == 0 && p.plan.Status.TerminatingInstances == 0
 	calm := whole && p.Pending == 0 && !p.breakerOpen && p.Allowed.OK
 	for _, i := range p.Instances {
 		if !i.live() || !i.free() {
@@ -315,7 +323,7 @@ func (p *poolPlanner) scaleUp() {
 	if short := p.unserved() - p.available - p.provisioning; short > 0 {
 		need += min(short, p.held)
 	}
-	room := int(max(p.Spec.MaxConcurrent, 1)) - p.provisioning
+	room := int(max(p.Spec.MaxConcurrent, 1)) - p.progressing()
 	if p.breakerOpen {
 		room = min(room, 1-p.provisioning)
 		if p.now.Before(p.plan.Status.NextAttemptTime.Time) {
@@ -413,6 +421,8 @@ func (p *poolPlanner) verdicts() {
 func (p *poolPlanner) capacity() v1alpha1.Verdict {
 	waiting := p.unserved()
 	switch {
+	case len(p.waiting) > 0:
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonWaitingForHosts, Message: "instance " + p.waiting[0].Name + ": " + p.waiting[0].WaitingFor}
 	case waiting > p.available+p.provisioning && p.freeSlots() == 0:
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonAtCapacity, Message: fmt.Sprintf(
 			"%d leases wait and all %d slots are in use: wait for a release or raise maxSize", waiting, p.Spec.MaxSize)}

@@ -38,7 +38,7 @@ func keyedHash(pool *v1alpha1.ClusterPool, text []byte) string {
 	return hex.EncodeToString(mac.Sum(nil)[:16])
 }
 
-// PoolInputs is what the instances of a crc or hcp pool are made from beside the
+// PoolInputs is what the instances of a pool are made from beside the
 // template. Others can change it without a word to the pool.
 type PoolInputs struct {
 	// PullSecret is a .dockerconfigjson.
@@ -50,11 +50,16 @@ type PoolInputs struct {
 	// Hosted clusters have no disk to open. NodeSSHKey may log in to their nodes.
 	Hosted     bool
 	NodeSSHKey []byte
+	// Host encodes all inputs of a host pool; the other fields are then unused.
+	Host []byte
 }
 
 // InputsHash is the pool's next status.inputsHash. What cannot be used is not
 // known: then the last hash stays, for no spare gets better by being replaced.
 func InputsHash(pool *v1alpha1.ClusterPool, in PoolInputs) (hash string, known bool) {
+	if in.Host != nil {
+		return keyedHash(pool, in.Host), true
+	}
 	if PullSecretProblem(in.PullSecret) != "" || (!in.Hosted && in.Bundle == "" && len(in.BootKey) == 0) {
 		return pool.Status.InputsHash, false
 	}

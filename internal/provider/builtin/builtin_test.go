@@ -11,6 +11,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -21,7 +22,7 @@ type property struct {
 }
 
 func TestEveryTypeOfTheCRDsHasAProvider(t *testing.T) {
-	registered := slices.Sorted(maps.Keys(Providers(provider.Base{})))
+	registered := slices.Sorted(maps.Keys(Providers(provider.Base{Hosts: &hostclient.Client{}})))
 	for _, file := range []string{"300-clusterpools.yaml", "300-clusterinstances.yaml"} {
 		text, err := os.ReadFile(filepath.Join("..", "..", "..", "config", file))
 		if err != nil {

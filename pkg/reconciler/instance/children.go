@@ -3,6 +3,7 @@ package instance
 import (
 	"context"
 	"fmt"
+	"maps"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -27,7 +28,9 @@ func (r *Reconciler) makeChildren(ctx context.Context, i *v1alpha1.ClusterInstan
 			return err
 		}
 	}
-	if _, err := provider.Ensure(ctx, rbac.Roles(i.Namespace), i, "Role", name, provider.Always(resources.Role(i))); err != nil {
+	role := resources.Role(i)
+	role.Rules = append(role.Rules, setup.Rules...)
+	if _, err := provider.Ensure(ctx, rbac.Roles(i.Namespace), i, "Role", name, provider.Always(role)); err != nil {
 		return err
 	}
 	if _, err := provider.Ensure(ctx, rbac.RoleBindings(i.Namespace), i, "RoleBinding", name, provider.Always(resources.RoleBinding(i))); err != nil {
@@ -69,7 +72,11 @@ func mayNotBind(err error, role, why string) error {
 func (r *Reconciler) makeSecrets(ctx context.Context, i *v1alpha1.ClusterInstance, setup provider.Setup) error {
 	secrets := r.kube.CoreV1().Secrets(i.Namespace)
 	identity := func() (*corev1.Secret, error) {
-		return resources.IdentitySecret(i, provider.EndpointHost(i), setup.Inputs, r.clock.Now())
+		secret, err := resources.IdentitySecret(i, provider.EndpointHost(i), setup.Inputs, r.clock.Now())
+		if err == nil {
+			maps.Copy(secret.Data, setup.IdentityData)
+		}
+		return secret, err
 	}
 	made, err := provider.Ensure(ctx, secrets, i, "Secret", i.IdentitySecretName(), identity)
 	if err != nil {

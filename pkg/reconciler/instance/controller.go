@@ -16,6 +16,7 @@ import (
 	"knative.dev/pkg/injection/clients/dynamicclient"
 	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -48,7 +49,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
 		turns: clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
 	}
-	r.useProviders(provider.Base{Bundles: bundleinformer.Get(ctx).Lister()})
+	r.useProviders(provider.Base{Hosts: hostclient.From(ctx), Bundles: bundleinformer.Get(ctx).Lister()})
 	impl := instancereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.InstanceFinalizer}
 	})

@@ -26,10 +26,13 @@ import (
 func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstance) reconciler.Event {
 	original := i.DeepCopy()
 	r.forget(i)
-	if begun, err := r.begun(ctx, i); err != nil || !begun {
+	begun, err := r.begun(ctx, i)
+	switch supported := r.providers.Check(i.Spec.Type); {
+	case err != nil || (!begun && !supported.OK):
 		return err
-	}
-	if supported := r.providers.Check(i.Spec.Type); !supported.OK {
+	case !begun:
+		return r.provider(i).Release(ctx, i)
+	case !supported.OK:
 		i.MarkDeleting("cannot destroy: " + supported.Message)
 		return cmp.Or(r.writeStatus(ctx, original, i), controller.NewRequeueAfter(repairEvery))
 	}
@@ -173,5 +176,5 @@ func (r *Reconciler) destroy(ctx context.Context, i *v1alpha1.ClusterInstance, k
 		}
 		errs = append(errs, err)
 	}
-	return left, errors.Join(errs...)
+	return left, errors.Join(append(errs, r.provider(i).Release(ctx, i))...)
 }

@@ -52,6 +52,9 @@ func (r *Reconciler) assign(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if fits := r.provider(i).CheckNamespace(i.Namespace); !fits.OK {
 		return &provider.RefusedError{Reason: fits.Reason, Message: fits.Message}
 	}
+	if err := r.provider(i).Admit(ctx, i); err != nil {
+		return err
+	}
 	domain, err := r.ingressDomain(ctx)
 	if err != nil {
 		return err
@@ -104,6 +107,9 @@ func (r *Reconciler) prepare(ctx context.Context, i *v1alpha1.ClusterInstance) e
 	run, err := runs.Build(in)
 	if err != nil {
 		return waitForCatalog(err)
+	}
+	if len(setup.Credentials) > 0 {
+		runs.BindCredentials(run, setup.Credentials)
 	}
 	if err := provider.CheckFresh(ctx, r.client, i); err != nil {
 		return err

@@ -15,6 +15,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/client/injection/client"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
@@ -54,6 +55,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		Access:     access.FromContext(ctx),
 		Catalog:    catalog.FromContext(ctx),
 		Clock:      clocks.From(ctx),
+		hosts:      hostclient.From(ctx),
 	}
 	impl := poolreconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.PoolFinalizer}

@@ -65,6 +65,9 @@ func instanceFacts(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, slot
 	if c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable); c != nil && c.Status == metav1.ConditionFalse {
 		f.UnreachableSince = c.LastTransitionTime.Time
 	}
+	if c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionReady); c != nil && c.Reason == string(v1alpha1.ReasonWaitingForHosts) {
+		f.WaitingSince, f.WaitingFor = i.CreationTimestamp.Time, c.Message
+	}
 	return f
 }
 

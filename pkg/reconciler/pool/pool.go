@@ -18,6 +18,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -51,6 +52,7 @@ type Reconciler struct {
 	EnqueueAfter func(obj any, after time.Duration)
 
 	unseen   index.Unseen
+	hosts    *hostclient.Client
 	register sync.Once
 	registry provider.Registry
 }

@@ -31,6 +31,7 @@ var kinds = []kind{
 	of("NodePool", "hypershift.openshift.io", "v1beta1", "nodepools"),
 	of("Route", "route.openshift.io", "v1", "routes"),
 	of("Service", "", "v1", "services"),
+	of("EndpointSlice", "discovery.k8s.io", "v1", "endpointslices"),
 	of("ServiceAccount", "", "v1", "serviceaccounts"),
 	of("ConfigMap", "", "v1", "configmaps"),
 }
