@@ -136,7 +136,7 @@ func (s *session) startProblem() error {
 	case s.stderr.prompts > 1:
 		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf("sudo rejected the password of user %q; correct sshPassword in Secret %s", user, secret))
 	case s.stderr.prompts > 0 || strings.Contains(said, "sudo") || strings.Contains(said, "Sorry, user"):
-		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf("user %q cannot use sudo: %s; allow all commands without requiretty in sudoers, or log in as root", user, said))
+		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf("user %q cannot use sudo: %s; install sudo and allow all commands without requiretty, or log in as root", user, said))
 	}
 	return Problem(v1alpha1.ReasonHostUnsupported, fmt.Sprintf("user %q cannot run bash: %s; install bash, and give the user a login shell and no forced command", user, said))
 }

@@ -28,7 +28,7 @@ func unplugArgs(before snapshot, now sections) []string {
 	hasIptables := now.has("iptables-nft") || now.has("iptables")
 	tables := map[string][]firewallEntry{}
 	for _, e := range parseFirewall(now) {
-		if before.has(kindFirewall, e.String()) || e.tool == nft && hasIptables && builtinTable.MatchString(e.table) {
+		if e.ignored() || before.has(kindFirewall, e.String()) || e.tool == nft && hasIptables && builtinTable.MatchString(e.table) {
 			continue
 		}
 		if clusterTable.MatchString(e.table) || clusterChain.MatchString(e.chain) || clusterChain.MatchString(e.target()) || clusterComment.MatchString(e.rule) {
@@ -48,7 +48,7 @@ func unplugArgs(before snapshot, now sections) []string {
 func ipCommands(before snapshot, now sections) string {
 	var b strings.Builder
 	for _, line := range now.lines("routes") {
-		if wordAfter(line, "proto") == strconv.Itoa(RouteProtocol) && !before.has(kindRoute, routeName(line)) {
+		if wordAfter(line, "proto") == strconv.Itoa(RouteProtocol) && !volatileRoute.MatchString(line) && !before.has(kindRoute, routeName(line)) {
 			fmt.Fprintf(&b, "route delete %s\n", routeName(line))
 		}
 	}

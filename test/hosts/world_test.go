@@ -161,7 +161,7 @@ func (w *world) check(targets ...hostjob.Target) (reports []hostjob.Report) {
 		target.Claim = nil
 		job.Hosts = append(job.Hosts, hostjob.CheckTarget{Target: target})
 	}
-	w.must(executeJob(w.ctx, w, checkhosts.Command(), job, "0s"))
+	w.must(executeJob(w.ctx, w, checkhosts.Command(), job, "3s"))
 	for _, target := range targets {
 		reports = append(reports, w.report(target))
 	}

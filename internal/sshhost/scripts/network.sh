@@ -7,7 +7,7 @@ section routing-rules; ip -4 rule show
 if [[ -d /proc/sys/net/ipv6 ]]; then
   section routes; ip -o -6 route show
 fi
-if have nft; then section nft; nft --handle --stateless list ruleset; fi
+if have nft; then section nft; nft --handle --stateless --terse list ruleset; fi
 for family in ip ip6; do
   if have "${family}tables-nft-save"; then
     section "${family}tables-nft"; "${family}tables-nft-save"

@@ -23,10 +23,11 @@ done < <(cat /etc/passwd; getent passwd -- "$login")
 section groups
 while IFS=: read -r name _ members; do printf '%s\n' "$name:$members"; done </etc/group
 
+# Root may be unable to read a home directory on NFS.
 section files
 if select_existing "${watched[@]}"; then
-  find -H "${existing[@]}" -ignore_readdir_race -type f -exec sha256sum -- {} +
-  find "${existing[@]}" -ignore_readdir_race -type l -printf '%l  %p\n'
+  find -H "${existing[@]}" -ignore_readdir_race -type f -exec sha256sum -- {} + || true
+  find "${existing[@]}" -ignore_readdir_race -type l -printf '%l  %p\n' || true
 fi
 # Names only, because updates change the content.
 if select_existing /usr/lib/systemd/system /usr/local/{bin,sbin}; then
