@@ -29,9 +29,13 @@ type fault interface {
 func strikeEverywhere(t *testing.T, watched []string, play func(*testing.T, fault)) {
 	none := newCalm(watched)
 	play(t, none)
-	t.Logf("%d writes", none.writes.Calls())
-	// A crash may delay events and so add or join writes: look beyond the count.
-	for at := 1; at <= none.writes.Calls()+1; at++ {
+	t.Logf("%d writes", none.calls)
+	last, tally := max(none.calls, 1), broker.NewTally(t)
+	if broker.Whole() {
+		// Include the final cleanup, and one more: a crash may add or join writes.
+		last = none.writes.Calls() + 1
+	}
+	for at := 1; at <= last; at++ {
 		ways := broker.Ways(at)
 		if !broker.Whole() {
 			ways = ways[at%2 : at%2+1]
@@ -39,13 +43,13 @@ func strikeEverywhere(t *testing.T, watched []string, play func(*testing.T, faul
 		for _, crash := range ways {
 			t.Run(crash.String(), func(t *testing.T) {
 				t.Parallel()
-				broker.Tried.Crashes.Add(1)
+				defer tally.Crash(crash)
 				play(t, crashing{crash})
 			})
 		}
 	}
 	for k, seen := range none.events {
-		events := seen.Events()
+		events := none.counts[k]
 		t.Logf("%s: %d events", seen.Resource, events)
 		for from := 1; from <= events; from++ {
 			for m, how := range []broker.Blindness{broker.Stale, broker.Missed, broker.Past} {
@@ -55,8 +59,9 @@ func strikeEverywhere(t *testing.T, watched []string, play func(*testing.T, faul
 				}
 				t.Run(fmt.Sprintf("%s %s from %d", how, seen.Resource, from), func(t *testing.T) {
 					t.Parallel()
-					broker.Tried.Watches.Add(1)
-					play(t, blinding{broker.NewBlindfold(seen.Resource, from, how)})
+					blind := broker.NewBlindfold(seen.Resource, from, how)
+					defer tally.Watch(blind)
+					play(t, blinding{blind})
 				})
 			}
 		}
@@ -76,17 +81,20 @@ func struck(t *testing.T, f fault, start starter, prepare, begin func(), missing
 type calm struct {
 	writes *broker.Crash
 	events []*broker.Blindfold
+	// calls and counts are the writes and events before the final cleanup.
+	calls  int
+	counts []int
 }
 
-func newCalm(watched []string) calm {
-	c := calm{writes: broker.NewFailure(0, broker.Unsent, false)}
+func newCalm(watched []string) *calm {
+	c := &calm{writes: broker.NewFailure(0, broker.Unsent, false)}
 	for _, resource := range watched {
 		c.events = append(c.events, broker.NewBlindfold(resource, 0, broker.Stale))
 	}
 	return c
 }
 
-func (c calm) strike(t *testing.T, start starter, missing func(context.Context) string) {
+func (c *calm) strike(t *testing.T, start starter, missing func(context.Context) string) {
 	meter := &broker.Meter{}
 	start(func(next http.RoundTripper) http.RoundTripper {
 		for _, e := range c.events {
@@ -96,6 +104,10 @@ func (c calm) strike(t *testing.T, start starter, missing func(context.Context) 
 	})
 	eventually(t, "the end", missing)
 	atRest(t, meter, restFor)
+	c.calls = c.writes.Calls()
+	for _, e := range c.events {
+		c.counts = append(c.counts, e.Events())
+	}
 }
 
 type crashing struct{ *broker.Crash }

@@ -25,6 +25,7 @@ func TestEveryCallFails(t *testing.T) {
 			t.Parallel()
 			calls := s.play(t, broker.NewFailure(0, broker.Unsent, false))
 			t.Logf("%d calls", calls)
+			tally := broker.NewTally(t)
 			// A failure may add or join writes: look beyond the count.
 			for at := 1; at <= calls+1; at++ {
 				ways := broker.Ways(at)
@@ -34,7 +35,7 @@ func TestEveryCallFails(t *testing.T) {
 					}
 					t.Run(fmt.Sprint(failure), func(t *testing.T) {
 						t.Parallel()
-						broker.Tried.Crashes.Add(1)
+						defer tally.Crash(failure)
 						s.play(t, failure)
 					})
 				}

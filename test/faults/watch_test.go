@@ -1,8 +1,10 @@
 package faults_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"testing"
 	"time"
@@ -17,11 +19,17 @@ var watched = []string{"clusterpools", "clusterinstances", "clusterleases", "pip
 // has written for this long.
 const blindFor = 400 * time.Millisecond
 
-// picked says whether the fast part tries a point: of every other kind of each
-// scenario one event, in one way; all kinds meet all ways over the scenarios. It is
-// one of the first four, for the number of all changes from run to run.
-func picked(scenario, kind, events, from, how int) bool {
-	return (scenario+kind)%2 == 0 && from == 1+(7*scenario+3*kind)%min(events, 4) && how == (scenario/2+kind)%3
+// picked reports whether the sample includes a point. Of the kinds that have
+// events in a scenario it takes two: one at its first event, which always
+// occurs, and one at a later event. Kinds and ways rotate over the scenarios.
+func picked(scenario, kind, kinds, events, from, how int) bool {
+	switch (scenario + kind) % kinds {
+	case 0:
+		return from == 1 && how == scenario/2%3
+	case 1:
+		return from == min(events, 2+scenario%3) && how == (scenario/2+1)%3
+	}
+	return false
 }
 
 // TestEveryEventIsLate hides the events of one kind, from each of them on: held
@@ -33,20 +41,20 @@ func TestEveryEventIsLate(t *testing.T) {
 	for n, s := range scenarios {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
-			for k, resource := range watched {
-				dry := broker.NewBlindfold(resource, 0, broker.Stale)
-				s.hide(t, dry)
-				events := dry.Events()
+			counts, tally := s.countEvents(t), broker.NewTally(t)
+			for k, resource := range slices.Sorted(maps.Keys(counts)) {
+				events := counts[resource]
 				t.Logf("%s: %d events", resource, events)
 				for from := 1; from <= events; from++ {
 					for m, how := range []broker.Blindness{broker.Stale, broker.Missed, broker.Past} {
-						if !broker.Whole() && !picked(n, k, events, from, m) {
+						if !broker.Whole() && !picked(n, k, len(counts), events, from, m) {
 							continue
 						}
 						t.Run(fmt.Sprintf("%s %s from %d", how, resource, from), func(t *testing.T) {
 							t.Parallel()
-							broker.Tried.Watches.Add(1)
-							s.hide(t, broker.NewBlindfold(resource, from, how))
+							blind := broker.NewBlindfold(resource, from, how)
+							defer tally.Watch(blind)
+							s.hide(t, blind)
 						})
 					}
 				}
@@ -61,6 +69,36 @@ func TestRunThatCameAndWentUnseen(t *testing.T) {
 	t.Parallel()
 	n := slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == "failure and retry" })
 	scenarios[n].hide(t, broker.NewBlindfold("pipelineruns", 1, broker.Missed))
+}
+
+// countEvents runs a scenario without a fault and counts the events of each
+// watched kind that has any. Those of the final cleanup cannot be hidden.
+func (s scenario) countEvents(t *testing.T) map[string]int {
+	w := newWorld(t)
+	first := w.start()
+	s.prepare(w)
+	first.Stop()
+	s.begin(w)
+	var counters []*broker.Blindfold
+	var wraps []wrapper
+	for _, resource := range watched {
+		counter := broker.NewBlindfold(resource, 0, broker.Stale)
+		counters, wraps = append(counters, counter), append(wraps, counter.Wrap)
+	}
+	w.start(wraps...)
+	w.eventually("the end", func(ctx context.Context) string { return cmp.Or(s.missing(ctx, w), w.settled(ctx)) })
+	w.idle(blindFor)
+	counts := map[string]int{}
+	for _, counter := range counters {
+		if n := counter.Events(); n > 0 {
+			counts[counter.Resource] = n
+		}
+	}
+	w.end(briefly)
+	if len(counts) == 0 {
+		t.Fatal("the scenario has no events")
+	}
+	return counts
 }
 
 // hide plays a scenario with a blindfold.
@@ -90,9 +128,7 @@ func (s scenario) hide(t *testing.T, blind *broker.Blindfold) {
 		set.Stop()
 		w.start(blind.Reborn)
 	}
-	if blind.From > 0 {
-		w.idle(blindFor)
-	}
+	w.idle(blindFor)
 	blind.Release()
 	w.eventually("the end after the blindness", end)
 	w.end(briefly)

@@ -14,6 +14,37 @@ func Whole() bool { return os.Getenv("FAULTS") == "all" }
 // Tried counts the faults of all tests of a package.
 var Tried struct{ Crashes, Watches, Traces, Processes atomic.Int64 }
 
+// Tally counts the faults of one scenario. A fault point may lie beyond the
+// scenario's last call or event, so only those that fired are added to Tried.
+type Tally struct{ armed, fired atomic.Int64 }
+
+// NewTally fails the test, after its subtests, if none of their faults fired.
+func NewTally(t testing.TB) *Tally {
+	tally := &Tally{}
+	t.Cleanup(func() {
+		armed, fired := tally.armed.Load(), tally.fired.Load()
+		t.Logf("%d of %d faults fired", fired, armed)
+		if armed > 0 && fired == 0 {
+			t.Error("no fault fired: the scenario ends before every selected point")
+		}
+	})
+	return tally
+}
+
+// Crash records a Crash after its run.
+func (t *Tally) Crash(c *Crash) { t.add(c.Call() != "", &Tried.Crashes) }
+
+// Watch records a Blindfold after its run.
+func (t *Tally) Watch(b *Blindfold) { t.add(b.hid.Load(), &Tried.Watches) }
+
+func (t *Tally) add(fired bool, total *atomic.Int64) {
+	t.armed.Add(1)
+	if fired {
+		t.fired.Add(1)
+		total.Add(1)
+	}
+}
+
 // Counting adds what was tried to file $FAULTS_TRIED after the tests, for
 // hack/faults.sh: go test keeps what a package prints that passes.
 type Counting struct{ *testing.M }

@@ -9,6 +9,7 @@ import (
 	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -45,6 +46,8 @@ type Blindfold struct {
 	expired  bool
 	begun    chan struct{}
 	released chan struct{}
+	// hid is set if event From arrived before Release.
+	hid atomic.Bool
 }
 
 // NewBlindfold makes a Blindfold.
@@ -278,6 +281,7 @@ func (b *Blindfold) unseen(line []byte) bool {
 		return false
 	}
 	if b.events == b.From {
+		b.hid.Store(!b.isReleased())
 		close(b.begun)
 	}
 	return true
