@@ -1,8 +1,13 @@
 package faults_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
+	"io"
+	"net/http"
+	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -12,8 +17,12 @@ import (
 // briefly is how long nobody may write after each of many short plays.
 const briefly = time.Second
 
-// sampled is every how many-th point the fast part tries.
-const sampled = 47
+// sampled reports whether the sample includes a point: for each scenario one of
+// the first five calls and one later call. Calls and ways rotate over the scenarios.
+func sampled(scenario, calls, at, way, ways int) bool {
+	early := min(1+scenario%5, max(calls/2, 1)) // the last calls vary between runs
+	return at == early && way == scenario%ways || at == 6+scenario && way == (scenario+ways/2)%ways
+}
 
 // TestEveryCallFails lets every mutating call of every scenario fail in every
 // way, with and without a restart after it. All must come to the same end.
@@ -30,7 +39,7 @@ func TestEveryCallFails(t *testing.T) {
 			for at := 1; at <= calls+1; at++ {
 				ways := broker.Ways(at)
 				for way, failure := range ways {
-					if !broker.Whole() && (at*len(ways)+way+n)%sampled != 0 {
+					if !broker.Whole() && !sampled(n, calls, at, way, len(ways)) {
 						continue
 					}
 					t.Run(fmt.Sprint(failure), func(t *testing.T) {
@@ -41,6 +50,44 @@ func TestEveryCallFails(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// TestEveryWriteOfABindFails selects the four writes by content: their call
+// numbers vary, because the pool's status is written concurrently. The sample
+// has a conflict and a 500 for each; test/broker samples lost requests.
+func TestEveryWriteOfABindFails(t *testing.T) {
+	t.Parallel()
+	bind := scenarios[slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == "bind" })]
+	for name, matches := range map[string]func(*http.Request) bool{
+		"instanceRef": writeOf("/clusterleases/", `"instanceRef":`),
+		"claimRef":    writeOf("/clusterinstances/", `"claimRef":`),
+		"Secret":      writeOf("/secrets", job+"-access"),
+		"Bound":       writeOf("/clusterleases/", `"phase":"Bound"`),
+	} {
+		for _, failure := range broker.Ways(1) {
+			if !broker.Whole() && !failure.Survive {
+				continue
+			}
+			failure.Only = matches
+			t.Run(fmt.Sprint(name, " ", failure), func(t *testing.T) {
+				t.Parallel()
+				defer broker.NewTally(t).Crash(failure)
+				bind.play(t, failure)
+			})
+		}
+	}
+}
+
+// writeOf matches requests by a part of their path and a part of their body.
+func writeOf(path, content string) func(*http.Request) bool {
+	return func(r *http.Request) bool {
+		if r.Body == nil || !strings.Contains(r.URL.Path, path) {
+			return false
+		}
+		body, err := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		return err == nil && bytes.Contains(body, []byte(content))
 	}
 }
 
