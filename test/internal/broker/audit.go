@@ -415,7 +415,7 @@ func (a *Audit) seeBundle(b *v1alpha1.CRCBundle, gone bool) {
 }
 
 // secretsOfProduct may hold credentials.
-var secretsOfProduct = []string{"-access", "-kubeconfig", "-identity", "-ssh-key", "-boot-key", "pull-secret", "boot-key"}
+var secretsOfProduct = []string{"-access", "-kubeconfig", "-identity", "-serving", "-ssh-key", "-boot-key", "pull-secret", "boot-key"}
 
 // seeCredentials: 9.
 func (a *Audit) seeCredentials(r Revision) {
@@ -430,6 +430,14 @@ func (a *Audit) seeCredentials(r Revision) {
 	if err != nil {
 		a.breach("9: %s cannot be read: %v", r.Resource, err)
 		return
+	}
+	if r.Resource == "secrets" {
+		// The JSON has the data in base64. See reports a Secret that cannot be read.
+		if secret, err := As[corev1.Secret](r); err == nil {
+			for _, value := range secret.Data {
+				text = append(text, value...)
+			}
+		}
 	}
 	for _, canary := range canaries {
 		if strings.Contains(string(text), canary) {
