@@ -13,6 +13,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
@@ -258,12 +259,11 @@ func TestClockJumps(t *testing.T) {
 			w.skip(by)
 			if by > 0 {
 				w.eventually("the lease to expire", func(ctx context.Context) string { return w.lacksEnd(ctx, v1alpha1.ReasonExpired) })
+			} else {
+				w.reconcileInThePast(-by)
 			}
 			w.skip(-by)
 			w.lease("later", nil)
-			if by < 0 {
-				w.release("endless")
-			}
 			w.bound("later")
 			if by < 0 {
 				w.bound(job)
@@ -276,5 +276,31 @@ func TestClockJumps(t *testing.T) {
 			})
 			w.end(briefly)
 		})
+	}
+}
+
+// reconcileInThePast requires a reconcile of both leases while the clock is
+// behind: one stays Bound with a longer ttl, the other records that clock's time.
+func (w *world) reconcileInThePast(behind time.Duration) {
+	w.t.Helper()
+	_, err := w.leases.Patch(w.t.Context(), job, types.MergePatchType, []byte(`{"spec":{"ttl":"40m"}}`), metav1.PatchOptions{})
+	w.must(err)
+	broker.Await(w.t, w.leases, job, func(l *v1alpha1.ClusterLease, found bool) string {
+		if !found || l.Status.EffectiveTTL == nil || l.Status.EffectiveTTL.Duration.Duration != 40*time.Minute {
+			return "the longer ttl is not in effect"
+		}
+		return ""
+	})
+	w.bound(job)
+	w.bound("endless")
+	w.release("endless")
+	ended := broker.Await(w.t, w.leases, "endless", func(l *v1alpha1.ClusterLease, found bool) string {
+		if !found || l.Status.EndedTime == nil {
+			return "it has not ended"
+		}
+		return ""
+	})
+	if age := time.Since(ended.Status.EndedTime.Time); age < behind {
+		w.t.Errorf("endedTime is %s ago, want at least %s: the controller did not see the jump", age, behind)
 	}
 }
