@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -12,8 +13,10 @@ import (
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	"github.com/tektoncd/pipeline/pkg/apis/pipeline/v1beta1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"knative.dev/pkg/apis"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/rigtest"
 )
@@ -111,13 +114,13 @@ func customRunOf(t *testing.T, ns, task string) *v1beta1.CustomRun {
 	return &found.Items[0]
 }
 
-// TestWarmAcquireByCustomRun says how long it takes from a CustomRun's creation
-// to its results, as a client sees it, while a cluster is there. It runs alone.
+// TestWarmAcquireByCustomRun: a warm acquire waits for no pod, however slowly
+// pods start. It creates none, and binds a spare that was Ready before. It runs alone.
 // Public reports: T68.
 func TestWarmAcquireByCustomRun(t *testing.T) {
 	ns := ciNamespace(t)
 	for n := range 3 {
-		warmPool(t)
+		spares := warmPool(t)
 		name := fmt.Sprintf("warm-%d", n)
 		client := rig.Tekton.TektonV1beta1().CustomRuns(ns)
 		w, err := client.Watch(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + name})
@@ -147,23 +150,54 @@ func TestWarmAcquireByCustomRun(t *testing.T) {
 			t.Fatalf("acquire ended with %+v", run.Status)
 		}
 		t.Logf("warm acquire by CustomRun took %s", took.Round(time.Millisecond))
+		checkWarmAcquire(t, run, spares)
 		if err := rig.Guest.GuestclusterV1alpha1().ClusterLeases(ns).Delete(t.Context(), "run-"+string(run.UID), metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}
 }
 
-// warmPool waits until the pool has a cluster to give.
-func warmPool(t *testing.T) {
+func checkWarmAcquire(t *testing.T, run *v1beta1.CustomRun, spares []types.UID) {
 	t.Helper()
+	pods, err := rig.Kube.CoreV1().Pods(run.Namespace).List(t.Context(), metav1.ListOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if len(pods.Items) > 0 {
+		t.Errorf("the acquire created %d pods, want none", len(pods.Items))
+	}
+	lease, err := rig.Guest.GuestclusterV1alpha1().ClusterLeases(run.Namespace).Get(t.Context(), "run-"+string(run.UID), metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if ref := lease.Status.InstanceRef; ref == nil || !slices.Contains(spares, ref.UID) {
+		t.Errorf("the lease is bound to %+v, want one of the spares %v", ref, spares)
+	}
+}
+
+// warmPool waits until all unclaimed instances of the pool are Ready, and returns them.
+func warmPool(t *testing.T) []types.UID {
+	t.Helper()
+	var spares []types.UID
 	err := rigtest.Wait(t.Context(), "an available cluster", 5*time.Minute, func(ctx context.Context) (bool, string, error) {
-		pool, err := rig.Guest.GuestclusterV1alpha1().ClusterPools(poolNamespace).Get(ctx, poolName, metav1.GetOptions{})
+		list, err := rig.Guest.GuestclusterV1alpha1().ClusterInstances(poolNamespace).List(ctx, metav1.ListOptions{LabelSelector: guestcluster.PoolLabel + "=" + poolName})
 		if err != nil {
 			return false, "", err
 		}
-		return pool.Status.AvailableInstances > 0, fmt.Sprintf("%+v", pool.Status), nil
+		spares = nil
+		for _, i := range list.Items {
+			if i.Spec.ClaimRef != nil || i.DeletionTimestamp != nil {
+				continue
+			}
+			if !i.IsReady() {
+				return false, fmt.Sprintf("%s: %+v", i.Name, i.Status.Conditions), nil
+			}
+			spares = append(spares, i.UID)
+		}
+		return len(spares) > 0, "no unclaimed instance", nil
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
+	return spares
 }
