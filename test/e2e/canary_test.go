@@ -7,6 +7,7 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,6 +15,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 // canaries are strings that may stand in Secrets only: parts of the private key
@@ -74,12 +76,58 @@ func checkNoCanary(t *testing.T, ns string, secrets []string) {
 			}
 		}
 	}
-	for _, namespace := range []string{ns, poolNamespace, guestcluster.SystemNamespace} {
-		text := podLogs(t, namespace)
-		for _, secret := range secrets {
-			if strings.Contains(text, secret) {
-				t.Errorf("a log in namespace %s holds a private key", namespace)
+	checkLog(t, "the controller", podLogs(t, guestcluster.SystemNamespace), secrets, controllerLogLine)
+	checkLog(t, "namespace "+ns, podLogs(t, ns), secrets, acquireLogLines(t, ns)...)
+	// A released instance has no pods here any more: see checkProvisioningLogs.
+	checkLog(t, "namespace "+poolNamespace, podLogs(t, poolNamespace), secrets)
+}
+
+// controllerLogLine is part of each structured log line of the controller.
+const controllerLogLine = `"logger":"guestcluster-controller`
+
+// acquireLogLines returns text that the acquire TaskRuns of a namespace have logged.
+func acquireLogLines(t *testing.T, ns string) []string {
+	t.Helper()
+	runs, err := rig.Tekton.TektonV1().TaskRuns(ns).List(t.Context(), metav1.ListOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var lines []string
+	for _, run := range runs.Items {
+		for _, result := range run.Status.Results {
+			if result.Name == "lease" {
+				lines = append(lines, "lease "+ns+"/"+result.Value.StringVal)
 			}
+		}
+	}
+	return lines
+}
+
+// checkProvisioningLogs must run while the lease is Bound: the release deletes
+// the pods that provisioned its instance.
+func checkProvisioningLogs(t *testing.T, lease *v1alpha1.ClusterLease, secrets []string) {
+	t.Helper()
+	instance := instanceOf(t, *lease.Status.InstanceRef)
+	text := podLogs(t, instance.Namespace)
+	var known []string
+	if kept, _ := plan.KeepRun(instance, time.Now()); kept { // the run of an old spare is deleted
+		known = append(known, "wrote Secret "+instance.Namespace+"/"+instance.KubeconfigSecretName())
+	}
+	checkLog(t, "namespace "+instance.Namespace, text, secrets, known...)
+}
+
+// checkLog requires that a log has no secret, and that it has the known texts,
+// which show that it was read.
+func checkLog(t *testing.T, source, text string, secrets []string, known ...string) {
+	t.Helper()
+	for _, line := range known {
+		if !strings.Contains(text, line) {
+			t.Errorf("the logs of %s (%d bytes) lack %q: were they read?", source, len(text), line)
+		}
+	}
+	for _, secret := range secrets {
+		if strings.Contains(text, secret) {
+			t.Errorf("a log of %s holds a credential", source)
 		}
 	}
 }

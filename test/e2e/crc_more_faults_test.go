@@ -98,7 +98,9 @@ func clusterFromADiskImage(t *testing.T) {
 	bound := waitLeaseFor(t, ns, "a bound lease", 10*time.Minute, func(l *v1alpha1.ClusterLease) bool { return l.Status.Phase == v1alpha1.LeaseBound })
 	checkCRCAccess(t, ns, bound)
 	useGuest(t, ns, bound)
-	checkNoCanary(t, ns, append(canaries(t, ns, bound), crcCanaries(t, bound)...))
+	credentials := append(canaries(t, ns, bound), crcCanaries(t, bound)...)
+	checkProvisioningLogs(t, bound, credentials)
+	checkNoCanary(t, ns, credentials)
 	err = rig.Guest.GuestclusterV1alpha1().ClusterLeases(ns).Delete(t.Context(), bound.Name, metav1.DeleteOptions{})
 	if err != nil {
 		t.Fatal(err)

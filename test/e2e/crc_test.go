@@ -73,6 +73,7 @@ func pipelineTestsOnACRCGuest(t *testing.T) {
 	bound := waitLeaseFor(t, ns, "a bound lease", 15*time.Minute, func(l *v1alpha1.ClusterLease) bool { return l.Status.Phase == v1alpha1.LeaseBound })
 	checkCRCAccess(t, ns, bound)
 	secrets := append(canaries(t, ns, bound), crcCanaries(t, bound)...)
+	checkProvisioningLogs(t, bound, secrets)
 	if done := waitRun(t, ns, "test-on-a-cluster-1"); !done.IsSuccessful() {
 		t.Fatalf("run failed: %+v", done.Status.Conditions)
 	}

@@ -49,6 +49,7 @@ func pipelineTestsOnALeasedCluster(t *testing.T) {
 		t.Errorf("holder is %+v, want the PipelineRun %s", lease.Spec.HolderRef, run.UID)
 	}
 	secrets := canaries(t, ns, lease)
+	checkProvisioningLogs(t, lease, secrets)
 	done := waitRun(t, ns, run.Name)
 	if !done.IsSuccessful() {
 		t.Fatalf("run failed: %+v", done.Status.Conditions)
