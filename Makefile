@@ -45,13 +45,16 @@ verify: ## regenerate and lint, and require that nothing changed
 STAGES ?=
 TEST_RIG := $(if $(filter-out unit fuzz promql compat,$(or $(STAGES),all)),rig-up)
 
-.PHONY: test-all
-test test-all e2e: KUBEVIRT := played
+.PHONY: test-all test-compat
+test test-all test-compat e2e: KUBEVIRT := played
 test: $(TEST_RIG) ## set everything up and run the default tier of tests; STAGES="a b" selects stages
 	STAGES="$(STAGES)" hack/test.sh
 
 test-all: $(TEST_RIG) ## like test, with the slow tests, fuzzing and the race detector
 	STAGES="$(STAGES)" hack/test.sh all
+
+test-compat: $(TEST_RIG) ## compare the APIs with the last release, then upgrade from it on the rig; STAGES=compat needs no rig
+	STAGES="$(or $(STAGES),compat upgrade)" hack/test.sh all
 
 unit: ## only the tests that need no cluster
 	STAGES=unit hack/test.sh

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults e2e) ;;
-all) stages=(unit fuzz promql rig apiserver faults race guests conformance e2e) ;;
+all) stages=(unit fuzz promql compat rig apiserver faults race guests conformance e2e upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -33,10 +33,11 @@ slow_faults=(TestRealController)
 
 stage_unit() {
   hack/need.sh qemu-img:qemu-utils &&
-    go_test ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/...
+    go_test ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat
 }
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
 stage_promql() { (cd test/promql && go_test ./...); } # a module of its own
+stage_compat() { go_test -count=1 ./test/compat/static; }
 stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/...; }
 stage_apiserver() { except slow_apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/broker/...; }
 stage_faults() { except slow_faults -count=1 -parallel 6 ./test/faults/...; }
@@ -47,6 +48,7 @@ stage_race() {
 stage_guests() { go_test -count=1 ./test/crc/...; }
 stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e2e ./test/conformance; }
 stage_e2e() { hack/rig-deploy.sh && only default_e2e -count=1 -p 1 -parallel 6 -tags e2e ./test/e2e/...; }
+stage_upgrade() { go_test -count=1 -tags e2e ./test/compat/upgrade; }
 
 source hack/stages.sh
 [ -z "${STAGES:-}" ] || read -ra stages <<<"$STAGES"

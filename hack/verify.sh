@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Regenerates, tidies and lints; any difference to what is committed is an error.
+# So is an incompatible change since the last release.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -12,6 +13,7 @@ before=$(git status --porcelain)
 hack/update-codegen.sh
 go mod tidy
 make --no-print-directory lint
+go test -count=1 -timeout 30m ./test/compat/static
 after=$(git status --porcelain)
 if [ "$before" != "$after" ]; then
   git --no-pager diff --stat

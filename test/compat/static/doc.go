@@ -1,0 +1,2 @@
+// Package static compares the working tree with the last release, without a cluster.
+package static
