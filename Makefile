@@ -43,7 +43,7 @@ verify: ## regenerate and lint, and require that nothing changed
 
 # STAGES="unit faults" runs only those stages of test or test-all; not all need the rig.
 STAGES ?=
-TEST_RIG := $(if $(filter-out unit fuzz promql compat,$(or $(STAGES),all)),rig-up)
+TEST_RIG := $(if $(filter-out unit fuzz promql compat,$(or $(STAGES),all)),rig-hosts)
 
 .PHONY: test-all test-compat
 test test-all test-compat e2e: KUBEVIRT := played
@@ -53,7 +53,7 @@ test: $(TEST_RIG) ## set everything up and run the default tier of tests; STAGES
 test-all: $(TEST_RIG) ## like test, with the slow tests, fuzzing and the race detector
 	STAGES="$(STAGES)" hack/test.sh all
 
-test-compat: $(TEST_RIG) ## compare the APIs with the last release, then upgrade from it on the rig; STAGES=compat needs no rig
+test-compat: $(TEST_RIG:rig-hosts=rig-up) ## compare the APIs with the last release, then upgrade from it on the rig; STAGES=compat needs no rig
 	STAGES="$(or $(STAGES),compat upgrade)" hack/test.sh all
 
 unit: ## only the tests that need no cluster

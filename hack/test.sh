@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults e2e) ;;
-all) stages=(unit fuzz promql compat rig apiserver faults race guests conformance e2e upgrade) ;;
+all) stages=(unit fuzz promql compat rig apiserver faults race guests hosts conformance e2e upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -46,6 +46,7 @@ stage_race() {
     CGO_ENABLED=1 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
 }
 stage_guests() { go_test -count=1 ./test/crc/...; }
+stage_hosts() { go_test -count=1 -p 1 -tags e2e ./test/rig/hosts ./test/hosts; }
 stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e2e ./test/conformance; }
 stage_e2e() { hack/rig-deploy.sh && only default_e2e -count=1 -p 1 -parallel 6 -tags e2e ./test/e2e/...; }
 stage_upgrade() { go_test -count=1 -tags e2e ./test/compat/upgrade; }
