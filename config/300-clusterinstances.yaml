@@ -334,14 +334,14 @@ spec:
                         type: string
                         x-kubernetes-validations:
                         - message: must be an IPv4 CIDR such as 10.244.0.0/16
-                          rule: isCIDR(self) && !self.contains(':')
+                          rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
                       serviceCIDR:
                         description: ServiceCIDR is the Service network; default 10.96.0.0/12.
                         maxLength: 43
                         type: string
                         x-kubernetes-validations:
                         - message: must be an IPv4 CIDR such as 10.96.0.0/12
-                          rule: isCIDR(self) && !self.contains(':')
+                          rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
                       workers:
                         description: Workers selects the worker hosts. Without workers,
                           pods run on the control plane.

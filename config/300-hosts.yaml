@@ -87,7 +87,7 @@ spec:
                 x-kubernetes-validations:
                 - message: must be an IP address or a DNS name, without user, brackets
                     or port
-                  rule: isIP(self) || self.matches('^[\\w.-]*[a-zA-Z][\\w.-]*$')
+                  rule: self.matches('^(((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])|([0-9a-fA-F]{0,4}:){2,7}[0-9a-fA-F.]*|[-._0-9]*[a-zA-Z][-._a-zA-Z0-9]*)$')
               bastionHostKey:
                 description: BastionHostKey is the pinned SSH host key of the bastion.
                 maxLength: 4096

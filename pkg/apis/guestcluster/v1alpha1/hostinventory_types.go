@@ -117,7 +117,7 @@ type ReleaseVersion string
 type SSHAddress struct {
 	// Address is an IPv4 address, an IPv6 address or a DNS name.
 	// +kubebuilder:validation:MaxLength=253
-	// +kubebuilder:validation:XValidation:rule="isIP(self) || self.matches('^[\\\\w.-]*[a-zA-Z][\\\\w.-]*$')",message="must be an IP address or a DNS name, without user, brackets or port"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^(((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])|([0-9a-fA-F]{0,4}:){2,7}[0-9a-fA-F.]*|[-._0-9]*[a-zA-Z][-._a-zA-Z0-9]*)$')",message="must be an IP address or a DNS name, without user, brackets or port"
 	Address string `json:"address"`
 	// Port of the SSH server.
 	// +optional

@@ -17,12 +17,12 @@ type HostTemplate struct {
 	// PodCIDR is the pod network; default 10.244.0.0/16.
 	// +optional
 	// +kubebuilder:validation:MaxLength=43
-	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && !self.contains(':')",message="must be an IPv4 CIDR such as 10.244.0.0/16"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')",message="must be an IPv4 CIDR such as 10.244.0.0/16"
 	PodCIDR string `json:"podCIDR,omitempty"`
 	// ServiceCIDR is the Service network; default 10.96.0.0/12.
 	// +optional
 	// +kubebuilder:validation:MaxLength=43
-	// +kubebuilder:validation:XValidation:rule="isCIDR(self) && !self.contains(':')",message="must be an IPv4 CIDR such as 10.96.0.0/12"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')",message="must be an IPv4 CIDR such as 10.96.0.0/12"
 	ServiceCIDR string `json:"serviceCIDR,omitempty"`
 	// CNI is the pod network; default Bridge.
 	// +optional
