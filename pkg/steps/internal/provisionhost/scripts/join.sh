@@ -5,7 +5,7 @@ if [[ -e $work_dir/kubeadm.started && $node_deleted == false ]]; then
   systemctl stop kubelet.service
   exit "$stale_node"
 fi
-begin
 printf %s "$discovery" | put_file "$discovery_file" 600
+begin
 kubeadm join --config "$config_file" &>"$log" || fail
 finish
