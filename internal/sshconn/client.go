@@ -103,17 +103,8 @@ func (c *Client) Close() {
 	c.current <- nil
 }
 
-// Dial opens a connection from the host.
-func (c *Client) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	conn, err := c.connection(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return conn.DialContext(ctx, network, address)
-}
-
 // Run runs a command and returns its standard output. After a lost connection
-// it runs the command again, unless the command has a Stdin.
+// it runs the command again.
 func (c *Client) Run(ctx context.Context, command Command) (string, error) {
 	select {
 	case c.sessions <- struct{}{}:
@@ -131,7 +122,7 @@ func (c *Client) Run(ctx context.Context, command Command) (string, error) {
 			return out, err
 		}
 		conn.close()
-		if command.Stdin != nil || attempt == maxAttempts {
+		if attempt == maxAttempts {
 			return "", c.host.unreachable(fmt.Errorf("%s: %w", command.Name, err))
 		}
 		fmt.Fprintf(c.options.Progress, "%s: %s: %v; reconnecting\n", c.name, command.Name, err)

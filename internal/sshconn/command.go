@@ -2,7 +2,6 @@ package sshconn
 
 import (
 	"fmt"
-	"io"
 	"maps"
 	"regexp"
 	"slices"
@@ -47,13 +46,11 @@ type Command struct {
 	Vars map[string]string
 	// Args become the positional parameters.
 	Args []string
-	// Stdin is the script's standard input. It may be nil.
-	Stdin io.Reader
 	// Timeout bounds each attempt; default two minutes.
 	Timeout time.Duration
 }
 
-// Encode returns the input for Loader, without Stdin.
+// Encode returns the input for Loader.
 func (c Command) Encode() (string, error) {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d\n%s%s", len(decoder)+len(c.Script), decoder, c.Script)

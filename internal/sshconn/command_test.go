@@ -32,7 +32,7 @@ func FuzzValuesStayData(f *testing.F) {
 	f.Fuzz(func(t *testing.T, value string) {
 		value = strings.ReplaceAll(value, "\x00", "")
 		command := Command{Script: `printf '%s|' "$value" "$@"; cat`, Vars: map[string]string{"value": value}, Args: []string{value, ""}}
-		if out, err := runLocally(encode(t, command) + "stream"); err != nil || out != value+"|"+value+"||stream" {
+		if out, err := runLocally(encode(t, command)); err != nil || out != value+"|"+value+"||" {
 			t.Errorf("%q, %v", out, err)
 		}
 	})

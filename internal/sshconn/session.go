@@ -54,10 +54,7 @@ func (s *server) run(ctx context.Context, conn *connection, command Command) (st
 	defer context.AfterFunc(ctx, conn.close)()
 
 	attempt := &session{server: s, name: command.Name, end: rand.Text(), stdout: newOutput(maxStdout), stderr: newOutput(maxStderr)}
-	var input io.Reader = strings.NewReader(attempt.end + "\n" + encoded)
-	if command.Stdin != nil {
-		input = io.MultiReader(input, command.Stdin)
-	}
+	input := strings.NewReader(attempt.end + "\n" + encoded)
 	out, err := attempt.result(attempt.execute(conn, input))
 	if err != nil && ctx.Err() != nil {
 		return "", fmt.Errorf("%s: %w", command.Name, context.Cause(ctx))
@@ -120,8 +117,6 @@ func (s *session) result(err error) (string, error) {
 		return "", &ExitError{Name: s.name, Code: code, Stderr: stderr}
 	case s.stdout.truncated:
 		return "", fmt.Errorf("%s: the host printed more than %d MiB", s.name, maxStdout>>20)
-	case err != nil && !exited: // the input may have been cut short
-		return "", fmt.Errorf("%w: %s", errLost, excerpt(err.Error()))
 	}
 	return stdout, nil
 }

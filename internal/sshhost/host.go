@@ -10,7 +10,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
 	"regexp"
 	"strconv"
 	"strings"
@@ -66,11 +65,6 @@ func New(target hostjob.Target, options sshconn.Options) (*Host, error) {
 // Close closes the connection. Transient units continue.
 func (h *Host) Close() { h.client.Close() }
 
-// Dial opens a connection from the host.
-func (h *Host) Dial(ctx context.Context, network, address string) (net.Conn, error) {
-	return h.client.Dial(ctx, network, address)
-}
-
 // Run runs a command without fencing it.
 func (h *Host) Run(ctx context.Context, command sshconn.Command) (string, error) {
 	out, err := h.client.Run(ctx, h.withCommon(command))
@@ -100,8 +94,8 @@ func (h *Host) Change(ctx context.Context, command sshconn.Command) (string, err
 // Unit is Change in a transient systemd unit, which outlives the connection.
 // A later call joins the running unit, or returns its success until the host reboots.
 func (h *Host) Unit(ctx context.Context, name string, command sshconn.Command) (string, error) {
-	if !unitName.MatchString(name) || command.Stdin != nil {
-		return "", fmt.Errorf("unit %q needs a name of lowercase letters, digits and dashes, and no Stdin", name)
+	if !unitName.MatchString(name) {
+		return "", fmt.Errorf("unit %q needs a name of lowercase letters, digits and dashes", name)
 	}
 	input, err := h.withCommon(fenced(command, "unit "+name)).Encode()
 	if err != nil {

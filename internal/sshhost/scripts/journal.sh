@@ -85,12 +85,6 @@ put_file() {
   if have restorecon; then restorecon "$1"; fi
 }
 
-# make_dir PATH creates directories that a reset removes if they are empty.
-make_dir() {
-  journal add_directory "$1"
-  mkdir -p -- "$1"
-}
-
 # own_dir PATH creates a directory that a reset deletes with its content.
 own_dir() {
   if exists "$1"; then return; fi
