@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -50,7 +51,10 @@ func AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, in
 			free = append(free, h)
 		}
 	}
-	slices.SortFunc(free, byHostName)
+	// Hosts take turns, so one that passes checks but fails provisioning does not fail every instance.
+	slices.SortFunc(free, func(a, b *v1alpha1.Host) int {
+		return cmp.Or(hostReady(a).LastTransitionTime.Compare(hostReady(b).LastTransitionTime.Time), byHostName(a, b))
+	})
 	supply := newHostSupply(free)
 
 	var next HostAllocation
@@ -145,9 +149,13 @@ func starvedRequest(waiting []*hostRequest, hosts []*v1alpha1.Host, now time.Tim
 
 // allocatable requires a phase that was derived from the current spec and check.
 func allocatable(h *v1alpha1.Host) bool {
-	ready, check := meta.FindStatusCondition(h.Status.Conditions, v1alpha1.ConditionReady), h.Status.LastCheck
+	ready, check := hostReady(h), h.Status.LastCheck
 	return h.Status.Phase == v1alpha1.HostAvailable && ready != nil && ready.ObservedGeneration == h.Generation &&
 		check != nil && check.Problem == nil && hostIsFree(h) && !h.Spec.Paused && h.DeletionTimestamp == nil
+}
+
+func hostReady(h *v1alpha1.Host) *metav1.Condition {
+	return meta.FindStatusCondition(h.Status.Conditions, v1alpha1.ConditionReady)
 }
 
 func hostIsFree(h *v1alpha1.Host) bool { return h.Spec.ConsumerRef == nil && h.Spec.Claim == nil }

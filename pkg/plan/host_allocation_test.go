@@ -93,6 +93,9 @@ func TestAllocateHosts(t *testing.T) {
 		"an empty consumerRef frees nothing":         {func(w *hostWorld) { w.hosts[0].Spec.Claim = &v1alpha1.HostClaim{} }, "-aa"},
 		"a stale phase is not trusted":               {func(w *hostWorld) { w.hosts[0].Generation++ }, "-aa"},
 		"a paused inventory allocates nothing":       {func(w *hostWorld) { w.inventory.Spec.Paused = true }, "---"},
+		"the host that was used last is chosen last": {func(w *hostWorld) {
+			w.hosts[0].Status.Conditions[0].LastTransitionTime.Time = hostNow.Add(time.Second)
+		}, "-aa"},
 		"a version pin must match": {func(w *hostWorld) {
 			w.hosts[0].Spec.KubernetesVersion, w.hosts[1].Spec.KubernetesVersion = "v1.35.0", "v1.36.3"
 		}, "-aa"},

@@ -39,6 +39,7 @@ func availableHosts(v *v1alpha1.HostInventory) []*v1alpha1.Host {
 			ID: "first", HostKey: "ssh-ed25519 AAAA", NodeInfo: &v1alpha1.HostNodeInfo{MachineID: id, BootID: id, InternalIP: id},
 		}, hostNow)
 		hosts[n].MarkPhase(v1alpha1.HostAvailable, v1alpha1.ReasonHostAvailable, "")
+		hosts[n].Status.Conditions[0].LastTransitionTime.Time = hostNow
 	}
 	return hosts
 }
