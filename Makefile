@@ -81,6 +81,11 @@ bench-bundle: ## print what preparing a bundle costs, beside curl, sha256sum, ta
 	@hack/need.sh curl zstd qemu-img:qemu-utils
 	@set -o pipefail; SIZES="$(SIZES)" go test -run '^$$' -bench Bundle -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle | $(FIGURES)
 
+.PHONY: conformance
+conformance: rig-hosts rig-deploy ## Kubernetes' conformance tests on a leased host cluster; FOCUS=REGEXP selects some
+	@hack/need.sh curl dig:bind9-dnsutils nc.openbsd:netcat-openbsd
+	@go run ./test/hostconformance -focus "$$FOCUS"
+
 test-qcow2: ## compare the conversion of disks with qemu-img's, all kinds of images
 	@hack/need.sh qemu-img:qemu-utils
 	QCOW2=all go test -count=1 -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
