@@ -45,6 +45,8 @@ type Options struct {
 	Reconnect time.Duration
 	// Progress receives a line for each outage. It may be nil.
 	Progress io.Writer
+	// Bastions is shared by the clients of one run. It may be nil.
+	Bastions *Bastions
 }
 
 // Client is the connection to one host. It is safe for concurrent use.
@@ -80,6 +82,9 @@ func New(target hostjob.Target, options Options) (*Client, error) {
 			return nil, err
 		}
 		c.bastion.isBastion = true
+		if options.Bastions != nil {
+			c.bastion.first = options.Bastions.firstLogin(*target.Bastion)
+		}
 	}
 	return c, nil
 }
@@ -173,7 +178,8 @@ func (c *Client) connect(ctx context.Context) (*connection, error) {
 			continue
 		}
 		var err error
-		if client, err = hop.connect(ctx, dial, lifetime, closeAll); err != nil {
+		client, err = hop.first.guard(func() (*ssh.Client, error) { return hop.connect(ctx, dial, lifetime, closeAll) })
+		if err != nil {
 			closeAll()
 			return nil, err
 		}

@@ -68,16 +68,17 @@ func (s *server) checkKey(address string, remote net.Addr, key ssh.PublicKey) er
 	case len(s.known.Keys)+len(s.known.Authorities) > 0:
 		return s.keyChanged(key, "which does not match known_hosts in Secret "+s.secret+"; verify the key on the server, then update known_hosts")
 	case s.pin != nil && !contains([]ssh.PublicKey{s.pin}, key):
-		return s.keyChanged(key, "but "+ssh.FingerprintSHA256(s.pin)+" is pinned; verify the key on the server before you accept it")
+		// Only a pin can be replaced by annotation, so only this problem carries the key.
+		problem := s.keyChanged(key, "but "+ssh.FingerprintSHA256(s.pin)+" is pinned; verify the key on the server before you accept it")
+		problem.PresentedKey, problem.Bastion = authorizedKey(key), s.isBastion
+		return problem
 	}
 	s.pin, s.accepted = key, true
 	return nil
 }
 
-func (s *server) keyChanged(key ssh.PublicKey, detail string) error {
-	problem := Problem(v1alpha1.ReasonHostKeyChanged, fmt.Sprintf("%s presented the host key %s, %s", s, ssh.FingerprintSHA256(key), detail))
-	problem.PresentedKey, problem.Bastion = authorizedKey(key), s.isBastion
-	return problem
+func (s *server) keyChanged(key ssh.PublicKey, detail string) *v1alpha1.HostProblem {
+	return Problem(v1alpha1.ReasonHostKeyChanged, fmt.Sprintf("%s presented the host key %s, %s", s, ssh.FingerprintSHA256(key), detail))
 }
 
 func (s *server) acceptedKey() string {

@@ -35,6 +35,7 @@ type server struct {
 	secret      string
 	credentials *sshcreds.Credentials
 	known       sshcreds.KnownKeys
+	first       *firstLogin
 
 	mu sync.Mutex
 	// pin is nil before the first contact.
@@ -61,7 +62,7 @@ func newServer(spec hostjob.Server, directory string) (*server, error) {
 	spec.Port = cmp.Or(spec.Port, 22)
 	s := &server{
 		address: net.JoinHostPort(spec.Address, strconv.Itoa(int(spec.Port))),
-		secret:  spec.Credentials, credentials: credentials, known: credentials.KnownKeys(spec.SSHAddress),
+		secret:  spec.Credentials, credentials: credentials, known: credentials.KnownKeys(spec.SSHAddress), first: &firstLogin{},
 	}
 	if spec.HostKey != "" {
 		var err error

@@ -41,6 +41,7 @@ func TestUnfitNamesTheCause(t *testing.T) {
 		{"machine-id", "uninitialized", "systemd-machine-id-setup"},
 		{"addresses", "", "no IPv4 address"},
 		{"disks", "/var/lib 4096 2621440 524287 0 0", "DiskFull: /var/lib has 2047 MiB"},
+		{"disks", "/var/lib 1048576 999 600 0 0\n/var/lib/containerd 1048576 999 700 0 0", "/var/lib/containerd has 700 MiB"},
 		{"claim", "active\n{}", "not a valid claim"},
 	} {
 		s := fitHost()

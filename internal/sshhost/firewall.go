@@ -13,7 +13,9 @@ var (
 	// iptables creates its tables and built-in chains on first use, and never deletes them.
 	builtinTable = regexp.MustCompile(`^(ip6? )?(filter|nat|mangle|raw|security)$`)
 	builtinChain = regexp.MustCompile(`^(INPUT|OUTPUT|FORWARD|PREROUTING|POSTROUTING)$`)
-	quotedText   = regexp.MustCompile(`"(\\.|[^"\\])*"`)
+	// firewalld keeps the chains of a zone that lost its last source. Only a jump to them has an effect.
+	trustedZoneChain = regexp.MustCompile(`(^|_)(IN|OUT|FWD[IO]?|PRE|POST)_trusted(_|$)`)
+	quotedText       = regexp.MustCompile(`"(\\.|[^"\\])*"`)
 )
 
 // firewallEntry is a table, a chain (with chain set), or a rule or policy (with rule set too).
@@ -35,7 +37,7 @@ func (e firewallEntry) target() string {
 
 // ignored is true for entries without effect, and for those of fail2ban.
 func (e firewallEntry) ignored() bool {
-	if strings.Contains(e.table+" "+e.chain+" "+e.target(), " f2b-") {
+	if trustedZoneChain.MatchString(e.chain) || strings.Contains(e.table+" "+e.chain+" "+e.target(), " f2b-") {
 		return true
 	}
 	accepts := e.rule == "" || e.rule == "policy ACCEPT" || strings.HasSuffix(e.rule, "policy accept;")

@@ -3,6 +3,7 @@ package sshhost
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"opdev.io/guestcluster/internal/sshconn"
@@ -10,13 +11,14 @@ import (
 )
 
 const (
+	imageDir      = "/var/lib/containerd"
 	minFreeInodes = 1000
 	maxListLength = 500
 	maxItemLength = 160
 )
 
-// minFreeMiB is room for the images, the downloads, the programs and the CNI plugins.
-var minFreeMiB = map[string]int64{"/var/lib": 2048, "/var/cache": 512, "/usr/local": 512, "/opt": 256}
+// minFreeMiB is room for the images, etcd, the downloads, the programs and the CNI plugins.
+var minFreeMiB = map[string]int64{imageDir: 2048, "/var/lib": 512, "/var/cache": 512, "/usr/local": 512, "/opt": 256}
 
 // unfit returns the first reason why a new consumer cannot have the host.
 func (f *Facts) unfit() error {
@@ -70,8 +72,13 @@ func (f *Facts) occupied() error {
 }
 
 func (f *Facts) diskFull() error {
+	hasImageDir := slices.ContainsFunc(f.disks, func(d disk) bool { return d.path == imageDir })
 	for _, d := range f.disks {
-		switch needed := minFreeMiB[d.path]; {
+		needed := minFreeMiB[d.path]
+		if d.path == "/var/lib" && !hasImageDir {
+			needed = minFreeMiB[imageDir]
+		}
+		switch {
 		case d.freeMiB < needed:
 			return sshconn.Problem(v1alpha1.ReasonDiskFull, fmt.Sprintf("%s has %d MiB free and needs %d MiB; free space on the host", d.path, d.freeMiB, needed))
 		case needed > 0 && !d.hasInodes:

@@ -33,7 +33,7 @@ type Reporter struct {
 
 // NewReporter declares the flags. fallback is the reason for errors that have none.
 func NewReporter(flags *flag.FlagSet, progress io.Writer, fallback v1alpha1.Reason) *Reporter {
-	r := &Reporter{fallback: fallback, options: sshconn.Options{Progress: progress}}
+	r := &Reporter{fallback: fallback, options: sshconn.Options{Progress: progress, Bastions: &sshconn.Bastions{}}}
 	step.Required(flags, &r.namespace, "namespace", "namespace of the state ConfigMaps")
 	step.Required(flags, &r.Job, "job", "the job as JSON")
 	flags.StringVar(&r.options.Credentials, "credentials", "", "directory with the files <Secret name>/<key>")

@@ -21,8 +21,8 @@ const (
 	verifyAttempts = 3
 	verifyPause    = time.Second
 
-	// baselineCopyScript prints the host's copy of the baseline. It guides the
-	// cleaning when the stored one is lost, and is never trusted for verification.
+	// baselineCopyScript prints the host's copy of the baseline. A tenant can edit
+	// it, so only a forced reset verifies against it, when the stored one is lost.
 	baselineCopyScript = `section baseline; print_file "$state_dir/baseline"` + "\n"
 )
 
@@ -48,7 +48,7 @@ type reset struct {
 	*Host
 	mode v1alpha1.HostResetMode
 	log  io.Writer
-	// stored is nil if the management cluster has no baseline of this claim.
+	// stored is the baseline that verification uses, or nil.
 	stored *baseline
 	// facts are the latest that were read.
 	facts *Facts
@@ -66,7 +66,11 @@ func (r *reset) run(ctx context.Context) error {
 	case r.mode == v1alpha1.HostResetAcceptState:
 		err = r.facts.occupied()
 	case r.facts.hasClaimFile || force && r.stored != nil && !released:
-		err = r.clean(ctx, cmp.Or(r.stored, parseBaseline(s.text("baseline"), *r.target.Claim)))
+		before := cmp.Or(r.stored, parseBaseline(s.text("baseline"), *r.target.Claim))
+		if force {
+			r.stored = before
+		}
+		err = r.clean(ctx, before)
 	default:
 		if err = r.facts.occupied(); err == nil {
 			err = r.verify(ctx, sshconn.Command{})

@@ -31,8 +31,10 @@ var kinds = []kind{kindUser, kindFile, kindGroup, kindService, kindListener, kin
 
 // What comes and goes on an idle host.
 var (
-	volatileFile  = regexp.MustCompile(`^/etc/systemd/system/(.*/)?snap-.*\.mount$`)
-	volatileMount = regexp.MustCompile(`^/(run/(user|credentials|snapd)/|snap/|run/netns$|sys/fs/bpf$|sys/kernel/debug/tracing$)`)
+	volatileFile = regexp.MustCompile(`^/etc/systemd/system/(.*/)?snap-.*\.mount$`)
+	// The units of a snap name its revision, which every automatic refresh changes.
+	volatileContent = regexp.MustCompile(`^/etc/systemd/(system|user)/snap\.[^/]+$`)
+	volatileMount   = regexp.MustCompile(`^/(run/(user|credentials|snapd)/|snap/|run/netns$|sys/fs/bpf$|sys/kernel/debug/tracing$)`)
 	// The kernel creates these with their module, and they cannot be deleted.
 	fallbackLink = regexp.MustCompile(`^(tunl0|sit0|ip6tnl0|gre0|gretap0|erspan0)$`)
 	// DHCP and NTP clients, and the X11 forwarding of logins.
@@ -59,6 +61,9 @@ func parseSnapshot(out sections) snapshot {
 	s := snapshot{}
 	for _, line := range out.lines("files") {
 		if content, path, ok := strings.Cut(line, "  /"); ok && !volatileFile.MatchString("/"+path) {
+			if volatileContent.MatchString("/" + path) {
+				content = ""
+			}
 			// A watched symbolic link has two lines: its content and its target.
 			s.add(kindFile, "/"+path, s[kindFile][escape("/"+path)]+content)
 		}

@@ -15,6 +15,8 @@ func TestDifferences(t *testing.T) {
 	for _, c := range []struct{ section, before, after, want string }{
 		{"files", "1  /etc/a\n2  /etc/b", "3  /etc/a\n2  /etc/c", "changed file /etc/a, new file /etc/c, missing file /etc/b"},
 		{"files", "1  /etc/link\ntarget  /etc/link", "2  /etc/link\ntarget  /etc/link", "changed file /etc/link"},
+		{"files", "1  /etc/systemd/system/snap.a", "2  /etc/systemd/system/snap.a\n3  /etc/systemd/system/snap.b", "new file /etc/systemd/system/snap.b"},
+		{"iptables", "", "*filter\n:IN_trusted - [0:0]\n-A IN_trusted -j ACCEPT\n-A INPUT_ZONES -g IN_trusted", "new firewall entry iptables filter INPUT_ZONES -g IN_trusted"},
 		{"groups", "sudo:27:", "sudo:27:ops", "changed group sudo"},
 		{"services", "", "Id=a\nType=dbus\n\nId=b\nTransient=yes\n\nId=c\nTriggeredBy=c.timer\n\nId=d\nUnitFileState=disabled", "new running service d"},
 		{"listeners", "udp UNCONN 0 0 *:40000", "udp UNCONN 0 0 *:68\ntcp LISTEN 0 9 [::]:32767", "new listener tcp [::]:32767"},

@@ -104,6 +104,16 @@ func TestCheckAddressesAndBastion(t *testing.T) {
 	if !changed.Problem.Bastion || changed.Problem.PresentedKey != reports[1].BastionHostKey {
 		t.Errorf("%#v, want the bastion's key %s", changed.Problem, reports[1].BastionHostKey)
 	}
+
+	bastion.HostKey, bastion.Credentials, direct.Bastion = "", "wrong", &bastion
+	w.secret("wrong", map[string]string{"sshUser": "stranger", "sshKey": string(w.lab.PrivateKey)})
+	w.cutSSH()
+	for _, report := range w.check(direct, tunnelled) {
+		w.wantReport(report, v1alpha1.ReasonAuthenticationFailed, "bastion")
+	}
+	if len(w.sockets) != 1 {
+		t.Errorf("%d failed logins to the bastion, want 1", len(w.sockets))
+	}
 }
 
 func TestCheckHostKeys(t *testing.T) {

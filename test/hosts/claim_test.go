@@ -167,6 +167,9 @@ func TestResetModes(t *testing.T) {
 		target, _ := w.claim(0, install)
 		w.api.Merge(statePath(target), "data: {"+hostjob.BaselineKey+": ''}")
 		w.wantReport(w.reset(target, normal), v1alpha1.ReasonVerificationFailed, "no baseline")
+		w.sh(0, "touch /etc/cron.d/tenant")
+		w.wantReport(w.reset(target, force), v1alpha1.ReasonVerificationFailed, "/etc/cron.d/tenant")
+		w.sh(0, "rm /etc/cron.d/tenant")
 		w.wantReport(w.reset(target, force), "")
 	})
 	w.run("other machine-id", func(*testing.T) {

@@ -115,7 +115,7 @@ func TestResetOnAFullDisk(t *testing.T) {
 func TestResetDeletesNothingThroughMountsOrLinks(t *testing.T) {
 	w := newWorld(t, 32)
 	w.sh(0, `cd /var/lib; mkdir -p data/disk containerd elsewhere; ln -s elsewhere kubelet
-mount -t tmpfs x data/disk; mount -t tmpfs x containerd; mkdir containerd/lost+found; touch data/file data/disk/file`)
+mount -t tmpfs x data/disk; mount -t tmpfs -o size=3g x containerd; mkdir containerd/lost+found; touch data/file data/disk/file`)
 	target, _ := w.claim(0, `cd /var/lib; mkdir kubelet/{bind,recursive} containerd/images
 mount --bind data kubelet/bind; mount --rbind data kubelet/recursive; mount --bind data containerd
 ln -s /var/lib/data etcd; ln -s /var/lib/data kubelet/link`)

@@ -19,7 +19,8 @@ tool swapon 'if [[ $2 == "/swap file" ]]; then touch swap; elif [[ -e swap ]]; t
 tool swapoff 'rm swap'
 tool getenforce '[[ -e enforcing ]] && echo Enforcing || echo Permissive'
 tool setenforce 'if (($1)); then touch enforcing; else rm enforcing; fi'
-tool modprobe 'if [[ $1 == -r ]]; then rm "$3"; else touch "$2"; fi'
+tool modprobe 'touch "$2"'
+tool rmmod 'rm "$2"'
 tool firewall-cmd 'for a; do case $a in --permanent) p=permanent-;; --zone=*) p+=${a#*=}-;;
   --query-*) test -e $p${a#--*-};; --add-*) touch $p${a#--*-};; --remove-*) rm $p${a#--*-};; esac; done'`
 

@@ -1,6 +1,6 @@
 # Prints facts about the host, and what occupies it. Writes nothing.
 
-required=(systemctl systemd-run flock findmnt umount swapon timeout sha256sum find grep sed ip ss tar gzip curl)
+required=(systemctl systemd-run flock findmnt umount losetup swapon timeout sha256sum find grep sed ip ss tar gzip curl)
 
 print_file() { if [[ -f $1 ]]; then printf '%s\n' "$(<"$1")"; fi; }
 
@@ -23,7 +23,7 @@ section os-release; print_file /usr/lib/os-release; print_file /etc/os-release
 section cpus; nproc
 section memory; print_file /proc/meminfo
 section cgroup; if [[ -e /sys/fs/cgroup/cgroup.controllers ]]; then echo 2; else echo 1; fi
-section disks; stat -f -c '%n %S %b %a %c %d' / /var/lib /var/cache /usr/local /opt 2>/dev/null || true
+section disks; stat -f -c '%n %S %b %a %c %d' / /var/lib{,/containerd} /var/cache /usr/local /opt 2>/dev/null || true
 if exists "$claim_file"; then section claim; head -c 1024 "$claim_file" || true; fi
 section released; print_file "$state_dir/released"
 
@@ -31,6 +31,7 @@ missing=()
 for name in "${required[@]}"; do have "$name" || missing+=("$name"); done
 have iptables || have nft || missing+=("iptables or nft")
 [[ -d /run/systemd/system ]] || missing+=("a running systemd")
+[[ -d /proc/sys/net/bridge ]] || modprobe -qn br_netfilter || missing+=("the kernel module br_netfilter (kernel-modules-extra on RHEL 10)")
 section missing; printf '%s\n' "${missing[@]}"
 ((${#missing[@]} == 0)) || exit 0
 

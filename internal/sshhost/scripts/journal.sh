@@ -113,7 +113,8 @@ set_sysctl() {
 load_module() {
   if [[ -d /sys/module/$1 ]] || grep -qwF -- "$1" /proc/filesystems; then return; fi
   if [[ $1 == br_netfilter && -d /proc/sys/net/bridge ]]; then return; fi
-  on_reset modprobe -r -- "$1"
+  # modprobe -r would also unload bridge, which deletes the owner's bridges.
+  on_reset rmmod -- "$1"
   modprobe -- "$1"
 }
 
