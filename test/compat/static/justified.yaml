@@ -2,10 +2,10 @@
 # the change as the test prints it, and the reason why it is compatible.
 crds:
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: (self.type == 'host') == has(self.template.host)"
-    reason: The release has neither type host nor template.host, so both sides are false. An omitted template defaults to {}.
+    reason: The release has neither type host nor template.host, so both sides are false. The template itself is required.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))"
     reason: It restricts only type host, which the release rejects.
   - change: "ClusterPool v1alpha1: .spec: CEL rule added: (self.type == 'host') == has(self.template.host)"
-    reason: The release has neither type host nor template.host, so both sides are false. An omitted template defaults to {}.
+    reason: The release has neither type host nor template.host, so both sides are false. The template itself is required.
   - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))"
     reason: It restricts only type host, which the release rejects.
