@@ -40,6 +40,7 @@ type world struct {
 	guests    *broker.Guests
 	config    *rest.Config
 	clock     clock.Clock
+	tekton    *broker.Provisioner
 
 	instances typed.ClusterInstanceInterface
 	leases    typed.ClusterLeaseInterface
@@ -55,7 +56,7 @@ func newWorld(t testing.TB, acts script) *world {
 	w := &world{t: t, namespace: shared.Namespace(t, enabled), guests: broker.NewGuests(t), config: shared.Config}
 	api := shared.Guest.GuestclusterV1alpha1()
 	w.instances, w.leases, w.pools = api.ClusterInstances(w.namespace), api.ClusterLeases(w.namespace), api.ClusterPools(w.namespace)
-	broker.StartProvisioner(t, shared, w.guests, w.namespace, acts)
+	w.tekton = broker.StartProvisioner(t, shared, w.guests, w.namespace, acts)
 	return w
 }
 
@@ -121,7 +122,7 @@ func readyText(i *v1alpha1.ClusterInstance) string {
 // childKinds are all kinds that instances and leases may own.
 var childKinds = []schema.GroupVersionResource{
 	{Version: "v1", Resource: "secrets"}, {Version: "v1", Resource: "services"}, {Version: "v1", Resource: "serviceaccounts"},
-	{Version: "v1", Resource: "configmaps"},
+	{Version: "v1", Resource: "configmaps"}, {Group: "discovery.k8s.io", Version: "v1", Resource: "endpointslices"},
 	{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "roles"},
 	{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "rolebindings"},
 	{Group: "route.openshift.io", Version: "v1", Resource: "routes"},

@@ -142,4 +142,5 @@ var scenarios = []scenario{
 			}
 			return w.lacksPhase(ctx, job, v1alpha1.LeaseBound)
 		}},
+	hostLease, hostRelease, hostContention, hostFailedReset,
 }

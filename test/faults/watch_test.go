@@ -13,7 +13,7 @@ import (
 )
 
 // watched are the kinds whose events the controllers need.
-var watched = []string{"clusterpools", "clusterinstances", "clusterleases", "pipelineruns"}
+var watched = []string{"clusterpools", "clusterinstances", "clusterleases", "pipelineruns", "hosts", "hostinventories"}
 
 // blindFor is how long the other controllers' watches run ahead: until nobody
 // has written for this long.

@@ -39,6 +39,9 @@ type world struct {
 	meter     *broker.Meter
 	recorder  *broker.Recorder
 	clock     *skewed
+	tekton    *broker.Provisioner
+	// lab is nil until a scenario creates an inventory.
+	lab *broker.Lab
 
 	pools     typed.ClusterPoolInterface
 	instances typed.ClusterInstanceInterface
@@ -85,7 +88,7 @@ func newWorldOn(t testing.TB, s *server.Server) *world {
 		pools: api.ClusterPools(namespace), instances: api.ClusterInstances(namespace), leases: api.ClusterLeases(namespace),
 	}
 	w.recorder = broker.Record(t, s, namespace)
-	broker.StartProvisioner(t, s, w.guests, namespace, func(instance, attempt string) broker.Act {
+	w.tekton = broker.StartProvisioner(t, s, w.guests, namespace, func(instance, attempt string) broker.Act {
 		w.mu.Lock()
 		defer w.mu.Unlock()
 		if w.acts == nil {
@@ -182,6 +185,9 @@ func (w *world) end(quiet time.Duration) {
 	ctx := context.Background()
 	w.must(w.leases.DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
 	w.must(w.pools.DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
+	if w.lab != nil {
+		w.must(w.hostAPI().Inventories(w.namespace).Delete(ctx, broker.InventoryName, metav1.DeleteOptions{}))
+	}
 	w.eventually("everything to go", w.left)
 	if w.meter != nil {
 		for _, b := range w.meter.Breaches() {
@@ -272,8 +278,12 @@ func (w *world) settled(ctx context.Context) string {
 			waiting++
 		}
 	}
-	ready := 0
+	ready, unallocated := 0, 0
 	for _, i := range instances.Items {
+		if i.Status.ReadyReason() == v1alpha1.ReasonWaitingForHosts {
+			unallocated++ // the scenario says how many hosts must be in use
+			continue
+		}
 		if i.DeletionTimestamp != nil || !i.IsReady() {
 			return fmt.Sprintf("instance %s is not at rest: %s", i.Name, i.Status.Phase)
 		}
@@ -284,7 +294,7 @@ func (w *world) settled(ctx context.Context) string {
 			continue
 		}
 		wanted := min(max(int(p.Spec.MinSize), bound+waiting+int(p.Spec.WarmSpares)), int(p.Spec.MaxSize))
-		if ready < wanted && !p.Spec.Paused {
+		if ready+unallocated < wanted && !p.Spec.Paused {
 			return fmt.Sprintf("pool %s has %d instances, wants %d", p.Name, ready, wanted)
 		}
 		if waiting > 0 && bound < min(ready, int(p.Spec.MaxSize)) {

@@ -46,6 +46,7 @@ type Audit struct {
 	claims    map[types.UID]v1alpha1.ClaimReference
 	served    map[types.UID]types.UID
 	bound     map[types.UID]types.UID
+	hosts     map[types.UID]*auditedHost
 }
 
 type run struct {
@@ -64,7 +65,7 @@ func NewAudit() *Audit {
 		instances: map[types.UID]*v1alpha1.ClusterInstance{}, leases: map[types.UID]*v1alpha1.ClusterLease{},
 		secrets: map[string]*corev1.Secret{}, children: map[types.UID]map[types.UID]string{}, bystander: map[types.UID]string{},
 		volumes: map[types.UID]*corev1.PersistentVolumeClaim{}, runs: map[string]run{}, claims: map[types.UID]v1alpha1.ClaimReference{},
-		served: map[types.UID]types.UID{}, bound: map[types.UID]types.UID{},
+		served: map[types.UID]types.UID{}, bound: map[types.UID]types.UID{}, hosts: map[types.UID]*auditedHost{},
 	}
 }
 
@@ -93,6 +94,11 @@ func (a *Audit) See(r Revision) {
 		err = see(r, a.seeLease)
 	case "crcbundles":
 		err = see(r, a.seeBundle)
+	case "hosts":
+		err = see(r, a.seeHost)
+	case "configmaps":
+		err = see(r, a.seeHostState)
+		a.seeChild(r)
 	case "events":
 	case "secrets":
 		err = see(r, a.seeSecret)
@@ -101,6 +107,7 @@ func (a *Audit) See(r Revision) {
 		err = see(r, a.seeVolume)
 		a.seeChild(r)
 	case "pipelineruns":
+		err = see(r, a.seeHostRun)
 		a.seeRun(r)
 		a.seeChild(r)
 	default:
@@ -138,6 +145,7 @@ func (a *Audit) seeInstance(i *v1alpha1.ClusterInstance, gone bool) {
 	before := a.instances[i.UID]
 	if gone {
 		delete(a.instances, i.UID)
+		a.seeConsumerGone(i)
 		for _, text := range a.children[i.UID] {
 			if a.Collected {
 				break

@@ -24,7 +24,8 @@ import (
 // Kinds are what a History follows: all that the product and its runs make. Of
 // those that a server does not serve there is nothing to see.
 var Kinds = []schema.GroupVersionResource{
-	ours("clusterpools"), ours("clusterinstances"), ours("clusterleases"), ours("crcbundles"),
+	ours("clusterpools"), ours("clusterinstances"), ours("clusterleases"), ours("crcbundles"), ours("hostinventories"), ours("hosts"),
+	{Version: "v1", Resource: "configmaps"}, {Group: "discovery.k8s.io", Version: "v1", Resource: "endpointslices"},
 	{Version: "v1", Resource: "secrets"}, {Version: "v1", Resource: "services"}, {Version: "v1", Resource: "serviceaccounts"},
 	{Version: "v1", Resource: "persistentvolumeclaims"}, {Version: "v1", Resource: "events"},
 	{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "roles"},

@@ -51,6 +51,8 @@ spec:
       results: [{name: api-endpoint, type: string}, {name: ocp-version, type: string}]
       steps: [{name: boot, image: example.org/boot, command: [boot]}]`,
 	crcPipeline, hcpPipeline,
+	hostPipeline("provision-host", "instance", "api-host", "kubeconfig-secret", "identity-secret"),
+	hostPipeline("check-hosts", "job"), hostPipeline("reset-host", "job"),
 }
 
 // Main runs the tests of a package on a server that has everything but the

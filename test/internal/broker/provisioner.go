@@ -4,6 +4,7 @@ import (
 	"context"
 	"maps"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -57,6 +58,7 @@ type Provisioner struct {
 	guests    *Guests
 	namespace string
 	script    func(instance, attempt string) Act
+	lab       atomic.Pointer[Lab]
 
 	mu   sync.Mutex
 	seen map[types.UID]bool
@@ -64,7 +66,7 @@ type Provisioner struct {
 
 // StartProvisioner plays every run of instances in the namespace; script may be
 // nil: all runs succeed. It stops with the test.
-func StartProvisioner(t testing.TB, s *server.Server, guests *Guests, namespace string, script func(instance, attempt string) Act) {
+func StartProvisioner(t testing.TB, s *server.Server, guests *Guests, namespace string, script func(instance, attempt string) Act) *Provisioner {
 	t.Helper()
 	if script == nil {
 		script = func(string, string) Act { return Act{} }
@@ -78,19 +80,24 @@ func StartProvisioner(t testing.TB, s *server.Server, guests *Guests, namespace 
 			p.start(ctx, t, run)
 		}
 	})
+	return p
 }
 
 func (p *Provisioner) start(ctx context.Context, t testing.TB, run *pipelinev1.PipelineRun) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	name := run.Labels[guestcluster.InstanceLabel]
-	if name == "" || p.seen[run.UID] {
+	if (name == "" && run.Labels[guestcluster.InventoryLabel] == "") || p.seen[run.UID] {
 		return
 	}
 	p.seen[run.UID] = true
-	act := p.script(name, run.Labels[guestcluster.AttemptLabel])
+	play := func() error { return p.runOnHosts(ctx, run) }
+	if name != "" {
+		act := p.script(name, run.Labels[guestcluster.AttemptLabel])
+		play = func() error { return p.play(ctx, run, act) }
+	}
 	go func() {
-		err := p.play(ctx, run, act)
+		err := play()
 		// An instance may be destroyed while its run is played.
 		if err != nil && ctx.Err() == nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 			t.Logf("stand-in for Tekton, run %s: %v", run.Name, err)
@@ -99,6 +106,9 @@ func (p *Provisioner) start(ctx context.Context, t testing.TB, run *pipelinev1.P
 }
 
 func (p *Provisioner) play(ctx context.Context, run *pipelinev1.PipelineRun, act Act) error {
+	if err := p.installHosts(ctx, run); err != nil {
+		return err
+	}
 	select {
 	case <-ctx.Done():
 		return nil

@@ -1,0 +1,107 @@
+package faults_test
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/test/internal/broker"
+)
+
+var addresses = []string{"192.0.2.1", "192.0.2.2", "192.0.2.3"}
+
+// phases counts Hosts.
+type phases = map[v1alpha1.HostPhase]int32
+
+// hostLease goes from a new inventory to a bound lease.
+var hostLease = scenario{
+	name:    "host lease",
+	prepare: func(*world) {},
+	begin:   func(w *world) { w.inventory(2); w.hostPool(1); w.lease(job, nil) },
+	missing: func(ctx context.Context, w *world) string {
+		return cmp.Or(w.lacksPhase(ctx, job, v1alpha1.LeaseBound), w.lacksHosts(ctx, phases{v1alpha1.HostInUse: 2}, 2))
+	},
+}
+
+// hostRelease passes the same hosts from one lease to the next.
+var hostRelease = scenario{
+	name:    "host release",
+	prepare: hostsLeased,
+	begin:   func(w *world) { w.release(job); w.lease("next", nil) },
+	missing: func(ctx context.Context, w *world) string {
+		return cmp.Or(w.lacksPhase(ctx, "next", v1alpha1.LeaseBound), w.lacksHosts(ctx, phases{v1alpha1.HostInUse: 2}, 4))
+	},
+}
+
+// hostContention has two instances that each want two of three hosts.
+var hostContention = scenario{
+	name: "host contention",
+	prepare: func(w *world) {
+		w.inventory(3)
+		w.eventually("the checks", func(ctx context.Context) string { return w.lacksHosts(ctx, phases{v1alpha1.HostAvailable: 3}, 0) })
+	},
+	begin: func(w *world) { w.hostPool(2); w.patchPool(`{"spec":{"warmSpares":2}}`) },
+	missing: func(ctx context.Context, w *world) string {
+		return cmp.Or(w.lacksInstances(ctx, 2), w.lacksHosts(ctx, phases{v1alpha1.HostInUse: 2, v1alpha1.HostAvailable: 1}, 2))
+	},
+}
+
+// hostFailedReset keeps the next lease waiting, because one of two hosts is dirty.
+var hostFailedReset = scenario{
+	name:    "host failed reset",
+	prepare: hostsLeased,
+	begin: func(w *world) {
+		w.lab.Change(addresses[0], func(m *broker.Machine) { m.Leftover = "unit tenant.service" })
+		w.release(job)
+		w.lease("next", nil)
+	},
+	missing: func(ctx context.Context, w *world) string {
+		return cmp.Or(w.lacksEnd(ctx, v1alpha1.ReasonReleased), w.lacksHosts(ctx, phases{v1alpha1.HostQuarantined: 1, v1alpha1.HostAvailable: 1}, 2))
+	},
+}
+
+func hostsLeased(w *world) {
+	hostLease.begin(w)
+	w.bound(job)
+}
+
+func (w *world) hostAPI() hostclient.API { return hostclient.NewAPI(w.server.Guest) }
+
+func (w *world) inventory(hosts int) {
+	w.t.Helper()
+	w.lab = broker.NewLab(w.t)
+	w.tekton.UseLab(w.lab)
+	_, err := w.server.Kube.CoreV1().Secrets(w.namespace).Create(w.t.Context(), broker.NewCredentials(broker.CredentialsName), metav1.CreateOptions{})
+	w.must(err)
+	_, err = w.hostAPI().Inventories(w.namespace).Create(w.t.Context(), broker.NewInventory(addresses[:hosts]...), metav1.CreateOptions{})
+	w.must(err)
+}
+
+// hostPool creates a pool of clusters with two hosts.
+func (w *world) hostPool(maxSize int32) {
+	w.t.Helper()
+	_, err := w.pools.Create(w.t.Context(), &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: poolName}, Spec: broker.HostPool(maxSize, 2)}, metav1.CreateOptions{})
+	w.must(err)
+}
+
+// lacksHosts compares the Hosts' phases, and how often machines were installed in total.
+func (w *world) lacksHosts(ctx context.Context, want phases, wantInstalls int) string {
+	list, err := w.hostAPI().Hosts(w.namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err.Error()
+	}
+	got, installs := phases{}, 0
+	for _, h := range list.Items {
+		got[h.Status.Phase]++
+		installs += w.lab.Machine(h.Spec.Address).Installs
+	}
+	if !maps.Equal(got, want) || installs != wantInstalls {
+		return fmt.Sprintf("hosts are %v after %d installs, want %v after %d", got, installs, want, wantInstalls)
+	}
+	return ""
+}

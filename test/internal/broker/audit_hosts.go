@@ -1,0 +1,137 @@
+package broker
+
+import (
+	"encoding/json"
+	"slices"
+	"strings"
+
+	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/utils/ptr"
+
+	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/runs"
+)
+
+// auditedHost is a Host with what has happened under its current claim.
+type auditedHost struct {
+	*v1alpha1.Host
+	// resets holds the job IDs of the reset runs; verified is set when one has passed.
+	resets   []string
+	verified bool
+}
+
+// seeHost checks invariants 14, 15 and 17 on a write of a Host.
+func (a *Audit) seeHost(h *v1alpha1.Host, gone bool) {
+	known := a.hosts[h.UID]
+	if gone {
+		delete(a.hosts, h.UID)
+		return
+	}
+	if known == nil {
+		a.hosts[h.UID] = &auditedHost{Host: h}
+		return
+	}
+	was, is, phase := known.Spec, h.Spec, known.Status.Phase
+	known.Host = h
+	switch {
+	case is.ConsumerRef == nil || ptr.Equal(was.ConsumerRef, is.ConsumerRef):
+	case was.ConsumerRef != nil:
+		a.breach("14: Host %s passed from %s to %s", h.Name, was.ConsumerRef.Name, is.ConsumerRef.Name)
+	case was.Claim != nil || phase != v1alpha1.HostAvailable:
+		a.breach("15: Host %s was reserved while %s, with claim %v", h.Name, phase, was.Claim)
+	}
+	switch {
+	case was.Claim != nil && is.Claim == nil:
+		if !known.verified {
+			a.breach("15: Host %s lost its claim without a verified reset", h.Name)
+		}
+		known.resets, known.verified = nil, false
+	case was.Claim == nil && is.Claim != nil && is.ConsumerRef != nil:
+		if i := a.activeConsumer(is.ConsumerRef.UID); i != nil {
+			if reserved, _ := a.hostsOf(i); reserved < wantedHosts(i) {
+				a.breach("17: Host %s was claimed with %d of %d hosts reserved", h.Name, reserved, wantedHosts(i))
+			}
+		}
+	case was.Reset == nil && is.Reset != nil && is.Reset.Mode == v1alpha1.HostResetNormal:
+		if was.ConsumerRef == nil || a.instances[was.ConsumerRef.UID] == nil || a.activeConsumer(was.ConsumerRef.UID) != nil {
+			a.breach("15: Host %s is reset although no consumer released it", h.Name)
+		}
+	}
+}
+
+func (a *Audit) activeConsumer(uid types.UID) *v1alpha1.ClusterInstance {
+	if i := a.instances[uid]; i != nil && i.DeletionTimestamp == nil && !i.IsFailed() {
+		return i
+	}
+	return nil
+}
+
+func wantedHosts(i *v1alpha1.ClusterInstance) int32 {
+	if workers := i.Spec.Template.Host.Workers; workers != nil {
+		return 1 + ptr.Deref(workers.Replicas, 1)
+	}
+	return 1
+}
+
+func (a *Audit) hostsOf(i *v1alpha1.ClusterInstance) (reserved, claimed int32) {
+	for _, h := range a.hosts {
+		if ref := h.Spec.ConsumerRef; ref != nil && ref.UID == i.UID {
+			reserved++
+			if h.Spec.Claim != nil {
+				claimed++
+			}
+		}
+	}
+	return reserved, claimed
+}
+
+func (a *Audit) seeConsumerGone(i *v1alpha1.ClusterInstance) {
+	if _, claimed := a.hostsOf(i); claimed > 0 {
+		a.breach("15: instance %s is gone and did not release %d hosts", i.Name, claimed)
+	}
+}
+
+// seeHostRun checks invariants 15, 17 and 19 on a run that has not started.
+func (a *Audit) seeHostRun(run *pipelinev1.PipelineRun, gone bool) {
+	owner := metav1.GetControllerOf(run)
+	if gone || owner == nil || run.HasStarted() {
+		return
+	}
+	if i := a.instances[owner.UID]; i != nil && i.Spec.Template.Host != nil {
+		if _, claimed := a.hostsOf(i); claimed != wantedHosts(i) {
+			a.breach("17: run %s starts with %d of %d hosts claimed", run.Name, claimed, wantedHosts(i))
+		}
+	}
+	h := a.hosts[owner.UID]
+	if h == nil {
+		return
+	}
+	var job hostjob.Reset
+	if json.Unmarshal(runs.HostJob(run), &job) != nil || h.Spec.Reset == nil || h.Spec.Reset.HostUID != h.UID || !ptr.Equal(job.Host.Claim, h.Spec.Claim) {
+		a.breach("15: run %s resets Host %s without a request for its claim", run.Name, h.Name)
+		return
+	}
+	h.resets = append(h.resets, job.ID)
+	for key, other := range a.runs {
+		if strings.HasPrefix(key, string(h.Spec.Claim.ConsumerUID)+"/") && !other.ended && !other.gone {
+			a.breach("19: Host %s is reset while a run of its consumer is active", h.Name)
+		}
+	}
+}
+
+// seeHostState notes the reports of resets.
+func (a *Audit) seeHostState(state *corev1.ConfigMap, _ bool) {
+	var report hostjob.Report
+	if json.Unmarshal([]byte(state.Data[hostjob.ReportKey]), &report) != nil {
+		return
+	}
+	for _, h := range a.hosts {
+		if h.StateName() == state.Name && slices.Contains(h.resets, report.ID) {
+			h.verified = report.Problem == nil
+		}
+	}
+}
