@@ -74,6 +74,7 @@ func TestUnusableTemplates(t *testing.T) {
 		"InvalidHostTemplate: .*b.yaml.*UTF-8":       func(f *fixture) { f.manifests.BinaryData = map[string][]byte{"b.yaml": {0xff, 0xfe}} },
 		"InvalidHostTemplate: .*b.yaml.*kind":        func(f *fixture) { f.manifests.Data["b.yaml"] = "a: b" },
 		"InvalidHostTemplate: .*no objects":          func(f *fixture) { f.template.CNI, f.manifests.Data = v1alpha1.HostCNINone, nil },
+		"InvalidHostTemplate: .*lab: spec.trustedCA": func(f *fixture) { f.inventory.Spec.TrustedCA = "ca.pem" },
 		"InvalidHostTemplate: .*shorten":             func(f *fixture) { f.manifests.Data["a.yaml"] += strings.Repeat("\n", maxJobSize/2) },
 	} {
 		p, pool := setUp(t, change)

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/internal/hostsoftware"
 	"opdev.io/guestcluster/internal/kubeadm"
 	"opdev.io/guestcluster/internal/manifest"
 	"opdev.io/guestcluster/internal/provider"
@@ -95,6 +96,9 @@ func (p *Provider) resolve(ctx context.Context, namespace string, t *v1alpha1.Ho
 	job.Template.KubernetesVersion = plan.HostVersion(t, inventory)
 	if err := kubeadm.Validate(&job.Template); err != nil {
 		return nil, invalid("%v", err)
+	}
+	if _, err := hostsoftware.Resolve(job.Software, job.Template.KubernetesVersion); err != nil {
+		return nil, invalid("HostInventory %s: spec.%v", inventory.Name, err)
 	}
 	if t.ManifestsRef != nil {
 		if job.Manifests, err = p.manifests(ctx, namespace, t.ManifestsRef.Name); err != nil {

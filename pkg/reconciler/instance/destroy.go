@@ -27,7 +27,8 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 	original := i.DeepCopy()
 	r.forget(i)
 	begun, err := r.begun(ctx, i)
-	switch supported := r.providers.Check(i.Spec.Type); {
+	supported := r.providers.Check(i.Spec.Type)
+	switch {
 	case err != nil || (!begun && !supported.OK):
 		return err
 	case !begun:

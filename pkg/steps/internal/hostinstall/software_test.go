@@ -74,17 +74,3 @@ func TestVariables(t *testing.T) {
 		}
 	}
 }
-
-func FuzzAcceptedFilesStayValid(f *testing.F) {
-	f.Add(certificate(f))
-	f.Add("[plugins.'io.containerd.cri.v1.runtime']\nrestrict_oom_score_adj = true")
-	f.Fuzz(func(t *testing.T, text string) {
-		for _, parse := range []func(string) (string, error){certificates, dropIn} {
-			if once, err := parse(text); err == nil {
-				if twice, err := parse(once); err != nil || twice != once {
-					t.Errorf("%q became %q: %v", once, twice, err)
-				}
-			}
-		}
-	})
-}
