@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -161,6 +162,9 @@ func TestHostRemovedWhileLeased(t *testing.T) {
 			broker.Gone[*v1alpha1.Host](t, w.hosts, h)
 			if w.lab.Machine(hostA).Claim != nil {
 				t.Error("the Host was deleted without a reset")
+			}
+			if _, err := shared.Kube.CoreV1().ConfigMaps(w.namespace).Get(t.Context(), h.StateName(), metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+				t.Errorf("the state ConfigMap must be deleted with its Host: %v", err)
 			}
 		})
 	}

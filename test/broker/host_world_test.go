@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"testing"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -55,6 +56,14 @@ func runningHosts(t *testing.T, acts script) *hostWorld {
 func (w *hostWorld) deleteAll() {
 	w.must(w.inventories.DeleteCollection(context.Background(), metav1.DeleteOptions{}, metav1.ListOptions{}))
 	w.giveBack()
+	if !w.t.Failed() {
+		w.eventually("the inventory to be deleted", func(ctx context.Context) string {
+			if v, err := w.inventories.Get(ctx, broker.InventoryName, metav1.GetOptions{}); !apierrors.IsNotFound(err) {
+				return fmt.Sprint(v.Status, err)
+			}
+			return ""
+		})
+	}
 }
 
 func (w *hostWorld) must(err error) {

@@ -11,8 +11,10 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/claim"
 )
 
 func childMeta(inventory *v1alpha1.HostInventory, owner metav1.OwnerReference, name string) metav1.ObjectMeta {
@@ -49,17 +51,39 @@ func ensure[T metav1.Object](ctx context.Context, c creator[T], kind string, wan
 	return live, nil
 }
 
-// ensureState creates the host's state ConfigMap, or adopts a restored one with its baseline.
+// ensureState creates the host's state ConfigMap, or keeps a restored one. It has no owner:
+// a foreground deletion of the Host would collect the baseline before the reset needs it.
 func (r *dependencies) ensureState(ctx context.Context, inventory *v1alpha1.HostInventory, h *v1alpha1.Host) error {
 	configMaps := r.kube.CoreV1().ConfigMaps(h.Namespace)
-	want := &corev1.ConfigMap{ObjectMeta: childMeta(inventory, h.OwnerReference(), h.StateName())}
-	live, err := ensure(ctx, configMaps, "ConfigMap", want)
-	if err == nil || live == nil || live.Labels[guestcluster.InventoryLabel] != inventory.Name {
-		return err
+	live, err := configMaps.Get(ctx, h.StateName(), metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		want := &corev1.ConfigMap{ObjectMeta: childMeta(inventory, h.OwnerReference(), h.StateName())}
+		want.OwnerReferences = nil
+		live, err = configMaps.Create(ctx, want, metav1.CreateOptions{})
 	}
-	live.OwnerReferences = want.OwnerReferences
-	if _, err := configMaps.Update(ctx, live, metav1.UpdateOptions{}); err != nil {
-		return fmt.Errorf("adopt ConfigMap %s: %w", live.Name, err)
+	if err != nil {
+		return fmt.Errorf("create ConfigMap %s: %w", h.StateName(), err)
+	}
+	if live.Labels[guestcluster.InventoryLabel] != inventory.Name {
+		return foreignObject("ConfigMap", live.Name)
+	}
+	return nil
+}
+
+// deleteState deletes the state ConfigMap of a Host that is being finalized.
+// Revoked permissions do not hold up the deletion.
+func (r *dependencies) deleteState(ctx context.Context, h *v1alpha1.Host) error {
+	configMaps := r.kube.CoreV1().ConfigMaps(h.Namespace)
+	live, err := configMaps.Get(ctx, h.StateName(), metav1.GetOptions{})
+	if err == nil && live.Labels[guestcluster.InventoryLabel] == h.Spec.InventoryRef.Name {
+		// A later Host with this address uses the same name.
+		if err := hostclient.Unchanged(ctx, r.hosts.Hosts(h.Namespace).Client, h); err != nil {
+			return err
+		}
+		err = configMaps.Delete(ctx, live.Name, claim.OnlyThis(live.UID))
+	}
+	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
+		return fmt.Errorf("delete ConfigMap %s: %w", h.StateName(), err)
 	}
 	return nil
 }

@@ -111,6 +111,9 @@ func (r *dependencies) finalizeHost(ctx context.Context, facts plan.HostFacts) e
 	if !slices.Contains(h.Finalizers, guestcluster.HostFinalizer) {
 		return nil
 	}
+	if err := r.deleteState(ctx, h); err != nil {
+		return err
+	}
 	finalized := h.DeepCopy()
 	finalized.Finalizers = without(h.Finalizers, guestcluster.HostFinalizer)
 	if err := r.hosts.Save(ctx, h, finalized); err != nil || h.Spec.Claim == nil {
