@@ -5,6 +5,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"net/http"
+	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -63,6 +65,39 @@ var hostFailedReset = scenario{
 	missing: func(ctx context.Context, w *world) string {
 		return cmp.Or(w.lacksEnd(ctx, v1alpha1.ReasonReleased), w.lacksHosts(ctx, phases{v1alpha1.HostQuarantined: 1, v1alpha1.HostAvailable: 1}, 2))
 	},
+}
+
+// TestEveryWriteOfAHostFails fails each write for the second of two hosts, which
+// leaves the set half done. The sample has one way for each write.
+func TestEveryWriteOfAHostFails(t *testing.T) {
+	t.Parallel()
+	for n, write := range []struct {
+		name     string
+		scenario scenario
+		matches  func(*http.Request) bool
+	}{
+		{"reserve", hostContention, specPatch(`"consumerRef":{`)},
+		{"reset run", hostFailedReset, writeOf("/pipelineruns", "-reset-")},
+		{"claim", hostContention, specPatch(`"claim":{`)},
+		{"end of reset", hostRelease, specPatch(`"claim":null`)},
+		{"release", hostRelease, specPatch(`"consumerRef":null`)},
+	} {
+		for way, failure := range broker.Ways(2) {
+			if !broker.Whole() && way != n {
+				continue
+			}
+			failure.Only = write.matches
+			t.Run(fmt.Sprint(write.name, " ", failure), func(t *testing.T) {
+				t.Parallel()
+				defer broker.NewTally(t).Crash(failure)
+				write.scenario.play(t, failure)
+			})
+		}
+	}
+}
+
+func specPatch(content string) func(*http.Request) bool {
+	return func(r *http.Request) bool { return r.Method == http.MethodPatch && writeOf("/hosts/", content)(r) }
 }
 
 func hostsLeased(w *world) {
