@@ -164,8 +164,8 @@ func (s snapshot) differences(later snapshot) []string {
 			}
 		}
 		for _, name := range slices.Sorted(maps.Keys(s[k])) {
-			// A reboot empties /run, and the kubelet deletes old pod logs.
-			disposable := k == kindPath && (strings.HasPrefix(name, "/run/") || strings.HasPrefix(name, "/var/log/"))
+			// A reboot empties /run, the kubelet deletes old pod logs, and kubeadm reset deletes lost+found.
+			disposable := k == kindPath && (strings.HasPrefix(name, "/run/") || strings.HasPrefix(name, "/var/log/") || strings.HasSuffix(name, "/lost+found"))
 			if _, ok := later[k][name]; !ok && !disposable {
 				found = append(found, "missing "+string(k)+" "+name)
 			}

@@ -27,6 +27,7 @@ func TestDifferences(t *testing.T) {
 		{"iptables", "*filter\n:INPUT DROP [0:0]", "*filter\n:INPUT ACCEPT [0:0]", "missing firewall entry iptables filter INPUT policy DROP"},
 		{"nft", "table ip a { # handle 1", "table ip a { # handle 2\n\tset s {\n\t\telements = { 1 }\n\t}\n}", ""},
 		{"paths", "/run/containerd", "/etc/kubernetes", "new path /etc/kubernetes"},
+		{"paths", "/var/lib/etcd/lost+found", "/opt/cni", "new path /opt/cni"},
 	} {
 		take := func(text string) snapshot {
 			return parseSnapshot(sections{c.section: {text}, "ephemeral-ports": {"32768\t60999"}})
