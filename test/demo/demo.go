@@ -20,8 +20,8 @@ import (
 )
 
 const (
-	poolNamespace        = "clusters"
-	ciNamespace, runName = "ci", "test-on-a-cluster-1"
+	poolNamespace = "clusters"
+	ciNamespace   = "ci"
 	// examplePool is the pool that examples/ci-pipeline.yaml names.
 	examplePool = "crc-pool"
 )
@@ -35,11 +35,13 @@ type demo struct {
 	timeline []string
 	times    []string
 	lease    *v1alpha1.ClusterLease
+	// hosts is nil unless the topology is host.
+	hosts *rigtest.HostPool
 }
 
 func (d *demo) setUp(ctx context.Context) error {
 	foreground := metav1.DeletePropagationForeground
-	err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Delete(ctx, runName, metav1.DeleteOptions{PropagationPolicy: &foreground})
+	err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Delete(ctx, d.scene.run, metav1.DeleteOptions{PropagationPolicy: &foreground})
 	if err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("remove the run of an earlier demo: %w", err)
 	}
@@ -79,7 +81,7 @@ func (d *demo) waitForSpare(ctx context.Context) error {
 }
 
 func (d *demo) runPipeline(ctx context.Context) error {
-	text, err := os.ReadFile(filepath.Join(d.Root, "examples/ci-pipeline.yaml"))
+	text, err := os.ReadFile(filepath.Join(d.Root, d.scene.file))
 	if err != nil {
 		return err
 	}
@@ -91,19 +93,19 @@ func (d *demo) runPipeline(ctx context.Context) error {
 	}
 	d.mark("PipelineRun created")
 	seen := map[string]string{}
-	return rigtest.Wait(ctx, "the end of PipelineRun "+runName, 15*time.Minute, func(ctx context.Context) (bool, string, error) {
+	return rigtest.Wait(ctx, "the end of PipelineRun "+d.scene.run, 15*time.Minute, func(ctx context.Context) (bool, string, error) {
 		return d.follow(ctx, seen)
 	})
 }
 
 func (d *demo) earlierRunGone(ctx context.Context) (bool, string, error) {
-	_, err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Get(ctx, runName, metav1.GetOptions{})
+	_, err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Get(ctx, d.scene.run, metav1.GetOptions{})
 	return apierrors.IsNotFound(err), "it still exists", nil
 }
 
 // follow marks every change of the lease and of the run's tasks.
 func (d *demo) follow(ctx context.Context, seen map[string]string) (bool, string, error) {
-	run, err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Get(ctx, runName, metav1.GetOptions{})
+	run, err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Get(ctx, d.scene.run, metav1.GetOptions{})
 	if err != nil {
 		return false, "", err
 	}
@@ -116,7 +118,7 @@ func (d *demo) follow(ctx context.Context, seen map[string]string) (bool, string
 	if err := d.followLease(ctx, run.UID, note); err != nil {
 		return false, "", err
 	}
-	tasks, err := d.Tekton.TektonV1().TaskRuns(ciNamespace).List(ctx, metav1.ListOptions{LabelSelector: "tekton.dev/pipelineRun=" + runName})
+	tasks, err := d.Tekton.TektonV1().TaskRuns(ciNamespace).List(ctx, metav1.ListOptions{LabelSelector: "tekton.dev/pipelineRun=" + d.scene.run})
 	if err != nil {
 		return false, "", err
 	}
@@ -130,7 +132,7 @@ func (d *demo) follow(ctx context.Context, seen map[string]string) (bool, string
 	note("PipelineRun", stateOf(condition))
 	d.noteTasks(tasks.Items)
 	if !run.IsSuccessful() {
-		return false, "", fmt.Errorf("the run ended: %s: %s", condition.Reason, condition.Message)
+		return false, "", fmt.Errorf("the run %w: %s: %s", rigtest.ErrFailed, condition.Reason, condition.Message)
 	}
 	return true, "", d.checkRun(run)
 }

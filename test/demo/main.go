@@ -4,6 +4,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"os"
@@ -19,7 +20,7 @@ func main() {
 	defer stop()
 	began := time.Now()
 	started := flag.Int64("started", began.Unix(), "when the whole demo began, setting up included (Unix time)")
-	topology := flag.String("topology", "crc", "crc, hcp, or custom for the quick one")
+	topology := flag.String("topology", "crc", "crc, hcp, host, or custom for the quick one")
 	flag.Parse()
 	total := func() int64 { return time.Now().Unix() - *started }
 	if err := run(ctx, began, *topology); err != nil {
@@ -30,25 +31,18 @@ func main() {
 	fmt.Printf("demo: passed in %d s; make rig-shell looks around, make rig-down ends it\n", total())
 }
 
-func run(ctx context.Context, began time.Time, topology string) error {
+func run(ctx context.Context, began time.Time, topology string) (err error) {
 	scene, ok := scenes[topology]
 	if !ok {
-		return fmt.Errorf("no topology is named %q: say TOPOLOGY=crc, hcp or custom", topology)
+		return fmt.Errorf("no topology is named %q: say TOPOLOGY=crc, hcp, host or custom", topology)
 	}
 	rig, err := rigtest.Connect()
 	if err != nil {
 		return err
 	}
 	d := &demo{Rig: rig, scene: scene, slow: topology == "crc" && rig.Emulates(), began: began}
-	for _, step := range []struct {
-		name string
-		do   func(context.Context) error
-	}{
-		{"set up the pool's and the CI's namespaces", d.setUp},
-		{"wait for a warm cluster", d.waitForSpare},
-		{"run examples/ci-pipeline.yaml", d.runPipeline},
-		{"check that the cluster was given back and replaced", d.checkReplaced},
-	} {
+	defer func() { err = errors.Join(err, d.stopHosts(ctx)) }()
+	for _, step := range d.stages() {
 		d.say("--- " + step.name)
 		if err := step.do(ctx); err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
@@ -57,4 +51,22 @@ func run(ctx context.Context, began time.Time, topology string) error {
 	d.printTimeline()
 	d.printTimes()
 	return nil
+}
+
+type stage struct {
+	name string
+	do   func(context.Context) error
+}
+
+func (d *demo) stages() []stage {
+	stages := []stage{
+		{"set up the pool's and the CI's namespaces", d.setUp},
+		{"wait for a warm cluster", d.waitForSpare},
+	}
+	if d.scene.test != nil {
+		return append(stages, d.scene.test(d)...)
+	}
+	return append(stages,
+		stage{"run " + d.scene.file, d.runPipeline},
+		stage{"check that the cluster was given back and replaced", d.checkReplaced})
 }

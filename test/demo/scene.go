@@ -13,15 +13,27 @@ import (
 
 // scene is a topology to show the main job on.
 type scene struct {
+	pipeline
 	pool     string
 	patience time.Duration
 	setUp    func(context.Context, *demo) error
+	// test replaces the stages that run the pipeline and check the replacement.
+	test func(*demo) []stage
 }
 
+// pipeline is an example and the name of its PipelineRun.
+type pipeline struct{ file, run string }
+
+var (
+	ciPipeline       = pipeline{"examples/ci-pipeline.yaml", "test-on-a-cluster-1"}
+	workloadPipeline = pipeline{"examples/workload-pipeline.yaml", "test-a-workload-1"}
+)
+
 var scenes = map[string]scene{
-	"crc":    {pool: examplePool, patience: 25 * time.Minute, setUp: setUpCRC},
-	"hcp":    {pool: "hcp-pool", patience: 10 * time.Minute, setUp: setUpHCP},
-	"custom": {pool: "demo-pool", patience: 10 * time.Minute, setUp: setUpCustom},
+	"crc":    {pipeline: ciPipeline, pool: examplePool, patience: 25 * time.Minute, setUp: setUpCRC},
+	"hcp":    {pipeline: ciPipeline, pool: "hcp-pool", patience: 10 * time.Minute, setUp: setUpHCP},
+	"custom": {pipeline: ciPipeline, pool: "demo-pool", patience: 10 * time.Minute, setUp: setUpCustom},
+	"host":   {pipeline: workloadPipeline, pool: "host-pool", patience: 10 * time.Minute, setUp: setUpHosts, test: hostStages},
 }
 
 func setUpCustom(ctx context.Context, d *demo) error {

@@ -50,6 +50,9 @@ func (d *demo) instances(ctx context.Context) (*v1alpha1.ClusterInstanceList, er
 }
 
 func (d *demo) noteBundle(ctx context.Context) error {
+	if d.scene.pool != examplePool {
+		return nil
+	}
 	bundles, err := d.Guest.GuestclusterV1alpha1().CRCBundles().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err
