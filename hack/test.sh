@@ -15,6 +15,7 @@ esac
 default_e2e=(
   TestCRC/a_pipeline_tests_on_a_leased_guest,_and_nothing_is_left
   TestHostedClusters/a_leased_hosted_cluster_tells_what_ails_it
+  TestHostLease
   TestLeases/a_pipeline_tests_on_a_leased_cluster
   TestLeases/every_way_a_run_ends_frees_the_lease/Cancelled
   TestEveryImageIsPinnedByDigest
