@@ -12,7 +12,7 @@ include test/rig/rig.mk
 ON ?=
 STARTED := $(shell date +%s)
 KO ?= ko
-# What make demo shows: crc, hcp or custom.
+# What make demo shows: crc, hcp, host or custom.
 TOPOLOGY ?= crc
 MANIFESTS := -f config/ -f tasks/ -f pipelines/
 # A benchmark that prints a table of its own needs none of go test's lines.
@@ -68,7 +68,7 @@ soak: ## random traces for SOAK, 10m by default
 fuzz: ## run each fuzz target for TIME, 10m by default
 	TIME=$(or $(TIME),10m) hack/fuzz.sh
 
-e2e: rig-deploy ## only the tests on the rig
+e2e: rig-hosts rig-deploy ## only the tests on the rig
 	$(TOOL) gotestsum --format-hide-empty-pkg -- -count=1 -p 1 -parallel 6 -tags e2e -timeout 90m ./test/conformance ./test/e2e/...
 
 bench: ## print speeds; asserts nothing
@@ -86,11 +86,17 @@ conformance: rig-hosts rig-deploy ## Kubernetes' conformance tests on a leased h
 	@hack/need.sh curl dig:bind9-dnsutils nc.openbsd:netcat-openbsd
 	@go run ./test/hostconformance -focus "$$FOCUS"
 
+.PHONY: bench-host
+bench-host: rig-hosts rig-deploy ## print provisioning and reset times of three hosts, beside ssh and kubeadm; ROUNDS=1 is a quick run
+	@hack/need.sh ssh:openssh-client
+	@go test -run '^$$' -bench AllocateHosts ./pkg/plan
+	@go run ./test/hostbench -rounds $(or $(ROUNDS),3)
+
 test-qcow2: ## compare the conversion of disks with qemu-img's, all kinds of images
 	@hack/need.sh qemu-img:qemu-utils
 	QCOW2=all go test -count=1 -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
 
-demo: rig-up rig-deploy ## the main job: a CI pipeline leases a cluster, tests on it, gives it back; TOPOLOGY=custom is the quick one, KUBEVIRT=real the slow one
+demo: rig-up $(if $(filter host,$(TOPOLOGY)),rig-hosts) rig-deploy ## the main job: a CI pipeline leases a cluster, tests on it, gives it back; TOPOLOGY=host runs a workload, TOPOLOGY=custom is the quick one, KUBEVIRT=real the slow one
 	@go run ./test/demo -started $(STARTED) -topology $(TOPOLOGY)
 
 deploy: ## install on the current cluster
