@@ -140,10 +140,13 @@ func (w *hostWorld) checkObjects(t *testing.T, secrets []string) {
 // joinSecret matches by format, because the step deletes its tokens before a lease can read them.
 var joinSecret = regexp.MustCompile(`(^|[\s"'=:])[a-z0-9]{6}\.[a-z0-9]{16}($|[\s"'\\,])|(?i:certificate.?key)\W+[0-9a-f]{64}`)
 
+// eventSuffix is the hexadecimal time in an Event's name, which can look like a token.
+var eventSuffix = regexp.MustCompile(`\.[0-9a-f]{16}\b`)
+
 func checkHostText(t *testing.T, source, text string, secrets []string, known ...string) {
 	t.Helper()
 	checkLog(t, source, text, secrets, known...)
-	if found := joinSecret.FindString(text); found != "" {
+	if found := joinSecret.FindString(eventSuffix.ReplaceAllString(text, "")); found != "" {
 		t.Errorf("join token or certificate key %q in %s", found, source)
 	}
 }
