@@ -5,7 +5,7 @@ metadata:
   namespace: clusters
 spec:
   type: host
-  warmSpares: 1
+  minSize: 1
   # Each cluster takes three hosts.
   maxSize: 1
   allowedNamespaces:

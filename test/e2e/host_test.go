@@ -54,7 +54,7 @@ func newHostWorld(t *testing.T, namespace string, numbers ...int) *hostWorld {
 	t.Helper()
 	pool, err := rig.HostPool(namespace, numbers...)
 	noError(t, err)
-	pool.Pool.Spec.WarmSpares = 0
+	pool.Pool.Spec.MinSize = 0
 	pool.Pool.Spec.AllowedNamespaces.MatchLabels = map[string]v1alpha1.LabelValue{ciLabel: "true"}
 	t.Cleanup(func() { noError(t, pool.Stop(t.Context())) })
 	w := &hostWorld{HostPool: pool, logs: followSteps(t, namespace)}

@@ -45,7 +45,7 @@ func run(ctx context.Context, rounds int) (err error) {
 	if b.pool, err = b.rig.HostPool(namespace, 20, 21, 22); err != nil {
 		return err
 	}
-	b.pool.Pool.Spec.WarmSpares = 0
+	b.pool.Pool.Spec.MinSize = 0
 
 	sampling, stopSampling := context.WithCancel(ctx)
 	sampled := make(chan peaks, 1)

@@ -20,7 +20,7 @@ func withLeasedCluster(ctx context.Context, kubeconfig string, use func() error)
 	if err != nil {
 		return err
 	}
-	pool.Pool.Spec.WarmSpares = 0
+	pool.Pool.Spec.MinSize = 0
 	defer func() { err = errors.Join(err, pool.Stop(ctx)) }()
 	progress.Print("lease a cluster with one control plane and two workers")
 	if err := pool.Start(ctx); err != nil {
