@@ -19,8 +19,8 @@ const (
 	APIPort = 6443
 	// nodeBits is the prefix length of each node's part of the pod network.
 	nodeBits = 24
-	// oldestMinor reads kubeadm.k8s.io/v1beta4 and needs neither crictl nor conntrack on the host.
-	oldestMinor = 32
+	// oldestMinor reads kubeadm.k8s.io/v1beta4 and needs no crictl, conntrack or iptables on the host.
+	oldestMinor = 33
 )
 
 // Cluster is a valid template with its defaults filled in.

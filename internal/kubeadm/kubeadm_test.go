@@ -56,7 +56,7 @@ func TestRenderedConfiguration(t *testing.T) {
 	}{
 		"testdata/default.yaml": {template{KubernetesVersion: "1.36.3"}, Init{Schedulable: true}},
 		"testdata/patched.yaml": {template{
-			KubernetesVersion: "v1.32.0", CNI: v1alpha1.HostCNINone, PodCIDR: "172.20.3.1/16", ControlPlaneEndpoint: "lb.example.com",
+			KubernetesVersion: "v1.33.0", CNI: v1alpha1.HostCNINone, PodCIDR: "172.20.3.1/16", ControlPlaneEndpoint: "lb.example.com",
 			KubeadmPatches: "\ufeff" + strings.ReplaceAll(patches, "\n", "\r\n"),
 		}, Init{ImageRepository: "registry.example.com/k8s"}},
 	} {
@@ -79,7 +79,7 @@ func TestRenderedConfiguration(t *testing.T) {
 
 func TestValidateNamesTheCause(t *testing.T) {
 	for want, in := range map[string]template{
-		"v1.31.9 is not supported":      {KubernetesVersion: "1.31.9"},
+		"v1.32.9 is not supported":      {KubernetesVersion: "1.32.9"},
 		"v4.40.0 is not supported":      {KubernetesVersion: "4.40.0"},
 		"overlaps serviceCIDR":          {PodCIDR: "10.100.0.0/16"},
 		"not an IPv4":                   {PodCIDR: "fd00::/48"},

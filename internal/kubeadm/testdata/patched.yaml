@@ -23,7 +23,7 @@ controllerManager:
     value: "true"
 imageRepository: registry.example.com/k8s
 kind: ClusterConfiguration
-kubernetesVersion: v1.32.0
+kubernetesVersion: v1.33.0
 networking:
   dnsDomain: ci.test
   podSubnet: 172.20.0.0/16

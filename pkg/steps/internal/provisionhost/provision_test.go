@@ -177,3 +177,12 @@ func FuzzAdminConfPassesOnlyCertificates(f *testing.F) {
 		}
 	})
 }
+
+func TestTimeoutNamesAFailingNetworkPlugin(t *testing.T) {
+	p := withGuest(t, func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/api/v1/events" {
+			fmt.Fprint(w, `{"items":[{"involvedObject":{"namespace":"kube-system","name":"coredns"},"message":"failed to find plugin"}]}`)
+		}
+	})
+	wantError(t, p.withPodProblem(t.Context(), step.TimeoutError("no reply")), step.ExitTimeout, "no reply; pod kube-system/coredns: failed to find plugin")
+}

@@ -73,8 +73,11 @@ func (p *provisioner) waitForDNS(ctx context.Context, n *node) error {
 		}
 		reply, err := n.host.Run(ctx, sshconn.Command{Name: "query cluster DNS", Script: dnsScript,
 			Vars: map[string]string{"server": service.Spec.ClusterIP, "port": "53", "query": query}})
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
 		if err != nil {
-			return err
+			return step.InfraError("%w", err) // Run has already reconnected
 		}
 		if err := checkDNSReply(reply, p.cluster.ServiceCIDR.Addr().Next()); err != nil {
 			return fmt.Errorf("query cluster DNS at %s from %s: %w", service.Spec.ClusterIP, n.Name, err)
@@ -118,6 +121,12 @@ func (p *provisioner) withPodProblem(ctx context.Context, err error) error {
 				return fmt.Errorf("%w; pod %s/%s: %s: %s", err, pod.Namespace, pod.Name, w.Reason, w.Message)
 			}
 		}
+	}
+	// A failure of the network plugin shows in no pod's status.
+	events, _ := read[corev1.EventList](ctx, p.api.get("/api/v1/events").Param("fieldSelector", "reason=FailedCreatePodSandBox").Param("limit", "1"))
+	if len(events.Items) > 0 {
+		e := events.Items[0]
+		return fmt.Errorf("%w; pod %s/%s: %s", err, e.InvolvedObject.Namespace, e.InvolvedObject.Name, e.Message)
 	}
 	return err
 }

@@ -5,7 +5,8 @@ configure_system() {
   local source
   load_module overlay
   load_module br_netfilter
-  write /etc/modules-load.d/guestcluster.conf <<<$'overlay\nbr_netfilter'
+  [[ -e /proc/sys/net/netfilter/nf_conntrack_max ]] || load_module nf_conntrack # kube-proxy does not load it
+  write /etc/modules-load.d/guestcluster.conf <<<$'overlay\nbr_netfilter\nnf_conntrack'
   set_sysctl net.ipv4.ip_forward 1
   set_sysctl net.bridge.bridge-nf-call-iptables 1
   # The name sorts after 99-sysctl.conf, where hardening guides turn forwarding off.
@@ -40,6 +41,10 @@ configure_containerd() {
   write /etc/containerd/config.toml <<EOF
 version = 3
 imports = ["/etc/guestcluster/containerd.toml"]
+
+[plugins."io.containerd.cri.v1.images"]
+# The transfer service does not read the default config_path, /etc/containerd/certs.d.
+use_local_image_pull = true
 
 [plugins."io.containerd.cri.v1.images".pinned_images]
 sandbox = "$1"

@@ -34,7 +34,7 @@ start() {
 rm -rf "$stage"
 mkdir "$stage"
 trap 'wait; rm -rf "$stage"' EXIT
-fetch_all
+fetch_all 2>&1 | sort -u >&2
 
 unpack containerd bin /usr/local/bin &
 jobs=($!)
@@ -65,9 +65,10 @@ for service in "${services[@]}"; do start "$service"; done
 sync /etc/systemd/system/multi-user.target.wants
 
 # A worker pulls while it waits for the control plane. kubelet repeats a failed pull and reports the cause.
-if [[ $control_plane == false ]]; then
+# ctr would bypass registry settings in the drop-in.
+if [[ $control_plane == false && $drop_in != *registry* ]]; then
   for image in $(grep -E '/(pause|kube-proxy):' <<<"$images"); do
-    timeout 60 ctr --namespace k8s.io images pull "$image" &>/dev/null || true
+    timeout 60 ctr --namespace k8s.io images pull --hosts-dir /etc/containerd/certs.d "$image" &>/dev/null || true
   done
 fi
 wait_all "${jobs[@]}"

@@ -4,5 +4,8 @@ begin
 put_file "$patches_dir/corednsdeployment.json" 644 <<'EOF'
 {"spec": {"template": {"spec": {"containers": [{"name": "coredns", "readinessProbe": {"periodSeconds": 1, "failureThreshold": 30}}]}}}}
 EOF
-kubeadm init --config "$config_file" --skip-token-print &>"$log" || fail
+flags=(--skip-token-print)
+# kubeadm takes an empty ext4 volume for the data of another etcd.
+[[ $(echo /var/lib/etcd/*) != /var/lib/etcd/lost+found ]] || flags+=(--ignore-preflight-errors=DirAvailable--var-lib-etcd)
+kubeadm init --config "$config_file" "${flags[@]}" &>"$log" || fail
 finish

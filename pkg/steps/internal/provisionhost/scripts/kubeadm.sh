@@ -13,7 +13,7 @@ fail() {
     cause="kubelet exits: $(journalctl --quiet --boot --output=cat --lines=500 --unit=kubelet.service |
       sed -n 's/.*"command failed" err=//p' | tail -n 1); $cause"
   fi
-  tr -s '\n\t ' ' ' <<<"${cause:0:1000}"
+  tr -s '\n\t ' ' ' <<<"${cause:0:1000}" | sed 's/^ //'
   exit 1
 } >&2
 
