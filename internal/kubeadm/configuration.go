@@ -22,6 +22,9 @@ type configuration struct {
 	Patches struct {
 		Directory string `json:"directory"`
 	} `json:"patches,omitzero"`
+	Timeouts struct {
+		KubernetesAPICall metav1.Duration `json:"kubernetesAPICall"`
+	} `json:"timeouts,omitzero"`
 	Discovery struct {
 		File struct {
 			KubeConfigPath string `json:"kubeConfigPath"`

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	jsonpatch "github.com/evanphx/json-patch/v5"
 	"sigs.k8s.io/yaml"
@@ -48,6 +49,8 @@ func (c *Cluster) Endpoint(controlPlane Node) string {
 func (c *Cluster) InitConfig(in Init) ([]byte, error) {
 	defaults := configuration{NodeRegistration: registration{ImagePullSerial: new(false)}}
 	defaults.Patches.Directory = PatchesDir
+	// The first call also waits for the API server to start, which can exceed the default minute on a slow host.
+	defaults.Timeouts.KubernetesAPICall.Duration = 4 * time.Minute
 	if in.Schedulable {
 		defaults.NodeRegistration.Taints = []json.RawMessage{}
 	}

@@ -11,6 +11,8 @@ nodeRegistration:
   taints: []
 patches:
   directory: /etc/kubernetes/patches
+timeouts:
+  kubernetesAPICall: 4m0s
 ---
 apiServer:
   certSANs:

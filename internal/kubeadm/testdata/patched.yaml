@@ -10,6 +10,8 @@ nodeRegistration:
   name: lab-1
 patches:
   directory: /etc/kubernetes/patches
+timeouts:
+  kubernetesAPICall: 4m0s
 ---
 apiServer:
   certSANs:

@@ -65,7 +65,7 @@ func (s *Software) variables(n Node) map[string]string {
 		"trusted_ca": s.ca, "drop_in": s.dropIn, "resolv_conf": kubeadm.ResolvConf,
 		"node_ip": n.Prefix.Addr().String(), "interface": n.Interface, "provider_id": providerID(n.MachineID),
 		"control_plane": strconv.FormatBool(n.ControlPlane), "api_port": strconv.Itoa(kubeadm.APIPort),
-		"pod_cidr": n.PodCIDR.String(), "peers": peers.String(), "subnet": "",
+		"pod_cidr": n.PodCIDR.String(), "service_cidr": n.ServiceCIDR.String(), "peers": peers.String(), "subnet": "",
 	}
 	if s.mirror != "" {
 		vars["origin"] = s.mirror

@@ -130,7 +130,7 @@ After=network-online.target firewalld.service iptables.service nftables.service
 StartLimitIntervalSec=0
 
 [Service]
-Environment=POD_CIDR=$pod_cidr NODE_CIDR=$subnet
+Environment=POD_CIDR=$pod_cidr SERVICE_CIDR=$service_cidr NODE_CIDR=$subnet
 ExecStartPre=/bin/bash /etc/guestcluster/pod-network.sh once
 ExecStart=/bin/bash /etc/guestcluster/pod-network.sh repeat
 Restart=always

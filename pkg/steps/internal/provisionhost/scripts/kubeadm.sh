@@ -11,7 +11,7 @@ fail() {
   cause=$(grep -F '[ERROR ' "$log" || grep -E '^error|unknown field' "$log" || tail -n 2 "$log")
   if [[ $(systemctl show --property=NRestarts --value kubelet.service) != 0 ]]; then
     cause="kubelet exits: $(journalctl --quiet --boot --output=cat --lines=500 --unit=kubelet.service |
-      sed -n 's/.*"command failed" err=//p' | tail -n 1); $cause"
+      sed -nE 's/.*("command failed" err=|^Error: |^panic: )//p' | tail -n 1); $cause"
   fi
   tr -s '\n\t ' ' ' <<<"${cause:0:1000}" | sed 's/^ //'
   exit 1
