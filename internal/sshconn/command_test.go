@@ -70,7 +70,7 @@ func TestOutputIsBounded(t *testing.T) {
 // csh and fish interpret these characters even between single quotes.
 func TestCommandLineSuitsOtherLoginShells(t *testing.T) {
 	if strings.ContainsAny(sudoLine, "!\\\n") {
-		t.Error(sudoLine)
+		t.Errorf("the command line is %s", sudoLine)
 	}
 }
 
