@@ -73,9 +73,14 @@ func (c *cluster) checkNodes(taints ...int) {
 		c.must(err)
 		c.equal("provider ID", strings.ReplaceAll(node.Spec.ProviderID, "-", ""), "guestcluster://"+n.MachineID)
 		c.equal("pod CIDR", node.Spec.PodCIDR, fmt.Sprintf("10.245.%d.0/24", i))
-		if len(node.Spec.Taints) != taints[i] {
-			c.t.Errorf("%s has the taints %v", n.Name, node.Spec.Taints)
-		}
+		// The node controller removes its not-ready taints some seconds after a Node is Ready.
+		c.eventually(func(ctx context.Context) error {
+			node, err := nodes.Get(ctx, n.Name, metav1.GetOptions{})
+			if err == nil && len(node.Spec.Taints) != taints[i] {
+				return fmt.Errorf("%s has the taints %v", n.Name, node.Spec.Taints)
+			}
+			return err
+		})
 	}
 }
 

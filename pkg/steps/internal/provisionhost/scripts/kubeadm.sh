@@ -29,6 +29,8 @@ begin() {
     rm -f /etc/kubernetes/admin.conf # with it, the reset waits for the API server
     kubeadm reset --force --cri-socket unix:///run/containerd/containerd.sock &>"$log" || fail
     [[ ! -d /var/lib/etcd/member ]] || rm -r /var/lib/etcd/member
+    # kubeadm reset keeps these tables. Their stale entries can reject Services and mislead the DNS check.
+    for family in ip ip6; do nft delete table "$family" kube-proxy &>/dev/null || true; done
   fi
   printf %s "$config" >"$config_file"
   # Elsewhere kubeadm only warns about a misspelled field.
