@@ -154,7 +154,7 @@ func (r *reset) verdict(differences []string) error {
 	switch {
 	case len(differences) > 0:
 		return sshconn.Problem(v1alpha1.ReasonVerificationFailed,
-			"the host differs from its baseline: "+summary(differences)+"; undo that and retry the reset, or accept the state")
+			"the host differs from its baseline: "+summary(differences))
 	case r.stored == nil && r.facts.hasClaimFile && r.mode != v1alpha1.HostResetForce:
 		return sshconn.Problem(v1alpha1.ReasonVerificationFailed,
 			"ConfigMap "+r.target.State+" has no baseline of this claim; inspect the host, then accept its state")
