@@ -69,7 +69,7 @@ func (s *server) checkKey(address string, remote net.Addr, key ssh.PublicKey) er
 		return s.keyChanged(key, "which does not match known_hosts in Secret "+s.secret+"; verify the key on the server, then update known_hosts")
 	case s.pin != nil && !contains([]ssh.PublicKey{s.pin}, key):
 		// Only a pin can be replaced by annotation, so only this problem carries the key.
-		problem := s.keyChanged(key, "but "+ssh.FingerprintSHA256(s.pin)+" is pinned; verify the key on the server before you accept it")
+		problem := s.keyChanged(key, "but "+ssh.FingerprintSHA256(s.pin)+" is pinned")
 		problem.PresentedKey, problem.Bastion = authorizedKey(key), s.isBastion
 		return problem
 	}

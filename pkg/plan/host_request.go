@@ -120,7 +120,11 @@ func HostsOf(i *v1alpha1.ClusterInstance, inventory *v1alpha1.HostInventory, hos
 	for _, need := range request.needs {
 		parts = append(parts, need.describe(hosts))
 	}
-	return nil, fmt.Sprintf("waiting for hosts of HostInventory %s: %s; see kubectl get chost -n %s", inventory.Name, strings.Join(parts, ", "), i.Namespace)
+	waiting = fmt.Sprintf("waiting for hosts of HostInventory %s: %s", inventory.Name, strings.Join(parts, ", "))
+	if newHostSupply(hosts).take(request.needs) == nil {
+		waiting += "; too few hosts match, even if all were Available: add hosts or change template.host"
+	}
+	return nil, waiting + "; see kubectl get chost --show-labels -n " + i.Namespace
 }
 
 func (n hostNeed) describe(hosts []*v1alpha1.Host) string {

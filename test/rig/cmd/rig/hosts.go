@@ -12,7 +12,7 @@ import (
 	"opdev.io/guestcluster/test/rig/hosts"
 )
 
-const hostsUsage = "usage: rig hosts prepare | up N... | cut N... | wipe N... | exec N... -- COMMAND..."
+const hostsUsage = "usage: rig hosts prepare | up N... | cut N... | wipe N... | exec N... -- COMMAND [ARGS]"
 
 type hostAction = func(hosts.Host, context.Context) error
 
