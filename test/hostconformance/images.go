@@ -75,7 +75,8 @@ func (s *suite) imageSpecs() map[string]images.Spec {
 			},
 			Links: map[string]string{"/agnhost-2": "agnhost", "/bin/nc": "nc.openbsd"},
 		},
-		"busybox":           {Config: shell, BusyBox: true},
+		// Debian's BusyBox shell drops variables with names such as data-1, which four tests expect.
+		"busybox":           {Config: shell, BusyBox: true, Tools: []string{"/bin/bash"}, Links: map[string]string{"/bin/sh": "bash"}},
 		"glibc-dns-testing": {Config: shell, BusyBox: true, Tools: []string{"/usr/bin/dig", "/usr/bin/getent"}},
 	}
 }
