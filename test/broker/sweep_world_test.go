@@ -68,7 +68,7 @@ func newSweepWorld(t *testing.T) *sweepWorld {
 	return w
 }
 
-// keepGarbage returns when garbage collection may not delete in the namespace.
+// keepGarbage returns when garbage collection may neither delete objects in the namespace nor remove their owners.
 func (w *sweepWorld) keepGarbage() {
 	w.t.Helper()
 	for _, text := range []string{`
@@ -76,7 +76,7 @@ apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata: {name: uncollected}
 spec:
-  matchConstraints: {resourceRules: [{apiGroups: ["*"], apiVersions: ["*"], resources: ["*"], operations: [DELETE]}]}
+  matchConstraints: {resourceRules: [{apiGroups: ["*"], apiVersions: ["*"], resources: ["*"], operations: [DELETE, UPDATE]}]}
   validations: [{expression: "request.userInfo.username != '` + collector + `'", message: garbage stays here}]`, `
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicyBinding
