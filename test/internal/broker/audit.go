@@ -4,6 +4,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -42,11 +43,13 @@ type Audit struct {
 	children  map[types.UID]map[types.UID]string
 	bystander map[types.UID]string
 	volumes   map[types.UID]*corev1.PersistentVolumeClaim
-	runs      map[string]run
-	claims    map[types.UID]v1alpha1.ClaimReference
-	served    map[types.UID]types.UID
-	bound     map[types.UID]types.UID
-	hosts     map[types.UID]*auditedHost
+	// readyBundle is the last revision of a bundle that was Ready.
+	readyBundle *v1alpha1.CRCBundle
+	runs        map[string]run
+	claims      map[types.UID]v1alpha1.ClaimReference
+	served      map[types.UID]types.UID
+	bound       map[types.UID]types.UID
+	hosts       map[types.UID]*auditedHost
 }
 
 type run struct {
@@ -417,6 +420,12 @@ func (a *Audit) seeBundle(b *v1alpha1.CRCBundle, gone bool) {
 		return
 	}
 	v := a.volumes[b.Status.GoldenVolume.UID]
+	// A user may delete the volume and annotate the bundle before the controller can react.
+	last := a.readyBundle
+	a.readyBundle = b
+	if v == nil && last != nil && last.UID == b.UID && !maps.Equal(last.Annotations, b.Annotations) {
+		return
+	}
 	if v == nil || v.Annotations[guestcluster.BundleSHA256Annotation] != b.Status.SHA256 {
 		a.breach("10: bundle %s is Ready, its volume is not sealed with its checksum", b.Name)
 	}
