@@ -75,8 +75,9 @@ func (s *suite) imageSpecs() map[string]images.Spec {
 			},
 			Links: map[string]string{"/agnhost-2": "agnhost", "/bin/nc": "nc.openbsd"},
 		},
-		// Debian's BusyBox shell drops variables with names such as data-1, which four tests expect.
-		"busybox":           {Config: shell, BusyBox: true, Tools: []string{"/bin/bash"}, Links: map[string]string{"/bin/sh": "bash"}},
+		// Debian's BusyBox shell drops variables with names such as data-1, which four tests expect of sh.
+		// Another test expects BusyBox's error message from /bin/sh.
+		"busybox":           {Config: shell, BusyBox: true, Tools: []string{"/bin/bash"}, Links: map[string]string{"/usr/bin/sh": "/bin/bash"}},
 		"glibc-dns-testing": {Config: shell, BusyBox: true, Tools: []string{"/usr/bin/dig", "/usr/bin/getent"}},
 	}
 }
