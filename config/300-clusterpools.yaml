@@ -247,6 +247,28 @@ spec:
               template:
                 description: Template says what an instance is made from.
                 properties:
+                  allowExpiredBundle:
+                    description: AllowExpiredBundle accepts a bundle that is not expected
+                      to renew its certificates (crc).
+                    type: boolean
+                  allowedSourceRanges:
+                    description: AllowedSourceRanges are the addresses and CIDRs that
+                      may use the cluster's Route; default all.
+                    items:
+                      maxLength: 49
+                      type: string
+                    maxItems: 60
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  annotations:
+                    additionalProperties:
+                      description: AnnotationValue is the value of an annotation.
+                      maxLength: 4096
+                      type: string
+                    description: Annotations are added to the instance and to the
+                      objects that are created for it.
+                    maxProperties: 16
+                    type: object
                   bundleSSHKeyRef:
                     description: BundleSSHKeyRef names a Secret with key id_ecdsa
                       in the pool's namespace; ignored beside crcVersion (crc).
@@ -514,6 +536,47 @@ spec:
                     required:
                     - name
                     type: object
+                  imageMirrors:
+                    description: ImageMirrors are the registries from which the cluster
+                      pulls images in place of their sources.
+                    items:
+                      description: ImageMirror lists other locations of the images
+                        of a registry or repository.
+                      properties:
+                        mirrors:
+                          description: Mirrors are tried in order, before the source.
+                          items:
+                            description: ImageLocation is a registry with an optional
+                              port and repository path.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                          maxItems: 8
+                          minItems: 1
+                          type: array
+                          x-kubernetes-list-type: atomic
+                        source:
+                          description: Source is a registry or repository without
+                            scheme or tag, such as quay.io or quay.io/openshift-release-dev.
+                          maxLength: 253
+                          minLength: 1
+                          type: string
+                      required:
+                      - mirrors
+                      - source
+                      type: object
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  labels:
+                    additionalProperties:
+                      description: LabelValue is the value of a label.
+                      maxLength: 63
+                      type: string
+                    description: Labels are added to the instance and to the objects
+                      that are created for it.
+                    maxProperties: 16
+                    type: object
                   memory:
                     anyOf:
                     - type: integer
@@ -547,6 +610,27 @@ spec:
                       type: string
                     description: Params are handed to the Pipeline (custom).
                     maxProperties: 32
+                    type: object
+                  proxy:
+                    description: Proxy is the HTTP proxy through which the cluster
+                      reaches other networks.
+                    properties:
+                      httpProxy:
+                        description: HTTPProxy is the proxy's URL for http.
+                        maxLength: 512
+                        pattern: ^https?://[^\s/?#@\\]+/?$
+                        type: string
+                      httpsProxy:
+                        description: HTTPSProxy is the proxy's URL for https.
+                        maxLength: 512
+                        pattern: ^https?://[^\s/?#@\\]+/?$
+                        type: string
+                      noProxy:
+                        description: NoProxy is a comma-separated list of domains,
+                          addresses and CIDRs that are reached directly.
+                        maxLength: 4096
+                        pattern: ^[-A-Za-z0-9.:/*_, \[\]]*$
+                        type: string
                     type: object
                   pullSecretRef:
                     description: PullSecretRef names a Secret with key .dockerconfigjson
@@ -583,12 +667,77 @@ spec:
                       rule: 'type(self) == string ? (self.size() <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
                         && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
                         : int(self) > 0'
+                  stepPlacement:
+                    description: StepPlacement selects the nodes for the pods of the
+                      provisioning run.
+                    properties:
+                      nodeSelector:
+                        additionalProperties:
+                          description: LabelValue is the value of a label.
+                          maxLength: 63
+                          type: string
+                        description: NodeSelector must match the labels of a node.
+                        maxProperties: 16
+                        type: object
+                      tolerations:
+                        description: Tolerations allow nodes with matching taints.
+                        items:
+                          description: Toleration has the fields of a pod's toleration,
+                            with bounds.
+                          properties:
+                            effect:
+                              description: Effect of the taint; default all effects.
+                              enum:
+                              - ""
+                              - NoSchedule
+                              - PreferNoSchedule
+                              - NoExecute
+                              type: string
+                            key:
+                              description: Key of the taint. An empty key with operator
+                                Exists matches all taints.
+                              maxLength: 317
+                              type: string
+                            operator:
+                              description: Operator relates key and value; default
+                                Equal.
+                              enum:
+                              - Equal
+                              - Exists
+                              type: string
+                            tolerationSeconds:
+                              description: TolerationSeconds is how long a NoExecute
+                                taint is tolerated; default without limit.
+                              format: int64
+                              type: integer
+                            value:
+                              description: Value of the taint, for operator Equal.
+                              maxLength: 63
+                              type: string
+                          type: object
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
                   storageClassName:
                     description: StorageClassName of the root disks, for hcp of etcd
                       too; default is the class of its golden volume, else the cluster's
                       default.
                     maxLength: 253
                     type: string
+                  trustedCARef:
+                    description: |-
+                      TrustedCARef names a ConfigMap in the pool's namespace with certificates that the cluster trusts,
+                      such as those of a proxy or a mirror. All its keys are read.
+                    properties:
+                      name:
+                        description: Name of the object.
+                        maxLength: 253
+                        minLength: 1
+                        type: string
+                    required:
+                    - name
+                    type: object
                   vmNodeSelector:
                     additionalProperties:
                       description: LabelValue is the value of a label.
@@ -598,6 +747,45 @@ spec:
                       machines.
                     maxProperties: 16
                     type: object
+                  vmTolerations:
+                    description: VMTolerations allow the cluster's VMs on tainted
+                      nodes.
+                    items:
+                      description: Toleration has the fields of a pod's toleration,
+                        with bounds.
+                      properties:
+                        effect:
+                          description: Effect of the taint; default all effects.
+                          enum:
+                          - ""
+                          - NoSchedule
+                          - PreferNoSchedule
+                          - NoExecute
+                          type: string
+                        key:
+                          description: Key of the taint. An empty key with operator
+                            Exists matches all taints.
+                          maxLength: 317
+                          type: string
+                        operator:
+                          description: Operator relates key and value; default Equal.
+                          enum:
+                          - Equal
+                          - Exists
+                          type: string
+                        tolerationSeconds:
+                          description: TolerationSeconds is how long a NoExecute taint
+                            is tolerated; default without limit.
+                          format: int64
+                          type: integer
+                        value:
+                          description: Value of the taint, for operator Equal.
+                          maxLength: 63
+                          type: string
+                      type: object
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
                 type: object
               type:
                 description: Type is the topology of the clusters. Immutable.

@@ -115,6 +115,43 @@ type ClusterTemplate struct {
 	// Host describes the cluster and selects its hosts (host).
 	// +optional
 	Host *HostTemplate `json:"host,omitempty"`
+	// Proxy is the HTTP proxy through which the cluster reaches other networks.
+	// +optional
+	Proxy *Proxy `json:"proxy,omitempty"`
+	// TrustedCARef names a ConfigMap in the pool's namespace with certificates that the cluster trusts,
+	// such as those of a proxy or a mirror. All its keys are read.
+	// +optional
+	TrustedCARef *LocalReference `json:"trustedCARef,omitempty"`
+	// ImageMirrors are the registries from which the cluster pulls images in place of their sources.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=64
+	ImageMirrors []ImageMirror `json:"imageMirrors,omitempty"`
+	// Labels are added to the instance and to the objects that are created for it.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	Labels map[string]LabelValue `json:"labels,omitempty"`
+	// Annotations are added to the instance and to the objects that are created for it.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	Annotations map[string]AnnotationValue `json:"annotations,omitempty"`
+	// VMTolerations allow the cluster's VMs on tainted nodes.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	VMTolerations []Toleration `json:"vmTolerations,omitempty"`
+	// StepPlacement selects the nodes for the pods of the provisioning run.
+	// +optional
+	StepPlacement *Placement `json:"stepPlacement,omitempty"`
+	// AllowedSourceRanges are the addresses and CIDRs that may use the cluster's Route; default all.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=60
+	// +kubebuilder:validation:items:MaxLength=49
+	AllowedSourceRanges []string `json:"allowedSourceRanges,omitempty"`
+	// AllowExpiredBundle accepts a bundle that is not expected to renew its certificates (crc).
+	// +optional
+	AllowExpiredBundle bool `json:"allowExpiredBundle,omitempty"`
 }
 
 // LabelValue is the value of a label.
