@@ -77,7 +77,7 @@ var mayImport = []struct {
 	{"cmd/controller", []string{"pkg/reconciler"}},
 	{"cmd/steps", []string{"pkg/steps"}},
 	{"examples", []string{"pkg/apis", "pkg/steps"}},
-	{"internal", []string{"pkg/apis"}},
+	{"internal", []string{"pkg/apis", "internal/savedtext", "internal/egress"}},
 	{"internal/hostclient", []string{"pkg/apis", "pkg/client", "pkg/plan"}},
 	{"internal/kubeadm", []string{"pkg/apis", "internal/manifest"}},
 	{"internal/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
