@@ -90,6 +90,7 @@ const (
 	ReasonHandoffInvalid       Reason = "HandoffInvalid"
 	ReasonForeignObject        Reason = "ForeignObject"
 	ReasonRouteAPIMissing      Reason = "RouteAPIMissing"
+	ReasonRouteNotAdmitted     Reason = "RouteNotAdmitted"
 	ReasonProvisioned          Reason = "Provisioned"
 	ReasonProbing              Reason = "Probing"
 	ReasonGuestAPIReachable    Reason = "GuestAPIReachable"
