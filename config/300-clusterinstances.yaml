@@ -213,11 +213,14 @@ spec:
                     type: string
                   crcVersion:
                     description: |-
-                      CRCVersion is the OpenShift Local bundle version, such as 4.19.3 (crc). It wins: beside it,
+                      CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). It wins: beside it,
                       releaseImage and bundleSSHKeyRef are ignored.
                     maxLength: 40
-                    pattern: ^[0-9]+\.[0-9]+\.[0-9]+([-.+][0-9A-Za-z.-]+)?$
                     type: string
+                    x-kubernetes-validations:
+                    - message: write the bundle's OpenShift version as three numbers
+                        without a leading v, such as 4.22.7
+                      rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')
                   hcpWorkerSSHKeyRef:
                     description: 'HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub
                       in the pool''s namespace: who may log in to nodes (hcp).'

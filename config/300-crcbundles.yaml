@@ -67,6 +67,11 @@ spec:
           spec:
             description: CRCBundleSpec says which bundle and where from.
             properties:
+              allowExpiredBundle:
+                description: |-
+                  AllowExpiredBundle prepares the bundle even if it is not expected to renew its certificates.
+                  Pools and instances that use it also need template.allowExpiredBundle.
+                type: boolean
               arch:
                 default: amd64
                 description: Arch of the bundle.
@@ -108,15 +113,17 @@ spec:
                 type: string
               storageClassName:
                 description: StorageClassName of the golden volume; default is the
-                  cluster's default class.
+                  cluster's default class for virtualization, else its default class.
                 maxLength: 253
                 type: string
               version:
-                description: Version of the bundle, such as 4.19.3.
+                description: Version of the bundle, such as 4.22.7.
                 maxLength: 40
-                minLength: 5
-                pattern: ^[0-9]+\.[0-9]+\.[0-9]+([-.+][0-9a-z.-]+)?$
                 type: string
+                x-kubernetes-validations:
+                - message: write the bundle's OpenShift version as three numbers without
+                    a leading v, such as 4.22.7
+                  rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9a-z.-]+)?$')
             required:
             - version
             type: object

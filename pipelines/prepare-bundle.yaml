@@ -12,7 +12,7 @@ spec:
     bundle that is prepared already does nothing and has the same results.
   params:
     - name: version
-      description: Version of the bundle, such as 4.19.3.
+      description: Version of the bundle, such as 4.22.7.
     - name: arch
       description: Architecture of the bundle, amd64 or arm64.
       default: "amd64"

@@ -14,7 +14,7 @@ spec:
     locks it for this run.
   params:
     - name: version
-      description: Version of the bundle, such as 4.19.3.
+      description: Version of the bundle, such as 4.22.7.
     - name: arch
       description: Architecture of the bundle, amd64 or arm64.
     - name: bundle-url

@@ -13,7 +13,7 @@ spec:
     and says what was prepared. It does not mount the volume.
   params:
     - name: version
-      description: Version of the bundle, such as 4.19.3.
+      description: Version of the bundle, such as 4.22.7.
     - name: arch
       description: Architecture of the bundle, amd64 or arm64.
     - name: golden-volume

@@ -16,6 +16,6 @@ spec:
     maxTTL: 8h
   template:
     # The bundle's version, which is OpenShift's: it is prepared once and shared.
-    crcVersion: "4.19.3"
+    crcVersion: "4.22.7"
     pullSecretRef:
       name: pull-secret

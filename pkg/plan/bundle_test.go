@@ -12,11 +12,11 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-const bundleName = "crc-4.19.3-amd64"
+const bundleName = "crc-4.22.7-amd64"
 
 func bundle(changes ...func(*v1alpha1.CRCBundle)) *v1alpha1.CRCBundle {
 	b := &v1alpha1.CRCBundle{ObjectMeta: metav1.ObjectMeta{Name: bundleName, UID: "b"},
-		Spec: v1alpha1.CRCBundleSpec{Version: "4.19.3", Arch: "amd64"}}
+		Spec: v1alpha1.CRCBundleSpec{Version: "4.22.7", Arch: "amd64"}}
 	for _, change := range changes {
 		change(b)
 	}
@@ -24,7 +24,7 @@ func bundle(changes ...func(*v1alpha1.CRCBundle)) *v1alpha1.CRCBundle {
 }
 
 func sealed() *BundleVolume {
-	return &BundleVolume{UID: "pvc", Run: "run", SHA256: "0a", OCPVersion: "4.19.3", BuildTime: "2026-01-02T03:04:05Z"}
+	return &BundleVolume{UID: "pvc", Run: "run", SHA256: "0a", OCPVersion: "4.22.7", BuildTime: "2026-01-02T03:04:05Z"}
 }
 
 // prepared is what a run that ended well leaves behind.
@@ -32,7 +32,7 @@ func prepared(change func(*BundleFacts)) BundleFacts {
 	f := BundleFacts{
 		Bundle: bundle(),
 		Results: &BundleResults{GoldenVolume: bundleName, VolumeUID: "pvc", SSHKeySecret: bundleName + "-boot-key",
-			OCPVersion: "4.19.3", SHA256: "0a", BuildTime: "2026-01-02T03:04:05Z"},
+			OCPVersion: "4.22.7", SHA256: "0a", BuildTime: "2026-01-02T03:04:05Z"},
 		Volume: sealed(), Key: &BundleKey{Filled: true},
 	}
 	if change != nil {
@@ -86,7 +86,7 @@ func TestAcceptBundle(t *testing.T) {
 func TestAdoptedBundleKnowsWhatToClone(t *testing.T) {
 	want := v1alpha1.Prepared{
 		GoldenVolume: v1alpha1.ObjectReference{Namespace: "guestcluster-bundles", Name: bundleName, UID: "pvc"},
-		SSHKeySecret: bundleName + "-boot-key", OCPVersion: "4.19.3", SHA256: "0a", BuildTime: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
+		SSHKeySecret: bundleName + "-boot-key", OCPVersion: "4.22.7", SHA256: "0a", BuildTime: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC),
 	}
 	if diff := cmp.Diff(want, AcceptBundle(prepared(nil)).Prepared); diff != "" {
 		t.Error(diff)

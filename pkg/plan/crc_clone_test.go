@@ -12,17 +12,17 @@ import (
 )
 
 func clonable() *v1alpha1.CRCBundle {
-	b := &v1alpha1.CRCBundle{ObjectMeta: metav1.ObjectMeta{Name: "crc-4.19.3-amd64", UID: "b1"}}
+	b := &v1alpha1.CRCBundle{ObjectMeta: metav1.ObjectMeta{Name: "crc-4.22.7-amd64", UID: "b1"}}
 	b.MarkReady(v1alpha1.Prepared{
 		GoldenVolume: v1alpha1.ObjectReference{Namespace: "guestcluster-bundles", Name: b.Name, UID: "v1"},
-		SSHKeySecret: "key", OCPVersion: "4.19.3", SHA256: "abc",
+		SSHKeySecret: "key", OCPVersion: "4.22.7", SHA256: "abc",
 	})
 	return b
 }
 
 func crcInstance() *v1alpha1.ClusterInstance {
 	return &v1alpha1.ClusterInstance{Spec: v1alpha1.ClusterInstanceSpec{
-		Type: v1alpha1.TypeCRC, PoolRef: &v1alpha1.OwnerPool{Name: "p"}, Template: v1alpha1.ClusterTemplate{CRCVersion: "4.19.3"},
+		Type: v1alpha1.TypeCRC, PoolRef: &v1alpha1.OwnerPool{Name: "p"}, Template: v1alpha1.ClusterTemplate{CRCVersion: "4.22.7"},
 	}}
 }
 
@@ -40,7 +40,7 @@ func TestCloneSource(t *testing.T) {
 	}{
 		"a Ready bundle":                   {bundle: clonable()},
 		"one that the pool will make":      {reason: v1alpha1.ReasonBundleNotReady, text: "is being made"},
-		"one that nobody makes":            {standalone: true, reason: v1alpha1.ReasonBundleNotReady, text: "make it yourself, with spec.version 4.19.3 and spec.arch amd64"},
+		"one that nobody makes":            {standalone: true, reason: v1alpha1.ReasonBundleNotReady, text: "make it yourself, with spec.version 4.22.7 and spec.arch amd64"},
 		"one that failed":                  {bundle: change(func(b *v1alpha1.CRCBundle) { b.MarkLost("the volume is gone", metav1.Time{}) }), reason: v1alpha1.ReasonBundleFailed, text: "the volume is gone"},
 		"one that is being deleted":        {bundle: change(func(b *v1alpha1.CRCBundle) { b.DeletionTimestamp = &metav1.Time{} }), reason: v1alpha1.ReasonBundleNotReady},
 		"one whose status names no volume": {bundle: change(func(b *v1alpha1.CRCBundle) { b.Status.GoldenVolume = nil }), reason: v1alpha1.ReasonBundleNotReady},
@@ -53,7 +53,7 @@ func TestCloneSource(t *testing.T) {
 			}
 			identity, verdict := CloneSource(i, row.bundle)
 			if row.reason == "" {
-				want := v1alpha1.BundleIdentity{Name: "crc-4.19.3-amd64", UID: "b1", VolumeUID: "v1", SHA256: "abc"}
+				want := v1alpha1.BundleIdentity{Name: "crc-4.22.7-amd64", UID: "b1", VolumeUID: "v1", SHA256: "abc"}
 				if diff := cmp.Diff(want, identity); !verdict.OK || diff != "" {
 					t.Errorf("verdict %+v: %s", verdict, diff)
 				}
@@ -67,7 +67,7 @@ func TestCloneSource(t *testing.T) {
 }
 
 func TestCloneSourceLost(t *testing.T) {
-	chosen := v1alpha1.BundleIdentity{Name: "crc-4.19.3-amd64", UID: "b1", VolumeUID: "v1"}
+	chosen := v1alpha1.BundleIdentity{Name: "crc-4.22.7-amd64", UID: "b1", VolumeUID: "v1"}
 	rows := map[string]struct {
 		change func(*v1alpha1.CRCBundle) *v1alpha1.CRCBundle
 		volume types.UID

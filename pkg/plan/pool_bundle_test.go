@@ -41,7 +41,7 @@ func TestBundleUsable(t *testing.T) {
 		"only the pool names a class":   {bundle(ready), "slow", true, v1alpha1.ReasonBundleStorageDiffers, "has the default storage class"},
 	}
 	for name, row := range rows {
-		got := BundleUsable(&v1alpha1.ClusterTemplate{CRCVersion: "4.19.3", StorageClassName: row.class}, row.bundle)
+		got := BundleUsable(&v1alpha1.ClusterTemplate{CRCVersion: "4.22.7", StorageClassName: row.class}, row.bundle)
 		if got.OK != row.ok || got.Reason != row.reason || !strings.Contains(got.Message, row.says) {
 			t.Errorf("%s: got %+v", name, got)
 		}

@@ -30,8 +30,8 @@ import (
 
 const (
 	name   = "machine"
-	image  = "http://mirror.rig.test/crc-4.19.3.qcow2"
-	noDisk = "https://mirror.openshift.com/pub/openshift-v4/clients/crc/bundles/openshift/4.19.3/sha256sum.txt"
+	image  = "http://mirror.rig.test/crc-4.22.7.qcow2"
+	noDisk = "https://mirror.openshift.com/pub/openshift-v4/clients/crc/bundles/openshift/4.22.7/sha256sum.txt"
 )
 
 // bench is one machine in a namespace of its own.

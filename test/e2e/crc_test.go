@@ -26,7 +26,7 @@ import (
 
 const (
 	crcPool    = "e2e-crc"
-	crcVersion = "4.19.3"
+	crcVersion = "4.22.7"
 )
 
 var (
@@ -153,7 +153,7 @@ func guestOutlivesRestartsAndTellsLosses(t *testing.T) {
 // bundleThatTheMirrorLacks: the pool says what is missing, with its URL, and makes nothing.
 func bundleThatTheMirrorLacks(t *testing.T) {
 	t.Parallel()
-	const pool, version = "e2e-no-bundle", "4.19.99"
+	const pool, version = "e2e-no-bundle", "4.22.99"
 	yaml := strings.ReplaceAll(strings.ReplaceAll(crcPoolYAML, crcPool, pool), crcVersion, version)
 	if err := rig.ApplyText(t.Context(), "", strings.ReplaceAll(yaml, "  maxSize: 2", "  maxSize: 2\n  minSize: 1")); err != nil {
 		t.Fatal(err)

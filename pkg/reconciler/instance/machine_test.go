@@ -17,7 +17,7 @@ import (
 
 func crcInstance() *v1alpha1.ClusterInstance {
 	i := deleted()
-	i.Spec.Type, i.Spec.Template.CRCVersion = v1alpha1.TypeCRC, "4.19.3"
+	i.Spec.Type, i.Spec.Template.CRCVersion = v1alpha1.TypeCRC, "4.22.7"
 	return i
 }
 

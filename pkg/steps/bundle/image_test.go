@@ -29,7 +29,7 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-const image = "mirror.example.com/crcont/openshift-bundle:4.19.3"
+const image = "mirror.example.com/crcont/openshift-bundle:4.22.7"
 
 // registry makes the mirror a registry too.
 func (b *bench) registry() {
@@ -93,7 +93,7 @@ func TestBundlesInImages(t *testing.T) {
 		origin string
 	}{
 		"by tag":    {func(string) string { return imageScheme + image }, guestcluster.OriginUnsigned},
-		"by digest": {func(digest string) string { return imageScheme + strings.TrimSuffix(image, ":4.19.3") + "@" + digest }, guestcluster.OriginSpec},
+		"by digest": {func(digest string) string { return imageScheme + strings.TrimSuffix(image, ":4.22.7") + "@" + digest }, guestcluster.OriginSpec},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
@@ -244,16 +244,16 @@ func TestImagesThatAreRefused(t *testing.T) {
 		change func(*Source)
 		text   string
 	}{
-		"no bundle in it": {[]map[string][]byte{{"etc/passwd": []byte("x")}}, "4.19.3", nil, "the image holds no file *.crcbundle"},
-		"two layers":      {[]map[string][]byte{inImage(), {"x": nil}}, "4.19.3", nil, "has 2 layers, not 1"},
-		"no such tag":     {[]map[string][]byte{inImage()}, "4.19.4", nil, "there is no such image for linux/amd64"},
-		"a bomb":          {[]map[string][]byte{{"zeros": make([]byte, 2<<20)}}, "4.19.3", func(s *Source) { s.MaxBundleSize = "1Mi" }, "unpacks to more than a bundle may have"},
+		"no bundle in it": {[]map[string][]byte{{"etc/passwd": []byte("x")}}, "4.22.7", nil, "the image holds no file *.crcbundle"},
+		"two layers":      {[]map[string][]byte{inImage(), {"x": nil}}, "4.22.7", nil, "has 2 layers, not 1"},
+		"no such tag":     {[]map[string][]byte{inImage()}, "4.22.8", nil, "there is no such image for linux/amd64"},
+		"a bomb":          {[]map[string][]byte{{"zeros": make([]byte, 2<<20)}}, "4.22.7", func(s *Source) { s.MaxBundleSize = "1Mi" }, "unpacks to more than a bundle may have"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
 			b.registry()
 			b.push(tt.layers...)
-			b.source.BundleURL = imageScheme + strings.Replace(image, "4.19.3", tt.tag, 1)
+			b.source.BundleURL = imageScheme + strings.Replace(image, "4.22.7", tt.tag, 1)
 			if tt.change != nil {
 				tt.change(&b.source)
 			}

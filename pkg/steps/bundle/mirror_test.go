@@ -85,7 +85,7 @@ func TestSourcesThatAreRefused(t *testing.T) {
 		text   string
 	}{
 		"no version":           {func(s *Source) { s.Version = "" }, "version"},
-		"a path":               {func(s *Source) { s.Version = "4.19.3/../x" }, "version"},
+		"a path":               {func(s *Source) { s.Version = "4.22.7/../x" }, "version"},
 		"another arch":         {func(s *Source) { s.Arch = "s390x" }, "arch"},
 		"plain http":           {func(s *Source) { s.BundleURL = "http://mirror.openshift.com/x" }, "bundle-url"},
 		"a password":           {func(s *Source) { s.SHA256URL = "https://me:secret@mirror.openshift.com/x" }, "sha256-url"},
@@ -96,7 +96,7 @@ func TestSourcesThatAreRefused(t *testing.T) {
 		"a negative bound":     {func(s *Source) { s.MaxBundleSize = "-1" }, "max-bundle-size"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := Source{Version: "4.19.3", Arch: "amd64", MaxBundleSize: "20Gi"}
+			s := Source{Version: "4.22.7", Arch: "amd64", MaxBundleSize: "20Gi"}
 			tt.change(&s)
 			wants(t, s.Validate(), step.ExitUser, tt.text)
 		})

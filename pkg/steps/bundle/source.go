@@ -63,7 +63,7 @@ var (
 // ValidateName checks the flags of BindName.
 func (s *Source) ValidateName() error {
 	if !versionPattern.MatchString(s.Version) || len(s.Version) > 40 {
-		return step.UserError("version %q is not a version such as 4.19.3", s.Version)
+		return step.UserError("version %q is not a version such as 4.22.7", s.Version)
 	}
 	if s.Arch != "amd64" && s.Arch != "arm64" {
 		return step.UserError("arch %q is neither amd64 nor arm64", s.Arch)
@@ -83,7 +83,7 @@ func (s *Source) Validate() error {
 		u, err := url.Parse(value)
 		if name == "bundle-url" && s.image() {
 			if _, err := parseImage(value); err != nil {
-				return step.UserError("bundle-url %q is not an image such as oci://quay.io/crcont/openshift-bundle:4.19.3: %w", value, err)
+				return step.UserError("bundle-url %q is not an image such as oci://quay.io/crcont/openshift-bundle:4.22.7: %w", value, err)
 			}
 			if s.SHA256URL != "" {
 				return step.UserError("sha256-url is of no use for an image: give sha256, or the image's digest")

@@ -26,7 +26,7 @@ const (
 	volumePath = "/apis/cdi.kubevirt.io/v1beta1/namespaces/clusters/datavolumes/" + name
 	claimPath  = "/api/v1/namespaces/clusters/persistentvolumeclaims/" + name
 	eventsPath = "/api/v1/namespaces/clusters/events"
-	golden     = "crc-4.19.3-amd64"
+	golden     = "crc-4.22.7-amd64"
 	sourcePath = "/api/v1/namespaces/guestcluster-bundles/persistentvolumeclaims/" + golden
 )
 

@@ -75,7 +75,7 @@ func TestWhatEndsTheWait(t *testing.T) {
 			[]frame{{volume: "status: {phase: Pending}", warning: "ErrClaimNotValid: no accessMode"}, {wait: 2 * time.Minute}},
 			step.ExitUser, "set template.storageClassName"},
 		"a golden volume that is gone": {
-			[]frame{{warning: "CloneWithoutSource: The source pvc crc-4.19.3-amd64 doesn't exist"}, {wait: 2 * time.Minute}},
+			[]frame{{warning: "CloneWithoutSource: The source pvc crc-4.22.7-amd64 doesn't exist"}, {wait: 2 * time.Minute}},
 			step.ExitInfra, "delete its CRCBundle"},
 		"a claim in the way": {
 			[]frame{{volume: "status: {phase: Pending}", warning: "ErrResourceExists: not managed by DataVolume"}, {wait: 2 * time.Minute}},
@@ -120,7 +120,7 @@ func TestProgressIsToldWhenItChanges(t *testing.T) {
 	b := newBench(t, phase("CloneScheduled"), phase("CloneScheduled"),
 		frame{volume: "status: {phase: CloneInProgress, progress: 41%}"}, frame{volume: "status: {progress: 44%}"}, frame{volume: "status: {progress: 57%}"}, phase("Succeeded"))
 	b.expect(0, "")
-	want := `source: volume guestcluster-bundles/crc-4.19.3-amd64 (0s)
+	want := `source: volume guestcluster-bundles/crc-4.22.7-amd64 (0s)
 made DataVolume clusters/gc-crc-pool-0-0123456789abcdef of 80Gi
 disk: CloneScheduled (15s)
 disk: CloneInProgress 40% (45s)
@@ -343,7 +343,7 @@ func TestFlagsThatMakeNoSense(t *testing.T) {
 		"nothing to make the disk":    func(o *Options) { o.SourceVolume = "" },
 		"must be an https://":         func(o *Options) { o.SourceVolume, o.SourceURL = "", "file:///etc/passwd" },
 		"holds credentials":           func(o *Options) { o.SourceVolume, o.SourceURL = "", "https://me:secret@x/y" },
-		"is a bundle and no disk":     func(o *Options) { o.SourceVolume, o.SourceURL = "", "https://x/crc_libvirt_4.19.3_amd64.crcbundle" },
+		"is a bundle and no disk":     func(o *Options) { o.SourceVolume, o.SourceURL = "", "https://x/crc_libvirt_4.22.7_amd64.crcbundle" },
 	} {
 		t.Run(text, func(t *testing.T) {
 			b := newBench(t)

@@ -18,7 +18,7 @@ func TestDataVolumes(t *testing.T) {
 		"import": func(o *Options) {
 			o.SourceVolume, o.SourceURL, o.StorageClass = "", "https://files.example.com/crc.qcow2", "fast"
 		},
-		"registry": func(o *Options) { o.SourceVolume, o.SourceURL = "", "docker://quay.io/example/crc-disk:4.19.3" },
+		"registry": func(o *Options) { o.SourceVolume, o.SourceURL = "", "docker://quay.io/example/crc-disk:4.22.7" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := options()

@@ -23,7 +23,7 @@ import (
 )
 
 const (
-	name      = "crc-4.19.3-amd64"
+	name      = "crc-4.22.7-amd64"
 	claimPath = "/api/v1/namespaces/guestcluster-bundles/persistentvolumeclaims/" + name
 	runPath   = "/apis/tekton.dev/v1/namespaces/guestcluster-bundles/pipelineruns/other"
 )

@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	name      = "crc-4.19.3-amd64"
+	name      = "crc-4.22.7-amd64"
 	claimPath = "/api/v1/namespaces/guestcluster-bundles/persistentvolumeclaims/" + name
 	keyPath   = "/api/v1/namespaces/guestcluster-bundles/secrets/" + name + "-boot-key"
 )
@@ -45,7 +45,7 @@ func newBench(t *testing.T) *bench {
 	dir := t.TempDir()
 	b.step = &Publisher{
 		Options: Options{
-			Source:    bundle.Source{Version: "4.19.3", Arch: "amd64", SHA256: "abc"},
+			Source:    bundle.Source{Version: "4.22.7", Arch: "amd64", SHA256: "abc"},
 			Namespace: guestcluster.BundleNamespace, GoldenVolume: name, GoldenVolumeUID: "volume-uid", RunUID: "run-1", Timeout: 5 * time.Second,
 			SSHKeySecretPath: filepath.Join(dir, "ssh-key-secret"), OCPVersionPath: filepath.Join(dir, "ocp-version"), BuildTimePath: filepath.Join(dir, "build-time"),
 		},
@@ -57,7 +57,7 @@ func newBench(t *testing.T) *bench {
 	}}
 	b.key = &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{Name: name + "-boot-key", Labels: labels, Annotations: map[string]string{
-			guestcluster.BundleSHA256Annotation: "abc", guestcluster.OCPVersionAnnotation: "4.19.3", guestcluster.BuildTimeAnnotation: "2026-01-02T03:04:05Z",
+			guestcluster.BundleSHA256Annotation: "abc", guestcluster.OCPVersionAnnotation: "4.22.7", guestcluster.BuildTimeAnnotation: "2026-01-02T03:04:05Z",
 			guestcluster.PrepareRunAnnotation: "run-1",
 		}},
 		Data: map[string][]byte{guestcluster.BootKeyKey: []byte("key")},
@@ -97,7 +97,7 @@ func TestSealsTheVolumeOnce(t *testing.T) {
 		}
 		version = claim.ResourceVersion
 		for key, want := range map[string]string{
-			guestcluster.BundleSHA256Annotation: "abc", guestcluster.OCPVersionAnnotation: "4.19.3", guestcluster.BuildTimeAnnotation: "2026-01-02T03:04:05Z",
+			guestcluster.BundleSHA256Annotation: "abc", guestcluster.OCPVersionAnnotation: "4.22.7", guestcluster.BuildTimeAnnotation: "2026-01-02T03:04:05Z",
 			guestcluster.PrepareRunAnnotation: "run-1", "kept": "yes",
 		} {
 			if claim.Annotations[key] != want {
@@ -105,7 +105,7 @@ func TestSealsTheVolumeOnce(t *testing.T) {
 			}
 		}
 	}
-	for path, want := range map[string]string{b.step.SSHKeySecretPath: name + "-boot-key", b.step.OCPVersionPath: "4.19.3", b.step.BuildTimePath: "2026-01-02T03:04:05Z"} {
+	for path, want := range map[string]string{b.step.SSHKeySecretPath: name + "-boot-key", b.step.OCPVersionPath: "4.22.7", b.step.BuildTimePath: "2026-01-02T03:04:05Z"} {
 		if got, _ := os.ReadFile(path); string(got) != want {
 			t.Errorf("%s holds %q", path, got)
 		}

@@ -27,7 +27,7 @@ import (
 )
 
 // Version is what every guest says it is.
-const Version = "4.19.3"
+const Version = "4.22.7"
 
 // Guests plays the API servers of all guests below Domain, over real TLS.
 type Guests struct {

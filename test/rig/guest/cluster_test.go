@@ -168,7 +168,7 @@ func (s *story) parkedCluster(t *testing.T) {
 		t.Errorf("the cluster ID is %q", id)
 	}
 	history, _, _ := unstructured.NestedSlice(version.Object, "status", "history")
-	if len(history) != 1 || history[0].(map[string]any)["version"] != "4.19.3" {
+	if len(history) != 1 || history[0].(map[string]any)["version"] != "4.22.7" {
 		t.Errorf("the history is %v", history)
 	}
 	operators, err := s.custom.Resource(openshift("config.openshift.io", "clusteroperators")).List(s.ctx, metav1.ListOptions{})

@@ -64,7 +64,7 @@ func environment(cacheDir string) (builds.Builder, string, error) {
 
 // Settings are what a copy of the disk may say differently.
 type Settings struct {
-	// Version is the OpenShift version that the guest reports; default 4.19.3.
+	// Version is the OpenShift version that the guest reports; default 4.22.7.
 	Version string
 	// Faults stay in the disk (README.md has the names).
 	Faults []string

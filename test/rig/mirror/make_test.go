@@ -90,12 +90,12 @@ func tiny(t *testing.T, dir string) Parts {
 
 func TestABundleReadsAsPublishedOnesDo(t *testing.T) {
 	cache := t.TempDir()
-	o := Options{Version: "4.19.3", Arch: "amd64", BuildTime: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
+	o := Options{Version: "4.22.7", Arch: "amd64", BuildTime: time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)}
 	dir, err := Make(t.Context(), cache, tiny(t, cache), o)
 	if err != nil {
 		t.Fatal(err)
 	}
-	bundle := filepath.Join(dir, "crc_libvirt_4.19.3_amd64.crcbundle")
+	bundle := filepath.Join(dir, "crc_libvirt_4.22.7_amd64.crcbundle")
 	all, err := read(t, bundle)
 	if err != nil {
 		t.Fatal(err)
@@ -110,7 +110,7 @@ func TestABundleReadsAsPublishedOnesDo(t *testing.T) {
 		got = append(got, seen{m.Name, m.Mode & 0o777})
 		byName[filepath.Base(m.Name)] = m
 	}
-	const top = "crc_libvirt_4.19.3_amd64/"
+	const top = "crc_libvirt_4.22.7_amd64/"
 	want := []seen{
 		{top, 0o755}, {top + infoName, 0o644}, {top + "crc.qcow2", 0o644}, {top + "id_ecdsa_crc", 0o400},
 		{top + "kubeconfig", 0o644}, {top + "oc", 0o755},
@@ -177,7 +177,7 @@ func checkWindow(t *testing.T, bundle string, want uint64) {
 
 func TestChecksumsAreListedAndSigned(t *testing.T) {
 	cache := t.TempDir()
-	o := Options{Version: "4.19.3", Level: LevelQuick}.withDefaults()
+	o := Options{Version: "4.22.7", Level: LevelQuick}.withDefaults()
 	dir, err := Make(t.Context(), cache, tiny(t, cache), o)
 	if err != nil {
 		t.Fatal(err)
@@ -230,7 +230,7 @@ func TestABundleIsMadeOnce(t *testing.T) {
 	cache := t.TempDir()
 	parts := tiny(t, cache)
 	var lines []string
-	o := Options{Version: "4.19.3", Level: LevelQuick, Log: func(format string, _ ...any) { lines = append(lines, format) }}
+	o := Options{Version: "4.22.7", Level: LevelQuick, Log: func(format string, _ ...any) { lines = append(lines, format) }}
 	first, err := Make(t.Context(), cache, parts, o)
 	if err != nil {
 		t.Fatal(err)
@@ -240,7 +240,7 @@ func TestABundleIsMadeOnce(t *testing.T) {
 	if err != nil || again != first || len(lines) != made || made == 0 {
 		t.Errorf("got %s, then %s, %v with log %q", first, again, err, lines)
 	}
-	o.Version = "4.19.4"
+	o.Version = "4.22.8"
 	other, err := Make(t.Context(), cache, parts, o)
 	if err != nil || other == first {
 		t.Errorf("another version is %s, %v", other, err)
@@ -254,7 +254,7 @@ func TestAnInterruptedMakeLeavesNothingBehind(t *testing.T) {
 	cache := t.TempDir()
 	parts := tiny(t, cache)
 	ctx, cancel := context.WithCancel(t.Context())
-	o := Options{Version: "4.19.3", Level: LevelQuick, Log: func(string, ...any) { cancel() }}
+	o := Options{Version: "4.22.7", Level: LevelQuick, Log: func(string, ...any) { cancel() }}
 	if dir, err := Make(ctx, cache, parts, o); err == nil {
 		t.Errorf("an interrupted Make returned %s", dir)
 	}

@@ -12,9 +12,9 @@ import (
 	"testing"
 )
 
-const testFile = "crc_libvirt_4.19.3_amd64.crcbundle"
+const testFile = "crc_libvirt_4.22.7_amd64.crcbundle"
 
-// serve publishes some bytes as version 4.19.3.
+// serve publishes some bytes as version 4.22.7.
 func serve(t *testing.T) (*httptest.Server, []byte) {
 	t.Helper()
 	dir, published := t.TempDir(), t.TempDir()
@@ -24,7 +24,7 @@ func serve(t *testing.T) (*httptest.Server, []byte) {
 			t.Fatal(err)
 		}
 	}
-	if err := Publish(published, "4.19.3", dir); err != nil {
+	if err := Publish(published, "4.22.7", dir); err != nil {
 		t.Fatal(err)
 	}
 	server := httptest.NewServer(&Server{Published: published, Made: t.TempDir()})
@@ -54,25 +54,25 @@ func get(t *testing.T, url string, header ...string) (*http.Response, []byte, er
 func TestTheMirrorsLayout(t *testing.T) {
 	server, content := serve(t)
 	for path, want := range map[string]int{
-		tree + "4.19.3/" + testFile:             200,
-		otherTree + tree + "4.19.3/" + testFile: 200,
-		tree + "4.19.3/sha256sum.txt":           200,
-		tree + "4.19.3/":                        200,
+		tree + "4.22.7/" + testFile:             200,
+		otherTree + tree + "4.22.7/" + testFile: 200,
+		tree + "4.22.7/sha256sum.txt":           200,
+		tree + "4.22.7/":                        200,
 		tree:                                    200,
-		"/crc-4.19.3.qcow2":                     200,
-		"/crc-4.19.4.qcow2":                     404,
-		tree + "4.19.3/id_ecdsa_crc":            404,
-		tree + "4.19.3/sha256sum.txt.sig":       404,
-		tree + "4.19.4/" + testFile:             404,
-		tree + "4.19.4/":                        404,
-		tree + "../4.19.3/" + testFile:          404,
+		"/crc-4.22.7.qcow2":                     200,
+		"/crc-4.22.8.qcow2":                     404,
+		tree + "4.22.7/id_ecdsa_crc":            404,
+		tree + "4.22.7/sha256sum.txt.sig":       404,
+		tree + "4.22.8/" + testFile:             404,
+		tree + "4.22.8/":                        404,
+		tree + "../4.22.7/" + testFile:          404,
 		"/":                                     404,
 	} {
 		if response, _, err := get(t, server.URL+path); response.StatusCode != want || err != nil {
 			t.Errorf("%s: %d, %v", path, response.StatusCode, err)
 		}
 	}
-	url := server.URL + tree + "4.19.3/" + testFile
+	url := server.URL + tree + "4.22.7/" + testFile
 	whole, body, err := get(t, url)
 	if err != nil || !bytes.Equal(body, content) {
 		t.Errorf("got %d bytes, %v", len(body), err)
@@ -109,7 +109,7 @@ func TestFaults(t *testing.T) {
 		{"no fault that is known", "other", nil, 200, len(content), false},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			response, body, err := get(t, server.URL+tree+"4.19.3/"+testFile+"?fault="+test.fault, test.header...)
+			response, body, err := get(t, server.URL+tree+"4.22.7/"+testFile+"?fault="+test.fault, test.header...)
 			if response.StatusCode != test.code || len(body) != test.bytes || (err != nil) != test.cut {
 				t.Errorf("got %d with %d bytes, %v", response.StatusCode, len(body), err)
 			}
@@ -120,7 +120,7 @@ func TestFaults(t *testing.T) {
 func TestEveryOtherRequestFails(t *testing.T) {
 	server, _ := serve(t)
 	for i, want := range []int{503, 200, 503} {
-		if response, _, _ := get(t, server.URL+tree+"4.19.3/"+testFile+"?fault=flaky"); response.StatusCode != want {
+		if response, _, _ := get(t, server.URL+tree+"4.22.7/"+testFile+"?fault=flaky"); response.StatusCode != want {
 			t.Errorf("request %d: %d", i, response.StatusCode)
 		}
 	}
@@ -128,7 +128,7 @@ func TestEveryOtherRequestFails(t *testing.T) {
 
 func TestRedirects(t *testing.T) {
 	server, _ := serve(t)
-	path := tree + "4.19.3/" + testFile
+	path := tree + "4.22.7/" + testFile
 	for fault, want := range map[string]string{
 		"redirect": "https://developers.redhat.com/content-gateway/file" + path, "elsewhere": "http://mirror.rig.test" + path, "loop": path,
 	} {

@@ -111,6 +111,8 @@ const (
 	ReasonMissingBundleSSHKey   Reason = "MissingBundleSSHKey"
 	ReasonBundleNotReady        Reason = "BundleNotReady"
 	ReasonBundleFailed          Reason = "BundleFailed"
+	ReasonBundleExpired         Reason = "BundleExpired"
+	ReasonBundleOld             Reason = "BundleOld"
 	ReasonBundleChanged         Reason = "BundleChanged"
 	ReasonBundleStorageDiffers  Reason = "BundleStorageDiffers"
 	ReasonVirtualizationMissing Reason = "VirtualizationMissing"

@@ -152,6 +152,13 @@ func (b *CRCBundle) MarkFailed(failure FailureStatus, text string) {
 	b.fail(ReasonBundleFailed, failure, text)
 }
 
+// MarkExpired returns a bundle that was refused for its certificates to
+// Pending, where spec.allowExpiredBundle can still be set.
+func (b *CRCBundle) MarkExpired(message string) {
+	b.Status.Phase, b.Status.Progress = BundlePending, ""
+	b.set(metav1.ConditionFalse, ReasonBundleExpired, message)
+}
+
 // MarkLost ends a bundle that was Ready: something of it was deleted.
 func (b *CRCBundle) MarkLost(message string, now metav1.Time) {
 	b.fail(ReasonBundleLost, FailureStatus{Reason: string(ReasonBundleLost), Message: message, Time: now}, message)

@@ -35,10 +35,9 @@ type CRCBundle struct {
 // CRCBundleSpec says which bundle and where from.
 // +kubebuilder:validation:XValidation:rule="!has(self.sha256URL) || !has(self.bundleURL) || !self.bundleURL.startsWith('oci://')",message="sha256URL is of no use for an image: give sha256, or the image's digest in bundleURL"
 type CRCBundleSpec struct {
-	// Version of the bundle, such as 4.19.3.
-	// +kubebuilder:validation:MinLength=5
+	// Version of the bundle, such as 4.22.7.
 	// +kubebuilder:validation:MaxLength=40
-	// +kubebuilder:validation:Pattern=`^[0-9]+\.[0-9]+\.[0-9]+([-.+][0-9a-z.-]+)?$`
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9a-z.-]+)?$')",message="write the bundle's OpenShift version as three numbers without a leading v, such as 4.22.7"
 	Version string `json:"version"`
 	// Arch of the bundle.
 	// +optional
@@ -60,7 +59,7 @@ type CRCBundleSpec struct {
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:Pattern=`^[0-9a-f]{64}$`
 	SHA256 string `json:"sha256,omitempty"`
-	// StorageClassName of the golden volume; default is the cluster's default class.
+	// StorageClassName of the golden volume; default is the cluster's default class for virtualization, else its default class.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	StorageClassName string `json:"storageClassName,omitempty"`
@@ -68,6 +67,10 @@ type CRCBundleSpec struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="type(self) == string ? (self.size() <= 32 && self.matches('^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$') && isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))) : int(self) > 0",message="must be a positive quantity such as 14Gi"
 	GoldenVolumeSize *resource.Quantity `json:"goldenVolumeSize,omitempty"`
+	// AllowExpiredBundle prepares the bundle even if it is not expected to renew its certificates.
+	// Pools and instances that use it also need template.allowExpiredBundle.
+	// +optional
+	AllowExpiredBundle bool `json:"allowExpiredBundle,omitempty"`
 }
 
 // BundlePhase sums up a bundle's preparation.

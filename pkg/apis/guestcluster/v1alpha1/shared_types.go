@@ -41,11 +41,11 @@ type LocalReference struct {
 
 // ClusterTemplate says what an instance is made from.
 type ClusterTemplate struct {
-	// CRCVersion is the OpenShift Local bundle version, such as 4.19.3 (crc). It wins: beside it,
+	// CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). It wins: beside it,
 	// releaseImage and bundleSSHKeyRef are ignored.
 	// +optional
 	// +kubebuilder:validation:MaxLength=40
-	// +kubebuilder:validation:Pattern=`^[0-9]+\.[0-9]+\.[0-9]+([-.+][0-9A-Za-z.-]+)?$`
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')",message="write the bundle's OpenShift version as three numbers without a leading v, such as 4.22.7"
 	CRCVersion string `json:"crcVersion,omitempty"`
 	// CRCArch is the architecture of the bundle; default amd64 (crc).
 	// +optional

@@ -19,15 +19,15 @@ import (
 
 // Version and Arch of the bundle that Default describes.
 const (
-	Version = "4.19.3"
+	Version = "4.22.7"
 	Arch    = "amd64"
 )
 
 // FileName of that bundle on the mirror.
-const FileName = "crc_libvirt_4.19.3_amd64.crcbundle"
+const FileName = "crc_libvirt_4.22.7_amd64.crcbundle"
 
 // Top is the directory in it.
-const Top = "crc_libvirt_4.19.3_amd64"
+const Top = "crc_libvirt_4.22.7_amd64"
 
 // Key is the bundle's private key.
 var Key = sync.OnceValue(func() []byte { return newKey("") })
@@ -59,7 +59,7 @@ type Object = map[string]any
 func Info() Object {
 	return Object{
 		"version": "1.4", "type": "snc", "name": Top, "arch": Arch,
-		"buildInfo": Object{"buildTime": "2026-01-02T03:04:05+00:00", "openshiftInstallerVersion": "openshift-install 4.19.3", "sncVersion": "git0"},
+		"buildInfo": Object{"buildTime": "2026-01-02T03:04:05+00:00", "openshiftInstallerVersion": "openshift-install 4.22.7", "sncVersion": "git0"},
 		"clusterInfo": Object{
 			"openshiftVersion": Version, "clusterName": "crc", "baseDomain": "testing", "appsDomain": "apps-crc.testing",
 			"sshPrivateKeyFile": "id_ecdsa_crc", "kubeConfig": "kubeconfig",

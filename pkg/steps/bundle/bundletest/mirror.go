@@ -76,7 +76,7 @@ func (m *Mirror) Put(path string, content []byte) {
 // Publish serves a bundle in Default's place, with the right checksum.
 func (m *Mirror) Publish(bundle []byte) {
 	m.Put(Dir+FileName, bundle)
-	m.Put(Dir+"sha256sum.txt", []byte("00  crc_hyperv_4.19.3_amd64.crcbundle\n"+SHA256(bundle)+"  "+FileName+"\n11  "+FileName+".old\n"))
+	m.Put(Dir+"sha256sum.txt", []byte("00  crc_hyperv_4.22.7_amd64.crcbundle\n"+SHA256(bundle)+"  "+FileName+"\n11  "+FileName+".old\n"))
 }
 
 // Before runs ahead of each request; it may answer it and return true.

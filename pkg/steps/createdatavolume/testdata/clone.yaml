@@ -18,7 +18,7 @@ metadata:
 spec:
   source:
     pvc:
-      name: crc-4.19.3-amd64
+      name: crc-4.22.7-amd64
       namespace: guestcluster-bundles
   storage:
     accessModes:

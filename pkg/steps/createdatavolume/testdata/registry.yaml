@@ -18,7 +18,7 @@ metadata:
 spec:
   source:
     registry:
-      url: docker://quay.io/example/crc-disk:4.19.3
+      url: docker://quay.io/example/crc-disk:4.22.7
   storage:
     resources:
       requests:

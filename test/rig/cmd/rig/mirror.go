@@ -45,7 +45,7 @@ func (r *rig) startMirror(context.Context, *compiling) error {
 // bundles makes the guest's bundles of these versions and publishes them.
 func (r *rig) bundles(ctx context.Context, versions []string) error {
 	if len(versions) == 0 {
-		return errors.New("bundle needs a version: rig bundle 4.19.7")
+		return errors.New("bundle needs a version: rig bundle 4.22.9")
 	}
 	level, err := strconv.Atoi(setting("RIG_BUNDLE_LEVEL", strconv.Itoa(mirror.LevelQuick)))
 	if err != nil {

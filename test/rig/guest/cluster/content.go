@@ -116,7 +116,7 @@ func addIdentities(add adder, content Content) {
 func addConfig(add adder) {
 	config := func(plural string) schema.GroupVersionResource { return resource("config.openshift.io", "v1", plural) }
 	add(clusterVersions, "ClusterVersion", "", "version", map[string]any{
-		"spec": map[string]any{"clusterID": "", "channel": "stable-4.19"}, "status": VersionStatus(DefaultVersion),
+		"spec": map[string]any{"clusterID": "", "channel": "stable-4.22"}, "status": VersionStatus(DefaultVersion),
 	})
 	add(apiServers, "APIServer", "", "cluster", map[string]any{"spec": map[string]any{"audit": map[string]any{"profile": "Default"}}})
 	add(config("oauths"), "OAuth", "", "cluster", map[string]any{"spec": map[string]any{

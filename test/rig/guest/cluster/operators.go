@@ -23,7 +23,7 @@ const (
 	aggregatorWait = 4 * time.Second
 
 	// DefaultVersion is what a guest reports that is not told otherwise.
-	DefaultVersion = "4.19.3"
+	DefaultVersion = "4.22.7"
 	// VersionFile tells the release of the disk.
 	VersionFile = "etc/rig/version"
 )
