@@ -109,13 +109,14 @@ spec:
                     minLength: 1
                     type: string
                   uid:
-                    description: UID of the ClusterPool.
+                    description: |-
+                      UID of the ClusterPool, set by the pool controller. Without it the name is
+                      informational and the instance is standalone: no pool counts, binds or deletes it.
                     maxLength: 64
                     minLength: 1
                     type: string
                 required:
                 - name
-                - uid
                 type: object
               provisioning:
                 description: Provisioning says how the instance is made; its retryLimit
@@ -727,8 +728,9 @@ spec:
             - message: 'claimRef is set once: an instance serves one lease, ever'
               rule: '!has(oldSelf.claimRef) || (has(self.claimRef) && self.claimRef
                 == oldSelf.claimRef)'
-            - message: poolRef and slot go together
-              rule: has(self.poolRef) == has(self.slot)
+            - message: poolRef.uid and slot go together; omit both for a standalone
+                instance
+              rule: (has(self.poolRef) && has(self.poolRef.uid)) == has(self.slot)
             - message: type custom needs provisioning.pipeline
               rule: self.type != 'custom' || (has(self.provisioning) && has(self.provisioning.pipeline))
             - message: type crc needs template.crcVersion, or template.releaseImage

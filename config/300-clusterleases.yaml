@@ -380,6 +380,12 @@ spec:
         x-kubernetes-validations:
         - message: a lease's name may have at most 200 characters
           rule: self.metadata.name.size() <= 200
+        - message: 'this lease has ended and cannot be reused: delete it, then create
+            it again'
+          rule: '!has(oldSelf.status) || !has(oldSelf.status.endedTime) || ((!has(oldSelf.spec.ttl)
+            || (has(self.spec.ttl) && (!self.spec.ttl.matches(''^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$'')
+            || duration(self.spec.ttl) >= duration(oldSelf.spec.ttl)))) && (!has(oldSelf.spec.release)
+            || !oldSelf.spec.release || (has(self.spec.release) && self.spec.release)))'
     served: true
     storage: true
     subresources:

@@ -12,7 +12,7 @@ import (
 // CloneSource says whether an instance can be cloned from its bundle, nil for
 // none, and what to record of it.
 func CloneSource(i *v1alpha1.ClusterInstance, bundle *v1alpha1.CRCBundle) (v1alpha1.BundleIdentity, v1alpha1.Verdict) {
-	if bundle == nil && i.Spec.PoolRef == nil {
+	if bundle == nil && i.Standalone() {
 		return v1alpha1.BundleIdentity{}, v1alpha1.Verdict{Reason: v1alpha1.ReasonBundleNotReady, Message: fmt.Sprintf(
 			"CRCBundle %s does not exist: pools make theirs, for a standalone instance make it yourself, with spec.version %s and spec.arch %s",
 			i.Bundle(), i.Spec.Template.CRCVersion, arch(i))}

@@ -22,7 +22,7 @@ func clonable() *v1alpha1.CRCBundle {
 
 func crcInstance() *v1alpha1.ClusterInstance {
 	return &v1alpha1.ClusterInstance{Spec: v1alpha1.ClusterInstanceSpec{
-		Type: v1alpha1.TypeCRC, PoolRef: &v1alpha1.OwnerPool{Name: "p"}, Template: v1alpha1.ClusterTemplate{CRCVersion: "4.22.7"},
+		Type: v1alpha1.TypeCRC, PoolRef: &v1alpha1.OwnerPool{Name: "p", UID: "p1"}, Template: v1alpha1.ClusterTemplate{CRCVersion: "4.22.7"},
 	}}
 }
 

@@ -28,7 +28,7 @@ func ClaimStands(i *v1alpha1.ClusterInstance, lease *v1alpha1.ClusterLease) bool
 // it; nil means that there is no pool of that name. A claimed instance stands on
 // its lease alone, a standalone one on itself.
 func PoolStands(i *v1alpha1.ClusterInstance, pool *v1alpha1.ClusterPool) bool {
-	if i.Spec.PoolRef == nil || i.Spec.ClaimRef != nil {
+	if i.Standalone() || i.Spec.ClaimRef != nil {
 		return true
 	}
 	return pool != nil && pool.UID == i.Spec.PoolRef.UID && pool.DeletionTimestamp == nil

@@ -106,3 +106,15 @@ func TestLeaseStatus(t *testing.T) {
 		{name: "an endpoint of 513 characters", updateStatus: "apiEndpoint: " + strings.Repeat("a", 513), refused: "Too long"},
 	})
 }
+
+func TestEndedLeaseAppliedAgain(t *testing.T) {
+	const ended, advice = "{phase: Released, endedTime: '2026-01-01T00:00:00Z'}", "this lease has ended and cannot be reused: delete it"
+	run(t, leases, []row{
+		{name: "with its first ttl", with: "spec: {ttl: 4h}", setStatus: ended, update: "spec: {ttl: 2h}", refused: advice},
+		{name: "without a ttl", with: "spec: {ttl: 4h}", setStatus: ended, update: "spec: {ttl: null}", refused: advice},
+		{name: "without release", with: "spec: {release: true}", setStatus: ended, update: "spec: {release: null}", refused: advice},
+		{name: "with a longer ttl", with: "spec: {ttl: 2h}", setStatus: ended, update: "spec: {ttl: 4h}"},
+		{name: "with release", setStatus: ended, update: "spec: {release: true}"},
+		{name: "with a label", with: "spec: {ttl: 2h, release: true}", setStatus: ended, update: "metadata: {labels: {a: b}}"},
+	})
+}

@@ -58,7 +58,7 @@ func (p *Provider) bundleKey(ctx context.Context, i *v1alpha1.ClusterInstance) (
 
 func bundleChanged(i *v1alpha1.ClusterInstance, what string) error {
 	advice := fmt.Sprintf("If CRCBundle %[1]s is not prepared anew by itself: kubectl delete crcbundle %[1]s", i.Bundle())
-	if i.Spec.PoolRef == nil { // nobody else makes its bundle
+	if i.Standalone() { // nobody else makes its bundle
 		advice = fmt.Sprintf("Make this instance again when CRCBundle %[1]s is Ready; if it says BundleLost, first kubectl delete crcbundle %[1]s; if it is gone, make it", i.Bundle())
 	}
 	return &provider.RefusedError{Reason: v1alpha1.ReasonBundleChanged, Message: what + " after the instance chose it. " + advice}

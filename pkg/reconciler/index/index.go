@@ -33,7 +33,7 @@ func Leases(informer cache.SharedIndexInformer) error {
 func Instances(informer cache.SharedIndexInformer) error {
 	return ensure(informer, cache.Indexers{
 		instancesByPool: instanceKeys(func(i *v1alpha1.ClusterInstance) string {
-			if i.Spec.PoolRef == nil {
+			if i.Standalone() {
 				return ""
 			}
 			return i.Spec.PoolRef.Name

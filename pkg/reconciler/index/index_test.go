@@ -14,7 +14,7 @@ import (
 func instance(namespace, name, pool string) *v1alpha1.ClusterInstance {
 	i := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name}}
 	if pool != "" {
-		i.Spec.PoolRef = &v1alpha1.OwnerPool{Name: pool}
+		i.Spec.PoolRef = &v1alpha1.OwnerPool{Name: pool, UID: "p1"}
 	}
 	return i
 }

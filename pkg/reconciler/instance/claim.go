@@ -29,7 +29,7 @@ func (r *Reconciler) deleteUnwanted(ctx context.Context, i *v1alpha1.ClusterInst
 // anything of it exists the cache is not believed at all.
 func (r *Reconciler) deleteStray(ctx context.Context, i *v1alpha1.ClusterInstance) (bool, error) {
 	ref := i.Spec.PoolRef
-	if ref == nil || i.Spec.ClaimRef != nil {
+	if i.Standalone() || i.Spec.ClaimRef != nil {
 		return false, nil
 	}
 	cached, err := r.pools.ClusterPools(i.Namespace).Get(ref.Name)

@@ -161,7 +161,7 @@ func (r *Reconciler) unreachable(i *v1alpha1.ClusterInstance) (since time.Time, 
 // have been broken by its lessee, unless no other answers either.
 func (r *Reconciler) peers(i *v1alpha1.ClusterInstance) (all, failing int) {
 	leased := 0
-	if i.Spec.PoolRef == nil {
+	if i.Standalone() {
 		return 1, 1
 	}
 	list, err := r.instances.ClusterInstances(i.Namespace).List(labels.Everything())

@@ -148,7 +148,7 @@ func (r *Recorder) run(ctx context.Context, namespace, pool, pipeline string, ou
 }
 
 func poolOf(i *v1alpha1.ClusterInstance) string {
-	if i.Spec.PoolRef == nil {
+	if i.Standalone() {
 		return standalone
 	}
 	return i.Spec.PoolRef.Name

@@ -1,6 +1,12 @@
 # Reported changes that break no user of the release, by check. Each entry has
 # the change as the test prints it, and the reason why it is compatible.
 crds:
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule removed: has(self.poolRef) == has(self.slot)"
+    reason: Its replacement accepts the same objects, and also a poolRef with neither uid nor slot.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: (has(self.poolRef) && has(self.poolRef.uid)) == has(self.slot)"
+    reason: The release requires poolRef.uid, so for its objects this is the rule that it replaces.
+  - change: "ClusterLease v1alpha1: .: CEL rule added: !has(oldSelf.status) || !has(oldSelf.status.endedTime) || ((!has(oldSelf.spec.ttl) || (has(self.spec.ttl) && (!self.spec.ttl.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.spec.ttl) >= duration(oldSelf.spec.ttl)))) && (!has(oldSelf.spec.release) || !oldSelf.spec.release || (has(self.spec.release) && self.spec.release)))"
+    reason: It only adds a message to updates that the released rules for ttl and release refuse.
   - change: "CRCBundle v1alpha1: .spec.version: CEL rule added: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9a-z.-]+)?$')"
     reason: It replaces the release's equal pattern, so that the error says what to write.
   - change: "ClusterInstance v1alpha1: .spec.template.crcVersion: CEL rule added: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')"

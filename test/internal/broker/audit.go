@@ -173,7 +173,7 @@ func (a *Audit) seeInstance(i *v1alpha1.ClusterInstance, gone bool) {
 
 // countInstances: 4, the number and the names of a pool's instances.
 func (a *Audit) countInstances(i *v1alpha1.ClusterInstance) {
-	if i.Spec.PoolRef == nil {
+	if i.Standalone() {
 		return
 	}
 	n, names := 0, map[string]bool{}

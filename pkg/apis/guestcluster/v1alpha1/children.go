@@ -16,7 +16,7 @@ func (i *ClusterInstance) ChildMeta(name string) metav1.ObjectMeta {
 		guestcluster.InstanceLabel:    strings.TrimRight(Truncate(i.Name, 63), "-._"),
 		guestcluster.InstanceUIDLabel: string(i.UID),
 	}
-	if i.Spec.PoolRef != nil {
+	if !i.Standalone() {
 		labels[guestcluster.PoolLabel] = i.Spec.PoolRef.Name
 	}
 	return metav1.ObjectMeta{

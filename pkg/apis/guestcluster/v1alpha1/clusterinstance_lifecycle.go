@@ -160,3 +160,8 @@ func (i *ClusterInstance) phase() InstancePhase {
 func (i *ClusterInstance) set(kind string, status metav1.ConditionStatus, reason Reason, message string) {
 	setCondition(&i.Status.Conditions, 0, kind, status, reason, message)
 }
+
+// Standalone reports whether no pool owns the instance. A poolRef without a UID is informational.
+func (i *ClusterInstance) Standalone() bool {
+	return i.Spec.PoolRef == nil || i.Spec.PoolRef.UID == ""
+}

@@ -38,7 +38,7 @@ type ClusterInstance struct {
 // +kubebuilder:validation:XValidation:rule="self.template == oldSelf.template",message="template is immutable: delete the instance and make another"
 // +kubebuilder:validation:XValidation:rule="has(self.provisioning) == has(oldSelf.provisioning) && (!has(self.provisioning) || self.provisioning == oldSelf.provisioning)",message="provisioning is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.claimRef) || (has(self.claimRef) && self.claimRef == oldSelf.claimRef)",message="claimRef is set once: an instance serves one lease, ever"
-// +kubebuilder:validation:XValidation:rule="has(self.poolRef) == has(self.slot)",message="poolRef and slot go together"
+// +kubebuilder:validation:XValidation:rule="(has(self.poolRef) && has(self.poolRef.uid)) == has(self.slot)",message="poolRef.uid and slot go together; omit both for a standalone instance"
 // +kubebuilder:validation:XValidation:rule="self.type != 'custom' || (has(self.provisioning) && has(self.provisioning.pipeline))",message="type custom needs provisioning.pipeline"
 // +kubebuilder:validation:XValidation:rule="self.type != 'crc' || has(self.template.crcVersion) || (has(self.template.releaseImage) && has(self.template.bundleSSHKeyRef))",message="type crc needs template.crcVersion, or template.releaseImage with template.bundleSSHKeyRef"
 // +kubebuilder:validation:XValidation:rule="self.type != 'hcp' || (has(self.template.releaseImage) && !self.template.releaseImage.contains('://'))",message="type hcp needs template.releaseImage, the image of an OpenShift release such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi"

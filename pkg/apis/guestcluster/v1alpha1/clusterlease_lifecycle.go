@@ -161,6 +161,8 @@ func (l *ClusterLease) boundText() string {
 	text := fmt.Sprintf("instance %s/%s; kubeconfig in Secret %s", s.InstanceRef.Namespace, s.InstanceRef.Name, s.KubeconfigSecretRef.Name)
 	if asked, got := l.Spec.TTL, s.EffectiveTTL; asked != nil && got != nil && asked.Duration.Duration > got.Duration.Duration {
 		text += fmt.Sprintf("; ttl %s is capped to %s by the pool's maxTTL", asked.Duration.Duration, got.Duration.Duration)
+	} else if asked != nil && got != nil && asked.Duration.Duration < got.Duration.Duration {
+		text += fmt.Sprintf("; ttl %s does not shorten the %s already granted: set spec.release to end the lease earlier", asked.Duration.Duration, got.Duration.Duration)
 	}
 	return text
 }

@@ -24,6 +24,7 @@ import (
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Bound")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name.size() <= 200",message="a lease's name may have at most 200 characters"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.endedTime) || ((!has(oldSelf.spec.ttl) || (has(self.spec.ttl) && (!self.spec.ttl.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.spec.ttl) >= duration(oldSelf.spec.ttl)))) && (!has(oldSelf.spec.release) || !oldSelf.spec.release || (has(self.spec.release) && self.spec.release)))",message="this lease has ended and cannot be reused: delete it, then create it again"
 type ClusterLease struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`

@@ -122,6 +122,9 @@ const (
 	ReasonGuestLost             Reason = "GuestLost"
 )
 
+// ReasonTektonMissing means that the cluster does not serve Tekton's API.
+const ReasonTektonMissing Reason = "TektonMissing"
+
 // Reasons of hcp instances and their pools.
 const (
 	ReasonHyperShiftMissing       Reason = "HyperShiftMissing"

@@ -182,11 +182,13 @@ type OwnerPool struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=40
 	Name string `json:"name"`
-	// UID of the ClusterPool.
+	// UID of the ClusterPool, set by the pool controller. Without it the name is
+	// informational and the instance is standalone: no pool counts, binds or deletes it.
+	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=64
-	UID types.UID `json:"uid"`
+	UID types.UID `json:"uid,omitempty"`
 }
 
 // ObjectReference names one object by identity.
