@@ -78,6 +78,7 @@ var mayImport = []struct {
 	{"cmd/steps", []string{"pkg/steps"}},
 	{"examples", []string{"pkg/apis", "pkg/steps"}},
 	{"internal", []string{"pkg/apis", "internal/savedtext", "internal/egress"}},
+	{"internal/denial", []string{"pkg/apis", "pkg/redact"}},
 	{"internal/hostclient", []string{"pkg/apis", "pkg/client", "pkg/plan"}},
 	{"internal/kubeadm", []string{"pkg/apis", "internal/manifest"}},
 	{"internal/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
@@ -89,11 +90,11 @@ var mayImport = []struct {
 	{"pkg/lessee", []string{"pkg/apis"}},
 	{"pkg/plan", []string{"pkg/apis", "pkg/lessee", "internal/topology", "internal/hostjob"}},
 	{"pkg/redact", nil},
-	{"pkg/runs", []string{"internal/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
+	{"pkg/runs", []string{"internal/denial", "internal/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
 	{"pkg/reconciler", append([]string{"pkg/apis", "pkg/lessee", "pkg/plan", "pkg/runs", "pkg/client", "internal"}, sharedReconcilers...)},
 	{"pkg/reconciler/probe", nil},
 	{"pkg/steps", []string{"pkg/steps", "pkg/apis"}},
-	{"pkg/steps/kube", []string{"pkg/steps/step", "pkg/client", "pkg/apis"}},
+	{"pkg/steps/kube", []string{"internal/denial", "pkg/steps/step", "pkg/client", "pkg/apis"}},
 }
 
 func allowed(name string) []string {
