@@ -248,6 +248,79 @@ spec:
                 maxLength: 40
                 pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$
                 type: string
+              template:
+                description: Template applies to the Hosts, their check and reset
+                  runs, and the objects that those runs need.
+                properties:
+                  annotations:
+                    additionalProperties:
+                      description: AnnotationValue is the value of an annotation.
+                      maxLength: 4096
+                      type: string
+                    description: Annotations are added to each object.
+                    maxProperties: 16
+                    type: object
+                  labels:
+                    additionalProperties:
+                      description: LabelValue is the value of a label.
+                      maxLength: 63
+                      type: string
+                    description: Labels are added to each object.
+                    maxProperties: 16
+                    type: object
+                  stepPlacement:
+                    description: StepPlacement selects the nodes for the pods of the
+                      runs.
+                    properties:
+                      nodeSelector:
+                        additionalProperties:
+                          description: LabelValue is the value of a label.
+                          maxLength: 63
+                          type: string
+                        description: NodeSelector must match the labels of a node.
+                        maxProperties: 16
+                        type: object
+                      tolerations:
+                        description: Tolerations allow nodes with matching taints.
+                        items:
+                          description: Toleration has the fields of a pod's toleration,
+                            with bounds.
+                          properties:
+                            effect:
+                              description: Effect of the taint; default all effects.
+                              enum:
+                              - ""
+                              - NoSchedule
+                              - PreferNoSchedule
+                              - NoExecute
+                              type: string
+                            key:
+                              description: Key of the taint. An empty key with operator
+                                Exists matches all taints.
+                              maxLength: 317
+                              type: string
+                            operator:
+                              description: Operator relates key and value; default
+                                Equal.
+                              enum:
+                              - Equal
+                              - Exists
+                              type: string
+                            tolerationSeconds:
+                              description: TolerationSeconds is how long a NoExecute
+                                taint is tolerated; default without limit.
+                              format: int64
+                              type: integer
+                            value:
+                              description: Value of the taint, for operator Equal.
+                              maxLength: 63
+                              type: string
+                          type: object
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                    type: object
+                type: object
               trustedCA:
                 description: TrustedCA holds PEM certificates that hosts trust for
                   the image repository and for downloads.

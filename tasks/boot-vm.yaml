@@ -55,7 +55,11 @@ spec:
         - --schedule-grace=$(params.schedule-grace)
         - --timeout=$(params.timeout)
         - --vmi-uid-path=$(results.vmi-uid.path)
+        - --template=$(TEMPLATE)
         - --failure-path=$(results.failure.path)
+      env:
+        - name: TEMPLATE
+          valueFrom: {fieldRef: {fieldPath: "metadata.annotations['guestcluster.opdev.io/template']"}}
       computeResources:
         requests: {cpu: 10m, memory: 32Mi}
         limits: {cpu: 500m, memory: 128Mi}

@@ -53,7 +53,11 @@ spec:
         - --size=$(params.size)
         - --storage-class=$(params.storage-class)
         - --timeout=$(params.timeout)
+        - --template=$(TEMPLATE)
         - --failure-path=$(results.failure.path)
+      env:
+        - name: TEMPLATE
+          valueFrom: {fieldRef: {fieldPath: "metadata.annotations['guestcluster.opdev.io/template']"}}
       computeResources:
         requests: {cpu: 10m, memory: 32Mi}
         limits: {cpu: 500m, memory: 128Mi}

@@ -74,8 +74,11 @@ spec:
         - --timeout=$(params.timeout)
         - --golden-volume-path=$(results.golden-volume.path)
         - --golden-volume-uid-path=$(results.golden-volume-uid.path)
+        - --template=$(TEMPLATE)
         - --failure-path=$(results.failure.path)
       env:
+        - name: TEMPLATE
+          valueFrom: {fieldRef: {fieldPath: "metadata.annotations['guestcluster.opdev.io/template']"}}
         # The window of zstd takes 128 MiB; the rest is small and short-lived.
         - name: GOMEMLIMIT
           value: 220MiB

@@ -73,11 +73,15 @@ spec:
         - --cluster-network=$(params.cluster-network)
         - --service-network=$(params.service-network)
         - --timeout=$(params.timeout)
+        - --template=$(TEMPLATE)
         - --failure-path=$(results.failure.path)
       volumeMounts:
         - name: identity
           mountPath: /var/run/guestcluster/identity
           readOnly: true
+      env:
+        - name: TEMPLATE
+          valueFrom: {fieldRef: {fieldPath: "metadata.annotations['guestcluster.opdev.io/template']"}}
       computeResources:
         requests: {cpu: 10m, memory: 32Mi}
         limits: {cpu: 500m, memory: 128Mi}

@@ -80,8 +80,11 @@ spec:
         - --ca-bundle=/var/run/guestcluster/trusted-ca/ca-bundle.crt
         - --timeout=$(params.timeout)
         - --sha256-path=$(results.sha256.path)
+        - --template=$(TEMPLATE)
         - --failure-path=$(results.failure.path)
       env:
+        - name: TEMPLATE
+          valueFrom: {fieldRef: {fieldPath: "metadata.annotations['guestcluster.opdev.io/template']"}}
         # The window of zstd takes 128 MiB; the rest is small and short-lived.
         - name: GOMEMLIMIT
           value: 220MiB

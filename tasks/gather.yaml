@@ -60,11 +60,15 @@ spec:
         - --configmap=$(params.configmap)
         - --timeout=$(params.timeout)
         - --configmap-path=$(results.configmap.path)
+        - --template=$(TEMPLATE)
         - --failure-path=$(results.failure.path)
       volumeMounts:
         - name: identity
           mountPath: /var/run/guestcluster/identity
           readOnly: true
+      env:
+        - name: TEMPLATE
+          valueFrom: {fieldRef: {fieldPath: "metadata.annotations['guestcluster.opdev.io/template']"}}
       computeResources:
         requests: {cpu: 20m, memory: 32Mi}
         limits: {cpu: 500m, memory: 128Mi}

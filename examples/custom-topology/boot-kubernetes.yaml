@@ -50,11 +50,15 @@ spec:
         - --identity-dir=/var/run/guestcluster/identity
         - --image=$(params.image)
         - --timeout=$(params.timeout)
+        - --template=$(TEMPLATE)
         - --failure-path=$(results.failure.path)
       volumeMounts:
         - name: identity
           mountPath: /var/run/guestcluster/identity
           readOnly: true
+      env:
+        - name: TEMPLATE
+          valueFrom: {fieldRef: {fieldPath: "metadata.annotations['guestcluster.opdev.io/template']"}}
       computeResources:
         requests: {cpu: 10m, memory: 32Mi}
         limits: {cpu: 500m, memory: 128Mi}

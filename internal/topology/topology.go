@@ -25,12 +25,22 @@ type Topology struct {
 	ExternalHostOnly bool
 	// SpareMaxAge is the default of a pool's spec.spareMaxAge; zero is no limit.
 	SpareMaxAge time.Duration
+	// MinimumVM is the smallest VM that a template may ask for; nil if the type creates none.
+	MinimumVM *VMSize
 	// StepRules returns additional permissions for an instance's steps. It may be nil.
 	StepRules func(*v1alpha1.ClusterInstance) []rbacv1.PolicyRule
 }
 
+// VMSize is the size of a VM, with memory and disk in bytes.
+type VMSize struct {
+	Cores        int32
+	Memory, Disk int64
+}
+
 var topologies = map[v1alpha1.ClusterType]Topology{
 	v1alpha1.TypeCRC: {
+		// crc-org/crc, pkg/crc/validation/validation.go: ValidateCPUs, ValidateMemory, ValidateDiskSize.
+		MinimumVM: &VMSize{Cores: 4, Memory: 10752 << 20, Disk: 31 << 30},
 		Kinds: []Kind{
 			{Resource: VirtualMachines, Label: guestcluster.InstanceUIDLabel},
 			{Resource: VirtualMachineInstances, Label: guestcluster.EndpointLabel, Condition: ConditionPaused},
@@ -42,6 +52,9 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 		},
 	},
 	v1alpha1.TypeHCP: {
+		// openshift/hypershift, cmd/nodepool/kubevirt/create.go: the limits for cores and disk.
+		// It has none for memory; 4Gi is that command's default, below those of its API and guides.
+		MinimumVM: &VMSize{Cores: 1, Memory: 4 << 30, Disk: 16 << 30},
 		Kinds: []Kind{
 			{Resource: HostedClusters, Label: guestcluster.InstanceUIDLabel, Condition: ConditionAvailable},
 			{Resource: NodePools, Label: guestcluster.InstanceUIDLabel, Condition: ConditionNodesHealthy},

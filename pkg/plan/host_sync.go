@@ -37,6 +37,9 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 	} else if inventory.Spec.Paused {
 		return sync
 	}
+	if problem := childTemplateProblem(inventory.Spec.Template); problem != "" {
+		sync.Problems = append(sync.Problems, "spec."+problem)
+	}
 	existing, listed := map[string]*v1alpha1.Host{}, map[string]bool{}
 	for _, h := range hosts {
 		existing[h.Name] = h
@@ -86,6 +89,7 @@ func syncedHost(inventory *v1alpha1.HostInventory, entry v1alpha1.HostEntry, h *
 	for key, value := range entry.Labels {
 		h.Labels[key] = string(value)
 	}
+	h.ObjectMeta = InventoryTemplate(inventory).Meta(h.ObjectMeta)
 	return h
 }
 

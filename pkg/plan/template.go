@@ -72,7 +72,7 @@ func InputsHash(pool *v1alpha1.ClusterPool, in PoolInputs) (hash string, known b
 // it is outdated only when the template itself changed.
 func Outdated(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, hash string) bool {
 	making := i.Status.Run != nil && i.Status.ReadyTime == nil && !i.IsFailed()
-	return IsStale(i, hash) && !(making && sameTemplate(pool, i))
+	return IsStale(i, hash) && !(making && sameTemplate(pool, i)) && !keepsSpares(pool)
 }
 
 func sameTemplate(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance) bool {

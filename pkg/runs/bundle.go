@@ -72,7 +72,7 @@ func BuildBundle(in BundleInput) (*pipelinev1.PipelineRun, error) {
 	limits := newLimits(Input{Timeout: cmp.Or(in.Timeout, BundleTimeout)})
 	meta := in.Bundle.ChildMeta(in.Bundle.RunName(in.Attempt))
 	meta.Labels[guestcluster.AttemptLabel] = fmt.Sprint(in.Attempt)
-	return &pipelinev1.PipelineRun{
+	run := &pipelinev1.PipelineRun{
 		ObjectMeta: meta,
 		Spec: pipelinev1.PipelineRunSpec{
 			PipelineSpec: inline(in.Pipeline, in.Tasks, limits),
@@ -82,7 +82,8 @@ func BuildBundle(in BundleInput) (*pipelinev1.PipelineRun, error) {
 				ServiceAccountName: bundleServiceAccount, PodTemplate: podTemplate(),
 			},
 		},
-	}, nil
+	}
+	return run, applyTemplate(run, in.Bundle.Spec.Template, nil)
 }
 
 func bundleValues(b *v1alpha1.CRCBundle) map[string]string {

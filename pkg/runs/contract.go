@@ -175,7 +175,7 @@ func Build(in Input) (*pipelinev1.PipelineRun, error) {
 			},
 		},
 	}
-	return run, nil
+	return run, applyTemplate(run, i.Spec.Template.Children(), i.Spec.Template.VMTolerations)
 }
 
 // params fills what the Pipeline declares; Validate has seen that the rest has defaults.

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strings"
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
@@ -12,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/sshcreds"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // Pipelines that work on hosts outside an instance.
@@ -36,6 +36,8 @@ type HostInput struct {
 	Secrets        []string
 	ServiceAccount string
 	Timeout        time.Duration
+	// Template is the inventory's. It may be nil.
+	Template *v1alpha1.ChildTemplate
 }
 
 // BuildHostRun builds a check-hosts or reset-host run with its Tasks inlined.
@@ -48,8 +50,7 @@ func BuildHostRun(in HostInput) (*pipelinev1.PipelineRun, error) {
 	if problem != "" {
 		return nil, &InvalidError{Pipeline: in.Pipeline.Name, Problem: problem}
 	}
-	// Tekton and the kubelet expand $(...) in params and arguments.
-	job := strings.ReplaceAll(string(in.Job), "$", fmt.Sprintf(`\u%04x`, '$'))
+	job := escapeVariables(in.Job)
 	limits := newLimits(Input{Timeout: in.Timeout})
 	run := &pipelinev1.PipelineRun{
 		ObjectMeta: in.Meta,
@@ -61,7 +62,7 @@ func BuildHostRun(in HostInput) (*pipelinev1.PipelineRun, error) {
 		},
 	}
 	BindCredentials(run, in.Secrets)
-	return run, nil
+	return run, applyTemplate(run, in.Template, nil)
 }
 
 // HostJob returns the JSON job of a run that BuildHostRun built.

@@ -87,8 +87,8 @@ var mayImport = []struct {
 	{"internal/sshhost", sshImports},
 	{"pkg/apis", []string{"pkg/apis/guestcluster"}},
 	{"pkg/client", []string{"pkg/apis", "pkg/client"}},
-	{"pkg/lessee", []string{"pkg/apis"}},
-	{"pkg/plan", []string{"pkg/apis", "pkg/lessee", "internal/topology", "internal/hostjob"}},
+	{"pkg/lessee", []string{"pkg/apis", "internal/childmeta"}},
+	{"pkg/plan", []string{"pkg/apis", "pkg/lessee", "internal/childmeta", "internal/savedtext", "internal/topology", "internal/hostjob"}},
 	{"pkg/redact", nil},
 	{"pkg/runs", []string{"internal/denial", "internal/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
 	{"pkg/reconciler", append([]string{"pkg/apis", "pkg/lessee", "pkg/plan", "pkg/runs", "pkg/client", "internal"}, sharedReconcilers...)},
@@ -106,7 +106,7 @@ func allowed(name string) []string {
 	}
 	switch parts := strings.Split(name, "/"); {
 	case strings.HasSuffix(name, "/resources"):
-		return []string{"pkg/apis", "internal/topology"}
+		return []string{"pkg/apis", "internal/childmeta", "internal/topology"}
 	case within(name, "pkg/reconciler") && len(parts) == 3 && !slices.Contains(sharedReconcilers, name):
 		return append(slices.Clone(allow), name)
 	case within(name, "pkg/steps") && len(parts) > 2 && name != "pkg/steps/kube":
@@ -196,7 +196,7 @@ func TestStepsUseNoClientset(t *testing.T) {
 // Decisions are pure: nothing that asks the world is imported directly.
 func TestPlanImportsOnlyPurePackages(t *testing.T) {
 	pure := []string{"bytes", "cmp", "crypto", "encoding", "errors", "fmt", "maps", "math", "slices", "sort", "strconv", "strings", "time",
-		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/topology", "internal/hostjob", "net/netip"}
+		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/savedtext", "internal/topology", "internal/hostjob", "net/netip"}
 	for _, imported := range imports(t)["pkg/plan"] {
 		if !within(imported, pure...) {
 			t.Errorf("pkg/plan imports %s", imported)

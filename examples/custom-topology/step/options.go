@@ -9,6 +9,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -25,6 +26,8 @@ type options struct {
 	// identitySecret is mounted in the pod, identityDir is where it is mounted here.
 	identitySecret, identityDir string
 	timeout                     time.Duration
+	// template holds the pool's labels, annotations and vmTolerations. It may be nil.
+	template *v1alpha1.ClusterTemplate
 }
 
 func (o *options) bind(flags *flag.FlagSet) {
@@ -37,6 +40,7 @@ func (o *options) bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.identitySecret, "identity-secret", "", "Secret with the guest's certificates")
 	flags.StringVar(&o.identityDir, "identity-dir", "", "where that Secret is mounted")
 	flags.DurationVar(&o.timeout, "timeout", 0, "how long to wait for the guest API")
+	kube.BindTemplate(flags, &o.template)
 	step.BindFailure(flags)
 }
 
@@ -58,7 +62,7 @@ func (o *options) validate() error {
 // meta names an object of the instance. The owner reference makes it go with
 // the instance; blockOwnerDeletion stays unset, it would need more rights.
 func (o *options) meta() metav1.ObjectMeta {
-	return metav1.ObjectMeta{
+	return o.template.Children().Meta(metav1.ObjectMeta{
 		Name: o.service, Namespace: o.namespace,
 		Labels: map[string]string{
 			guestcluster.ManagedByLabel:   guestcluster.ManagedBy,
@@ -68,7 +72,7 @@ func (o *options) meta() metav1.ObjectMeta {
 			APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "ClusterInstance",
 			Name: o.instance, UID: types.UID(o.instanceUID),
 		}},
-	}
+	})
 }
 
 // owns says whether an object that is already there is this instance's.

@@ -7,6 +7,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/steps/kube"
 )
 
 // apiPort is the port that the instance's Service forwards to.
@@ -27,6 +28,7 @@ func newPod(o *options) *corev1.Pod {
 	pod := &corev1.Pod{ObjectMeta: o.meta()}
 	pod.Labels[guestcluster.EndpointLabel] = o.instanceUID
 	pod.Spec = corev1.PodSpec{
+		Tolerations:                   kube.Owner{Template: o.template}.VMTolerations(),
 		RestartPolicy:                 corev1.RestartPolicyAlways,
 		AutomountServiceAccountToken:  ptr.To(false),
 		EnableServiceLinks:            ptr.To(false),

@@ -87,6 +87,9 @@ func (r *Reconciler) advance(ctx context.Context, b *v1alpha1.CRCBundle) (time.D
 
 // begin freezes the spec: a run is only made from what can no longer change.
 func (r *Reconciler) begin(ctx context.Context, b *v1alpha1.CRCBundle) error {
+	if problem := plan.BundleSpecProblem(&b.Spec); problem != "" {
+		return &waitError{reason: v1alpha1.ReasonInvalidTemplate, message: problem}
+	}
 	pipeline, tasks, err := r.catalog.PrepareBundle(ctx)
 	if err == nil {
 		err = runs.ValidateBundle(pipeline, tasks)

@@ -14,14 +14,15 @@ import (
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 )
 
 func childMeta(inventory *v1alpha1.HostInventory, owner metav1.OwnerReference, name string) metav1.ObjectMeta {
-	return metav1.ObjectMeta{
+	return plan.InventoryTemplate(inventory).Meta(metav1.ObjectMeta{
 		Namespace: inventory.Namespace, Name: name, OwnerReferences: []metav1.OwnerReference{owner},
 		Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy, guestcluster.InventoryLabel: inventory.Name},
-	}
+	})
 }
 
 // accountName names the ServiceAccount of an inventory's runs, its Role and its RoleBinding.
@@ -107,7 +108,7 @@ func (r *dependencies) ensureAccount(ctx context.Context, inventory *v1alpha1.Ho
 		return err
 	}
 	if !equality.Semantic.DeepEqual(role.Rules, rules) {
-		role.Rules = rules
+		role.ObjectMeta, role.Rules = plan.InventoryTemplate(inventory).Meta(role.ObjectMeta), rules
 		if _, err := roles.Update(ctx, role, metav1.UpdateOptions{}); err != nil {
 			return fmt.Errorf("update Role %s: %w", role.Name, err)
 		}

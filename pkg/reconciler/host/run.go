@@ -53,6 +53,7 @@ func (r *dependencies) startRun(ctx context.Context, q runRequest) error {
 	run, err := runs.BuildHostRun(runs.HostInput{
 		Meta: childMeta(q.inventory, q.owner, q.name), Pipeline: pipeline, Tasks: tasks, Job: q.job, Timeout: q.timeout,
 		Secrets: hostjob.Secrets(hostjob.NewTarget(q.inventory, q.hosts[0])), ServiceAccount: accountName(q.inventory),
+		Template: plan.InventoryTemplate(q.inventory),
 	})
 	if err != nil {
 		return err

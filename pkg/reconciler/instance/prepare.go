@@ -49,6 +49,9 @@ func (r *Reconciler) assign(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if err := r.authorise(ctx, i); err != nil {
 		return err
 	}
+	if problem := plan.TemplateProblem(i.Spec.Type, &i.Spec.Template); problem != "" {
+		return &provider.RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem}
+	}
 	if fits := r.provider(i).CheckNamespace(i.Namespace); !fits.OK {
 		return &provider.RefusedError{Reason: fits.Reason, Message: fits.Message}
 	}

@@ -153,6 +153,9 @@ func (r *Reconciler) allowed(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	if supported := r.providers().Check(pool.Spec.Type); !supported.OK {
 		return supported, nil
 	}
+	if problem := plan.TemplateProblem(pool.Spec.Type, &pool.Spec.Template); problem != "" {
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem}, nil
+	}
 	p := r.providers()[pool.Spec.Type]
 	if fits := p.CheckNamespace(pool.Namespace); !fits.OK {
 		return fits, nil

@@ -36,10 +36,11 @@ func (o *Options) Build() *virtv1.VirtualMachine {
 		Spec: virtv1.VirtualMachineSpec{
 			RunStrategy: ptr.To(virtv1.RunStrategyAlways),
 			Template: &virtv1.VirtualMachineInstanceTemplateSpec{
-				ObjectMeta: metav1.ObjectMeta{Labels: inner},
+				ObjectMeta: metav1.ObjectMeta{Labels: inner, Annotations: maps.Clone(meta.Annotations)},
 				Spec: virtv1.VirtualMachineInstanceSpec{
 					Architecture:     o.Arch,
 					NodeSelector:     o.nodes(),
+					Tolerations:      o.Owner.VMTolerations(),
 					EvictionStrategy: ptr.To(virtv1.EvictionStrategyNone),
 					// Nearly always the cluster is thrown away, and its slot is wanted: a
 					// drain is a power cut.

@@ -34,7 +34,7 @@ func (o *Options) Build() *cdiv1.DataVolume {
 		volume.Spec.Storage.VolumeMode = ptr.To(corev1.PersistentVolumeFilesystem)
 		volume.Spec.Storage.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}
 	}
-	volume.Annotations = map[string]string{keepAnnotation: "false"}
+	metav1.SetMetaDataAnnotation(&volume.ObjectMeta, keepAnnotation, "false")
 	if o.StorageClass != "" {
 		volume.Spec.Storage.StorageClassName = &o.StorageClass
 	}

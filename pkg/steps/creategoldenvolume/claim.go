@@ -78,6 +78,7 @@ func (c *Creator) claim(virtual int64) (*corev1.PersistentVolumeClaim, error) {
 		guestcluster.PrepareRunAnnotation:     c.RunUID,
 		guestcluster.PrepareRunNameAnnotation: c.RunName,
 	}
+	claim.ObjectMeta = c.Template.Children().Meta(claim.ObjectMeta)
 	if c.StorageClass != "" {
 		claim.Spec.StorageClassName = &c.StorageClass
 	}

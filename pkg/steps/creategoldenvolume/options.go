@@ -6,7 +6,9 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/bundle"
+	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -26,6 +28,8 @@ type Options struct {
 	Timeout time.Duration
 	// GoldenVolumePath and GoldenVolumeUIDPath are result files.
 	GoldenVolumePath, GoldenVolumeUIDPath string
+	// Template holds additional labels and annotations. It may be nil.
+	Template *v1alpha1.ClusterTemplate
 }
 
 // Bind declares the flags.
@@ -41,6 +45,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long the step may take")
 	flags.StringVar(&o.GoldenVolumePath, "golden-volume-path", "", "result file")
 	flags.StringVar(&o.GoldenVolumeUIDPath, "golden-volume-uid-path", "", "result file")
+	kube.BindTemplate(flags, &o.Template)
 	step.BindFailure(flags)
 }
 

@@ -38,6 +38,7 @@ func (f *Fetcher) keepKey(ctx context.Context, members *bundle.Members, sum bund
 		Type:       corev1.SecretTypeOpaque,
 		Data:       map[string][]byte{guestcluster.BootKeyKey: members.Key()},
 	}
+	secret.ObjectMeta = f.Template.Children().Meta(secret.ObjectMeta)
 	maps.Copy(secret.Annotations, bundle.Annotations(sum, members))
 	secret.Annotations[guestcluster.PrepareRunAnnotation] = f.RunUID
 	err := step.Retry(ctx, f.Pause, f.Progress, func(ctx context.Context) error {

@@ -4,7 +4,9 @@ import (
 	"flag"
 	"time"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/bundle"
+	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -25,6 +27,8 @@ type Options struct {
 	Timeout time.Duration
 	// SHA256Path is a result file.
 	SHA256Path string
+	// Template holds additional labels and annotations. It may be nil.
+	Template *v1alpha1.ClusterTemplate
 }
 
 // Bind declares the flags.
@@ -39,6 +43,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	step.Required(flags, &o.RunUID, "run-uid", "UID of the PipelineRun")
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long the step may take")
 	flags.StringVar(&o.SHA256Path, "sha256-path", "", "result file")
+	kube.BindTemplate(flags, &o.Template)
 	step.BindFailure(flags)
 }
 

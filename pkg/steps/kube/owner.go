@@ -15,6 +15,8 @@ type Owner struct {
 	// Name, Namespace and UID of the ClusterInstance.
 	Name, Namespace string
 	UID             types.UID
+	// Template holds its labels, annotations and vmTolerations. It may be nil.
+	Template *v1alpha1.ClusterTemplate
 }
 
 // Bind declares the flags that name the ClusterInstance.
@@ -22,12 +24,13 @@ func (o *Owner) Bind(flags *flag.FlagSet) {
 	step.Required(flags, &o.Name, "instance", "name of the ClusterInstance")
 	step.Required(flags, &o.Namespace, "namespace", "namespace of the ClusterInstance")
 	step.Required(flags, (*string)(&o.UID), "instance-uid", "UID of the ClusterInstance")
+	BindTemplate(flags, &o.Template)
 }
 
 // Meta is the metadata of an object of the instance.
 func (o Owner) Meta(name string) metav1.ObjectMeta {
 	i := v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Name: o.Name, Namespace: o.Namespace, UID: o.UID}}
-	return i.ChildMeta(name)
+	return o.Template.Children().Meta(i.ChildMeta(name))
 }
 
 // Owns says whether an object that is there already is this instance's: by

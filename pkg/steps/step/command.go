@@ -89,7 +89,7 @@ func parse(flags *flag.FlagSet, args []string) error {
 	flags.Visit(func(f *flag.Flag) { given[f.Name] = true })
 	var missing, empty []string
 	flags.VisitAll(func(f *flag.Flag) {
-		if !given[f.Name] {
+		if _, optional := f.Value.(optionalFunc); !given[f.Name] && !optional {
 			missing = append(missing, "--"+f.Name)
 		} else if _, ok := f.Value.(required); ok && f.Value.String() == "" {
 			empty = append(empty, "--"+f.Name)

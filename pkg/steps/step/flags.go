@@ -20,3 +20,14 @@ func (r required) String() string {
 	}
 	return *r.to
 }
+
+// OptionalFunc declares a flag that a Task may omit, as Tasks that are older than the flag do.
+func OptionalFunc(flags *flag.FlagSet, name, usage string, set func(string) error) {
+	flags.Var(optionalFunc(set), name, usage)
+}
+
+type optionalFunc func(string) error
+
+func (f optionalFunc) Set(value string) error { return f(value) }
+
+func (optionalFunc) String() string { return "" }

@@ -1,6 +1,7 @@
 package v1alpha1
 
 import (
+	"maps"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -19,10 +20,38 @@ func (i *ClusterInstance) ChildMeta(name string) metav1.ObjectMeta {
 	if !i.Standalone() {
 		labels[guestcluster.PoolLabel] = i.Spec.PoolRef.Name
 	}
-	return metav1.ObjectMeta{
+	return i.Spec.Template.Children().Meta(metav1.ObjectMeta{
 		Name: name, Namespace: i.Namespace, Labels: labels,
 		OwnerReferences: []metav1.OwnerReference{i.owner()},
+	})
+}
+
+// Children returns the part of a template that applies to every created object, or nil if it is empty.
+func (t *ClusterTemplate) Children() *ChildTemplate {
+	if t == nil || (len(t.Labels) == 0 && len(t.Annotations) == 0 && t.StepPlacement == nil) {
+		return nil
 	}
+	return &ChildTemplate{Labels: t.Labels, Annotations: t.Annotations, StepPlacement: t.StepPlacement}
+}
+
+// Meta returns meta with the template's labels and annotations. The keys of meta win. The template may be nil.
+func (t *ChildTemplate) Meta(meta metav1.ObjectMeta) metav1.ObjectMeta {
+	if t != nil {
+		meta.Labels, meta.Annotations = withDefaults(meta.Labels, t.Labels), withDefaults(meta.Annotations, t.Annotations)
+	}
+	return meta
+}
+
+func withDefaults[V ~string](own map[string]string, defaults map[string]V) map[string]string {
+	if len(defaults) == 0 {
+		return own
+	}
+	merged := map[string]string{}
+	for key, value := range defaults {
+		merged[key] = string(value)
+	}
+	maps.Copy(merged, own)
+	return merged
 }
 
 // owner leaves blockOwnerDeletion unset: it would need update on our finalizers.

@@ -66,6 +66,7 @@ const (
 	ReasonNamespaceEnabled     Reason = "NamespaceEnabled"
 	ReasonNamespaceDisabled    Reason = "NamespaceDisabled"
 	ReasonUnsupportedType      Reason = "UnsupportedType"
+	ReasonInvalidTemplate      Reason = "InvalidTemplate"
 	ReasonPipelineNotFound     Reason = "PipelineNotFound"
 	ReasonPipelineInvalid      Reason = "PipelineInvalid"
 	ReasonProvisioningHealthy  Reason = "ProvisioningHealthy"

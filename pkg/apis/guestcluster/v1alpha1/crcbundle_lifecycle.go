@@ -66,14 +66,14 @@ func (b *CRCBundle) Owner() metav1.OwnerReference {
 
 // ChildMeta is the metadata of a run that the controller makes for the bundle.
 func (b *CRCBundle) ChildMeta(name string) metav1.ObjectMeta {
-	return metav1.ObjectMeta{
+	return b.Spec.Template.Meta(metav1.ObjectMeta{
 		Name: name, Namespace: guestcluster.BundleNamespace,
 		Labels: map[string]string{
 			guestcluster.ManagedByLabel: guestcluster.ManagedBy,
 			guestcluster.BundleLabel:    b.Name,
 		},
 		OwnerReferences: []metav1.OwnerReference{b.Owner()},
-	}
+	})
 }
 
 // MarkWaiting says what the preparation does or waits for.

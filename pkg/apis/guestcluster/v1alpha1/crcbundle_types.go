@@ -67,6 +67,9 @@ type CRCBundleSpec struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="type(self) == string ? (self.size() <= 32 && self.matches('^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$') && isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))) : int(self) > 0",message="must be a positive quantity such as 14Gi"
 	GoldenVolumeSize *resource.Quantity `json:"goldenVolumeSize,omitempty"`
+	// Template applies to the run, the golden volume and the boot key.
+	// +optional
+	Template *ChildTemplate `json:"template,omitempty"`
 	// AllowExpiredBundle prepares the bundle even if it is not expected to renew its certificates.
 	// Pools and instances that use it also need template.allowExpiredBundle.
 	// +optional

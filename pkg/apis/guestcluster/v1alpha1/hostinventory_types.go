@@ -51,6 +51,9 @@ type HostInventorySpec struct {
 	// A DHCP client that derives its identity from the machine-id may then get another address.
 	// +optional
 	RegenerateMachineID bool `json:"regenerateMachineID,omitempty"`
+	// Template applies to the Hosts, their check and reset runs, and the objects that those runs need.
+	// +optional
+	Template *ChildTemplate `json:"template,omitempty"`
 
 	HostSoftware `json:",inline"`
 }

@@ -22,6 +22,21 @@ type ImageLocation string
 // +kubebuilder:validation:MaxLength=4096
 type AnnotationValue string
 
+// ChildTemplate holds what is added to the objects that are created for a CRCBundle or a HostInventory.
+type ChildTemplate struct {
+	// Labels are added to each object.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	Labels map[string]LabelValue `json:"labels,omitempty"`
+	// Annotations are added to each object.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=16
+	Annotations map[string]AnnotationValue `json:"annotations,omitempty"`
+	// StepPlacement selects the nodes for the pods of the runs.
+	// +optional
+	StepPlacement *Placement `json:"stepPlacement,omitempty"`
+}
+
 // Placement selects the nodes that pods run on.
 type Placement struct {
 	// NodeSelector must match the labels of a node.

@@ -72,7 +72,7 @@ func GatherConfigMap(i *v1alpha1.ClusterInstance) *corev1.ConfigMap {
 func CloneBinding(i *v1alpha1.ClusterInstance) *rbacv1.RoleBinding {
 	b := binding(i, i.CloneBindingName(), "ClusterRole", guestcluster.CloneRole)
 	b.Namespace, b.OwnerReferences = guestcluster.BundleNamespace, nil
-	b.Annotations = map[string]string{guestcluster.OwnerInstanceAnnotation: ownerOf(i)}
+	metav1.SetMetaDataAnnotation(&b.ObjectMeta, guestcluster.OwnerInstanceAnnotation, ownerOf(i))
 	return b
 }
 

@@ -14,13 +14,13 @@ import (
 func Bundle(pool *v1alpha1.ClusterPool) *v1alpha1.CRCBundle {
 	template := &pool.Spec.Template
 	return &v1alpha1.CRCBundle{
-		ObjectMeta: metav1.ObjectMeta{
+		ObjectMeta: template.Children().Meta(metav1.ObjectMeta{
 			Name:   template.Bundle(pool.Spec.Type),
 			Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
-		},
+		}),
 		Spec: v1alpha1.CRCBundleSpec{
 			Version: template.CRCVersion, Arch: cmp.Or(template.CRCArch, v1alpha1.DefaultArch),
-			StorageClassName: template.StorageClassName,
+			StorageClassName: template.StorageClassName, Template: template.Children().DeepCopy(),
 		},
 	}
 }

@@ -12,14 +12,14 @@ import (
 // pool never destroys a leased cluster.
 func Instance(pool *v1alpha1.ClusterPool, slot int32, templateHash string) *v1alpha1.ClusterInstance {
 	return &v1alpha1.ClusterInstance{
-		ObjectMeta: metav1.ObjectMeta{
+		ObjectMeta: pool.Spec.Template.Children().Meta(metav1.ObjectMeta{
 			Name: v1alpha1.InstanceName(pool.Name, slot), Namespace: pool.Namespace,
 			Labels: map[string]string{
 				guestcluster.PoolLabel:      pool.Name,
 				guestcluster.ManagedByLabel: guestcluster.ManagedBy,
 			},
 			Annotations: map[string]string{guestcluster.TemplateHashAnnotation: templateHash},
-		},
+		}),
 		Spec: v1alpha1.ClusterInstanceSpec{
 			Type:         pool.Spec.Type,
 			PoolRef:      &v1alpha1.OwnerPool{Name: pool.Name, UID: pool.UID},
