@@ -41,10 +41,10 @@ func (c Config) NoProxy(more ...string) string {
 	var all []string
 	for _, entry := range slices.Concat(strings.Fields(strings.ReplaceAll(c.Proxy.NoProxy, ",", " ")), more) {
 		if entry == "*" {
-			return entry // OpenShift accepts it only alone
+			return entry // OpenShift and curl accept it only alone
 		}
 		// OpenShift rejects *.example.com, which means the same as .example.com.
-		if entry = strings.TrimPrefix(entry, "*"); entry != "" && !slices.Contains(all, entry) {
+		if entry = strings.ToLower(strings.TrimPrefix(entry, "*")); entry != "" && !slices.Contains(all, entry) {
 			all = append(all, entry)
 		}
 	}

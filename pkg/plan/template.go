@@ -67,6 +67,19 @@ func InputsHash(pool *v1alpha1.ClusterPool, in PoolInputs) (hash string, known b
 	return keyedHash(pool, slices.Concat(text[:], []byte(in.Bundle), in.BootKey, in.NodeSSHKey)), true
 }
 
+// InputsHashWithCA is InputsHash, extended by the certificates of
+// template.trustedCARef if there are any. in is nil for a topology without inputs.
+func InputsHashWithCA(pool *v1alpha1.ClusterPool, in *PoolInputs, trustedCA []byte) (hash string, known bool) {
+	known = true
+	if in != nil {
+		hash, known = InputsHash(pool, *in)
+	}
+	if known && len(trustedCA) > 0 {
+		hash = keyedHash(pool, append([]byte(hash), trustedCA...))
+	}
+	return hash, known
+}
+
 // Outdated says whether an instance was made from something else than the pool
 // would make one from now. One that is being made has its copies of the inputs:
 // it is outdated only when the template itself changed.

@@ -72,8 +72,13 @@ func mayNotBind(err error, role, why string) error {
 func (r *Reconciler) makeSecrets(ctx context.Context, i *v1alpha1.ClusterInstance, setup provider.Setup) error {
 	secrets := r.kube.CoreV1().Secrets(i.Namespace)
 	identity := func() (*corev1.Secret, error) {
+		egress, err := provider.Egress(ctx, r.kube, i.Namespace, &i.Spec.Template)
+		if err != nil {
+			return nil, err
+		}
 		secret, err := resources.IdentitySecret(i, provider.EndpointHost(i), setup.Inputs, r.clock.Now())
 		if err == nil {
+			maps.Copy(secret.Data, egress.Data())
 			maps.Copy(secret.Data, setup.IdentityData)
 		}
 		return secret, err

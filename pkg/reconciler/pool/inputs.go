@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -16,10 +17,14 @@ const inputsPause = 10 * time.Minute
 // Secret is of no use, somebody is perhaps about to mend it.
 func (r *Reconciler) readInputs(ctx context.Context, pool *v1alpha1.ClusterPool) error {
 	in, err := r.providers()[pool.Spec.Type].PoolInputs(ctx, pool)
-	if err != nil || in == nil {
+	if err != nil {
 		return err
 	}
-	hash, known := plan.InputsHash(pool, *in)
+	egress, err := provider.Egress(ctx, r.Kube, pool.Namespace, &pool.Spec.Template)
+	if err != nil || (in == nil && egress.TrustedCA == nil) {
+		return err
+	}
+	hash, known := plan.InputsHashWithCA(pool, in, egress.TrustedCA)
 	pool.Status.InputsHash = hash
 	if known {
 		r.EnqueueAfter(pool, inputsPause)

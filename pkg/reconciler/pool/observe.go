@@ -177,5 +177,8 @@ func (r *Reconciler) allowed(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	if err != nil {
 		return v1alpha1.Verdict{}, err
 	}
+	if valid, err := r.checkEgress(ctx, pool); err != nil || !valid.OK {
+		return valid, err
+	}
 	return p.CheckPool(ctx, pool)
 }
