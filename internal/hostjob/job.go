@@ -96,6 +96,8 @@ type Provision struct {
 	// Template is the instance's, with KubernetesVersion resolved.
 	Template v1alpha1.HostTemplate `json:"template"`
 	Software v1alpha1.HostSoftware `json:"software"`
+	// RegistryHosts maps a registry to containerd's hosts.toml for it.
+	RegistryHosts map[string]string `json:"registryHosts,omitempty"`
 	// Manifests is the data of the ConfigMap that the template names.
 	Manifests map[string]string `json:"manifests,omitempty"`
 	// Nodes lists the control plane first.

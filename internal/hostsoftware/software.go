@@ -4,8 +4,6 @@ package hostsoftware
 
 import (
 	"cmp"
-	"crypto/x509"
-	"encoding/pem"
 	"errors"
 	"fmt"
 	"net/url"
@@ -14,6 +12,8 @@ import (
 	"github.com/pelletier/go-toml/v2"
 	"k8s.io/apimachinery/pkg/util/version"
 
+	"opdev.io/guestcluster/internal/egress"
+	"opdev.io/guestcluster/internal/savedtext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -43,10 +43,12 @@ func Resolve(s v1alpha1.HostSoftware, kubernetes v1alpha1.ReleaseVersion) (*v1al
 	if err != nil {
 		return nil, err
 	}
-	if s.TrustedCA, err = certificates(normalize(s.TrustedCA)); err != nil {
+	ca, err := egress.Certificates([]byte(s.TrustedCA))
+	if err != nil {
 		return nil, fmt.Errorf("trustedCA: %w", err)
 	}
-	if s.ContainerdConfig, err = dropIn(normalize(s.ContainerdConfig)); err != nil {
+	s.TrustedCA = string(ca)
+	if s.ContainerdConfig, err = dropIn(string(savedtext.Normalize([]byte(s.ContainerdConfig)))); err != nil {
 		return nil, fmt.Errorf("containerdConfig: %w", err)
 	}
 	return &s, nil
@@ -64,30 +66,6 @@ func checkURL(field, text string) error {
 		return fmt.Errorf("%s %q is not a URL", field, text)
 	}
 	return nil
-}
-
-func normalize(text string) string {
-	return strings.NewReplacer("\ufeff", "", "\r\n", "\n").Replace(text)
-}
-
-// certificates returns the PEM blocks of a bundle without the text around them.
-func certificates(text string) (string, error) {
-	var bundle []byte
-	count := 0
-	for block, rest := pem.Decode([]byte(text)); block != nil; block, rest = pem.Decode(rest) {
-		count++
-		if block.Type != "CERTIFICATE" {
-			return "", fmt.Errorf("block %d is a %s; include certificates only", count, block.Type)
-		}
-		if _, err := x509.ParseCertificate(block.Bytes); err != nil {
-			return "", fmt.Errorf("certificate %d: %w", count, err)
-		}
-		bundle = append(bundle, pem.EncodeToMemory(&pem.Block{Type: block.Type, Bytes: block.Bytes})...)
-	}
-	if strings.TrimSpace(text) != "" && count < max(1, strings.Count(text, "-----BEGIN")) {
-		return "", errors.New("not valid PEM; include each certificate from its BEGIN line to its END line")
-	}
-	return string(bundle), nil
 }
 
 // dropIn returns the text with a version: containerd reads a file without one in its oldest format.

@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/internal/hostsoftware"
 	"opdev.io/guestcluster/internal/sshhost"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -58,6 +59,16 @@ func newCluster(w *world) *cluster {
 	c.job.Nodes[0].Role = v1alpha1.HostRoleControlPlane
 	w.api.Put(kubeconfigPath, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "guest-kubeconfig", OwnerReferences: []metav1.OwnerReference{{UID: "guest-uid"}}}})
 	return c
+}
+
+// pullThroughMirror names a registry that does not exist, so that images come from its mirror or not at all.
+func (c *cluster) pullThroughMirror() {
+	const source = "registry.invalid"
+	files, err := hostsoftware.RegistryHosts([]v1alpha1.ImageMirror{{Source: source, Mirrors: []v1alpha1.ImageLocation{hosts.ImageRepository}}})
+	if err != nil {
+		c.t.Fatal(err)
+	}
+	c.job.Software.ImageRepository, c.job.RegistryHosts = source, files
 }
 
 // route dials as the instance's Route would.

@@ -206,6 +206,7 @@ func TestProvisionOneHostWithItsOwnNetwork(t *testing.T) {
 	c.job.Nodes[0].Name, c.job.Nodes[0].Address = "not-the-hostname", c.hosts[0].IPv6()
 	c.job.Template.CNI, c.job.Template.ControlPlaneEndpoint = v1alpha1.HostCNINone, c.hosts[0].DNSName()
 	c.job.Template.KubeadmPatches += "---\nkind: ClusterConfiguration\nnetworking: {dnsDomain: ci.test}"
+	c.pullThroughMirror()
 	c.job.Manifests = map[string]string{"network.yaml": "\ufeff" + strings.ReplaceAll(ownNetwork, "\n", "\r\n")}
 	c.must(<-c.start(c.ctx))
 	c.checkNodes(0)

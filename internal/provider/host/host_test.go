@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kubefake "k8s.io/client-go/kubernetes/fake"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/client-go/util/cert"
 
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/internal/provider"
@@ -102,5 +103,26 @@ func TestPoolInputsAreStable(t *testing.T) {
 	want := `{"version":"v1.36.3","software":{"imageRepository":"example.com/k8s"},"manifests":{"a.yaml":"` + manifestText + `"}}`
 	if string(got.Host) != want {
 		t.Errorf("got %s", got.Host)
+	}
+}
+
+func TestTemplateEgressExtendsTheInventory(t *testing.T) {
+	ca, _, err := cert.GenerateSelfSignedCertKey("example.com", nil, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p, pool := setUp(t, func(f *fixture) {
+		f.template.ManifestsRef, f.manifests.Data = nil, map[string]string{"ca.crt": string(ca)}
+		f.inventory.Spec.TrustedCA, f.inventory.Spec.Proxy = string(ca), &v1alpha1.Proxy{HTTPProxy: "http://inventory"}
+	})
+	template := &pool.Spec.Template
+	template.Proxy, template.TrustedCARef = &v1alpha1.Proxy{HTTPSProxy: "http://template"}, &v1alpha1.LocalReference{Name: "lab"}
+	template.ImageMirrors = []v1alpha1.ImageMirror{{Source: "quay.io", Mirrors: []v1alpha1.ImageLocation{"mirror.example.com"}}}
+	job, err := p.resolve(t.Context(), pool.Namespace, template)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if *job.Software.Proxy != *template.Proxy || job.Software.TrustedCA != string(ca)+string(ca) || !strings.Contains(job.RegistryHosts["quay.io"], "mirror.example.com") {
+		t.Errorf("the job is %+v", job)
 	}
 }

@@ -51,7 +51,7 @@ func (p *Provider) newJob(ctx context.Context, i *v1alpha1.ClusterInstance) (*ho
 	if hosts, err = p.claimed(ctx, i); err != nil {
 		return nil, err
 	}
-	job, err := p.resolve(ctx, i.Namespace, i.Spec.Template.Host)
+	job, err := p.resolve(ctx, i.Namespace, &i.Spec.Template)
 	if err != nil {
 		return nil, err
 	}

@@ -32,7 +32,7 @@ const (
 
 // CheckPool reports a missing inventory or an invalid template.
 func (p *Provider) CheckPool(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
-	_, err := p.resolve(ctx, pool.Namespace, pool.Spec.Template.Host)
+	_, err := p.resolve(ctx, pool.Namespace, &pool.Spec.Template)
 	if wait, ok := errors.AsType[*provider.WaitError](err); ok {
 		return v1alpha1.Verdict{Reason: wait.Reason, Message: wait.Message}, nil
 	}
@@ -52,7 +52,7 @@ func (*Provider) PreparePool(_ context.Context, _ *v1alpha1.ClusterPool, allowed
 
 // PoolInputs covers the resolved version, the inventory's software settings and the manifests.
 func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
-	job, err := p.resolve(ctx, pool.Namespace, pool.Spec.Template.Host)
+	job, err := p.resolve(ctx, pool.Namespace, &pool.Spec.Template)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (
 
 // Admit keeps an instance with an invalid template from being allocated hosts.
 func (p *Provider) Admit(ctx context.Context, i *v1alpha1.ClusterInstance) error {
-	_, err := p.resolve(ctx, i.Namespace, i.Spec.Template.Host)
+	_, err := p.resolve(ctx, i.Namespace, &i.Spec.Template)
 	return err
 }
 
@@ -84,7 +84,8 @@ func (p *Provider) inventory(namespace string, t *v1alpha1.HostTemplate) (*v1alp
 }
 
 // resolve validates a template and returns its job, without nodes.
-func (p *Provider) resolve(ctx context.Context, namespace string, t *v1alpha1.HostTemplate) (*hostjob.Provision, error) {
+func (p *Provider) resolve(ctx context.Context, namespace string, template *v1alpha1.ClusterTemplate) (*hostjob.Provision, error) {
+	t := template.Host
 	inventory, err := p.inventory(namespace, t)
 	if err != nil {
 		return nil, err
@@ -99,6 +100,9 @@ func (p *Provider) resolve(ctx context.Context, namespace string, t *v1alpha1.Ho
 	}
 	if _, err := hostsoftware.Resolve(job.Software, job.Template.KubernetesVersion); err != nil {
 		return nil, invalid("HostInventory %s: spec.%v", inventory.Name, err)
+	}
+	if err := p.addEgress(ctx, job, namespace, template); err != nil {
+		return nil, err
 	}
 	if t.ManifestsRef != nil {
 		if job.Manifests, err = p.manifests(ctx, namespace, t.ManifestsRef.Name); err != nil {
@@ -116,6 +120,22 @@ func (p *Provider) resolve(ctx context.Context, namespace string, t *v1alpha1.Ho
 	return job, err
 }
 
+// addEgress applies the template's proxy, trusted CA and mirrors on top of the inventory's settings.
+func (p *Provider) addEgress(ctx context.Context, job *hostjob.Provision, namespace string, template *v1alpha1.ClusterTemplate) error {
+	config, err := provider.Egress(ctx, p.Kube, namespace, template)
+	if err != nil {
+		return err
+	}
+	if template.Proxy != nil {
+		job.Software.Proxy = &config.Proxy
+	}
+	job.Software.TrustedCA = string(config.TrustedCA) + job.Software.TrustedCA
+	if job.RegistryHosts, err = hostsoftware.RegistryHosts(config.Mirrors); err != nil {
+		return invalid("%v", err)
+	}
+	return nil
+}
+
 func (p *Provider) manifests(ctx context.Context, namespace, name string) (map[string]string, error) {
 	configMap, err := p.Kube.CoreV1().ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
 	switch {
@@ -131,8 +151,9 @@ func (p *Provider) manifests(ctx context.Context, namespace, name string) (map[s
 
 func encode(job *hostjob.Provision) ([]byte, error) {
 	encoded, err := json.Marshal(job)
-	if len(encoded) > maxJobSize {
-		return nil, invalid("the manifests, settings and host list take %d bytes, and only %d fit in a Secret: shorten the manifests", len(encoded), maxJobSize)
+	// The identity Secret also holds the trusted CA under a key of its own.
+	if size := len(encoded) + len(job.Software.TrustedCA); size > maxJobSize {
+		return nil, invalid("the manifests, settings and host list take %d bytes, and only %d fit in a Secret: shorten the manifests", size, maxJobSize)
 	}
 	return encoded, err
 }

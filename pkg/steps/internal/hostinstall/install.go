@@ -4,10 +4,13 @@ import (
 	"context"
 	_ "embed"
 	"fmt"
+	"maps"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
 
+	"opdev.io/guestcluster/internal/egress"
 	"opdev.io/guestcluster/internal/kubeadm"
 	"opdev.io/guestcluster/internal/sshconn"
 	"opdev.io/guestcluster/internal/sshhost"
@@ -32,6 +35,8 @@ type Node struct {
 	// Subnet is this node's part of PodCIDR. The zero value installs no pod network.
 	Subnet netip.Prefix
 	Peers  []Peer
+	// RegistryHosts maps a registry to containerd's hosts.toml for it.
+	RegistryHosts map[string]string
 }
 
 // Peer is another node of the cluster.
@@ -53,19 +58,20 @@ func (s *Software) variables(n Node) map[string]string {
 		fmt.Fprintln(&peers, p.Address)
 		fmt.Fprintf(&routes, "route replace %s via %s proto %v\n", p.Subnet, p.Address, sshhost.RouteProtocol)
 	}
-	noProxy := append(strings.Fields(strings.NewReplacer(",", " ", "*.", ".").Replace(s.proxy.NoProxy)),
-		"localhost", "127.0.0.1", n.InternalIP, n.PodCIDR.String(), n.ServiceCIDR.String())
-	if noProxy[0] == "*" { // curl accepts the wildcard only on its own
-		noProxy = noProxy[:1]
-	}
+	noProxy := egress.Config{Proxy: s.proxy}.NoProxy("localhost", "127.0.0.1", n.InternalIP, n.PodCIDR.String(), n.ServiceCIDR.String())
 	vars := map[string]string{
 		"origin": "https:/", "arch": n.Architecture, "image_repository": s.imageRepository,
 		"kubernetes_version": s.kubernetes, "containerd_version": s.containerd, "runc_version": s.runc, "cni_version": s.cniPlugins,
-		"http_proxy": s.proxy.HTTPProxy, "https_proxy": s.proxy.HTTPSProxy, "no_proxy": strings.Join(noProxy, ","),
+		"http_proxy": s.proxy.HTTPProxy, "https_proxy": s.proxy.HTTPSProxy, "no_proxy": noProxy,
 		"trusted_ca": s.ca, "drop_in": s.dropIn, "resolv_conf": kubeadm.ResolvConf,
 		"node_ip": n.Prefix.Addr().String(), "interface": n.Interface, "provider_id": providerID(n.MachineID),
 		"control_plane": strconv.FormatBool(n.ControlPlane), "api_port": strconv.Itoa(kubeadm.APIPort),
 		"pod_cidr": n.PodCIDR.String(), "service_cidr": n.ServiceCIDR.String(), "peers": peers.String(), "subnet": "",
+	}
+	registries := slices.Sorted(maps.Keys(n.RegistryHosts))
+	vars["registries"] = strings.Join(registries, " ")
+	for i, registry := range registries {
+		vars["registry_hosts_"+strconv.Itoa(i)] = n.RegistryHosts[registry]
 	}
 	if s.mirror != "" {
 		vars["origin"] = s.mirror

@@ -131,7 +131,7 @@ func (p *provisioner) claimHosts(ctx context.Context) error {
 }
 
 func (p *provisioner) install(ctx context.Context, n *node) error {
-	spec := hostinstall.Node{Facts: n.facts, ControlPlane: n.index == 0, PodCIDR: p.cluster.PodCIDR, ServiceCIDR: p.cluster.ServiceCIDR}
+	spec := hostinstall.Node{Facts: n.facts, ControlPlane: n.index == 0, PodCIDR: p.cluster.PodCIDR, ServiceCIDR: p.cluster.ServiceCIDR, RegistryHosts: p.job.RegistryHosts}
 	if p.cluster.Bridge {
 		spec.Subnet = p.cluster.NodeCIDR(n.index)
 	}

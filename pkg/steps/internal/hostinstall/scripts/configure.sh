@@ -35,6 +35,11 @@ containerd_environment() {
 
 # configure_containerd SANDBOX_IMAGE
 configure_containerd() {
+  local registry variable n=0
+  for registry in $registries; do
+    variable=registry_hosts_$((n++))
+    write "/etc/containerd/certs.d/$registry/hosts.toml" <<<"${!variable}"
+  done
   [[ -z $trusted_ca ]] || write /etc/guestcluster/ca/trusted.crt <<<"$trusted_ca"
   write /etc/guestcluster/containerd.env <<<"$(containerd_environment)"
   write /etc/guestcluster/containerd.toml <<<"$drop_in"
