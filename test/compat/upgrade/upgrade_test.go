@@ -23,6 +23,9 @@ const (
 	hcpPool    = "hcp-pool"
 	// stall keeps the HyperShift simulator from creating control planes in a namespace.
 	stall = "rig.guestcluster.opdev.io/stall"
+	// releasedGuest lets the release provision a crc spare. Its fix-up needs a key file that
+	// the Machine Config Operator deletes, and its example's bundle cannot renew expired certificates.
+	releasedGuest = "rig.guestcluster.opdev.io/guest-faults=mco-keeps-key-files,certs=valid"
 )
 
 // TestUpgrade replaces the rig's installation by the release, applies the
@@ -72,6 +75,7 @@ func (c *cluster) populate() {
 	c.must(c.release.ApplyText(ctx, poolNamespace, rigtest.PullSecret(guestcluster.DefaultPullSecret)))
 
 	noSpares := []string{"minSize: 1", "minSize: 0", "warmSpares: 1", "warmSpares: 0"}
+	c.kubectl("annotate", "namespace", poolNamespace, releasedGuest)
 	c.applyExample("crc/pool.yaml")
 	c.applyExample("custom-topology/pool.yaml", noSpares...)
 	c.applyExample("hcp/pool.yaml", noSpares...)

@@ -36,11 +36,12 @@ func (s *story) pullSecret(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	bundleKey := s.must(s.shell, "cat .ssh/authorized_keys.d/ignition")
 	s.patch("machineconfiguration.openshift.io", "machineconfigs", "99-master-ssh",
-		`{"spec":{"config":{"passwd":{"users":[{"name":"core","sshAuthorizedKeys":["`+newKey+`"]}]}}}}`)
+		`{"spec":{"config":{"passwd":{"users":[{"name":"core","sshAuthorizedKeys":["`+bundleKey+`","`+newKey+`"]}]}}}}`)
 	// A new namespace's account shows that later changes had time to act.
-	s.must(s.shell, "rm .ssh/authorized_keys.d/ignition; sleep 3")
-	if out, err := s.run(s.shell, "sudo ls /var/lib/kubelet/config.json .ssh/authorized_keys.d/ignition"); !strings.Contains(out, "No such file") {
+	s.must(s.shell, "touch .ssh/authorized_keys .ssh/authorized_keys.d/other; sleep 5")
+	if out, err := s.run(s.shell, "sudo ls /var/lib/kubelet/config.json"); !strings.Contains(out, "No such file") {
 		t.Errorf("the stale leader worked: %s, %v", out, err)
 	}
 	const mco = "openshift-machine-config-operator"
@@ -50,11 +51,14 @@ func (s *story) pullSecret(t *testing.T) {
 	s.must(s.shell, "timeout 30s oc delete -A lease --all --context admin --cluster crc --kubeconfig /opt/kubeconfig")
 	s.eventually("see config.json", func() error {
 		out, err := s.run(s.shell, "sudo cat /var/lib/kubelet/config.json && stat -c %a%U .ssh/authorized_keys.d/ignition && cat .ssh/authorized_keys.d/ignition")
-		if want := pullSecret + "600core\n" + newKey; err != nil || out != want {
+		if want := pullSecret + "600core\n" + bundleKey + "\n" + newKey; err != nil || out != want {
 			return fmt.Errorf("got %q, %w, want %q", out, err, want)
 		}
 		return nil
 	})
+	if got := s.must(s.shell, "find .ssh -type f"); got != ".ssh/authorized_keys.d/ignition" {
+		t.Errorf("key files after the update: %s", got)
+	}
 }
 
 func (s *story) namedCertificate(t *testing.T) {

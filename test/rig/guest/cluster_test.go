@@ -104,7 +104,7 @@ func (s *story) parkedDisk(t *testing.T) {
 		"systemctl is-enabled kubelet; true":                                                         "disabled",
 		"systemctl is-active kubelet; true":                                                          "inactive",
 		"systemctl status nonsense.service 2>&1; echo $?":                                            "Unit nonsense.service could not be found.\n4",
-		"diff .ssh/authorized_keys .ssh/authorized_keys.d/ignition && stat -c %a%U .ssh":             "700core",
+		"test ! -e .ssh/authorized_keys -a -s .ssh/authorized_keys.d/ignition && stat -c %a%U .ssh":  "700core",
 		"sudo cat /etc/systemd/system/kubelet.service.d/80-nodeip.conf | grep -c NODE_IP=":           "1",
 		"sudo passwd --lock core >/dev/null && echo locked":                                          "locked",
 		"ip -4 route get 1.1.1.1 | grep -o 'src [0-9.]*'":                                            "src 10.0.2.2",
@@ -126,6 +126,8 @@ func (s *story) parkedDisk(t *testing.T) {
 var certificateFiles = []string{
 	"/var/lib/kubelet/pki/kubelet-client-current.pem", "/var/lib/kubelet/pki/kubelet-server-current.pem",
 	"/etc/kubernetes/static-pod-resources/kube-apiserver-certs/secrets/aggregator-client/tls.crt",
+	"/etc/kubernetes/static-pod-resources/kube-apiserver-certs/secrets/external-loadbalancer-serving-certkey/tls.crt",
+	"/etc/kubernetes/static-pod-resources/kube-scheduler-certs/secrets/kube-scheduler-client-cert-key/tls.crt",
 }
 
 func (s *story) expired(file string) bool {

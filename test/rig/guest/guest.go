@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"time"
 
+	"opdev.io/guestcluster/test/rig/guest/cluster"
 	"opdev.io/guestcluster/test/rig/guest/disk"
 	"opdev.io/guestcluster/test/rig/guest/faults"
 )
@@ -130,6 +131,9 @@ func (g *Guest) Done() <-chan struct{} { return g.done }
 
 // Console is what the guest printed so far, bounded to the last 64 KiB.
 func (g *Guest) Console() string { return g.console.String() }
+
+// RollOuts counts the roll-outs of kube-apiserver since Start.
+func (g *Guest) RollOuts() int { return g.console.count(cluster.RollOutMessage) }
 
 func (g *Guest) boots() int { return g.console.count(" machine " + g.name + ": boot ") }
 

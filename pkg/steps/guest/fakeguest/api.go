@@ -105,7 +105,11 @@ func (g *Guest) list(w http.ResponseWriter, path string) bool {
 		answer(w, g.look()[0])
 		return true
 	default:
-		return false
+		text := g.status(path)
+		if text != "" {
+			answer(w, json.RawMessage(text))
+		}
+		return text != ""
 	}
 	answer(w, fakeapi.Object{"kind": "List", "apiVersion": "v1", "items": items})
 	return true

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+	"time"
 )
 
 const (
@@ -43,6 +44,14 @@ var commands = []command{
 	does(`sh -c 'umask 077 .*' write (\S+) (\S+) (\d+) (\d+)`, (*Guest).write),
 	does(`tee (\S+) >/dev/null`, (*Guest).tee),
 	does(`rm -f (\S+)`, func(g *Guest, c call) (string, string, int) { delete(g.Files, c.match[1]); return "", "", 0 }),
+	does(`mkdir -p -m 700 /home/core/.ssh/authorized_keys.d`, says("")),
+	does(`rm -f `+authorizedKeys+` && find `+authorizedKeys+`.d -mindepth 1 ! -name ignition -delete`, func(g *Guest, _ call) (string, string, int) {
+		g.deleteOtherKeyFiles()
+		return "", "", 0
+	}),
+	does(`date \+%s && cut .* /proc/uptime && cut .* /proc/1/stat`, func(*Guest, call) (string, string, int) {
+		return fmt.Sprintf("%d\n600.25\n12\n", time.Now().Unix()), "", 0
+	}),
 	does(`test -d /etc/sysconfig && .*`, says("")),
 	does(`/usr/sbin/blkid -t TYPE=xfs -o device`, (*Guest).blkid),
 	does(`/usr/bin/growpart /dev/vda 4`, (*Guest).growpart),

@@ -40,6 +40,8 @@ type Faults struct {
 	MCONever       bool
 	// OldKeyReturns makes the operators authorize the bundle's key once more.
 	OldKeyReturns bool
+	// Stale is the path of a file, or a part of an API path, that keeps its state from before this boot.
+	Stale string
 }
 
 // File is a file of the guest.
@@ -75,6 +77,7 @@ type Guest struct {
 	state   reactions
 	listen  string
 	silent  []net.Conn
+	conns   []net.Conn
 }
 
 // Start parks a guest whose certificates have expired and serves it until the
@@ -120,6 +123,7 @@ func (g *Guest) Dial(_ context.Context, _, address string) (net.Conn, error) {
 		g.silent = append(g.silent, theirs) // one that nobody holds is closed
 		return ours, nil
 	}
+	g.conns = append(g.conns, theirs)
 	go g.serveSSH(theirs, g.hostKey, g.DropAfter)
 	return ours, nil
 }
@@ -174,7 +178,14 @@ func (g *Guest) Accepts(key []byte) bool {
 func (g *Guest) authorized(key ssh.PublicKey) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for _, path := range []string{authorizedKeys, ignitionKeys} {
+	if g.state.rebooting > 0 {
+		g.state.rebooting-- // logins are refused while a system stops or starts
+		return false
+	}
+	for path := range g.Files {
+		if !strings.HasPrefix(path, authorizedKeys) {
+			continue
+		}
 		for line := range strings.Lines(string(g.Files[path].Content)) {
 			known, _, _, _, err := ssh.ParseAuthorizedKey([]byte(line))
 			if err == nil && string(known.Marshal()) == string(key.Marshal()) {

@@ -81,10 +81,12 @@ func WriteIdentity(t testing.TB, dir, host string, bootKey []byte) {
 	admins, servers, end := NewAuthority(t, "admins"), NewAuthority(t, "servers"), time.Now().Add(time.Hour)
 	adminCert, adminKey := admins.Issue(t, pkix.Name{CommonName: "system:admin", Organization: []string{"system:masters"}}, end)
 	cert, key := servers.Issue(t, pkix.Name{CommonName: "api"}, end, host)
+	ingressCert, ingressKey := servers.Issue(t, pkix.Name{CommonName: "ingress"}, end, "*.apps-crc.testing")
 	for name, content := range map[string][]byte{
 		guestcluster.SSHPrivateKeyKey: NewSSHKey(t), guestcluster.BootSSHPrivateKeyKey: bootKey,
 		guestcluster.AdminCAKey: admins.PEM, guestcluster.AdminCertKey: adminCert, guestcluster.AdminKeyKey: adminKey,
 		guestcluster.ServingCAKey: servers.PEM, guestcluster.ServingCertKey: cert, guestcluster.ServingKeyKey: key,
+		"ingress.crt": ingressCert, "ingress.key": ingressKey,
 		guestcluster.PullSecretKey: []byte(PullSecret), guestcluster.KubeadminPasswordKey: []byte(KubeadminPassword),
 	} {
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {

@@ -4,13 +4,10 @@ import (
 	"crypto/rand"
 	"crypto/x509"
 	"crypto/x509/pkix"
-	"encoding/json"
 	"fmt"
-	"strings"
 	"time"
 
 	certificatesv1 "k8s.io/api/certificates/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/steps/fakeapi"
@@ -30,6 +27,10 @@ type reactions struct {
 	rolling  int               // looks until the API server's operator is done
 	settling int               // looks until the others are
 	oldKey   bool
+
+	daemonStarted bool
+	keys          string // of the machine config that the node runs
+	rebooting     int    // logins that are still refused
 }
 
 // react does what the kubelet and the operators would have done by now.
@@ -43,6 +44,7 @@ func (g *Guest) react() {
 
 // askForCertificates asks one after the other: twice for the client, then for
 // the server. Strangers ask too.
+// Upstream: crc-org/crc, pkg/crc/cluster/cert_renewal.go, ApproveCSRAndWaitForCertsRenewal.
 func (g *Guest) askForCertificates() {
 	if g.CSRNever || g.state.ready {
 		return
@@ -60,9 +62,9 @@ func (g *Guest) askForCertificates() {
 			return
 		}
 	}
-	for _, file := range []string{clientFile, serverFile, aggregator} {
+	for _, file := range rotated {
 		cert, _ := g.client.Issue(g.t, pkix.Name{CommonName: nodeUser}, time.Now().Add(24*time.Hour))
-		g.Files[file] = File{cert, "0600", "root"}
+		g.update(file, string(cert))
 	}
 	g.state.ready = true
 	g.API.Merge(Node, "status: {conditions: [{type: Ready, status: 'True'}]}")
@@ -90,6 +92,7 @@ func (g *Guest) Approved(name string) bool {
 }
 
 // rollOut shows named certificates whose Secret exists.
+// Upstream: openshift/cluster-kube-apiserver-operator, pkg/operator/starter.go, RevisionConfigMaps.
 func (g *Guest) rollOut() {
 	var server struct {
 		Spec struct {
@@ -111,33 +114,6 @@ func (g *Guest) rollOut() {
 				g.state.served[name], g.state.rolling = named.ServingCertificate.Name, 2
 			}
 		}
-	}
-}
-
-// configureMachine is the machine config operator, which waits for the leader
-// that went away as long as its lease is there.
-func (g *Guest) configureMachine() {
-	if g.MCONever || !g.state.ready || g.API.Get(leaderMap, &fakeapi.Object{}) || g.API.Get(staleLease, &fakeapi.Object{}) {
-		return
-	}
-	var secret corev1.Secret
-	g.API.Get(PullSecrets, &secret)
-	if raw := secret.Data[corev1.DockerConfigJsonKey]; strings.Contains(string(raw), "auths") {
-		g.Files[nodePull] = File{raw, "0600", "root"}
-	}
-	var machine struct {
-		Spec struct {
-			Config struct{ Passwd json.RawMessage }
-		}
-	}
-	var passwd struct {
-		Users []struct {
-			Keys []string `json:"sshAuthorizedKeys"`
-		}
-	}
-	g.API.Get(MachineConfig, &machine)
-	if json.Unmarshal(machine.Spec.Config.Passwd, &passwd) == nil && len(passwd.Users) == 1 {
-		g.Files[ignitionKeys] = File{[]byte(strings.Join(passwd.Users[0].Keys, "\n") + "\n"), "0600", "core"}
 	}
 }
 

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/rest"
+	"sigs.k8s.io/yaml"
 
 	"opdev.io/guestcluster/test/rig/guest/certs"
 )
@@ -38,6 +39,12 @@ var (
 	clusterOperators = resource("config.openshift.io", "v1", "clusteroperators")
 	machineConfigs   = resource("machineconfiguration.openshift.io", "v1", "machineconfigs")
 	pools            = resource("machineconfiguration.openshift.io", "v1", "machineconfigpools")
+	pods             = resource("", "v1", "pods")
+	deployments      = resource("apps", "v1", "deployments")
+	apiServices      = resource("apiregistration.k8s.io", "v1", "apiservices")
+	proxies          = resource("config.openshift.io", "v1", "proxies")
+	kubeAPIServers   = resource("operator.openshift.io", "v1", "kubeapiservers")
+	ingresses        = resource("operator.openshift.io", "v1", "ingresscontrollers")
 )
 
 // Config is the client configuration of the control plane's own identity.
@@ -107,4 +114,22 @@ func (a api) create(ctx context.Context, kind schema.GroupVersionResource, names
 		return fmt.Errorf("create %s: %w", kind.Resource, err)
 	}
 	return nil
+}
+
+// text returns a string field of an object, or "" if either is missing.
+func (a api) text(ctx context.Context, kind schema.GroupVersionResource, namespace, name string, path ...string) (string, error) {
+	o, err := a.get(ctx, kind, namespace, name)
+	if o == nil {
+		return "", err
+	}
+	value, _, err := unstructured.NestedString(o.Object, path...)
+	return value, err
+}
+
+// literal parses a YAML literal of this package for the dynamic client.
+func literal(format string, args ...any) (fields map[string]any) {
+	if err := yaml.Unmarshal(fmt.Appendf(nil, format, args...), &fields); err != nil {
+		panic(err)
+	}
+	return fields
 }

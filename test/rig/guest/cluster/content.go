@@ -17,6 +17,7 @@ import (
 var parkedNamespaces = []string{
 	"openshift", "openshift-config", "openshift-config-managed", "openshift-authentication", "openshift-console", "openshift-ingress",
 	"openshift-etcd", "openshift-kube-apiserver", "openshift-kube-controller-manager", "openshift-kube-scheduler", mcoNamespace,
+	ingressOperator, "openshift-authentication-operator",
 }
 
 // developer and kubeadmin of the installation; nobody knows the passwords.
@@ -41,7 +42,7 @@ func fillCluster(ctx context.Context, client api, content Content) error {
 			return err
 		}
 	}
-	return nil
+	return parkIngressCertificate(ctx, client, time.Now().Add(-60*day))
 }
 
 // createServed allows for kinds that the server has just learnt.
@@ -64,6 +65,8 @@ func createServed(ctx context.Context, client api, o object) error {
 	}
 }
 
+// Upstream: crc-org/snc, snc.sh, empties the pull secret and the cluster ID and creates htpass-secret;
+// createdisk.sh deletes pods from etcd and leaves the status of the node and the operators.
 func parkedObjects(content Content) []object {
 	var all []object
 	add := func(kind schema.GroupVersionResource, kindName, namespace, name string, fields map[string]any) {
@@ -79,6 +82,9 @@ func parkedObjects(content Content) []object {
 	addIdentities(add, content)
 	addConfig(add)
 	addMachines(add, content)
+	addWorkloads(add)
+	addIngress(add)
+	add(kubeAPIServers, "KubeAPIServer", "", "cluster", literal(`{spec: {managementState: Managed}, status: {nodeStatuses: [{nodeName: %s}]}}`, NodeName))
 	for _, name := range Operators {
 		add(clusterOperators, "ClusterOperator", "", name, map[string]any{"spec": map[string]any{}, "status": map[string]any{
 			"conditions": GoodConditions(), "versions": []any{map[string]any{"name": "operator", "version": DefaultVersion}},
@@ -95,6 +101,7 @@ func addIdentities(add adder, content Content) {
 		"type": "kubernetes.io/dockerconfigjson", "data": map[string]any{".dockerconfigjson": encode("{}\n")},
 	})
 	add(secrets, "Secret", configNamespace, "htpass-secret", map[string]any{"type": "Opaque", "data": map[string]any{"htpasswd": encode(htpasswd)}})
+	add(secrets, "Secret", "openshift-authentication", loginCopy, literal(`{data: {htpasswd: %q}}`, encode(htpasswd)))
 	add(configMaps, "ConfigMap", configNamespace, "admin-kubeconfig-client-ca", map[string]any{"data": map[string]any{"ca-bundle.crt": content.AdminCA}})
 	add(resource("", "v1", "serviceaccounts"), "ServiceAccount", mcoNamespace, "node-bootstrapper", nil)
 	bindings := resource("rbac.authorization.k8s.io", "v1", "clusterrolebindings")
@@ -164,11 +171,13 @@ func addMachines(add adder, content Content) {
 			"users": []any{map[string]any{"name": "core", "sshAuthorizedKeys": []any{strings.TrimSpace(content.CoreKey)}}},
 		}}},
 	})
+	add(machineConfigs, "MachineConfig", "", parkedConfig, renderedObject(parkedConfig, content.CoreKey))
 	for _, name := range []string{"master", "worker"} {
 		add(pools, "MachineConfigPool", "", name, map[string]any{"spec": map[string]any{
 			"machineConfigSelector": map[string]any{"matchLabels": map[string]any{"machineconfiguration.openshift.io/role": name}},
 			"nodeSelector":          map[string]any{"matchLabels": map[string]any{"node-role.kubernetes.io/" + name: ""}},
-		}})
+			"configuration":         literal(`{name: %s}`, parkedConfig),
+		}, "status": poolStatus(parkedConfig, parkedConfig)})
 	}
 	add(configMaps, "ConfigMap", mcoNamespace, mcoName, map[string]any{"metadata": map[string]any{
 		"name": mcoName, "annotations": map[string]any{"control-plane.alpha.kubernetes.io/leader": `{"holderIdentity":"` + StaleOwner + `"}`},

@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"opdev.io/guestcluster/test/rig/guest/certs"
@@ -59,10 +60,15 @@ func (r Root) MakeIdentities() (kubeconfig []byte, adminCA []byte, err error) {
 		return nil, nil, err
 	}
 	adminCA = cas["admin-kubeconfig-signer"].Cert
-	base := append(append([]byte{}, cas["kube-control-plane-signer"].Cert...), cas[csrSigner].Cert...)
+	nodeAdminCA, err := r.writeNodeAdmin(cas[servingCA].Cert)
+	if err != nil {
+		return nil, nil, err
+	}
+	base := slices.Concat(cas[controlSigner].Cert, cas[csrSigner].Cert, nodeAdminCA)
 	err = errors.Join(
 		operators.Write(r.Secret(controlPlane)),
 		cas[csrSigner].Write(r.Signer(csrSigner)), cas[aggregatorSigner].Write(r.Signer(aggregatorSigner)),
+		cas[servingCA].Write(r.Signer(servingCA)), cas[controlSigner].Write(r.Signer(controlSigner)),
 		r.writeBundle(serverCA, cas["kube-apiserver-lb-signer"].Cert),
 		r.writeBundle(operatorCA, base), r.writeBundle(clientCA, append(base, adminCA...)),
 		r.writeBundle(aggregatorCA, cas[aggregatorSigner].Cert),
@@ -74,7 +80,7 @@ func (r Root) MakeIdentities() (kubeconfig []byte, adminCA []byte, err error) {
 
 func (r Root) makeServing(ca certs.Pair) error {
 	for name, names := range map[string][]string{
-		external: {APIName}, internal: {APIIntName}, localhost: {"localhost"},
+		localhost:      {"localhost"},
 		serviceNetwork: {"kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc.cluster.local", "openshift.default.svc"},
 	} {
 		leaf := longLived(certs.Leaf{User: names[0], Names: names})
@@ -92,7 +98,7 @@ func (r Root) makeServing(ca certs.Pair) error {
 	return nil
 }
 
-// SetValidity makes the three certificates anew that a bundle's age spoils.
+// SetValidity reissues the certificates that a bundle's age spoils.
 func (r Root) SetValidity(v Validity) error {
 	from, to, err := v.period(time.Now())
 	if err != nil {
@@ -113,19 +119,25 @@ func (r Root) SetValidity(v Validity) error {
 		return err
 	}
 	return errors.Join(r.writeKubelet(r.KubeletClient(), client, from), r.writeKubelet(r.KubeletServer(), server, from),
-		r.renewAggregator(from, to))
+		r.issueRotated(from, to))
 }
 
-func (r Root) renewAggregator(from, to time.Time) error {
-	signer, err := certs.Read(r.Signer(aggregatorSigner))
+// writeNodeAdmin parks an administrator's kubeconfig that does not depend on the admin CA, and returns its CA.
+// Upstream: openshift/cluster-kube-apiserver-operator, bindata/assets/kube-apiserver/node-kubeconfigs.yaml and
+// pkg/operator/certrotationcontroller/certrotationcontroller.go, node-system-admin-client.
+func (r Root) writeNodeAdmin(serverCA []byte) ([]byte, error) {
+	ca, err := certs.NewCA("node-system-admin-signer")
 	if err != nil {
-		return fmt.Errorf("read the signer of the aggregator: %w", err)
+		return nil, err
 	}
-	pair, err := signer.Issue(certs.Leaf{User: "system:openshift-aggregator", From: from, To: to})
+	from := time.Now().Add(-60 * day)
+	admin, err := ca.Issue(certs.Leaf{User: "system:admin", Groups: []string{"system:masters"}, From: from, To: from.AddDate(2, 0, 0)})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	return pair.Write(r.Secret(aggregatorClient))
+	dir := r.Secret("node-kubeconfigs")
+	return ca.Cert, errors.Join(os.MkdirAll(dir, 0o755),
+		certs.Replace(filepath.Join(dir, "lb-ext.kubeconfig"), kubeconfigFor("https://"+APIName+":6443", serverCA, admin), 0o600))
 }
 
 // writeKubelet keeps certificate and key in one dated file behind a link.

@@ -32,7 +32,7 @@ const (
 // RunKubelet renews certificates and keeps the node Ready until the context
 // ends. Unlike the static pods it depends on names: api-int must resolve.
 func (c *Cluster) RunKubelet(ctx context.Context) {
-	if !c.waitServing(ctx) {
+	if c.faults.Has(faults.OperatorsDownAfterReboot) || !c.waitServing(ctx) {
 		return
 	}
 	c.retry(ctx, "mark the node", func(ctx context.Context) error { return c.setNode(ctx, c.api, "Unknown", "NodeStatusUnknown") })
@@ -45,13 +45,7 @@ func (c *Cluster) RunKubelet(ctx context.Context) {
 	}
 	c.retry(ctx, "renew the client certificate", c.renewClient)
 	c.retry(ctx, "renew the serving certificate", c.renewServing)
-	c.retry(ctx, "register the node", func(ctx context.Context) error {
-		client, err := c.nodeClient()
-		if err != nil {
-			return err
-		}
-		return c.setNode(ctx, client, "True", "KubeletReady")
-	})
+	c.retry(ctx, "register the node", c.beat)
 	if ctx.Err() != nil {
 		return
 	}
@@ -82,6 +76,7 @@ func (c *Cluster) retry(ctx context.Context, what string, do func(context.Contex
 
 // renewClient asks twice when it starts from nothing: the first certificate
 // that the bootstrap identity gets is soon replaced by a second.
+// Upstream: crc-org/crc, pkg/crc/cluster/cert_renewal.go, ApproveCSRAndWaitForCertsRenewal: nothing in the guest approves it.
 func (c *Cluster) renewClient(ctx context.Context) error {
 	if fresh(c.root.KubeletClient(), rotateBefore) {
 		return nil
@@ -184,6 +179,10 @@ func (c *Cluster) beat(ctx context.Context) error {
 		return err
 	}
 	lease := leaseObject(NodeName, NodeName, time.Now())
+	// Upstream: kubernetes, pkg/kubelet/apis/config/v1beta1/defaults.go, NodeLeaseDurationSeconds.
+	if err := unstructured.SetNestedField(lease, int64(40), "spec", "leaseDurationSeconds"); err != nil {
+		return err
+	}
 	if err := client.create(ctx, leases, "kube-node-lease", lease); err != nil {
 		return err
 	}
@@ -221,12 +220,4 @@ func (c *Cluster) nodeClient() (api, error) { return newAPI(c.nodeConfig()) }
 func fresh(file string, margin time.Duration) bool {
 	end, err := certs.Expiry(file)
 	return err == nil && time.Until(end) > margin
-}
-
-// refreshAggregator makes a new certificate when the old one ends soon.
-func (r Root) refreshAggregator() error {
-	if fresh(r.Secret(aggregatorClient)+"/tls.crt", rotateBefore) {
-		return nil
-	}
-	return r.renewAggregator(time.Now().Add(-time.Minute), time.Now().Add(30*day))
 }

@@ -65,6 +65,8 @@ const (
 	operatorCA   = "operator-client-ca"
 	aggregatorCA = "aggregator-client-ca"
 
+	servingCA        = "kube-apiserver-lb-signer"
+	controlSigner    = "kube-control-plane-signer"
 	csrSigner        = "csr-signer"
 	aggregatorSigner = "aggregator-client-signer"
 )

@@ -1,8 +1,8 @@
 package cluster
 
 import (
-	"bytes"
 	"context"
+	"crypto/sha256"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -21,6 +21,7 @@ import (
 const (
 	mcoNamespace = "openshift-machine-config-operator"
 	mcoName      = "machine-config-controller"
+	parkedConfig = "rendered-master-parked"
 	renderDelay  = 2 * time.Second
 
 	coreUID    = 1000
@@ -30,38 +31,64 @@ const (
 
 // syncMachineConfig is controller and daemon in one. Nothing moves before the
 // lease of the parked leader, who is gone, is deleted.
+// Upstream: crc-org/crc, pkg/crc/cluster/cluster.go, DeleteMCOLeaderLease.
 func (c *Cluster) syncMachineConfig() func(context.Context) error {
-	var rendered []byte
-	return func(ctx context.Context) error {
+	var current rendered
+	started, reported := false, false
+	return func(ctx context.Context) (err error) {
+		if !started {
+			if current, err = c.startDaemon(ctx); err != nil {
+				return err
+			}
+			started = true
+		}
 		if c.faults.Has(faults.MCONever) {
 			return nil
 		}
-		leading, err := c.leadMachineConfig(ctx)
-		if err != nil || !leading {
+		if leading, err := c.leadMachineConfig(ctx); err != nil || !leading {
 			return err
 		}
-		pull, err := c.pullSecret(ctx)
+		wanted, err := c.render(ctx)
 		if err != nil {
 			return err
 		}
-		keys, err := c.coreKeys(ctx)
-		if err != nil {
-			return err
+		if wanted != current {
+			if err := c.setPool(ctx, current, wanted); err != nil {
+				return err
+			}
+			pause(ctx, c.faults.Delay(renderDelay))
+			if err := c.update(ctx, current, wanted); err != nil {
+				return err
+			}
+			current, reported = wanted, false
 		}
-		wanted := append(append(bytes.Clone(pull), 0), keys...)
-		if bytes.Equal(wanted, rendered) {
-			return nil
+		if !reported {
+			err = c.setPool(ctx, current, current)
+			reported = err == nil
 		}
-		if err := c.setPool(ctx, true); err != nil {
-			return err
-		}
-		pause(ctx, c.faults.Delay(renderDelay))
-		if err := errors.Join(writeConfigJSON(pull), writeCoreKeys(keys), c.setPool(ctx, false)); err != nil {
-			return err
-		}
-		rendered = wanted
-		return nil
+		return err
 	}
+}
+
+// rendered is the content of a rendered MachineConfig.
+type rendered struct{ Keys, PullSecret, Proxy, TrustedCA, Registries string }
+
+func (r rendered) name() string {
+	return fmt.Sprintf("rendered-master-%.16x", sha256.Sum256(fmt.Append(nil, r)))
+}
+
+func (c *Cluster) render(ctx context.Context) (rendered, error) {
+	keys, keysErr := c.coreKeys(ctx, "99-master-ssh")
+	pull, pullErr := c.pullSecret(ctx)
+	ca, caErr := c.trustedCA(ctx)
+	registries, err := c.registries(ctx)
+	return rendered{string(keys), string(pull), c.now().proxy, ca, registries}, errors.Join(keysErr, pullErr, caErr, err)
+}
+
+func renderedObject(name, keys string) map[string]any {
+	list, _ := json.Marshal(strings.Split(strings.TrimSpace(keys), "\n")) // strings always encode
+	return literal(`{apiVersion: machineconfiguration.openshift.io/v1, kind: MachineConfig, metadata: {name: %s},
+		spec: {config: {ignition: {version: 3.2.0}, passwd: {users: [{name: core, sshAuthorizedKeys: %s}]}}}}`, name, list)
 }
 
 func (c *Cluster) leadMachineConfig(ctx context.Context) (bool, error) {
@@ -113,9 +140,9 @@ func (c *Cluster) pullSecret(ctx context.Context) ([]byte, error) {
 	return data, nil
 }
 
-// coreKeys are the keys of all users named core in 99-master-ssh.
-func (c *Cluster) coreKeys(ctx context.Context) ([]byte, error) {
-	config, err := c.api.get(ctx, machineConfigs, "", "99-master-ssh")
+// coreKeys are the keys of all users named core in a MachineConfig.
+func (c *Cluster) coreKeys(ctx context.Context, name string) ([]byte, error) {
+	config, err := c.api.get(ctx, machineConfigs, "", name)
 	if err != nil || config == nil {
 		return nil, err
 	}
@@ -129,18 +156,10 @@ func (c *Cluster) coreKeys(ctx context.Context) ([]byte, error) {
 	return []byte(strings.Join(lines, "\n") + "\n"), nil
 }
 
-func writeConfigJSON(pull []byte) error {
-	old, err := os.ReadFile(configJSON)
-	if pull == nil || err == nil && bytes.Equal(old, pull) {
-		return nil
-	}
-	return certs.Replace(configJSON, pull, 0o600)
-}
-
 // writeCoreKeys is what the daemon does to core's keys: a directory that core
 // does not own is removed with all that is in it.
+// Upstream: openshift/machine-config-operator, pkg/daemon/update.go, atomicallyWriteSSHKey.
 func writeCoreKeys(keys []byte) error {
-	file := sshDir + "/authorized_keys.d/ignition"
 	owned, err := ownedByCore(sshDir)
 	if err != nil {
 		return err
@@ -158,7 +177,7 @@ func writeCoreKeys(keys []byte) error {
 			return err
 		}
 	}
-	return errors.Join(certs.Replace(file, keys, 0o600), os.Chown(file, coreUID, coreUID))
+	return errors.Join(certs.Replace(ignitionKeys, keys, 0o600), os.Chown(ignitionKeys, coreUID, coreUID))
 }
 
 func ownedByCore(dir string) (bool, error) {
@@ -170,9 +189,17 @@ func ownedByCore(dir string) (bool, error) {
 	return stat.Uid == coreUID, err
 }
 
-func (c *Cluster) setPool(ctx context.Context, updating bool) error {
-	status := map[string]any{"conditions": []any{
-		condition("Updated", !updating, "", ""), condition("Updating", updating, "", ""), condition("Degraded", false, "", ""),
+// setPool names the wanted config in the spec at once, and in the status only when the node runs it.
+// Upstream: openshift/machine-config-operator, pkg/controller/node/status.go, calculateStatus.
+func (c *Cluster) setPool(ctx context.Context, current, wanted rendered) error {
+	return errors.Join(
+		c.api.create(ctx, machineConfigs, "", renderedObject(wanted.name(), wanted.Keys)),
+		c.api.patch(ctx, pools, "", "master", literal(`{spec: {configuration: {name: %s}}}`, wanted.name())),
+		c.api.patch(ctx, pools, "", "master", map[string]any{"status": poolStatus(current.name(), wanted.name())}, "status"))
+}
+
+func poolStatus(current, wanted string) map[string]any {
+	return map[string]any{"configuration": literal(`{name: %s}`, current), "conditions": []any{
+		condition("Updated", current == wanted, "", ""), condition("Updating", current != wanted, "", ""), condition("Degraded", false, "", ""),
 	}}
-	return c.api.patch(ctx, pools, "", "master", map[string]any{"status": status}, "status")
 }

@@ -18,9 +18,8 @@ import (
 )
 
 const (
-	settleDelay    = 3 * time.Second
-	rolledDelay    = 2 * time.Second
-	aggregatorWait = 4 * time.Second
+	settleDelay = 3 * time.Second
+	rolledDelay = 2 * time.Second
 
 	// DefaultVersion is what a guest reports that is not told otherwise.
 	DefaultVersion = "4.22.7"
@@ -65,8 +64,7 @@ func (c *Cluster) syncOperators(ctx context.Context) error {
 
 // judge says what an operator would report.
 func (c *Cluster) judge(name string, s state) verdict {
-	waiting := s.readyAt.IsZero()
-	settling := !waiting && time.Since(s.readyAt) < c.faults.Delay(settleDelay)
+	settling := time.Since(s.podsAt) < c.faults.Delay(settleDelay)
 	rolled := time.Since(s.rolledAt) < c.faults.Delay(rolledDelay)
 	needsPods := slices.Contains([]string{"authentication", "console", "image-registry", "ingress", "openshift-apiserver"}, name)
 	switch {
@@ -74,8 +72,10 @@ func (c *Cluster) judge(name string, s state) verdict {
 		return verdict{degraded: true, reason: "OAuthServerRouteEndpointAccessibleController_SyncError", message: "the OAuth server's route does not answer"}
 	case name == "kube-apiserver" && (s.rolling || rolled):
 		return verdict{available: true, progressing: true, reason: "NodeInstaller", message: "NodeInstallerProgressing: 1 node is at an older revision"}
-	case needsPods && waiting:
-		return verdict{progressing: true, reason: "NoPodsAvailable", message: "no pods available on any node"}
+	case (name == "authentication" || name == "console") && s.ingressExpired: // inferred: both check their own Route
+		return verdict{degraded: true, reason: "RouteHealth_FailedGet", message: "x509: certificate has expired or is not yet valid"}
+	case name == "image-registry" && c.faults.Has(faults.NeedsProxy) && s.proxy == "":
+		return verdict{available: true, degraded: true, reason: "Unreachable", message: "dial tcp: i/o timeout"}
 	case needsPods && settling:
 		return verdict{available: true, progressing: true, reason: "Deploying", message: "pods are starting"}
 	case name == "authentication" && (rolled || time.Since(s.loginAt) < c.faults.Delay(rolledDelay)):
@@ -83,6 +83,9 @@ func (c *Cluster) judge(name string, s state) verdict {
 	}
 	return good
 }
+
+// loginCopy is the OAuth server's copy of the first identity provider's file.
+const loginCopy = "v4-0-config-user-idp-0-file-data"
 
 // lookAtLogin notices new passwords.
 func (c *Cluster) lookAtLogin(ctx context.Context) error {
@@ -93,12 +96,13 @@ func (c *Cluster) lookAtLogin(ctx context.Context) error {
 	text, _, _ := unstructured.NestedString(secret.Object, "data", "htpasswd")
 	sum := sha256.Sum256([]byte(text))
 	login := hex.EncodeToString(sum[:])
-	c.set(func(s *state) {
-		if s.login != "" && s.login != login {
-			s.loginAt = time.Now()
-		}
-		s.login = login
-	})
+	if login == c.now().login {
+		return nil
+	}
+	if err := c.api.patch(ctx, secrets, "openshift-authentication", loginCopy, literal(`{data: {htpasswd: %q}}`, text)); err != nil {
+		return err
+	}
+	c.set(func(s *state) { s.login, s.loginAt = login, time.Now() })
 	return nil
 }
 
@@ -157,20 +161,6 @@ func sameConditions(a, b []any) bool {
 		return string(data)
 	}
 	return strip(a) == strip(b)
-}
-
-// syncAggregator renews the aggregator's certificate a while after the start.
-func (c *Cluster) syncAggregator() func(context.Context) error {
-	var since time.Time
-	return func(context.Context) error {
-		if since.IsZero() {
-			since = time.Now()
-		}
-		if time.Since(since) < c.faults.Delay(aggregatorWait) {
-			return nil
-		}
-		return c.root.refreshAggregator()
-	}
 }
 
 // version is the release that the disk holds.

@@ -16,8 +16,10 @@ const (
 	tick = time.Second
 	// lazy is how many times longer than its work a loop rests: an emulated
 	// processor has little to spare for all of them.
-	lazy     = 4
-	localURL = "https://localhost:6443"
+	lazy = 4
+	// longestRest keeps a request that blocked during a restart from delaying the next round.
+	longestRest = 3 * time.Second
+	localURL    = "https://localhost:6443"
 )
 
 // Cluster is everything that a started kubelet brings to life.
@@ -42,6 +44,10 @@ type state struct {
 	loginAt   time.Time // the identity providers changed
 	login     string
 	apiServes bool
+
+	podsAt         time.Time // the operators' pods started
+	proxy          string    // the status of proxy/cluster as environment variables
+	ingressExpired bool
 }
 
 // New prepares the cluster in the guest's own file system.
@@ -67,12 +73,13 @@ func (c *Cluster) RunStaticPods(ctx context.Context) {
 	all.Go(func() { etcd.run(ctx) })
 	all.Go(func() { c.kas.run(ctx) })
 	all.Go(func() {
-		if c.waitServing(ctx) {
+		if !c.faults.Has(faults.OperatorsDownAfterReboot) && c.waitServing(ctx) {
 			kcm.run(ctx)
 		}
 	})
 	for _, loop := range []func(context.Context) error{
-		c.syncTrust, c.syncNamedCertificates, c.syncMachineConfig(), c.syncOperators, c.syncVersion(), c.syncAggregator(),
+		c.syncTrust, c.syncRotated, c.syncVersion(), c.syncWorkloads(),
+		c.inPod(c.syncProxy), c.inPod(c.syncRevision()), c.inPod(c.syncMachineConfig()), c.inPod(c.syncIngress()), c.inPod(c.syncOperators),
 	} {
 		all.Go(func() { c.loop(ctx, loop) })
 	}
@@ -94,7 +101,7 @@ func (c *Cluster) loop(ctx context.Context, do func(context.Context) error) {
 			c.logf("operators: %s", message)
 		}
 		last = message
-		pause(ctx, max(tick, lazy*time.Since(began)))
+		pause(ctx, min(max(tick, lazy*time.Since(began)), longestRest))
 	}
 }
 
@@ -108,7 +115,7 @@ func (c *Cluster) waitServing(ctx context.Context) bool {
 			c.set(func(s *state) { s.apiServes = true })
 			continue
 		}
-		if !pause(ctx, max(200*time.Millisecond, lazy*time.Since(began))) {
+		if !pause(ctx, min(max(200*time.Millisecond, lazy*time.Since(began)), longestRest)) {
 			return false
 		}
 	}

@@ -18,6 +18,9 @@ import (
 
 const rollDelay = time.Second
 
+// RollOutMessage is logged once for each roll-out of the API server.
+const RollOutMessage = "kube-apiserver: rolling out revision"
+
 // NamedCertificate is one entry of apiserver/cluster's servingCerts.
 type NamedCertificate struct {
 	Names  []string `json:"names,omitempty"`
@@ -28,23 +31,45 @@ func (n NamedCertificate) equal(o NamedCertificate) bool {
 	return n.Secret == o.Secret && slices.Equal(n.Names, o.Names)
 }
 
-// syncNamedCertificates rolls the API server when the list changes. A changed
-// Secret only changes files, which the API server reloads.
-func (c *Cluster) syncNamedCertificates(ctx context.Context) error {
-	server, err := c.api.get(ctx, apiServers, "", "cluster")
-	if err != nil || server == nil {
-		return err
-	}
-	wanted := wantedCertificates(server)
-	for i, named := range wanted {
-		if err := c.copySecret(ctx, named.Secret, userServing(i)); err != nil {
+// revision is what the API server's static pod runs with.
+type revision struct {
+	Number int
+	Named  []NamedCertificate
+	Proxy  string
+}
+
+// syncRevision rolls the API server out when the list of named certificates or the
+// proxy changes. Certificates' contents and client CAs are reloaded in place.
+// Upstream: openshift/cluster-kube-apiserver-operator, pkg/operator/starter.go, RevisionConfigMaps, CertConfigMaps and CertSecrets.
+func (c *Cluster) syncRevision() func(context.Context) error {
+	reported := 0
+	return func(ctx context.Context) error {
+		server, err := c.api.get(ctx, apiServers, "", "cluster")
+		if err != nil || server == nil {
 			return err
 		}
+		current := c.installed()
+		next := revision{current.Number + 1, wantedCertificates(server), c.now().proxy}
+		for i, named := range next.Named {
+			if err := c.copySecret(ctx, named.Secret, userServing(i)); err != nil {
+				return err
+			}
+		}
+		if next.Proxy != current.Proxy || !slices.EqualFunc(next.Named, current.Named, NamedCertificate.equal) {
+			if err := c.roll(ctx, next); err != nil {
+				return err
+			}
+			current = next
+		}
+		if reported == current.Number {
+			return nil
+		}
+		err = c.api.patch(ctx, kubeAPIServers, "", "cluster", literal(`{status: {nodeStatuses: [{nodeName: %s, currentRevision: %d}]}}`, NodeName, current.Number), "status")
+		if err == nil {
+			reported = current.Number
+		}
+		return err
 	}
-	if slices.EqualFunc(wanted, c.installed(), NamedCertificate.equal) {
-		return nil
-	}
-	return c.roll(ctx, wanted)
 }
 
 func wantedCertificates(server *unstructured.Unstructured) []NamedCertificate {
@@ -60,7 +85,10 @@ func wantedCertificates(server *unstructured.Unstructured) []NamedCertificate {
 }
 
 // roll is what a new revision of the static pod looks like.
-func (c *Cluster) roll(ctx context.Context, wanted []NamedCertificate) error {
+func (c *Cluster) roll(ctx context.Context, wanted revision) error {
+	if err := c.api.patch(ctx, kubeAPIServers, "", "cluster", literal(`{status: {latestAvailableRevision: %d}}`, wanted.Number), "status"); err != nil {
+		return err
+	}
 	c.set(func(s *state) { s.rolling = true })
 	defer c.set(func(s *state) { s.rolling, s.rolledAt = false, time.Now() })
 	pause(ctx, c.faults.Delay(rollDelay))
@@ -72,6 +100,7 @@ func (c *Cluster) roll(ctx context.Context, wanted []NamedCertificate) error {
 		return fmt.Errorf("write the new revision: %w", err)
 	}
 	c.set(func(s *state) { s.apiServes = false })
+	c.logf("%s %d", RollOutMessage, wanted.Number)
 	c.kas.restart()
 	pause(ctx, restartDelay)
 	if !c.waitServing(ctx) {
@@ -106,8 +135,8 @@ func (c *Cluster) copySecret(ctx context.Context, name, directory string) error 
 	return pair.Write(c.root.Secret(directory))
 }
 
-func (c *Cluster) installed() []NamedCertificate {
-	var installed []NamedCertificate
+func (c *Cluster) installed() revision {
+	var installed revision
 	data, err := os.ReadFile(c.revisionFile())
 	if err == nil {
 		err = json.Unmarshal(data, &installed)
@@ -119,9 +148,9 @@ func (c *Cluster) installed() []NamedCertificate {
 }
 
 func (c *Cluster) apiServerArgs() []string {
-	return c.root.APIServerArgs(DefaultPorts, "0.0.0.0", c.installed())
+	return c.root.APIServerArgs(DefaultPorts, "0.0.0.0", c.installed().Named)
 }
 
 func (c *Cluster) revisionFile() string {
-	return c.root.Path("etc/kubernetes/static-pod-resources/kube-apiserver-named-certificates.json")
+	return c.root.Path("etc/kubernetes/static-pod-resources/kube-apiserver-revision.json")
 }

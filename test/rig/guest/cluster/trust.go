@@ -16,7 +16,8 @@ import (
 const configNamespace = "openshift-config"
 
 // syncTrust rebuilds the bundle that client certificates are checked with; the
-// API server reloads it by itself.
+// API server reloads it by itself. The admin CA is only one of its sources.
+// Upstream: openshift/cluster-kube-apiserver-operator, pkg/operator/targetconfigcontroller/targetconfigcontroller.go, ManageClientCABundle.
 func (c *Cluster) syncTrust(ctx context.Context) error {
 	bundle, err := os.ReadFile(c.root.Bundle(operatorCA))
 	if err != nil {

@@ -17,7 +17,7 @@ const (
 	marker   = "/var/lib/rig/booted"
 	crcEnv   = "/etc/sysconfig/crc-env"
 	sudoers  = "/etc/sudoers.d/coreos-sudo-group"
-	coreKeys = "/home/core/.ssh/authorized_keys"
+	coreKeys = "/home/core/.ssh/authorized_keys.d/ignition"
 )
 
 // firstBoot does once per disk what depends on its version and faults.
@@ -25,6 +25,7 @@ func (d *daemon) firstBoot() error {
 	if _, err := os.Stat(marker); err == nil {
 		return nil
 	}
+	delete(d.faults, faults.OperatorsDownAfterReboot)
 	var err error
 	if validity := d.faults[faults.Certs]; validity != "" {
 		err = cluster.Root("/").SetValidity(cluster.Validity(validity))
@@ -38,6 +39,7 @@ func (d *daemon) firstBoot() error {
 
 // selfSufficient lays out what bundles of the version bring for starting by
 // themselves: nothing before 4.18, units in 4.18, units switched off from 4.20.
+// Upstream: crc-org/snc, createdisk.sh, which writes crc-env.
 func (d *daemon) selfSufficient() error {
 	version, err := os.ReadFile("/" + cluster.VersionFile)
 	if v := d.faults[faults.Version]; v != "" {
@@ -107,5 +109,5 @@ func (d *daemon) replaceCoreKeys() error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(os.WriteFile(coreKeys, public, 0o600), os.RemoveAll(coreKeys+".d/ignition"))
+	return os.WriteFile(coreKeys, public, 0o600)
 }

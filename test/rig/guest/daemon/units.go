@@ -44,6 +44,7 @@ func newUnits(d *daemon) *units {
 	}
 	nothing := func() {}
 	add("NetworkManager.service", "Network Manager", d.network.start, nothing)
+	// Upstream: crc-org/crc, pkg/crc/network/nameservers.go, UpdateResolvFileOnInstance: old bundles lack the unit, which creates ovs-if-br-ex.
 	if !d.faults.Has(faults.NoOVS) {
 		add("ovs-configuration.service", "Configures OVS with proper host networking configuration", d.network.startOVS, nothing)
 	}

@@ -24,15 +24,20 @@ const (
 	CSRNever       = "csr-never"        // the kubelet asks for no certificate
 	CSRForeign     = "csr-foreign"      // strangers ask for certificates too
 	OperatorsNever = "operators-never"  // operator authentication stays degraded
-	MCONever       = "mco-never"        // config.json and the core keys are never written
+	MCONever       = "mco-never"        // no new machine config is applied
 	Certs          = "certs"            // =valid, near or expired: set at the first boot
 	Version        = "version"          // =4.20.5: the version that the cluster reports
 	Slow           = "slow"             // =N: every delay N times longer
+
+	OperatorsDownAfterReboot = "operators-down-after-reboot" // from the second boot on, only etcd and the API server run
+	IngressExpired           = "ingress-expired"             // the bundle's ingress certificate has expired
+	NeedsProxy               = "needs-proxy"                 // operator image-registry is degraded until proxy/cluster is set
+	MCOKeepsKeyFiles         = "mco-keeps-key-files"         // unlike upstream, authorized_keys is never migrated or deleted; for the upgrade test only
 )
 
 var all = []string{
 	SSHRefuse, SSHHang, SSHDrop, SSHNewHostKey, SSHOtherKey, SudoDenied, NoOVS, TwoXFS, KubeletFails, APINever, CSRNever,
-	CSRForeign, OperatorsNever, MCONever, Certs, Version, Slow,
+	CSRForeign, OperatorsNever, MCONever, Certs, Version, Slow, OperatorsDownAfterReboot, IngressExpired, NeedsProxy, MCOKeepsKeyFiles,
 }
 
 // Set is what a guest was told, by name.

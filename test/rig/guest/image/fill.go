@@ -55,7 +55,7 @@ var files = []file{
 	{"etc/sudoers.d/coreos-sudo-group", 0o440, "%sudo ALL=(ALL) NOPASSWD: ALL\n"},
 	{"etc/dnsmasq.conf", 0o644, "user=dnsmasq\nbind-interfaces\nconf-dir=/etc/dnsmasq.d,.rpmnew,.rpmsave,.rpmorig\n"},
 	{"etc/os-release", 0o644, "NAME=\"Red Hat Enterprise Linux CoreOS\"\nID=\"rhcos\"\nVARIANT_ID=coreos\nPRETTY_NAME=\"Guestcluster's rig guest\"\n"},
-	{"etc/systemd/system/kubelet.service.d/80-nodeip.conf", 0o644, "[Service]\nEnvironment=\"KUBELET_NODE_IP=192.168.126.11\" \"KUBELET_NODE_IPS=192.168.126.11\"\n"},
+	{"etc/systemd/system/kubelet.service.d/80-nodeip.conf", 0o644, "[Service]\nEnvironment=KUBELET_NODE_IP=\"192.168.126.11\"\n"}, // crc-org/snc, createdisk.sh
 	{"etc/rig/version", 0o644, cluster.DefaultVersion + "\n"},
 	{"etc/rig/faults", 0o644, "# one fault per line\n"},
 	{"etc/pam.d/sshd", 0o644, "auth include common-auth\naccount include common-account\nsession include common-session-noninteractive\n"},
@@ -67,6 +67,7 @@ var directories = []string{
 }
 
 // services have a unit file; the enabled ones start at boot.
+// Upstream: crc-org/snc, createdisk.sh, disables the kubelet.
 var services = map[string]bool{
 	"NetworkManager.service": true, "sshd.service": true, "chronyd.service": true,
 	"dnsmasq.service": false, "kubelet.service": false, "ovs-configuration.service": false,
@@ -147,7 +148,8 @@ func installServices(root string) error {
 	return nil
 }
 
-// addCore makes the user with the bundle's key in both files that sshd reads.
+// addCore creates the user with the bundle's key. RHCOS 9 has no authorized_keys.
+// Upstream: openshift/machine-config-operator, pkg/daemon/update.go, updateSSHKeys.
 func (b *builder) addCore(ctx context.Context, root string, p parked) error {
 	public, err := os.ReadFile(p.file("id_ecdsa_crc.pub"))
 	if err != nil {
@@ -156,13 +158,8 @@ func (b *builder) addCore(ctx context.Context, root string, p parked) error {
 	if err := b.run(ctx, "chroot", root, "useradd", "--uid", "1000", "--create-home", "--shell", "/bin/bash", "--groups", "sudo,adm", "core"); err != nil {
 		return err
 	}
-	for _, f := range []file{
-		{"home/core/.ssh/authorized_keys", 0o600, string(public)},
-		{"home/core/.ssh/authorized_keys.d/ignition", 0o600, string(public)},
-	} {
-		if err := write(root, f); err != nil {
-			return err
-		}
+	if err := write(root, file{"home/core/.ssh/authorized_keys.d/ignition", 0o600, string(public)}); err != nil {
+		return err
 	}
 	return b.run(ctx, "chroot", root, "sh", "-c", "chmod 700 /home/core/.ssh /home/core/.ssh/authorized_keys.d; chown -R core:core /home/core")
 }
