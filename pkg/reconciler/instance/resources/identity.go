@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 )
 
@@ -24,26 +25,33 @@ const (
 
 // newIdentity makes all keys and certificates of an instance. The private keys
 // of both CAs are thrown away: nothing else is ever signed by them.
-func newIdentity(hosts []string, addresses []net.IP, now time.Time) (map[string][]byte, error) {
+func newIdentity(hosts []string, addresses []net.IP, in Inputs, now time.Time) (map[string][]byte, error) {
 	data := map[string][]byte{}
 	if err := addSSH(data); err != nil {
 		return nil, fmt.Errorf("make SSH key pair: %w", err)
 	}
 	admin := leaf(now, pkix.Name{CommonName: "system:admin", Organization: []string{"system:masters"}}, x509.ExtKeyUsageClientAuth)
-	ca, cert, key, err := issue("guestcluster-admin", admin, now)
-	if err != nil {
+	if err := issue(data, "guestcluster-admin", guestcluster.AdminCAKey, now, keyPair{admin, guestcluster.AdminCertKey, guestcluster.AdminKeyKey}); err != nil {
 		return nil, fmt.Errorf("make admin certificate: %w", err)
 	}
-	data[guestcluster.AdminCAKey], data[guestcluster.AdminCertKey], data[guestcluster.AdminKeyKey] = ca, cert, key
 	serving := leaf(now, pkix.Name{CommonName: "guestcluster-api"}, x509.ExtKeyUsageServerAuth)
 	serving.DNSNames, serving.IPAddresses = hosts, addresses
-	ca, cert, key, err = issue("guestcluster-serving", serving, now)
-	if err != nil {
+	servers := []keyPair{{serving, guestcluster.ServingCertKey, guestcluster.ServingKeyKey}}
+	if guest, ok := in.(router); ok {
+		ingress := leaf(now, pkix.Name{CommonName: "guestcluster-ingress"}, x509.ExtKeyUsageServerAuth)
+		ingress.DNSNames = []string{"*." + guest.ingressDomain()}
+		servers = append(servers, keyPair{ingress, topology.IngressCertKey, topology.IngressKeyKey})
+	}
+	if err := issue(data, "guestcluster-serving", guestcluster.ServingCAKey, now, servers...); err != nil {
 		return nil, fmt.Errorf("make serving certificate: %w", err)
 	}
-	data[guestcluster.ServingCAKey], data[guestcluster.ServingCertKey], data[guestcluster.ServingKeyKey] = ca, cert, key
 	return data, nil
 }
+
+// router is implemented by the Inputs of a guest that needs a wildcard certificate.
+type router interface{ ingressDomain() string }
+
+func (*CRCInputs) ingressDomain() string { return topology.CRCAppsDomain }
 
 func addSSH(data map[string][]byte) error {
 	key, err := newKey()
@@ -71,31 +79,40 @@ func leaf(now time.Time, subject pkix.Name, usage x509.ExtKeyUsage) *x509.Certif
 	}
 }
 
-// issue signs template with a CA made for it alone; all results are PEM.
-func issue(caName string, template *x509.Certificate, now time.Time) (ca, cert, key []byte, err error) {
+// keyPair is a certificate to issue and the Secret keys to store it under.
+type keyPair struct {
+	template  *x509.Certificate
+	cert, key string
+}
+
+// issue signs the pairs with a CA created for them alone, and adds all to data as PEM.
+func issue(data map[string][]byte, caName, caEntry string, now time.Time, pairs ...keyPair) error {
 	caKey, err := newKey()
 	if err != nil {
-		return nil, nil, nil, err
-	}
-	leafKey, err := newKey()
-	if err != nil {
-		return nil, nil, nil, err
+		return err
 	}
 	root := &x509.Certificate{
 		Subject: pkix.Name{CommonName: caName}, NotBefore: now.Add(-clockSkew), NotAfter: now.Add(validity),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign,
 	}
-	if ca, err = sign(root, root, &caKey.PublicKey, caKey); err != nil {
-		return nil, nil, nil, err
+	if data[caEntry], err = sign(root, root, &caKey.PublicKey, caKey); err != nil {
+		return err
 	}
-	if cert, err = sign(template, root, &leafKey.PublicKey, caKey); err != nil {
-		return nil, nil, nil, err
+	for _, pair := range pairs {
+		key, err := newKey()
+		if err != nil {
+			return err
+		}
+		if data[pair.cert], err = sign(pair.template, root, &key.PublicKey, caKey); err != nil {
+			return err
+		}
+		der, err := x509.MarshalPKCS8PrivateKey(key)
+		if err != nil {
+			return err
+		}
+		data[pair.key] = pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der})
 	}
-	der, err := x509.MarshalPKCS8PrivateKey(leafKey)
-	if err != nil {
-		return nil, nil, nil, err
-	}
-	return ca, cert, pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}), nil
+	return nil
 }
 
 func sign(template, parent *x509.Certificate, public *ecdsa.PublicKey, signer *ecdsa.PrivateKey) ([]byte, error) {

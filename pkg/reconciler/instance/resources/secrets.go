@@ -23,7 +23,7 @@ func IdentitySecret(i *v1alpha1.ClusterInstance, host string, in Inputs, now tim
 	if !topology.Of(i.Spec.Type).ExternalHostOnly {
 		hosts, addresses = append(hosts, i.DerivedName()+"."+i.Namespace+".svc", "localhost"), []net.IP{net.IPv4(127, 0, 0, 1)}
 	}
-	data, err := newIdentity(hosts, addresses, now)
+	data, err := newIdentity(hosts, addresses, in, now)
 	if err == nil && in != nil {
 		err = in.add(data)
 	}
