@@ -81,6 +81,10 @@ bench-bundle: ## print what preparing a bundle costs, beside curl, sha256sum, ta
 	@hack/need.sh curl zstd qemu-img:qemu-utils
 	@set -o pipefail; SIZES="$(SIZES)" go test -run '^$$' -bench Bundle -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle | $(FIGURES)
 
+.PHONY: bench-fixup
+bench-fixup: ## print the time and API roll-outs of a crc guest's fix-up, beside the serial order; CASE=plain or egress selects one
+	@set -o pipefail; go test -run '^$$' -bench 'FixUp/$(CASE)' -benchtime 1x -timeout 60m ./pkg/steps/fixupguest | $(FIGURES)
+
 .PHONY: conformance
 conformance: rig-hosts rig-deploy ## Kubernetes' conformance tests on a leased host cluster; FOCUS=REGEXP selects some
 	@hack/need.sh curl dig:bind9-dnsutils nc.openbsd:netcat-openbsd

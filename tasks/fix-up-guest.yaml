@@ -10,8 +10,8 @@ metadata:
 spec:
   description: >-
     Makes a cluster of its own of a CRC disk that has booted: own SSH key,
-    names, kubelet, certificates, pull secret, users, serving certificate and
-    admin CA. Goes on where an earlier attempt was killed.
+    names, kubelet, certificates, pull secret, users, egress, ingress and serving
+    certificates and admin CA. Goes on where an earlier attempt was killed.
   params:
     - name: instance
       description: Name of the ClusterInstance.
@@ -32,19 +32,9 @@ spec:
       description: Why the step failed, if it did.
   volumes:
     - name: identity
+      # All keys: those for ingress and egress are not in every identity.
       secret:
         secretName: $(params.identity-secret)
-        items:
-          - {key: ssh-privatekey, path: ssh-privatekey}
-          - {key: boot-ssh-privatekey, path: boot-ssh-privatekey}
-          - {key: admin-ca.crt, path: admin-ca.crt}
-          - {key: admin.crt, path: admin.crt}
-          - {key: admin.key, path: admin.key}
-          - {key: serving-ca.crt, path: serving-ca.crt}
-          - {key: serving.crt, path: serving.crt}
-          - {key: serving.key, path: serving.key}
-          - {key: pull-secret.json, path: pull-secret.json}
-          - {key: kubeadmin-password, path: kubeadmin-password}
   steps:
     - name: fix-up-guest
       image: ko://opdev.io/guestcluster/cmd/steps

@@ -65,6 +65,7 @@ func TestAnExpiredDiskBecomesAClusterThatSurvivesAReboot(t *testing.T) {
 	w := newWorld(t, "certs=expired", "csr-foreign")
 	w.run(w.fixer(enough), 0, "")
 	t.Logf("phases:\n%s", w.seconds())
+	w.rolledOutOnce()
 	w.run(w.fixer(enough), 0, "")
 	link := w.link(guestcluster.SSHPrivateKeyKey)
 	w.in(link, "cat /etc/resolv.conf", "nameserver 10.0.2.2\nnameserver 10.0.2.1\n")
@@ -148,7 +149,7 @@ func TestGuestsThatDoNotBecomeAClusterSayWhy(t *testing.T) {
 	for _, row := range []struct{ fault, phase, text, file, holds string }{
 		{"api-never", "wait for the guest API", "Connection refused", "clusteroperators.txt", "not gathered"},
 		{"csr-never", "renew the certificates", "no certificate request of the kubelet", "certificaterequests.txt", ""},
-		{"mco-never", "wait for the node's pull secret", "stale leader lease", "clusteroperators.txt", "machine-config Available=True"},
+		{"mco-never", "wait for the node's pull secret", "stale leader lease", "machineconfigpools.txt", "master Updated=True"},
 		{"operators-never", "wait for the operators", "authentication (not Available)", "clusteroperators.txt", "authentication Degraded=True"},
 	} {
 		switch row.fault {

@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"opdev.io/guestcluster/pkg/steps/guest"
+	"opdev.io/guestcluster/pkg/steps/step"
 )
 
 const (
@@ -30,24 +31,27 @@ func (a *approvals) text() string {
 	return "no certificate request of the kubelet came that could be approved"
 }
 
+// writePolls is how many polls the approver skips at most for the writes. A
+// node with expired certificates runs no operators, which then see all changes
+// at once. The limit is for a write that needs a webhook on that node.
+const writePolls = 60
+
+func (f *fixup) admitNode(ctx context.Context) error {
+	f.startApprover(ctx, 0)
+	return nil
+}
+
 // startApprover approves in the background until the step ends: a second
 // request may come after the first, and the serving one after the client's.
-func (f *fixup) startApprover(ctx context.Context) {
+func (f *fixup) startApprover(ctx context.Context, delay time.Duration) {
 	f.stop()
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx)) // it outlives the phase
 	ended := make(chan struct{})
 	f.stop = func() { cancel(); <-ended }
 	go func() {
 		defer close(ended)
-		ticker := time.NewTicker(f.Poll)
-		defer ticker.Stop()
-		for {
+		for ; step.Pause(ctx, delay); delay = f.Poll {
 			f.approvePending(ctx)
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticker.C:
-			}
 		}
 	}()
 }

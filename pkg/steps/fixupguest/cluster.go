@@ -2,8 +2,11 @@ package fixupguest
 
 import (
 	"context"
+	"crypto/x509"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -36,7 +39,16 @@ func (f *fixup) within(ctx context.Context, do func(*guest.API) error) error {
 }
 
 func (f *fixup) waitForAPI(ctx context.Context) error {
-	return f.within(ctx, func(api *guest.API) error { return api.Get(ctx, "/api/v1/nodes?limit=1", &struct{}{}) })
+	_, err := get[struct{}](ctx, f, "/api/v1/nodes?limit=1")
+	var invalid x509.CertificateInvalidError
+	if errors.As(err, &invalid) && f.Now().After(invalid.Cert.NotAfter) {
+		return fmt.Errorf("the API's certificate expired on %s and the guest has not renewed it (bundles 4.19.0 to 4.19.13 never do: use a newer one)",
+			invalid.Cert.NotAfter.UTC().Format(time.DateOnly))
+	}
+	if err == nil {
+		f.startApprover(ctx, writePolls*f.Poll)
+	}
+	return err
 }
 
 // named is what is common to all objects.

@@ -14,11 +14,17 @@ import (
 // margin is how long a certificate must still live to count as fresh.
 const margin = 5 * time.Minute
 
+const staticPods = "/etc/kubernetes/static-pod-resources/"
+
 // dated are the certificates that expire while a bundle lies on a shelf.
 var dated = []struct{ name, file string }{
 	{"the kubelet's client certificate", "/var/lib/kubelet/pki/kubelet-client-current.pem"},
 	{"the kubelet's serving certificate", "/var/lib/kubelet/pki/kubelet-server-current.pem"},
-	{"the aggregator's client certificate", "/etc/kubernetes/static-pod-resources/kube-apiserver-certs/secrets/aggregator-client/tls.crt"},
+	{"the aggregator's client certificate", staticPods + "kube-apiserver-certs/secrets/aggregator-client/tls.crt"},
+	{"the API's external serving certificate", staticPods + "kube-apiserver-certs/secrets/external-loadbalancer-serving-certkey/tls.crt"},
+	{"the API's internal serving certificate", staticPods + "kube-apiserver-certs/secrets/internal-loadbalancer-serving-certkey/tls.crt"},
+	{"the scheduler's client certificate", staticPods + "kube-scheduler-certs/secrets/kube-scheduler-client-cert-key/tls.crt"},
+	{"the controller manager's client certificate", staticPods + "kube-controller-manager-certs/secrets/kube-controller-manager-client-cert-key/tls.crt"},
 }
 
 // readDates tells people what has to be renewed.
@@ -39,6 +45,9 @@ func (f *fixup) waitForDates(ctx context.Context) error {
 	stale, err := f.stale(ctx)
 	if err != nil {
 		return err
+	}
+	if len(stale) > 2 { // keeps the hint within the size of a condition's message
+		stale = append(stale[:2], fmt.Sprintf("and %d more", len(stale)-2))
 	}
 	if len(stale) > 0 {
 		return fmt.Errorf("%s; %s", strings.Join(stale, ", "), f.approved.text())

@@ -47,14 +47,18 @@ func Command() step.Command {
 		Name:  "fix-up-guest",
 		Short: "make a booted CRC disk a cluster of its own, over SSH",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
-			f := &Fixer{
-				Progress: progress, Dial: (&net.Dialer{Timeout: 10 * time.Second}).DialContext, Now: time.Now,
-				Pause: wait.Backoff{Duration: time.Second, Factor: 1.5, Jitter: 0.1, Steps: 6, Cap: 5 * time.Second},
-				Poll:  5 * time.Second, Settle: 15 * time.Second, HashCost: bcrypt.DefaultCost,
-			}
+			f := newFixer(progress)
 			f.Bind(flags)
 			return kube.Connected(f, f.connect)
 		},
+	}
+}
+
+func newFixer(progress io.Writer) *Fixer {
+	return &Fixer{
+		Progress: progress, Dial: (&net.Dialer{Timeout: 10 * time.Second}).DialContext, Now: time.Now,
+		Pause: wait.Backoff{Duration: time.Second, Factor: 1.5, Jitter: 0.1, Steps: 6, Cap: 2 * time.Second},
+		Poll:  time.Second, Settle: 5 * time.Second, HashCost: bcrypt.DefaultCost,
 	}
 }
 
@@ -67,7 +71,9 @@ func (f *Fixer) connect(config *rest.Config) (err error) {
 }
 
 // Run goes through all phases.
-func (f *Fixer) Run(ctx context.Context) error {
+func (f *Fixer) Run(ctx context.Context) error { return f.run(ctx, phases) }
+
+func (f *Fixer) run(ctx context.Context, phases []phase) error {
 	if err := f.validate(); err != nil {
 		return err
 	}
@@ -101,6 +107,7 @@ type fixup struct {
 	approved approvals
 	alive    int    // how often the bundle's key was found alive after a swap
 	said     string // the last trouble of the operators
+	reboots  bool   // a change was written that reboots the node
 }
 
 func (f *Fixer) fixup(id *identity) *fixup {
@@ -130,7 +137,14 @@ func (f *fixup) perform(ctx context.Context, p phase) error {
 	fmt.Fprintf(f.out, "%s: begins\n", p.name)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := step.Retry(ctx, f.Pause, f.out, func(ctx context.Context) error { return p.run(f, ctx) })
+	err := step.Retry(ctx, f.Pause, f.out, func(ctx context.Context) error {
+		err := p.run(f, ctx)
+		if err != nil && f.reboots {
+			// dnsmasq fails if it starts before its address exists, and the kubelet needs it.
+			_ = f.configureDNSMasq(ctx) // err says what the phase waits for
+		}
+		return err
+	})
 	took := f.Now().Sub(began).Seconds()
 	if err == nil {
 		fmt.Fprintf(f.out, "%s: done in %.1f s\n", p.name, took)

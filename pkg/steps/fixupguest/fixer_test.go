@@ -39,8 +39,8 @@ func (b *bench) converged() {
 	if g.Accepts(g.BootKey) || !g.Accepts([]byte(b.identity(guestcluster.SSHPrivateKeyKey))) {
 		b.Error("the SSH keys are not swapped")
 	}
-	if got := g.Files[authorizedKeys]; string(got.Content) != string(id.authorized) || got.Mode != "0600" || got.Owner != "core" {
-		b.Errorf("authorized_keys: %q, mode %s, owner %s", got.Content, got.Mode, got.Owner)
+	if got := g.Files[ignitionKeys]; string(got.Content) != string(id.authorized) || got.Mode != "0600" || got.Owner != "core" {
+		b.Errorf("the ignition file: %q, mode %s, owner %s", got.Content, got.Mode, got.Owner)
 	}
 	if got := g.Files[guest.Kubeconfig]; got.Mode != "0600" || got.Owner != "root" || !strings.Contains(string(got.Content), base64.StdEncoding.EncodeToString(id.adminCert)) {
 		b.Errorf("the guest's kubeconfig: mode %s, owner %s", got.Mode, got.Owner)

@@ -6,12 +6,16 @@ import (
 	"crypto/x509"
 	"encoding/json"
 	"encoding/pem"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"golang.org/x/crypto/ssh"
 
+	"opdev.io/guestcluster/internal/egress"
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/guest"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -31,6 +35,11 @@ type identity struct {
 	pullSecret                   []byte
 	auths                        map[string]json.RawMessage
 	kubeadmin                    string
+
+	servingCAPEM []byte
+	// ingressChain is nil in identities of earlier releases.
+	ingressChain, ingressKey []byte
+	egress                   egress.Config
 }
 
 // readIdentity reads the mounted Secret. Its errors name files, never contents.
@@ -52,7 +61,27 @@ func readIdentity(dir string) (*identity, error) {
 			return nil, err
 		}
 	}
-	return id, nil
+	var err error
+	if id.egress, err = egress.Load(dir); err != nil {
+		return nil, step.InfraError("read identity: %w", err)
+	}
+	return id, id.readIngress(dir)
+}
+
+func (id *identity) readIngress(dir string) error {
+	cert, certErr := os.ReadFile(filepath.Join(dir, topology.IngressCertKey))
+	if errors.Is(certErr, fs.ErrNotExist) {
+		return nil
+	}
+	key, keyErr := os.ReadFile(filepath.Join(dir, topology.IngressKeyKey))
+	if err := errors.Join(certErr, keyErr); err != nil {
+		return step.InfraError("read identity: %w", err)
+	}
+	if _, err := tls.X509KeyPair(cert, key); err != nil {
+		return step.InfraError("identity: %s and %s are no key pair", topology.IngressCertKey, topology.IngressKeyKey)
+	}
+	id.ingressChain, id.ingressKey = appendLine(cert, id.servingCAPEM), key
+	return nil
 }
 
 func (id *identity) parseKeys(files map[string][]byte) error {
@@ -83,7 +112,7 @@ func (id *identity) parseServing(files map[string][]byte) error {
 	if err != nil {
 		return step.InfraError("identity: %s and %s are no key pair", guestcluster.ServingCertKey, guestcluster.ServingKeyKey)
 	}
-	id.servingCA = x509.NewCertPool()
+	id.servingCA, id.servingCAPEM = x509.NewCertPool(), ca
 	if !id.servingCA.AppendCertsFromPEM(ca) {
 		return step.InfraError("identity: %s holds no certificate", guestcluster.ServingCAKey)
 	}

@@ -17,55 +17,49 @@ import (
 // .ssh that core does not own.
 const (
 	authorizedKeys = "/home/core/.ssh/authorized_keys"
-	ignitionKeys   = "/home/core/.ssh/authorized_keys.d/ignition"
+	keyFragments   = "/home/core/.ssh/authorized_keys.d"
+	ignitionKeys   = keyFragments + "/ignition"
 )
 
-// swapKeys replaces the public bundle's key, which anyone can have, by the
-// instance's: add, log in with it, then remove all others.
+// swapKeys leaves the instance's key as the only one, in the operator's file.
+// The machine config daemon deletes all other key files at an update, and
+// restores the bundle's key if it finds authorized_keys without its own file.
 func (f *fixup) swapKeys(ctx context.Context) error {
-	present, err := f.readKeys(ctx, authorizedKeys)
+	present, err := f.readKeys(ctx, ignitionKeys)
 	if err != nil {
 		return err
 	}
-	if !bytes.Equal(present, f.id.authorized) {
-		if err := f.replaceKeys(ctx, present); err != nil {
+	if err := f.authorize(ctx, present); err != nil {
+		return err
+	}
+	if !f.isOurs(present) {
+		if err := f.link.Write(ctx, guest.Core, ignitionKeys, 0o600, f.id.authorized); err != nil {
 			return err
 		}
 	}
-	if err := f.clearIgnition(ctx); err != nil {
+	_, err = f.link.Run(ctx, guest.Command{
+		Doing: "delete the other key files", Line: "rm -f " + authorizedKeys + " && find " + keyFragments + " -mindepth 1 ! -name ignition -delete",
+	})
+	if err != nil {
 		return err
 	}
-	if len(f.dialer.Keys) > 1 { // only before the approver dials too
-		f.dialer.Keys = []guest.Key{f.id.instanceKey}
-	}
-	f.link.Close() // what follows shows that the new key opens the guest
 	return f.proveBootKeyDead(ctx)
 }
 
-// replaceKeys never leaves the guest without a key that was seen to work.
-func (f *fixup) replaceKeys(ctx context.Context, present []byte) error {
+// authorize adds the instance's key and logs in with it, before any other is removed.
+func (f *fixup) authorize(ctx context.Context, present []byte) error {
 	if !slices.ContainsFunc(bytes.Split(present, []byte("\n")), f.isOurs) {
-		if err := f.link.Write(ctx, guest.Core, authorizedKeys, 0o600, appendLine(present, f.id.authorized)); err != nil {
+		if _, err := f.link.Run(ctx, guest.Command{Doing: "create " + keyFragments, Line: "mkdir -p -m 700 " + keyFragments}); err != nil {
+			return err
+		}
+		if err := f.link.Write(ctx, guest.Core, ignitionKeys, 0o600, appendLine(present, f.id.authorized)); err != nil {
 			return err
 		}
 	}
 	works, err := f.dialer.Accepts(ctx, f.id.instanceKey)
-	if err != nil {
-		return err
+	if err == nil && !works {
+		return fmt.Errorf("the guest does not accept the instance's key though %s has it", ignitionKeys)
 	}
-	if !works {
-		return fmt.Errorf("the guest does not accept the instance's key though %s has it", authorizedKeys)
-	}
-	return f.link.Write(ctx, guest.Core, authorizedKeys, 0o600, f.id.authorized)
-}
-
-// clearIgnition leaves the file alone when the operator wrote our key into it.
-func (f *fixup) clearIgnition(ctx context.Context) error {
-	present, err := f.readKeys(ctx, ignitionKeys)
-	if err != nil || len(present) == 0 || f.isOurs(present) {
-		return err
-	}
-	_, err = f.link.Run(ctx, guest.Command{Doing: "remove " + ignitionKeys, Line: "rm -f " + ignitionKeys})
 	return err
 }
 

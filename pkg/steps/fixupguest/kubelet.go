@@ -11,7 +11,7 @@ import (
 const kubeletTimeout = 3 * time.Minute
 
 // startKubelet also enables it: without that the cluster stays down after a
-// reboot of the guest. The approver runs from here to the end of the step.
+// reboot of the guest.
 func (f *fixup) startKubelet(ctx context.Context) error {
 	// The guest may refuse this one without harm.
 	if _, err := f.link.Try(ctx, guest.Command{Doing: "reload systemd", Line: "sudo -n systemctl daemon-reload", Timeout: time.Minute}); err != nil {
@@ -25,6 +25,5 @@ func (f *fixup) startKubelet(ctx context.Context) error {
 			return err
 		}
 	}
-	f.startApprover(ctx)
 	return nil
 }

@@ -78,7 +78,7 @@ func dnsmasqConfig(address, host, nodeIP string) []byte {
 	}, "\n") + "\n")
 }
 
-var nodeIPSetting = regexp.MustCompile(`KUBELET_NODE_IP=([0-9.]+)`)
+var nodeIPSetting = regexp.MustCompile(`KUBELET_NODE_IP="?([0-9.]+)`)
 
 // nodeIP reads what the bundle gave the kubelet; it is never rewritten.
 func (f *fixup) nodeIP(ctx context.Context) (string, error) {

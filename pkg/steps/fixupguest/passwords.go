@@ -1,12 +1,15 @@
 package fixupguest
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"slices"
 	"strings"
 
 	"golang.org/x/crypto/bcrypt"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"opdev.io/guestcluster/pkg/steps/guest"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -33,6 +36,23 @@ func (f *fixup) setPasswords(ctx context.Context) error {
 		}
 		return api.Patch(ctx, passwordSecret, seen.ObjectMeta, map[string]any{"data": map[string][]byte{passwordKey: []byte(wanted)}})
 	})
+}
+
+// waitForUsers waits until the OAuth server's copy of the password file is
+// current. A disk with other identity providers has no such copy.
+func (f *fixup) waitForUsers(ctx context.Context) error {
+	source, err := get[corev1.Secret](ctx, f, passwordSecret)
+	if err != nil {
+		return err
+	}
+	copied, err := get[corev1.Secret](ctx, f, "/api/v1/namespaces/openshift-authentication/secrets/v4-0-config-user-idp-0-file-data")
+	if apierrors.IsNotFound(err) {
+		return nil
+	}
+	if err == nil && !bytes.Equal(copied.Data[passwordKey], source.Data[passwordKey]) {
+		return errors.New("the authentication operator has not applied the new users")
+	}
+	return err
 }
 
 func withoutUser(file, user string) string {

@@ -22,8 +22,9 @@ const (
 	hintCluster = "see the operators in the gathered ConfigMap; give the VM more memory or cores if it is starved"
 )
 
-// phases stand in the order in which they may happen. The admin CA is the last
-// change of the cluster: with it the bundle's own kubeconfig dies.
+// phases prepare the node, write all changes, and only then wait, so the
+// operators work on all changes together and kube-apiserver rolls out once.
+// The admin CA is the last write: it revokes the bundle's kubeconfig.
 var phases = []phase{
 	{"wait for SSH", 10 * time.Minute, (*fixup).waitForSSH, hintSSH},
 	{"find the guest's address", 2 * time.Minute, (*fixup).findAddress, hintGuest},
@@ -37,17 +38,29 @@ var phases = []phase{
 	{"read certificate dates", 2 * time.Minute, (*fixup).readDates, hintGuest},
 	{"start the kubelet", 5 * time.Minute, (*fixup).startKubelet, hintGuest},
 	{"wait for the guest API", 10 * time.Minute, (*fixup).waitForAPI, "the guest's API server never answered: " + hintGuest},
+
 	{"delete stale leases", 4 * time.Minute, (*fixup).deleteLeases, hintGuest},
-	{"set the pull secret", 4 * time.Minute, (*fixup).setPullSecret, hintGuest},
 	{"set the key of user core", 4 * time.Minute, (*fixup).setMachineKey, hintGuest},
+	{"set the pull secret", 4 * time.Minute, (*fixup).setPullSecret, hintGuest},
+	{"set the image mirrors", 4 * time.Minute, (*fixup).setMirrors, hintGuest},
 	{"set the users", 4 * time.Minute, (*fixup).setPasswords, hintGuest},
 	{"set the cluster ID", 4 * time.Minute, (*fixup).setClusterID, hintGuest},
+	{"set the ingress certificate", 4 * time.Minute, (*fixup).setIngressCertificate, hintGuest},
+	{"set the proxy and trusted CA", 4 * time.Minute, (*fixup).setProxy, hintGuest},
+	{"serve the external name", 10 * time.Minute, (*fixup).serveExternalName, hintGuest},
+	{"replace the admin CA", 10 * time.Minute, (*fixup).replaceAdminCA, hintGuest},
+	{"start approving certificate requests", time.Minute, (*fixup).admitNode, hintGuest},
+
 	{"renew the certificates", 15 * time.Minute, (*fixup).waitForDates, hintBundle},
-	{"serve the external name", 15 * time.Minute, (*fixup).serveExternalName, hintCluster},
-	{"replace the admin CA", 6 * time.Minute, (*fixup).replaceAdminCA, hintGuest},
 	{"wait for the node", 10 * time.Minute, (*fixup).waitForNode, hintCluster},
-	{"wait for the node's pull secret", 7 * time.Minute, (*fixup).waitForNodePullSecret,
+	{"wait for the node's pull secret", 15 * time.Minute, (*fixup).waitForNodePullSecret,
 		"the machine config operator never wrote /var/lib/kubelet/config.json: usually a stale leader lease or its controller does not run"},
+	{"wait for the machine config", 20 * time.Minute, (*fixup).waitForMachineConfig, "see the MachineConfigPools and operator network in the gathered ConfigMap"},
+	{"wait for the external name", 15 * time.Minute, (*fixup).waitForExternalName, hintCluster},
+	{"wait for the admin CA", 6 * time.Minute, (*fixup).waitForAdminCA, hintGuest},
+	{"wait for the ingress certificate", 10 * time.Minute, (*fixup).waitForIngressCertificate, hintCluster},
+	{"wait for the users", 10 * time.Minute, (*fixup).waitForUsers, hintCluster},
+	{"wait for the pods", 15 * time.Minute, (*fixup).waitForPods, hintCluster},
 	{"wait for the operators", 25 * time.Minute, (*fixup).waitForOperators, hintCluster},
 	{"prove", 5 * time.Minute, (*fixup).prove, hintGuest},
 }

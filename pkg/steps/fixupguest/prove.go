@@ -14,7 +14,7 @@ import (
 // prove looks at everything once more after the operators had their say: they
 // may have brought something back.
 func (f *fixup) prove(ctx context.Context) error {
-	for _, check := range []func(context.Context) error{f.proveKeys, f.proveAdmin, f.proveKubelet, f.waitForDates} {
+	for _, check := range []func(context.Context) error{f.proveAdmin, f.proveKubelet, f.waitForDates, f.proveKeys} {
 		if err := check(ctx); err != nil {
 			return err
 		}
@@ -23,21 +23,16 @@ func (f *fixup) prove(ctx context.Context) error {
 	return nil
 }
 
-// proveKeys swaps once more when an operator brought the bundle's key back.
+// proveKeys repeats the swap, which tries both keys and writes only what differs.
 func (f *fixup) proveKeys(ctx context.Context) error {
 	alive, err := f.dialer.Accepts(ctx, f.id.bootKey)
-	if err == nil && alive {
-		fmt.Fprintln(f.out, "the bundle's SSH key came back: swapping again")
-		err = f.swapKeys(ctx)
-	}
 	if err != nil {
 		return err
 	}
-	present, err := f.readKeys(ctx, authorizedKeys)
-	if err == nil && string(present) != string(f.id.authorized) {
-		err = fmt.Errorf("%s of the guest is not the instance's key alone", authorizedKeys)
+	if alive {
+		fmt.Fprintln(f.out, "the bundle's SSH key came back: swapping again")
 	}
-	return err
+	return f.swapKeys(ctx)
 }
 
 func (f *fixup) proveAdmin(ctx context.Context) error {

@@ -74,6 +74,8 @@ func TestBadIdentities(t *testing.T) {
 		"no pull secret":    {guestcluster.PullSecretKey, "{}", step.ExitUser, "pullSecretRef"},
 		"a login without":   {guestcluster.PullSecretKey, `{"auths":{"quay.io":{}}}`, step.ExitUser, "quay.io"},
 		"not its key":       {guestcluster.AdminKeyKey, "nonsense", step.ExitInfra, "no key pair"},
+		"no ingress key":    {"ingress.key", "nonsense", step.ExitInfra, "ingress.key"},
+		"broken mirrors":    {"image-mirrors.json", "nonsense", step.ExitInfra, "image-mirrors.json"},
 		"no serving CA":     {guestcluster.ServingCAKey, "nonsense", step.ExitInfra, "no certificate"},
 		"no serving key":    {guestcluster.ServingKeyKey, "nonsense", step.ExitInfra, "no key pair"},
 		"no instance's key": {guestcluster.SSHPrivateKeyKey, "nonsense", step.ExitInfra, "no private key"},

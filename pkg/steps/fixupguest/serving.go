@@ -8,10 +8,6 @@ import (
 	"fmt"
 	"slices"
 
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
 	"opdev.io/guestcluster/pkg/steps/guest"
 )
 
@@ -19,52 +15,41 @@ const (
 	servingSecret  = "guestcluster-serving"
 	configSecrets  = "/api/v1/namespaces/openshift-config/secrets"
 	apiServer      = "/apis/config.openshift.io/v1/apiservers/cluster"
-	apiOperator    = "kube-apiserver"
 	operatorObject = "/apis/config.openshift.io/v1/clusteroperators"
 )
 
-// serveExternalName makes the guest's API show the instance's certificate to
-// those who ask for its external name, and waits until the API server that
-// does has taken over: it is restarted for that.
+// serveExternalName configures the instance's certificate for the external name.
 func (f *fixup) serveExternalName(ctx context.Context) error {
-	if err := f.within(ctx, func(api *guest.API) error { return f.writeServing(ctx, api) }); err != nil {
+	if err := f.setTLSSecret(ctx, configSecrets, servingSecret, f.id.servingChain, f.id.servingKey); err != nil {
 		return err
 	}
-	if err := f.within(ctx, func(api *guest.API) error { return f.addNamedCertificate(ctx, api) }); err != nil {
-		return err
-	}
+	return f.within(ctx, func(api *guest.API) error { return f.addNamedCertificate(ctx, api) })
+}
+
+// waitForExternalName waits for the roll-out that a named certificate causes.
+func (f *fixup) waitForExternalName(ctx context.Context) error {
 	if err := f.showsBoth(ctx); err != nil {
 		return err
 	}
-	return f.within(ctx, func(api *guest.API) error {
-		var seen operator
-		if err := api.Get(ctx, operatorObject+"/"+apiOperator, &seen); err != nil {
-			return err
-		}
-		if seen.is("Progressing") == "True" {
-			return fmt.Errorf("operator %s still rolls out: %s", apiOperator, seen.message("Progressing"))
-		}
-		return nil
-	})
+	return f.checkRevision(ctx)
 }
 
-func (f *fixup) writeServing(ctx context.Context, api *guest.API) error {
-	wanted := map[string][]byte{corev1.TLSCertKey: f.id.servingChain, corev1.TLSPrivateKeyKey: f.id.servingKey}
-	var seen corev1.Secret
-	err := api.Get(ctx, configSecrets+"/"+servingSecret, &seen)
-	switch {
-	case apierrors.IsNotFound(err):
-		return api.Create(ctx, configSecrets, &corev1.Secret{
-			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
-			ObjectMeta: metav1.ObjectMeta{Name: servingSecret, Namespace: "openshift-config"},
-			Type:       corev1.SecretTypeTLS, Data: wanted,
-		})
-	case err != nil:
-		return err
-	case bytes.Equal(seen.Data[corev1.TLSCertKey], wanted[corev1.TLSCertKey]) && bytes.Equal(seen.Data[corev1.TLSPrivateKeyKey], wanted[corev1.TLSPrivateKeyKey]):
-		return nil
+// staticPodOperator is the part of KubeAPIServer that tracks roll-outs.
+type staticPodOperator struct {
+	Status struct {
+		LatestAvailableRevision int
+		NodeStatuses            []struct{ CurrentRevision int }
 	}
-	return api.Patch(ctx, configSecrets+"/"+servingSecret, seen.ObjectMeta, map[string]any{"data": wanted})
+}
+
+func (f *fixup) checkRevision(ctx context.Context) error {
+	seen, err := get[staticPodOperator](ctx, f, "/apis/operator.openshift.io/v1/kubeapiservers/cluster")
+	for _, node := range seen.Status.NodeStatuses {
+		if latest := seen.Status.LatestAvailableRevision; node.CurrentRevision != latest {
+			return fmt.Errorf("kube-apiserver is at revision %d of %d", node.CurrentRevision, latest)
+		}
+	}
+	return err
 }
 
 // namedCertificate is an entry of the API server's list.

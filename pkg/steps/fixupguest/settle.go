@@ -27,6 +27,9 @@ func (f *fixup) waitForNode(ctx context.Context) error {
 		if why := notReady(&node); why != "" {
 			return fmt.Errorf("node %s is not Ready: %.300s; %s", node.Name, why, f.approved.text())
 		}
+		if err := f.checkNodeLease(ctx, node.Name); err != nil {
+			return fmt.Errorf("node %s: %w; %s", node.Name, err, f.approved.text())
+		}
 	}
 	return nil
 }
@@ -95,7 +98,7 @@ func (o *operator) trouble() string {
 func (f *fixup) waitForOperators(ctx context.Context) error {
 	var last error
 	for good := 0; good < goodLooks; {
-		err := f.lookAtOperators(ctx)
+		err, pause := f.checkCluster(ctx), f.Settle
 		switch {
 		case step.Final(err):
 			return err
@@ -104,11 +107,21 @@ func (f *fixup) waitForOperators(ctx context.Context) error {
 		case err == nil:
 			good++
 		default:
-			good, last = 0, err
+			good, last, pause = 0, err, min(f.Poll, f.Settle)
 			f.say(err)
 		}
-		if good < goodLooks && !step.Pause(ctx, f.Settle) {
+		if good < goodLooks && !step.Pause(ctx, pause) {
 			return step.Interrupted(ctx, last)
+		}
+	}
+	return nil
+}
+
+// checkCluster repeats the earlier checks: a later roll-out or reboot can undo them.
+func (f *fixup) checkCluster(ctx context.Context) error {
+	for _, check := range []func(context.Context) error{f.lookAtOperators, f.checkAPIServices, f.checkRevision, f.checkPool, f.waitForNode, f.waitForPods} {
+		if err := check(ctx); err != nil {
+			return err
 		}
 	}
 	return nil

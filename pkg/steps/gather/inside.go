@@ -63,13 +63,18 @@ func (g *Gatherer) guestParts() []part {
 		command("units.txt", "systemctl --no-pager list-units --failed --plain --no-legend; systemctl --no-pager list-units --plain --no-legend"),
 		command("journal-kubelet.txt", "sudo -n journalctl --no-pager -n 200 -u kubelet"),
 		command("journal-sshd.txt", "sudo -n journalctl --no-pager -n 200 -u sshd"),
-		{key: "clusteroperators.txt", limit: 24 << 10, within: operators},
+		{key: "clusteroperators.txt", limit: 24 << 10, within: conditions("/apis/config.openshift.io/v1/clusteroperators")},
+		{key: "machineconfigpools.txt", limit: 4 << 10, within: conditions("/apis/machineconfiguration.openshift.io/v1/machineconfigpools")},
 		{key: "certificaterequests.txt", limit: 16 << 10, within: requests},
 	}
 }
 
-// operators lists the conditions of the guest's cluster operators.
-func operators(ctx context.Context, in *inside) (string, error) {
+// conditions lists the conditions of the objects in a collection.
+func conditions(path string) func(context.Context, *inside) (string, error) {
+	return func(ctx context.Context, in *inside) (string, error) { return in.conditions(ctx, path) }
+}
+
+func (i *inside) conditions(ctx context.Context, path string) (string, error) {
 	var list struct {
 		Items []struct {
 			Metadata struct{ Name string }
@@ -78,7 +83,7 @@ func operators(ctx context.Context, in *inside) (string, error) {
 			}
 		}
 	}
-	if err := in.get(ctx, "/apis/config.openshift.io/v1/clusteroperators", &list); err != nil {
+	if err := i.get(ctx, path, &list); err != nil {
 		return "", err
 	}
 	var text strings.Builder

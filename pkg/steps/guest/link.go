@@ -40,6 +40,7 @@ type Link struct {
 	mu      sync.Mutex
 	conn    *Conn
 	refused int
+	opened  bool // a key has worked; a guest that reboots refuses logins for a while
 }
 
 // NewLink returns a link that is not open yet.
@@ -123,10 +124,10 @@ func (l *Link) open(ctx context.Context) (*Conn, error) {
 	}
 	conn, err := l.dialer.Connect(ctx)
 	if !errors.Is(err, ErrKeysRefused) {
-		l.conn, l.refused = conn, 0
+		l.conn, l.refused, l.opened = conn, 0, l.opened || err == nil
 		return conn, err
 	}
-	if l.refused++; l.refused < patience {
+	if l.refused++; l.refused < patience || l.opened {
 		return nil, err
 	}
 	return nil, step.UserError("%w: the boot key does not fit the disk; check the Secret of template.bundleSSHKeyRef or the bundle's boot key", err)
