@@ -85,6 +85,7 @@ func (c *Cluster) judge(name string, s state) verdict {
 }
 
 // loginCopy is the OAuth server's copy of the first identity provider's file.
+// Upstream: openshift/cluster-authentication-operator, pkg/controllers/configobservation/oauth/observe_idps.go, ObserveIdentityProviders.
 const loginCopy = "v4-0-config-user-idp-0-file-data"
 
 // lookAtLogin notices new passwords.
