@@ -4,12 +4,18 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/util/validation"
 )
 
 const routerName = "default"
+
+// shardLabel hides a Route, as the selector "!router-shard" would: openshift/router,
+// pkg/cmd/infra/router/router.go, flag --labels. Such a Route gets no status.
+const shardLabel = "router-shard"
 
 // admission is what the router says of one route.
 type admission struct {
@@ -22,6 +28,7 @@ type admission struct {
 func (a admission) admitted() bool { return a.reason == "" }
 
 // decide admits routes, the oldest first: it keeps a host that others ask for.
+// openshift/router: pkg/router/controller/unique_host.go, HandleRoute; routeapihelpers.RouteLessThan.
 func decide(all []*unstructured.Unstructured, domain string) []admission {
 	all = slices.Clone(all)
 	slices.SortFunc(all, func(a, b *unstructured.Unstructured) int {
@@ -32,21 +39,35 @@ func decide(all []*unstructured.Unstructured, domain string) []admission {
 	owners := map[string]*unstructured.Unstructured{}
 	var decisions []admission
 	for _, route := range all {
+		if _, other := route.GetLabels()[shardLabel]; other {
+			continue
+		}
 		a := admission{route: route, host: host(route, domain)}
 		termination, _, _ := unstructured.NestedString(route.Object, "spec", "tls", "termination")
 		owner := owners[a.host]
 		switch {
 		case termination != "passthrough":
 			a.reason, a.message = "UnsupportedTermination", "the rig's router knows passthrough only"
+		case !validHost(a.host):
+			a.reason, a.message = "InvalidHost", "host name validation errors: "+a.host
+		case owner != nil && owner.GetNamespace() != route.GetNamespace():
+			a.reason = "HostAlreadyClaimed"
+			a.message = fmt.Sprintf("a route in another namespace holds %s and is older than %s", a.host, route.GetName())
 		case owner != nil:
 			a.reason = "HostAlreadyClaimed"
-			a.message = fmt.Sprintf("route %s in namespace %s already exposes %s and is older", owner.GetName(), owner.GetNamespace(), a.host)
+			a.message = fmt.Sprintf("route %s already exposes %s and is older", owner.GetName(), a.host)
 		default:
 			owners[a.host] = route
 		}
 		decisions = append(decisions, a)
 	}
 	return decisions
+}
+
+// validHost follows openshift/router, pkg/router/controller/unique_host.go, ValidateHostName.
+func validHost(host string) bool {
+	return len(validation.IsDNS1123Subdomain(host)) == 0 &&
+		!slices.ContainsFunc(strings.Split(host, "."), func(label string) bool { return len(validation.IsDNS1123Label(label)) > 0 })
 }
 
 func host(route *unstructured.Unstructured, domain string) string {
@@ -56,7 +77,7 @@ func host(route *unstructured.Unstructured, domain string) string {
 	return fmt.Sprintf("%s-%s.%s", route.GetName(), route.GetNamespace(), domain)
 }
 
-// ingress is the entry of status.ingress.
+// ingress is the entry of status.ingress: openshift/router, pkg/router/controller/status.go, RecordRouteRejection.
 func (a admission) ingress(domain string, now time.Time) map[string]any {
 	condition := map[string]any{"type": "Admitted", "status": "True", "lastTransitionTime": now.UTC().Format(time.RFC3339)}
 	if !a.admitted() {

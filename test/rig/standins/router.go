@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -111,6 +112,7 @@ func (r *router) serve(listener net.Listener) {
 	}
 }
 
+// pass selects the Route by the lower-case server name: openshift/router, haproxy-config.template, acl sni_passthrough.
 func (r *router) pass(outside net.Conn) {
 	defer outside.Close()
 	name, hello, err := serverName(outside)
@@ -118,9 +120,10 @@ func (r *router) pass(outside net.Conn) {
 		return
 	}
 	r.mu.RLock()
-	route := r.admitted[name]
+	route := r.admitted[strings.ToLower(name)]
 	r.mu.RUnlock()
-	if route == nil {
+	client, _, _ := net.SplitHostPort(outside.RemoteAddr().String())
+	if route == nil || !allows(route.GetAnnotations(), net.ParseIP(client)) {
 		return
 	}
 	address, err := r.backend(route)
@@ -141,6 +144,7 @@ func (r *router) pass(outside net.Conn) {
 }
 
 // backend returns the address of a ready endpoint of the route's Service.
+// Unknown readiness counts as ready: openshift/router, ConvertEndpointSlice.
 func (r *router) backend(route *unstructured.Unstructured) (string, error) {
 	name, _, _ := unstructured.NestedString(route.Object, "spec", "to", "name")
 	service, err := r.services.Services(route.GetNamespace()).Get(name)
@@ -171,7 +175,7 @@ func (r *router) backend(route *unstructured.Unstructured) (string, error) {
 }
 
 // servicePort is the port of the Service whose name or target the route names,
-// or the first.
+// or the first: openshift/router, pkg/router/template/template_helper.go, endpointsForAlias.
 func servicePort(service *corev1.Service, route *unstructured.Unstructured) (corev1.ServicePort, error) {
 	target, named, _ := unstructured.NestedFieldNoCopy(route.Object, "spec", "port", "targetPort")
 	for _, port := range service.Spec.Ports {

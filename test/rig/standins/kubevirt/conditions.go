@@ -24,14 +24,15 @@ func (d *instanceDecision) conditions(f instanceFacts, now metav1.Time) {
 	}
 }
 
+// Upstream: watch/vmi/lifecycle.go, syncReadyConditionFromPod.
 func (f instanceFacts) podReady() objects.Condition {
 	c := objects.Condition{Type: "Ready", Status: metav1.ConditionFalse}
 	switch {
 	case f.launcher == nil:
 		c.Reason, c.Message = "PodNotExists", "virt-launcher pod has not yet been scheduled"
-	case f.launcher.DeletionTimestamp != nil:
+	case f.launcher.DeletionTimestamp != nil, f.launcher.Status.Phase == corev1.PodSucceeded, f.launcher.Status.Phase == corev1.PodFailed:
 		c.Reason, c.Message = "PodTerminating", "virt-launcher pod is terminating"
-	case f.instance.Status.Phase != running && f.instance.Status.Phase != scheduled:
+	case f.instance.Status.Phase != running:
 		c.Reason, c.Message = "GuestNotRunning", "Guest VM is not reported as running"
 	default:
 		c.Reason, c.Message = "PodConditionMissing", "virt-launcher pod is missing the Ready condition"
@@ -44,6 +45,7 @@ func (f instanceFacts) podReady() objects.Condition {
 	return c
 }
 
+// Upstream: watch/vmi/datavolumes.go, aggregateDataVolumesConditions.
 func (f instanceFacts) volumesReady() objects.Condition {
 	c := objects.Condition{Type: "DataVolumesReady"}
 	if len(f.volumes) == 0 {
@@ -58,6 +60,7 @@ func (f instanceFacts) volumesReady() objects.Condition {
 	return c
 }
 
+// Upstream: watch/vmi/lifecycle.go, sync and checkForContainerImageError; datavolumes.go, areDataVolumesReady.
 func (f instanceFacts) synchronized() objects.Condition {
 	c := objects.Condition{Type: "Synchronized"}
 	switch {
@@ -67,10 +70,17 @@ func (f instanceFacts) synchronized() objects.Condition {
 	case f.refusal != "" && f.launcher == nil:
 		c.Status, c.Reason = metav1.ConditionFalse, "FailedCreate"
 		c.Message = "failed to create virtual machine pod: " + f.refusal
+	case f.launcher != nil && f.instance.Status.Phase == scheduling:
+		for _, container := range f.launcher.Status.ContainerStatuses {
+			if w := container.State.Waiting; w != nil && (w.Reason == "ErrImagePull" || w.Reason == "ImagePullBackOff") {
+				c.Status, c.Reason, c.Message = metav1.ConditionFalse, w.Reason, w.Message
+			}
+		}
 	}
 	return c
 }
 
+// Upstream: watch/vmi/lifecycle.go, updateStatus.
 func (d *instanceDecision) provisioning(f instanceFacts) objects.Condition {
 	c := objects.Condition{Type: "Provisioning"}
 	if d.status.Phase == pending && f.anyPhase(cdi.WaitForFirstConsumer) {
@@ -81,6 +91,7 @@ func (d *instanceDecision) provisioning(f instanceFacts) objects.Condition {
 
 // unscheduled is the scheduler's answer while it finds no node, or what
 // KubeVirt says when there is no pod for want of a claim.
+// Upstream: watch/vmi/lifecycle.go, updateStatus.
 func (d *instanceDecision) unscheduled(f instanceFacts) objects.Condition {
 	c := objects.Condition{Type: string(corev1.PodScheduled)}
 	if d.status.Phase != pending && d.status.Phase != scheduling {
@@ -102,6 +113,7 @@ func (d *instanceDecision) unscheduled(f instanceFacts) objects.Condition {
 	return c
 }
 
+// Upstream: pkg/virt-handler/vm.go, checkVolumesForMigration.
 func (d *instanceDecision) migratable() objects.Condition {
 	c := objects.Condition{Type: "LiveMigratable"}
 	if d.status.Phase == running {

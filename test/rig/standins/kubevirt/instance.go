@@ -57,6 +57,7 @@ func decideInstance(f instanceFacts, now metav1.Time) instanceDecision {
 	return d
 }
 
+// Upstream: watch/vmi/lifecycle.go, sync.
 func (f instanceFacts) action() instanceAction {
 	waits := f.anyPhase(cdi.WaitForFirstConsumer)
 	switch {
@@ -81,6 +82,7 @@ func (f instanceFacts) action() instanceAction {
 
 // ready as KubeVirt has it: a volume that waits for a consumer does not keep
 // the pod back, because the pod is the consumer.
+// Upstream: watch/vmi/datavolumes.go, areDataVolumesReady.
 func (f instanceFacts) ready() bool {
 	return !slices.ContainsFunc(f.volumes, func(v *cdi.DataVolume) bool {
 		return v.Status.Phase != cdi.Succeeded && v.Status.Phase != cdi.PendingPopulation && v.Status.Phase != cdi.WaitForFirstConsumer
@@ -93,6 +95,7 @@ func (f instanceFacts) anyPhase(phase string) bool {
 
 // advance moves the phase. Scheduled and Running are two steps because two
 // programs take them in KubeVirt: the controller and the node's handler.
+// Upstream: watch/vmi/lifecycle.go, updateStatus.
 func (d *instanceDecision) advance(f instanceFacts) {
 	switch phase := f.instance.Status.Phase; {
 	case f.instance.final():
@@ -125,6 +128,7 @@ func (d *instanceDecision) advance(f instanceFacts) {
 }
 
 // started ignores readiness: a probe of the guest decides about that.
+// Upstream: pkg/controller/controller.go, IsPodReady.
 func started(pod *corev1.Pod) bool {
 	if pod.Status.Phase != corev1.PodRunning || pod.DeletionTimestamp != nil || pod.Status.PodIP == "" {
 		return false
@@ -134,6 +138,7 @@ func started(pod *corev1.Pod) bool {
 
 // addresses are known without a guest agent when the network is masqueraded:
 // the pod's address stands for the guest's.
+// Upstream: pkg/network/setup/netstat.go, updateIfacesStatusFromPodCache.
 func (f instanceFacts) addresses() []address {
 	if f.faults.Has(faults.NoAddress) {
 		return nil

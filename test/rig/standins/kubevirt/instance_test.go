@@ -105,6 +105,8 @@ func TestConditionsOfAnUnscheduledInstance(t *testing.T) {
 	if c := objects.Find(d.status.Conditions, "PodScheduled"); c != nil {
 		t.Errorf("got %+v after it was scheduled", c)
 	}
+	later.Status = d.status
+	d = decideInstance(instanceFacts{instance: later, launcher: podIn(corev1.PodRunning)}, start)
 	if !objects.Is(d.status.Conditions, "Ready", metav1.ConditionTrue) {
 		t.Errorf("got %+v of a ready pod", d.status.Conditions)
 	}

@@ -68,6 +68,7 @@ func decideMachine(f machineFacts, now metav1.Time) machineDecision {
 
 // follow does what the run strategy says. Manual waits for requests that come
 // through subresources, which the rig has none of.
+// Upstream: watch/vm/vm.go, syncRunStrategy.
 func (d *machineDecision) follow(f machineFacts, now metav1.Time) {
 	switch f.machine.strategy() {
 	case always:
@@ -90,8 +91,8 @@ func (d *machineDecision) follow(f machineFacts, now metav1.Time) {
 			d.status.StateChangeRequests = nil
 		}
 	case once:
-		if f.instance == nil && f.machine.Status.RunStrategy != once {
-			d.start(now)
+		if f.instance == nil {
+			d.do = createInstance
 		}
 	case halted:
 		d.stop(f)
@@ -115,6 +116,7 @@ func (d *machineDecision) stop(f machineFacts) {
 }
 
 // countFailures counts instances in a row that ended before they ran.
+// Upstream: watch/vm/vm.go, syncStartFailureStatus and calculateStartBackoffTime.
 func (d *machineDecision) countFailures(f machineFacts, now metav1.Time) {
 	strategy := f.machine.strategy()
 	counted := d.status.StartFailure
@@ -133,6 +135,7 @@ func (d *machineDecision) countFailures(f machineFacts, now metav1.Time) {
 }
 
 // mirror copies the instance's conditions.
+// Upstream: watch/vm/vm.go, syncConditions.
 func (d *machineDecision) mirror(f machineFacts, now metav1.Time) {
 	ready := objects.Condition{Type: "Ready", Status: metav1.ConditionFalse, Reason: "VMINotExists", Message: "VMI does not exist"}
 	kept := map[string]bool{"Ready": true}
@@ -153,6 +156,7 @@ func (d *machineDecision) mirror(f machineFacts, now metav1.Time) {
 
 // printable is the first word that fits, in KubeVirt's order; a later word may
 // be as true.
+// Upstream: watch/vm/vm.go, setPrintableStatus.
 func printable(f machineFacts, d machineDecision) string {
 	i := f.instance
 	stopped := i == nil && d.do != createInstance
@@ -168,6 +172,8 @@ func printable(f machineFacts, d machineDecision) string {
 		{"ErrorUnschedulable", i != nil && reason(i, string(corev1.PodScheduled)) == corev1.PodReasonUnschedulable},
 		{"Provisioning", anyVolume(f.volumes, provisioning)},
 		{"WaitingForVolumeBinding", f.unbound && (f.machine.strategy() == always || i != nil && !i.final())},
+		{"ErrImagePull", i != nil && reason(i, "Synchronized") == "ErrImagePull"},
+		{"ImagePullBackOff", i != nil && reason(i, "Synchronized") == "ImagePullBackOff"},
 		{"Starting", d.do == createInstance || i != nil && (i.unprocessed() || i.Status.Phase == scheduling || i.Status.Phase == scheduled)},
 		{"CrashLoopBackOff", d.status.StartFailure != nil && d.do != createInstance},
 		{"Stopped", stopped || i != nil && i.final()},
@@ -191,11 +197,13 @@ func anyVolume(all []*cdi.DataVolume, is func(*cdi.DataVolume) bool) bool {
 	return slices.ContainsFunc(all, is)
 }
 
+// Upstream: pkg/storage/types/dv.go, HasDataVolumeErrors.
 func broken(v *cdi.DataVolume) bool {
 	c := objects.Find(v.Status.Conditions, cdi.Running)
-	return v.Status.Phase == cdi.Failed || c != nil && c.Status == metav1.ConditionFalse && c.Reason == "Error"
+	return v.Status.Phase == cdi.Failed || c != nil && c.Status == metav1.ConditionFalse && (c.Reason == "Error" || c.Reason == "ImagePullFailed")
 }
 
+// Upstream: pkg/storage/types/dv.go, HasDataVolumeProvisioning.
 func provisioning(v *cdi.DataVolume) bool {
 	if v.Status.Phase == cdi.Succeeded || v.Status.Phase == cdi.PendingPopulation {
 		return false

@@ -44,6 +44,7 @@ func podName(i *instance, temporary bool) string {
 	return "virt-launcher-" + i.Name + "-" + hex.EncodeToString(sum[:])[:5]
 }
 
+// Upstream: services/template.go, renderLaunchManifest, which also adds 30 s to the grace period.
 func buildPod(i *instance, images Images, told faults.Faults, temporary bool) *corev1.Pod {
 	grace := int64(graceDefault)
 	if i.Spec.GraceSeconds != nil {
@@ -100,6 +101,7 @@ func command(i *instance, mounts []corev1.VolumeMount, told faults.Faults) []str
 	return words
 }
 
+// Upstream: services/template.go, podLabels.
 func podLabels(i *instance) map[string]string {
 	labels := maps.Clone(i.Labels)
 	if labels == nil {
@@ -130,6 +132,7 @@ func identifier(name string) string {
 	return name[:54] + "-" + hex.EncodeToString(sum[:])[:8]
 }
 
+// Upstream: services/nodeselectorrenderer.go, NewNodeSelectorRenderer, which also wants kubevirt.io/schedulable.
 func nodeSelector(i *instance) map[string]string {
 	selector := maps.Clone(i.Spec.NodeSelector)
 	if selector == nil {
@@ -142,6 +145,7 @@ func nodeSelector(i *instance) map[string]string {
 	return selector
 }
 
+// Upstream: services/renderresources.go, WithoutDedicatedCPU.
 func requests(i *instance) corev1.ResourceList {
 	cpu := i.Spec.Domain.CPU
 	cores := max(cpu.Cores, 1) * max(cpu.Sockets, 1) * max(cpu.Threads, 1)
