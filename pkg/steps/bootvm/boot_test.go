@@ -16,6 +16,8 @@ const (
 	runs     = "status: {phase: Running, interfaces: [{name: default, ipAddress: 10.88.0.7, infoSource: domain}]}"
 	noQuota  = "status: {phase: Pending, conditions: [{type: Synchronized, status: 'False', reason: FailedCreate, message: 'failed to create virtual machine pod: exceeded quota: memory'}]}"
 	noNode   = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/3 nodes are available: insufficient memory'}]}"
+	noClaim  = "status: {phase: Pending, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: 'PVC clusters/x does not exist, waiting for it to appear'}]}"
+	noKVM    = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/3 nodes are available: 3 Insufficient devices.kubevirt.io/kvm'}]}"
 	noVolume = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: SchedulerError, message: 'binding volumes: context deadline exceeded'}]}"
 	oddSpec  = "status: {phase: Scheduled, conditions: [{type: Synchronized, status: 'False', reason: Synchronizing with the Domain failed., message: 'cannot find UEFI firmware'}]}"
 	fullDisk = "status: {phase: Running, interfaces: [{name: default, ipAddress: 10.88.0.7}], conditions: [{type: Paused, status: 'True', reason: PausedIOError, message: 'VMI was paused, low-level IO error detected'}]}"
@@ -82,6 +84,11 @@ func TestWhatEndsTheWait(t *testing.T) {
 			step.ExitInfra, "restarted 4 times: no space left"},
 		"its claim is gone": {[]frame{status("ErrorPvcNotFound"), {wait: 3 * time.Minute}},
 			step.ExitInfra, "PersistentVolumeClaim of its disk is gone"},
+		// kubevirt/kubevirt, pkg/virt-controller/watch/vmi/lifecycle.go, updateStatus.
+		"its claim is gone, which KubeVirt calls unschedulable": {[]frame{{vm: "status: {printableStatus: ErrorPvcNotFound}", vmi: noClaim}, {wait: 3 * time.Minute}},
+			step.ExitInfra, "PersistentVolumeClaim of its disk is missing"},
+		"no node has KVM": {[]frame{{vmi: noKVM}, {wait: 3 * time.Minute}},
+			step.ExitInfra, "nested virtualization"},
 		"its disk is deleted": {[]frame{{do: func(b *bench) { b.api.Remove(volumePath) }}},
 			step.ExitInfra, "DataVolume clusters/" + name + " is missing"},
 		"an image cannot be pulled": {[]frame{status("ImagePullBackOff"), {wait: 3 * time.Minute}},

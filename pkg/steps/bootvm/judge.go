@@ -96,6 +96,12 @@ func trouble(vm *virtv1.VirtualMachine, vmi *virtv1.VirtualMachineInstance, sche
 	if paused := message(vmi, virtv1.VirtualMachineInstancePaused, corev1.ConditionTrue); paused != "" {
 		return infra("paused", pull, "it is paused: "+paused+"; after an IO error make room on the storage of its disk")
 	}
+	if scheduled != "" && status == virtv1.VirtualMachineStatusPvcNotFound { // set by KubeVirt, not by the scheduler
+		return infra(schedule, scheduleGrace, "the PersistentVolumeClaim of its disk is missing: "+scheduled)
+	}
+	if strings.Contains(scheduled, "devices.kubevirt.io/kvm") {
+		scheduled += "; nodes without KVM need hardware or nested virtualization"
+	}
 	if scheduled != "" {
 		return infra(schedule, scheduleGrace, "no node fits: "+scheduled+"; lower template.memory or cores, correct vmNodeSelector, or add nodes")
 	}
