@@ -7,12 +7,12 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
 )
 
 const (
 	defaultWorkers = 64 // mostly they wait: guests that hang must not hold up the others
-	queueLength    = 4096
 	probeTimeout   = time.Minute
 )
 
@@ -26,19 +26,14 @@ type Options struct {
 	Workers int
 }
 
-type job struct {
-	key    types.NamespacedName
-	target Target
-}
-
 // Pool is a Prober with a bounded number of workers.
 type Pool struct {
 	options Options
 	notify  func(types.NamespacedName)
-	jobs    chan job
+	queue   *workqueue.Typed[types.NamespacedName]
 
 	mu      sync.Mutex
-	pending map[types.NamespacedName]bool
+	pending map[types.NamespacedName]*Target
 	results map[types.NamespacedName]Result
 }
 
@@ -50,27 +45,23 @@ func Start(ctx context.Context, o Options, notify func(types.NamespacedName)) *P
 		o.Workers = defaultWorkers
 	}
 	p := &Pool{
-		options: o, notify: notify, jobs: make(chan job, queueLength),
-		pending: map[types.NamespacedName]bool{}, results: map[types.NamespacedName]Result{},
+		options: o, notify: notify, queue: workqueue.NewTyped[types.NamespacedName](),
+		pending: map[types.NamespacedName]*Target{}, results: map[types.NamespacedName]Result{},
 	}
+	context.AfterFunc(ctx, p.queue.ShutDown)
 	for range o.Workers {
 		go p.work(ctx)
 	}
 	return p
 }
 
-// Request implements Prober. With a full queue it does nothing: the instance
-// asks again at its next reconcile.
+// Request implements Prober.
 func (p *Pool) Request(key types.NamespacedName, target Target) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if p.pending[key] {
-		return
-	}
-	select {
-	case p.jobs <- job{key, target}:
-		p.pending[key] = true
-	default:
+	if p.pending[key] == nil {
+		p.pending[key] = &target
+		p.queue.Add(key)
 	}
 }
 
@@ -91,29 +82,40 @@ func (p *Pool) Forget(key types.NamespacedName) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.results, key)
+	delete(p.pending, key)
 }
 
 func (p *Pool) work(ctx context.Context) {
 	for {
-		select {
-		case <-ctx.Done():
+		key, stopped := p.queue.Get()
+		if stopped || ctx.Err() != nil {
 			return
-		case j := <-p.jobs:
-			bounded, cancel := context.WithTimeout(ctx, probeTimeout)
-			err := p.probe(bounded, j.target)
-			cancel()
-			p.record(j, err)
-			p.notify(j.key)
 		}
+		if target := p.requested(key); target != nil {
+			bounded, cancel := context.WithTimeout(ctx, probeTimeout)
+			p.record(key, target, p.probe(bounded, *target))
+			cancel()
+			p.notify(key)
+		}
+		p.queue.Done(key)
 	}
 }
 
-func (p *Pool) record(j job, err error) {
+func (p *Pool) requested(key types.NamespacedName) *Target {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	delete(p.pending, j.key)
-	last := p.results[j.key]
-	if last.UID != j.target.UID {
+	return p.pending[key]
+}
+
+func (p *Pool) record(key types.NamespacedName, target *Target, err error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.pending[key] != target {
+		return // forgotten while it ran
+	}
+	delete(p.pending, key)
+	last := p.results[key]
+	if last.UID != target.UID {
 		last = Result{}
 	}
 	misses := last.Misses
@@ -123,5 +125,5 @@ func (p *Pool) record(j job, err error) {
 	case !errors.Is(err, errUnknown):
 		misses++
 	}
-	p.results[j.key] = Result{UID: j.target.UID, At: p.options.Clock.Now(), Full: j.target.Full, Err: err, Misses: misses}
+	p.results[key] = Result{UID: target.UID, At: p.options.Clock.Now(), Full: target.Full, Err: err, Misses: misses}
 }

@@ -18,6 +18,8 @@ type Target struct {
 	Endpoint string
 	// Full also makes a namespace in the guest and waits for its ServiceAccount.
 	Full bool
+	// Rebooted adds readiness, node Lease, APIServices and OpenShift's operators to a full probe.
+	Rebooted bool
 	// Kubeconfig is read by the worker.
 	Kubeconfig func(context.Context) ([]byte, error)
 }
@@ -44,7 +46,7 @@ type Prober interface {
 	Request(key types.NamespacedName, target Target)
 	// Result returns the newest result for this UID, or an empty one.
 	Result(key types.NamespacedName, uid types.UID) (Result, bool)
-	// Forget drops what is known of a key.
+	// Forget drops what is known of a key, and the results of probes requested so far.
 	Forget(key types.NamespacedName)
 }
 
@@ -57,22 +59,31 @@ func (p *Pool) probe(ctx context.Context, target Target) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errUnknown, err)
 	}
-	return Probe(ctx, kubeconfig, target.Endpoint, p.options, target.Full)
+	return target.check(ctx, kubeconfig, p.options)
 }
 
 // Probe asks the guest at endpoint, with the credentials of a kubeconfig.
 func Probe(ctx context.Context, kubeconfig []byte, endpoint string, o Options, full bool) error {
-	credentials, err := Parse(kubeconfig, endpoint)
+	return Target{Endpoint: endpoint, Full: full}.check(ctx, kubeconfig, o)
+}
+
+func (t Target) check(ctx context.Context, kubeconfig []byte, o Options) error {
+	credentials, err := Parse(kubeconfig, t.Endpoint)
 	if err != nil {
 		return err
 	}
-	guest, err := newGuest(credentials, endpoint, o.Dial, o.Clock)
+	guest, err := newGuest(credentials, t.Endpoint, o.Dial, o.Clock)
 	if err != nil {
 		return err
 	}
 	defer guest.close()
-	if err := guest.version(ctx); err != nil || !full {
+	if err := guest.version(ctx); err != nil || !t.Full {
 		return err
+	}
+	if t.Rebooted {
+		if err := guest.recovered(ctx); err != nil {
+			return err
+		}
 	}
 	return guest.controllers(ctx)
 }
