@@ -25,7 +25,7 @@ rules:
   verbs: [get, list, create, delete]
 - apiGroups: [route.openshift.io]
   resources: [routes]
-  verbs: [get, create, delete]
+  verbs: [get, create, update, delete]
 - apiGroups: [route.openshift.io]
   resources: [routes/custom-host]
   verbs: [create]
@@ -49,6 +49,10 @@ rules:
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, delete]
+# crc: isolates the VM, which boots with the bundle's public credentials.
+- apiGroups: [networking.k8s.io]
+  resources: [networkpolicies]
+  verbs: [get, list, create, update, delete]
 # What step gather fills. patch and update are only handed on, as for Secrets.
 - apiGroups: [""]
   resources: [configmaps]

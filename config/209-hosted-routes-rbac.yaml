@@ -11,7 +11,7 @@ metadata:
 rules:
 - apiGroups: [route.openshift.io]
   resources: [routes]
-  verbs: [get, create, delete]
+  verbs: [get, create, update, delete]
 - apiGroups: [route.openshift.io]
   resources: [routes/custom-host]
   verbs: [create]

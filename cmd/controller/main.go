@@ -45,6 +45,8 @@ const component = "guestcluster-controller"
 
 func main() {
 	domain := flag.String("ingress-domain", "", "domain of the guests' hostnames; default is that of ingresses.config.openshift.io/cluster")
+	var routes instance.RouteConfig
+	routes.Bind(flag.CommandLine)
 	threads := flag.Int("threads-per-controller", 32, "reconciles at one time in each controller")
 	dryRun := flag.Bool("sweep-dry-run", false, "report objects of instances that are gone, delete none")
 	cfg := injection.ParseAndGetRESTConfigOrDie()
@@ -71,7 +73,7 @@ func main() {
 	}
 	ctx = catalog.WithCatalog(ctx, pipelines)
 	ctx = access.WithChecker(ctx, access.New(kube.AuthorizationV1().SelfSubjectAccessReviews(), clock.RealClock{}))
-	ctx = instance.WithConfig(ctx, instance.Config{IngressDomain: *domain})
+	ctx = instance.WithConfig(ctx, instance.Config{IngressDomain: *domain, Routes: routes})
 	ctx = sweep.WithDryRun(ctx, *dryRun)
 	ctx, err := elected(ctx, kube)
 	if err != nil {

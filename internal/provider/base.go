@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -29,7 +30,12 @@ type Base struct {
 	// Hosts is nil in a reconciler that was built without injection.
 	Hosts *hostclient.Client
 
-	// Dynamic and Cached are needed only by the methods that take an instance.
+	// RouteLabels are set on every Route. RouteSourceRanges extend every template.allowedSourceRanges.
+	RouteLabels       map[string]string
+	RouteSourceRanges []string
+
+	// Tekton, Dynamic and Cached are needed only by the methods that take an instance.
+	Tekton  tekton.Interface
 	Dynamic dynamic.Interface
 	// Cached returns the last watched state of an object of a topology.Kind, or nil.
 	Cached func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured

@@ -18,7 +18,19 @@ import (
 )
 
 // Expose creates or repairs a Service and the Route to it.
-func (b *Base) Expose(ctx context.Context, i *v1alpha1.ClusterInstance, want *corev1.Service) error {
+func (b *Base) Expose(ctx context.Context, i *v1alpha1.ClusterInstance, service *corev1.Service) error {
+	if err := b.EnsureService(ctx, i, service); err != nil {
+		return err
+	}
+	route, err := resources.Route(i, EndpointHost(i))
+	if err != nil {
+		return fmt.Errorf("build Route: %w", err)
+	}
+	return b.EnsureRoute(ctx, i, route)
+}
+
+// EnsureService creates or repairs a Service.
+func (b *Base) EnsureService(ctx context.Context, i *v1alpha1.ClusterInstance, want *corev1.Service) error {
 	services := b.Kube.CoreV1().Services(i.Namespace)
 	live, err := Ensure(ctx, services, i, "Service", want.Name, IfFresh(ctx, b.Client, i, want))
 	if err != nil {
@@ -29,11 +41,7 @@ func (b *Base) Expose(ctx context.Context, i *v1alpha1.ClusterInstance, want *co
 			return fmt.Errorf("repair Service %s: %w", want.Name, err)
 		}
 	}
-	route, err := resources.Route(i, EndpointHost(i))
-	if err != nil {
-		return fmt.Errorf("build Route: %w", err)
-	}
-	return b.EnsureRoute(ctx, i, route)
+	return nil
 }
 
 // plain gives a dynamic client the methods of a typed one.
@@ -47,17 +55,57 @@ func (p plain) Create(ctx context.Context, object *unstructured.Unstructured, o 
 	return p.ResourceInterface.Create(ctx, object, o)
 }
 
-// EnsureRoute creates a Route, or recreates one that was changed.
+var errRouteAPIMissing = &WaitError{Reason: v1alpha1.ReasonRouteAPIMissing, After: RetryInterval, Message: "this cluster does not serve routes of " +
+	Routes.GroupVersion().String() + ", by which guests are reached: run on OpenShift, or install the CRD and a router"}
+
+// EnsureRoute creates or repairs a Route, and reports one that the routers refuse.
 func (b *Base) EnsureRoute(ctx context.Context, i *v1alpha1.ClusterInstance, want *unstructured.Unstructured) error {
-	c := plain{b.Dynamic.Resource(Routes).Namespace(want.GetNamespace())}
-	live, err := Ensure(ctx, creator[*unstructured.Unstructured](c), i, "Route", want.GetName(), IfFresh(ctx, b.Client, i, want))
-	if catalog.NotServed(err) {
-		return &WaitError{Reason: v1alpha1.ReasonRouteAPIMissing, After: RetryInterval, Message: "this cluster does not serve routes of " +
-			Routes.GroupVersion().String() + ", by which guests are reached: run on OpenShift, or install the CRD and a router"}
-	}
-	if err != nil || !resources.RouteDiffers(live, want) {
+	metadata, err := b.routeMetadata(i)
+	if err != nil {
 		return err
 	}
+	metadata.apply(want)
+	c := plain{b.Dynamic.Resource(Routes).Namespace(want.GetNamespace())}
+	live, err := Ensure(ctx, creator[*unstructured.Unstructured](c), i, "Route", want.GetName(), IfFresh(ctx, b.Client, i, want))
+	switch {
+	case catalog.NotServed(err):
+		return errRouteAPIMissing
+	case err != nil:
+		return err
+	case resources.RouteDiffers(live, want):
+		return recreateRoute(ctx, c, live, want)
+	case metadata.apply(live):
+		if _, err := c.Update(ctx, live, metav1.UpdateOptions{}); err != nil {
+			return fmt.Errorf("update Route %s: %w", want.GetName(), err)
+		}
+	}
+	return checkAdmitted(live)
+}
+
+// DeleteRoute deletes the Route that Expose creates. It reports what would prevent its creation later.
+func (b *Base) DeleteRoute(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+	c, name := b.Dynamic.Resource(Routes).Namespace(i.Namespace), i.DerivedName()
+	live, err := c.Get(ctx, name, metav1.GetOptions{})
+	switch {
+	case catalog.NotServed(err):
+		return errRouteAPIMissing
+	case apierrors.IsNotFound(err):
+		return nil
+	case err != nil:
+		return fmt.Errorf("read Route %s: %w", name, err)
+	case !resources.Owns(i, live):
+		return &ForeignError{Kind: "Route", Namespace: i.Namespace, Name: name}
+	}
+	if err := CheckFresh(ctx, b.Client, i); err != nil {
+		return err
+	}
+	if err := c.Delete(ctx, name, claim.OnlyThis(live.GetUID())); err != nil && !apierrors.IsNotFound(err) {
+		return fmt.Errorf("delete Route %s: %w", name, err)
+	}
+	return nil
+}
+
+func recreateRoute(ctx context.Context, c plain, live, want *unstructured.Unstructured) error {
 	// A Route's host cannot be changed without a right of its own: make it anew.
 	if err := c.Delete(ctx, want.GetName(), claim.OnlyThis(live.GetUID())); err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete changed Route %s: %w", want.GetName(), err)

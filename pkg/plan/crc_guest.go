@@ -25,6 +25,8 @@ type GuestFacts struct {
 	Known types.UID
 	// Reason of condition GuestAPIReachable.
 	Reason v1alpha1.Reason
+	// Spare: it is unclaimed, and its pool would replace it.
+	Spare bool
 }
 
 // GuestStep is what to do about the virtual machine.
@@ -63,12 +65,23 @@ func (p GuestPlan) Down() bool {
 // cameUp are what a machine was before it runs but does not answer yet.
 var cameUp = []v1alpha1.Reason{v1alpha1.ReasonGuestStopped, v1alpha1.ReasonGuestRestarted, v1alpha1.ReasonGuestPaused}
 
+// Recovering reports whether a VM may have rebooted since it was last healthy, so that
+// an answer of its API is not enough. A reboot from inside keeps the VMI and shows only
+// as missed probes; those do not count once a lessee may have changed the cluster.
+func Recovering(i *v1alpha1.ClusterInstance, misses int) bool {
+	if i.VMIUID() == "" {
+		return false
+	}
+	spare := i.Spec.ClaimRef == nil && i.Status.ReadyTime != nil
+	return slices.Contains(cameUp, i.Status.ReachableReason()) || spare && (misses > 0 || !i.IsReady())
+}
+
 // Guest decides.
 //
 //	machine or disk gone                    give up
 //	halted                                  start it
 //	no machine runs                         down
-//	another machine than recorded           adopt it
+//	another machine than recorded           adopt it; give up a spare, whose stored status cannot prove a recovery
 //	the recorded one, paused                ails: it answers nothing
 //	it was paused, stopped or restarted     await its API
 //	the recorded one                        runs
@@ -80,6 +93,8 @@ func Guest(f GuestFacts) GuestPlan {
 		return GuestPlan{GuestStart, v1alpha1.ReasonGuestStopped, fmt.Sprintf("VirtualMachine %s was stopped: it is started again", f.Name)}
 	case f.Running == "":
 		return GuestPlan{GuestDown, v1alpha1.ReasonGuestStopped, fmt.Sprintf("VirtualMachine %s does not run: KubeVirt is starting it again", f.Name)}
+	case f.Running != f.Known && f.Spare:
+		return GuestPlan{GuestGiveUp, v1alpha1.ReasonGuestRestarted, fmt.Sprintf("VirtualMachine %s restarted before it was leased: the pool replaces the instance", f.Name)}
 	case f.Running != f.Known:
 		return GuestPlan{GuestAdopt, v1alpha1.ReasonGuestRestarted, fmt.Sprintf("VirtualMachine %s runs anew from the same disk: waiting for its API", f.Name)}
 	case f.Paused != "":

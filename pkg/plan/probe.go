@@ -27,7 +27,7 @@ type ProbeFacts struct {
 	Probed time.Time
 	// Awaited: the guest starts again; it is asked as often as one that was never Ready.
 	Awaited bool
-	// Good: it succeeded, and in full if the instance was not Ready yet.
+	// Good: it succeeded, and in full if the instance was not Ready yet or is Recovering.
 	Good bool
 	// Down: no machine stands behind the API, so the network is not to blame.
 	Down bool
@@ -84,7 +84,7 @@ func Probe(f ProbeFacts, now time.Time) ProbePlan {
 	plan.Now = f.Probed.IsZero() || due <= 0
 	plan.After = due
 	if plan.Now {
-		plan.After = min(interval, probeInterval) // a full queue drops requests
+		plan.After = min(interval, probeInterval)
 	}
 	return plan
 }

@@ -17,6 +17,7 @@ import (
 func TemplateProblem(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) string {
 	return cmp.Or(
 		unusedFieldProblem(kind, t),
+		sourceRangesProblem(t.AllowedSourceRanges),
 		vmProblem(topology.Of(kind).MinimumVM, t),
 		tolerationsProblem("template.vmTolerations", t.VMTolerations),
 		childTemplateProblem(t.Children()),

@@ -91,8 +91,7 @@ func TestStoppedMachineIsStartedAgain(t *testing.T) {
 	w.phase("job", v1alpha1.LeaseBound)
 }
 
-// TestRestartedMachineIsNotHandedOut replaces the machine of a spare whose API
-// does not answer yet: a good answer of the last machine does not count.
+// TestRestartedMachineIsNotHandedOut replaces a spare whose VM restarted, though its API answers.
 // Public reports: R37, R142.
 func TestRestartedMachineIsNotHandedOut(t *testing.T) {
 	t.Parallel()
@@ -100,15 +99,30 @@ func TestRestartedMachineIsNotHandedOut(t *testing.T) {
 	w.pool(crcPool(1))
 	w.available(1)
 	before := w.slot(0)
-	w.guests.Silence("api-", true)
+	w.remove(broker.RunningGVR, before.DerivedName())
+	w.event("pool-0", v1alpha1.ReasonGuestRestarted)
+	w.lease("job", nil)
+	if w.phase("job", v1alpha1.LeaseBound).Status.InstanceRef.UID == before.UID {
+		t.Fatal("the lease is bound to the restarted spare")
+	}
+	w.destroyed(before)
+}
+
+// TestRestartedMachineWaitsForItsOperators keeps a leased instance, which is not Ready while only its API runs.
+func TestRestartedMachineWaitsForItsOperators(t *testing.T) {
+	t.Parallel()
+	w := runningCRC(t, nil)
+	w.pool(crcPool(0))
+	w.lease("job", nil)
+	w.phase("job", v1alpha1.LeaseBound)
+	before := w.slot(0)
+	w.guests.OperatorsDown.Store(true)
 	w.remove(broker.RunningGVR, before.DerivedName())
 	w.restarted(before)
-	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestRestarted, "runs anew from the same disk")
-	w.available(0)
-	w.event("pool-0", v1alpha1.ReasonGuestRestarted)
-	w.guests.Silence("api-", false)
+	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestRestarted, "ClusterOperator network is not Available")
+	w.guests.OperatorsDown.Store(false)
 	w.ready("pool-0")
-	w.available(1)
+	w.phase("job", v1alpha1.LeaseBound)
 }
 
 // TestPausedMachineIsNotHandedOut until it runs and answers again.

@@ -111,7 +111,7 @@ func waitChildrenGone(t *testing.T, ns string, i *v1alpha1.ClusterInstance) {
 	waitFor(t, "its VM, disk and rights to be gone", func(ctx context.Context) (bool, string) {
 		left, err := rig.OwnedBy(ctx, ns, i.UID)
 		for _, what := range left {
-			for _, kind := range []string{"virtualmachine", "datavolume", "persistentvolumeclaim", "secrets/", "services/", "routes/", "role", "serviceaccounts/"} {
+			for _, kind := range []string{"virtualmachine", "datavolume", "persistentvolumeclaim", "secrets/", "services/", "routes/", "networkpolicies/", "role", "serviceaccounts/"} {
 				if strings.HasPrefix(what, kind) {
 					return false, what
 				}

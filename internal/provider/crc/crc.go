@@ -23,10 +23,10 @@ import (
 // Provider implements type crc.
 type Provider struct{ provider.Base }
 
-// Watches enqueues the pools that use a CRCBundle and the instances that wait for it.
+// Watches enqueues the pools that use a CRCBundle and the instances that wait for it or for their fix-up.
 func (*Provider) Watches(ctx context.Context) []provider.Watch {
 	pools, instances := poolinformer.Get(ctx).Lister(), instanceinformer.Get(ctx).Lister()
-	return []provider.Watch{{
+	return []provider.Watch{watchRuns(ctx, instances), {
 		Informer: bundleinformer.Get(ctx).Informer(),
 		Pools: func(bundle metav1.Object) []*v1alpha1.ClusterPool {
 			all, _ := pools.List(labels.Everything()) // listing a cache does not fail
@@ -57,7 +57,7 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	return setup, err
 }
 
-// Teardown lists the VM before its disk.
+// Teardown lists the VM before its disk and its NetworkPolicy.
 func (*Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 	name := i.DerivedName()
 	vm := provider.Child{Resource: topology.VirtualMachines, Kind: "VirtualMachine", Name: name, Guest: true}
@@ -69,6 +69,7 @@ func (*Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 		{Resource: corev1.SchemeGroupVersion.WithResource("persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Name: name, Of: &volume, Last: true},
 		{Resource: provider.ConfigMaps, Kind: "ConfigMap", Name: i.GatherName(), Evidence: true},
 	}, provider.CommonChildren(i)...)}
+	teardown.Children = append(teardown.Children, provider.Child{Resource: networkPolicies, Kind: "NetworkPolicy", Name: name, Last: true})
 	if i.Bundle() != "" {
 		teardown.Permissions = []provider.Child{
 			{Resource: provider.RoleBindings, Kind: "RoleBinding", Namespace: guestcluster.BundleNamespace, Name: i.CloneBindingName()},

@@ -22,6 +22,8 @@ type Config struct {
 	Access *access.Checker
 	// IngressDomain overrides the domain of the cluster's ingress configuration.
 	IngressDomain string
+	// Routes are the settings of all Routes.
+	Routes RouteConfig
 	// Dial replaces the dialer of the default prober.
 	Dial probe.DialFunc
 	// NewProber replaces the default prober; notify enqueues an instance.

@@ -49,7 +49,10 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
 		turns: clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
 	}
-	r.useProviders(provider.Base{Hosts: hostclient.From(ctx), Bundles: bundleinformer.Get(ctx).Lister()})
+	r.useProviders(provider.Base{
+		Hosts: hostclient.From(ctx), Bundles: bundleinformer.Get(ctx).Lister(),
+		RouteLabels: config.Routes.labels, RouteSourceRanges: config.Routes.sourceRanges,
+	})
 	impl := instancereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.InstanceFinalizer}
 	})

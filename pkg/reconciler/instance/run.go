@@ -104,6 +104,7 @@ func (r *Reconciler) failRun(i *v1alpha1.ClusterInstance, run *pipelinev1.Pipeli
 	failure := v1alpha1.FailureStatus{Run: i.Status.Run.Name, Message: next.Message}
 	if run != nil && next.Message == "" {
 		failure = runs.Failure(run, taskRuns)
+		failure.Message = r.withRouteHint(i, failure.Message)
 	}
 	r.markFailed(i, next.Reason, failure)
 }

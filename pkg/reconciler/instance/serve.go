@@ -110,15 +110,15 @@ func (r *Reconciler) probe(i *v1alpha1.ClusterInstance, guest plan.GuestPlan) ti
 	next := plan.Probe(facts, r.clock.Now())
 	r.applyProbe(i, next.Verdict, guest, result)
 	if next.Now && !i.IsFailed() {
-		r.prober.Request(key, r.target(i))
+		r.prober.Request(key, r.target(i, plan.Recovering(i, result.Misses)))
 	}
 	return next.After
 }
 
-func (r *Reconciler) target(i *v1alpha1.ClusterInstance) probe.Target {
+func (r *Reconciler) target(i *v1alpha1.ClusterInstance, recovering bool) probe.Target {
 	i = i.DeepCopy()
 	return probe.Target{
-		UID: probed(i), Endpoint: i.Status.APIEndpoint, Full: i.Status.ReadyTime == nil,
+		UID: probed(i), Endpoint: i.Status.APIEndpoint, Full: i.Status.ReadyTime == nil || recovering, Rebooted: recovering,
 		Kubeconfig: func(ctx context.Context) ([]byte, error) { return r.kubeconfig(ctx, i) },
 	}
 }
@@ -140,7 +140,7 @@ func (r *Reconciler) probeFacts(i *v1alpha1.ClusterInstance, result probe.Result
 	ready := i.Status.ReadyTime != nil
 	facts := plan.ProbeFacts{
 		Ready: ready, Claimed: i.Spec.ClaimRef != nil, Probed: result.At, Misses: result.Misses, Guests: result.Guests,
-		Good: result.Err == nil && (ready || result.Full),
+		Good: result.Err == nil && (result.Full || ready && !plan.Recovering(i, result.Misses)),
 	}
 	facts.UnreachableSince, facts.Peers, facts.Failing = r.unreachable(i)
 	return facts
@@ -189,6 +189,9 @@ func (r *Reconciler) peers(i *v1alpha1.ClusterInstance) (all, failing int) {
 }
 
 func (r *Reconciler) applyProbe(i *v1alpha1.ClusterInstance, verdict plan.ProbeVerdict, guest plan.GuestPlan, result probe.Result) {
+	if guest.Step == plan.GuestAwait && errors.Is(result.Err, probe.ErrNotRecovered) {
+		i.MarkUnreachable(guest.Reason, r.unreachableText(i, result))
+	}
 	if guest.Reason != "" && (verdict == plan.ProbeUnreachable || verdict == plan.ProbeHeld) {
 		return // the machine's state says more, and was said
 	}
@@ -196,12 +199,12 @@ func (r *Reconciler) applyProbe(i *v1alpha1.ClusterInstance, verdict plan.ProbeV
 	case plan.ProbeReachable:
 		i.MarkReachable(metav1.NewTime(r.clock.Now()))
 	case plan.ProbeUnreachable:
-		markUnreachable(i, v1alpha1.ReasonGuestAPIUnreachable, unreachableText(i, result))
+		markUnreachable(i, v1alpha1.ReasonGuestAPIUnreachable, r.unreachableText(i, result))
 	case plan.ProbeHeld:
 		markUnreachable(i, v1alpha1.ReasonProbeHeld,
-			"more than half of the pool does not answer: not replaced, look at ingress and network first; "+unreachableText(i, result))
+			"more than half of the pool does not answer: not replaced, look at ingress and network first; "+r.unreachableText(i, result))
 	case plan.ProbeFailed:
-		reason, text := v1alpha1.ReasonGuestAPIUnreachable, unreachableText(i, result)
+		reason, text := v1alpha1.ReasonGuestAPIUnreachable, r.unreachableText(i, result)
 		if guest.Down() {
 			reason, text = guest.Reason, guest.Message
 		}
@@ -218,6 +221,9 @@ func markUnreachable(i *v1alpha1.ClusterInstance, reason v1alpha1.Reason, messag
 	}
 }
 
-func unreachableText(i *v1alpha1.ClusterInstance, result probe.Result) string {
-	return runs.Redact(fmt.Sprintf("the guest API at %s does not answer: %v", i.Status.APIEndpoint, result.Err))
+func (r *Reconciler) unreachableText(i *v1alpha1.ClusterInstance, result probe.Result) string {
+	if errors.Is(result.Err, probe.ErrNotRecovered) {
+		return runs.Redact(result.Err.Error())
+	}
+	return r.withRouteHint(i, runs.Redact(fmt.Sprintf("the guest API at %s does not answer: %v", i.Status.APIEndpoint, result.Err)))
 }

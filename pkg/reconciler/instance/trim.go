@@ -4,6 +4,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/internal/topology"
 )
 
@@ -20,7 +21,8 @@ func trim(obj any) (any, error) {
 		{"metadata", "labels"}, {"metadata", "ownerReferences"}, {"metadata", "deletionTimestamp"},
 		{"spec", "runStrategy"}, {"spec", "running"},
 		{"spec", "host"}, {"spec", "to"}, {"spec", "port"}, {"spec", "tls", "termination"},
-		{"status", "phase"},
+		{"metadata", "annotations", provider.AllowlistAnnotation}, {"metadata", "annotations", provider.WhitelistAnnotation},
+		{"status", "phase"}, {"status", "ingress"},
 	} {
 		if value, found, err := unstructured.NestedFieldNoCopy(full.Object, path...); found && err == nil {
 			_ = unstructured.SetNestedField(kept.Object, value, path...)

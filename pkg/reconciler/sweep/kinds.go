@@ -32,6 +32,7 @@ var kinds = []kind{
 	of("Route", "route.openshift.io", "v1", "routes"),
 	of("Service", "", "v1", "services"),
 	of("EndpointSlice", "discovery.k8s.io", "v1", "endpointslices"),
+	of("NetworkPolicy", "networking.k8s.io", "v1", "networkpolicies"),
 	of("ServiceAccount", "", "v1", "serviceaccounts"),
 	of("ConfigMap", "", "v1", "configmaps"),
 }

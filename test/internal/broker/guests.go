@@ -19,6 +19,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -31,6 +32,9 @@ const Version = "4.22.7"
 
 // Guests plays the API servers of all guests below Domain, over real TLS.
 type Guests struct {
+	// OperatorsDown leaves only the API servers running.
+	OperatorsDown atomic.Bool
+
 	server *httptest.Server
 	ca     []byte
 
@@ -85,6 +89,10 @@ func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusUnauthorized)
 	case r.URL.Path == "/version":
 		fmt.Fprint(w, `{"gitVersion": "v1.32.5"}`)
+	case strings.HasSuffix(r.URL.Path, "/kube-node-lease/leases"):
+		fmt.Fprintf(w, `{"items": [{"spec": {"renewTime": %q}}]}`, time.Now().Format(time.RFC3339Nano))
+	case strings.HasSuffix(r.URL.Path, "/clusteroperators") && g.OperatorsDown.Load():
+		fmt.Fprint(w, `{"items": [{"metadata": {"name": "network"}, "status": {"conditions": [{"type": "Available", "status": "False"}]}}]}`)
 	default:
 		fmt.Fprint(w, `{}`)
 	}

@@ -31,6 +31,7 @@ var Kinds = []schema.GroupVersionResource{
 	{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "roles"},
 	{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "rolebindings"},
 	{Group: "route.openshift.io", Version: "v1", Resource: "routes"},
+	{Group: "networking.k8s.io", Version: "v1", Resource: "networkpolicies"},
 	{Group: "tekton.dev", Version: "v1", Resource: "pipelineruns"}, {Group: "tekton.dev", Version: "v1", Resource: "taskruns"},
 	{Group: "tekton.dev", Version: "v1beta1", Resource: "customruns"},
 	MachineGVR, RunningGVR, DataVolumeGVR, HostedGVR, NodePoolGVR,

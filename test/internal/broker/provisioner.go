@@ -43,6 +43,8 @@ type Act struct {
 	NoSecret bool
 	// Endpoint replaces the assigned one in the kubeconfig.
 	Endpoint string
+	// FixUp is the result of FixUpTask, which then runs first (crc).
+	FixUp corev1.ConditionStatus
 	// VMIUID replaces the UID of the machine that runs (crc).
 	VMIUID string
 	// Gathered is the ConfigMap that a failing run names (crc).
@@ -107,6 +109,9 @@ func (p *Provisioner) start(ctx context.Context, t testing.TB, run *pipelinev1.P
 
 func (p *Provisioner) play(ctx context.Context, run *pipelinev1.PipelineRun, act Act) error {
 	if err := p.installHosts(ctx, run); err != nil {
+		return err
+	}
+	if err := p.fixUp(ctx, run, act.FixUp); err != nil {
 		return err
 	}
 	select {

@@ -1,0 +1,102 @@
+package provider
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/runtime"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+)
+
+// Annotations that limit a Route's clients. Routers before OpenShift 4.18 read only
+// the second, and later ones prefer the first, so both are set.
+const (
+	AllowlistAnnotation = "haproxy.router.openshift.io/ip_allowlist"
+	WhitelistAnnotation = "haproxy.router.openshift.io/ip_whitelist"
+)
+
+// routeMetadata is what the controller maintains on a Route besides its spec.
+type routeMetadata struct{ labels, annotations labels.Set }
+
+func (b *Base) routeMetadata(i *v1alpha1.ClusterInstance) (routeMetadata, error) {
+	m := routeMetadata{labels: b.RouteLabels}
+	if len(i.Spec.Template.AllowedSourceRanges) == 0 {
+		return m, nil
+	}
+	ranges, err := plan.SourceRanges(slices.Concat(i.Spec.Template.AllowedSourceRanges, b.RouteSourceRanges))
+	if err != nil {
+		return m, &RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: "template.allowedSourceRanges: " + err.Error()}
+	}
+	list := strings.Join(ranges, " ")
+	m.annotations = labels.Set{AllowlistAnnotation: list, WhitelistAnnotation: list}
+	return m, nil
+}
+
+// apply reports whether it changed the Route.
+func (m routeMetadata) apply(route *unstructured.Unstructured) bool {
+	newLabels, newAnnotations := labels.Merge(route.GetLabels(), m.labels), labels.Merge(route.GetAnnotations(), m.annotations)
+	if labels.Equals(newLabels, route.GetLabels()) && labels.Equals(newAnnotations, route.GetAnnotations()) {
+		return false
+	}
+	route.SetLabels(newLabels)
+	route.SetAnnotations(newAnnotations)
+	return true
+}
+
+// admissions returns how many routers admitted a Route, and why the others refused it.
+func admissions(route *unstructured.Unstructured) (admitted int, refusals []string) {
+	var typed struct {
+		Status struct {
+			Ingress []struct {
+				RouterName string             `json:"routerName"`
+				Conditions []metav1.Condition `json:"conditions"`
+			} `json:"ingress"`
+		} `json:"status"`
+	}
+	if runtime.DefaultUnstructuredConverter.FromUnstructured(route.Object, &typed) != nil {
+		return 0, nil
+	}
+	for _, ingress := range typed.Status.Ingress {
+		for _, c := range ingress.Conditions {
+			switch {
+			case c.Type != "Admitted":
+			case c.Status == metav1.ConditionTrue:
+				admitted++
+			case c.Status == metav1.ConditionFalse:
+				refusals = append(refusals, fmt.Sprintf("router %s: %s: %s", ingress.RouterName, c.Reason, c.Message))
+			}
+		}
+	}
+	return admitted, refusals
+}
+
+// checkAdmitted accepts an empty status: not every router writes one.
+func checkAdmitted(route *unstructured.Unstructured) error {
+	admitted, refusals := admissions(route)
+	if admitted > 0 || len(refusals) == 0 {
+		return nil
+	}
+	return &WaitError{Reason: v1alpha1.ReasonRouteNotAdmitted, Denied: true, After: RetryInterval, Message: fmt.Sprintf(
+		"Route %s/%s is refused by %.600s; free its host, or correct the controller's --ingress-domain or --route-labels",
+		route.GetNamespace(), route.GetName(), strings.Join(refusals, "; "))}
+}
+
+// RouteHint lists what in a Route may explain an unreachable API, as the end of a message.
+func RouteHint(route *unstructured.Unstructured) string {
+	hint := ""
+	if err := checkAdmitted(route); err != nil {
+		hint = "; " + err.Error()
+	} else if admitted, _ := admissions(route); admitted == 0 {
+		hint = "; no router reports on its Route: if routers select Routes by label, set the controller's --route-labels"
+	}
+	if route.GetAnnotations()[AllowlistAnnotation] != "" {
+		hint += "; template.allowedSourceRanges or the controller's --route-source-ranges must include the addresses from which pods reach the router"
+	}
+	return hint
+}

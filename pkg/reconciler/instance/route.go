@@ -1,0 +1,56 @@
+package instance
+
+import (
+	"flag"
+	"fmt"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/labels"
+
+	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+)
+
+// RouteConfig holds the administrator's settings for the Routes of all instances.
+type RouteConfig struct {
+	labels       labels.Set
+	sourceRanges []string
+}
+
+// Bind declares the flags that set it.
+func (c *RouteConfig) Bind(flags *flag.FlagSet) {
+	flags.Func("route-labels", "labels of every Route, as key=value,key=value, for routers that select by label", c.addLabels)
+	flags.Func("route-source-ranges", "comma-separated CIDRs from which this cluster's pods reach the router; added to every template.allowedSourceRanges", c.addSourceRanges)
+}
+
+func (c *RouteConfig) addLabels(text string) error {
+	set, err := labels.ConvertSelectorToLabelsMap(text)
+	if err != nil {
+		return fmt.Errorf("%w: write key=value,key=value", err)
+	}
+	for key := range set {
+		if key == guestcluster.ManagedByLabel || strings.HasPrefix(key, guestcluster.GroupName+"/") {
+			return fmt.Errorf("label %s is set by the controller: use another key", key)
+		}
+	}
+	c.labels = labels.Merge(c.labels, set)
+	return nil
+}
+
+func (c *RouteConfig) addSourceRanges(text string) error {
+	ranges, err := plan.SourceRanges(strings.Fields(strings.ReplaceAll(text, ",", " ")))
+	c.sourceRanges = append(c.sourceRanges, ranges...)
+	return err
+}
+
+// withRouteHint adds possible causes in the Route to a message about the instance's endpoint.
+func (r *Reconciler) withRouteHint(i *v1alpha1.ClusterInstance, message string) string {
+	for _, namespace := range []string{i.Namespace, i.ControlPlaneNamespace()} {
+		if route := r.kinds.get(provider.Routes, namespace, i.DerivedName()); route != nil && strings.Contains(message, provider.EndpointHost(i)) {
+			return message + provider.RouteHint(route)
+		}
+	}
+	return message
+}
