@@ -65,7 +65,7 @@ func (id *identity) kubeconfig(server string) ([]byte, error) {
 		Kind: "Config", APIVersion: "v1", CurrentContext: "admin",
 		Clusters:  []api.NamedCluster{{Name: "guest", Cluster: api.Cluster{Server: server, CertificateAuthorityData: id.servingCA}}},
 		AuthInfos: []api.NamedAuthInfo{{Name: "admin", AuthInfo: api.AuthInfo{ClientCertificateData: id.adminCert, ClientKeyData: id.adminKey}}},
-		Contexts:  []api.NamedContext{{Name: "admin", Context: api.Context{Cluster: "guest", AuthInfo: "admin"}}},
+		Contexts:  []api.NamedContext{{Name: "admin", Context: api.Context{Cluster: "guest", AuthInfo: "admin", Namespace: "default"}}},
 	}
 	raw, err := json.Marshal(config) // JSON is YAML, and needs no other library
 	if err != nil {

@@ -156,6 +156,9 @@ func TestPublishesTwiceTheSame(t *testing.T) {
 		if err != nil || config.Host != "https://"+host+":443" || len(config.CAData) == 0 || len(config.CertData) == 0 || len(config.KeyData) == 0 {
 			t.Errorf("kubeconfig: %v", err)
 		}
+		if file, err := clientcmd.Load(got.Data[guestcluster.KubeconfigKey]); err != nil || file.Contexts[file.CurrentContext].Namespace != "default" {
+			t.Errorf("the kubeconfig's namespace is not default: %v", err)
+		}
 	}
 	for name, want := range map[string]string{"api-endpoint": "https://" + host + ":443", "ocp-version": "1.36.3"} {
 		if raw, _ := os.ReadFile(filepath.Join(b.dir, name)); string(raw) != want {

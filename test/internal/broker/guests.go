@@ -105,7 +105,7 @@ func (g *Guests) Kubeconfig(endpoint string) []byte {
 	config := clientcmdapi.NewConfig()
 	config.Clusters["guest"] = &clientcmdapi.Cluster{Server: endpoint, CertificateAuthorityData: g.ca}
 	config.AuthInfos["admin"] = &clientcmdapi.AuthInfo{Token: token(strings.TrimPrefix(endpoint, "https://"))}
-	config.Contexts["admin"] = &clientcmdapi.Context{Cluster: "guest", AuthInfo: "admin"}
+	config.Contexts["admin"] = &clientcmdapi.Context{Cluster: "guest", AuthInfo: "admin", Namespace: "default"}
 	config.CurrentContext = "admin"
 	raw, err := clientcmd.Write(*config)
 	if err != nil {

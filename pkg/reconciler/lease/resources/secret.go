@@ -21,6 +21,9 @@ func AccessSecret(lease *v1alpha1.ClusterLease, source *corev1.Secret) *corev1.S
 			data[key] = value
 		}
 	}
+	if kubeconfig, ok := data[guestcluster.KubeconfigKey]; ok {
+		data[guestcluster.KubeconfigKey] = withNamespace(kubeconfig)
+	}
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: lease.AccessSecretName(), Namespace: lease.Namespace,
