@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"regexp"
 	"slices"
+	"strings"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -46,7 +47,7 @@ func LostPod(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) string
 func lost(t *pipelinev1.TaskRun) string {
 	c := t.Status.GetCondition(apis.ConditionSucceeded)
 	step := failedStep(t)
-	switch pipelinev1.TaskRunReason(c.Reason) {
+	switch specificReason(c) {
 	case pipelinev1.TaskRunReasonPodEvicted:
 		return "evicted: " + Redact(c.Message)
 	case pipelinev1.TaskRunReasonInitContainerFailed:
@@ -62,6 +63,27 @@ func lost(t *pipelinev1.TaskRun) string {
 		}
 	}
 	return ""
+}
+
+// evicted matches the kubelet's messages (pkg/kubelet/eviction/helpers.go).
+var evicted = regexp.MustCompile(`^(The node was low on|The node had condition|Pod ephemeral local storage|Usage of EmptyDir|Container \S+ exceeded its local)`)
+
+// specificReason derives from the message what Tekton before 1.12 reports as Failed.
+func specificReason(c *apis.Condition) pipelinev1.TaskRunReason {
+	switch reason := pipelinev1.TaskRunReason(c.Reason); {
+	case reason != pipelinev1.TaskRunReasonFailed:
+		return reason
+	case evicted.MatchString(c.Message):
+		return pipelinev1.TaskRunReasonPodEvicted
+	case strings.HasSuffix(c.Message, oomKilled):
+		return pipelinev1.TaskRunReasonStepOOM
+	case strings.Contains(c.Message, `"sidecar-`):
+		return pipelinev1.TaskRunReasonSidecarFailed
+	case strings.HasPrefix(c.Message, "init container failed"):
+		return pipelinev1.TaskRunReasonInitContainerFailed
+	default:
+		return reason
+	}
 }
 
 func killed(end *corev1.ContainerStateTerminated) bool {

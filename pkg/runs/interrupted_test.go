@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -89,5 +90,36 @@ func TestFailureNamesTheImageThatCannotBePulled(t *testing.T) {
 	}
 	if got := pulled("some other words"); got.Message != "some other words" || got.ExitCode != 0 {
 		t.Errorf("got %+v", got)
+	}
+}
+
+// The messages are those of Tekton v1.3.1, pkg/pod/status.go, getFailureMessage.
+func TestLostPodWhenEveryReasonIsFailed(t *testing.T) {
+	for message, row := range map[string]struct {
+		stepCode int32
+		lost     bool
+	}{
+		`init container failed, "prepare" exited with code 2: Error`:       {0, true},
+		`init container failed, "prepare" exited with code 1: Error`:       {0, false},
+		`init container failed, "prepare" exited with code 137: OOMKilled`: {0, false},
+		`"sidecar-db" exited with code 1: Error`:                           {0, false},
+		`OOMKilled`:                                                        {0, false},
+		`"step-boot" exited with code 255: Error`:                          {255, false},
+		`The node was low on resource: memory. `:                           {255, true},
+		`Usage of EmptyDir volume "tmp" exceeds the limit "1Gi". `:         {255, true},
+	} {
+		run, taskRuns := bootRun(pipelinev1.TaskRunReasonFailed, message, stepEnded(row.stepCode, "Error"))
+		if got := LostPod(run, taskRuns); (got != "") != row.lost {
+			t.Errorf("%s: got %q, want lost: %t", message, got, row.lost)
+		}
+	}
+}
+
+// Tekton v1.3.1 prints the image's ID, which is empty before a pull.
+func TestFailureFindsTheImageThatTektonOmits(t *testing.T) {
+	run, taskRuns := bootRun(pipelinev1.TaskRunReasonImagePullFailed, `the step "fix" in TaskRun "run-boot" failed to pull the image "". denied`)
+	taskRuns[1].Status.TaskSpec = &pipelinev1.TaskSpec{Steps: []pipelinev1.Step{{Name: "boot", Image: "other"}, {Name: "fix", Image: "registry/x:1"}}}
+	if got := Failure(run, taskRuns).Message; !strings.Contains(got, "image registry/x:1 of step fix") {
+		t.Errorf("got %q", got)
 	}
 }

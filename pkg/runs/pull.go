@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 
@@ -24,5 +25,18 @@ func pullProblem(t *pipelinev1.TaskRun) (container, text string) {
 	if said == nil {
 		return "", c.Message
 	}
+	said[3] = cmp.Or(said[3], stepImage(t, said[2]))
 	return said[2], fmt.Sprintf("the node cannot pull image %s of %s %s: correct the image in the Task, or see to its registry: %s", said[3], said[1], said[2], said[4])
+}
+
+// stepImage is for Tekton's messages that leave the image empty.
+func stepImage(t *pipelinev1.TaskRun, name string) string {
+	if spec := t.Status.TaskSpec; spec != nil {
+		for _, step := range spec.Steps {
+			if step.Name == name {
+				return step.Image
+			}
+		}
+	}
+	return "(unnamed)"
 }

@@ -6,7 +6,7 @@ metadata:
     app.kubernetes.io/part-of: guestcluster
   annotations:
     tekton.dev/displayName: Release a cluster
-    tekton.dev/pipelines.minVersion: "1.13.1"
+    tekton.dev/pipelines.minVersion: "1.3.1"
     tekton.dev/categories: Testing
     tekton.dev/tags: openshift, cluster, lease
 spec:
