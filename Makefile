@@ -47,6 +47,7 @@ TEST_RIG := $(if $(filter-out unit fuzz promql compat,$(or $(STAGES),all)),rig-h
 
 .PHONY: test-all test-compat
 test test-all test-compat e2e: KUBEVIRT := played
+test test-all test-compat e2e: TEKTON := go.mod
 test: $(TEST_RIG) ## set everything up and run the default tier of tests; STAGES="a b" selects stages
 	STAGES="$(STAGES)" hack/test.sh
 
@@ -117,6 +118,13 @@ test-kubevirt: KUBEVIRT := real
 test-kubevirt: rig-deploy ## machines and a leased cluster on real KubeVirt; another rig must be down
 	go test -count=1 -tags e2e,kubevirt -timeout 40m ./test/conformance
 	go test -count=1 -tags e2e -timeout 40m -run 'TestCRC/^a_leased_guest' ./test/e2e
+
+.PHONY: test-tekton
+test-tekton: KUBEVIRT := played
+test-tekton: TEKTON := v1.3.1
+test-tekton: rig-deploy ## the main job, holders and killed pods on the oldest supported Tekton; another rig must be down
+	$(TOOL) gotestsum --format testname -- -count=1 -parallel 6 -tags e2e -timeout 60m \
+		-run '^TestCRC$$/^a_pipeline|^TestLeases$$|^TestKilledPods$$|^TestReleaseNeedsNoTekton$$' ./test/e2e
 
 tekton-bundle: ## push acquire-cluster and release-cluster as a Tekton bundle to BUNDLE=registry/repo:tag
 	@test -n "$(BUNDLE)" || { echo "usage: make tekton-bundle BUNDLE=registry/repo:tag"; exit 2; }

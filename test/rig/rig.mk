@@ -2,6 +2,7 @@
 RIG_CACHE ?= $(HOME)/.cache/guestcluster-rig
 RIG := $(RIG_CACHE)/rig
 KUBEVIRT ?=
+TEKTON ?=
 export RIG_CACHE
 
 .PHONY: rig rig-up rig-hosts rig-down rig-shell rig-status
@@ -9,8 +10,8 @@ export RIG_CACHE
 rig: ## compile the rig's own program
 	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $(RIG) ./test/rig/cmd/rig
 
-rig-up: rig ## start the rig, building what is missing; KUBEVIRT=real runs real virtual machines
-	@$(RIG) up --kubevirt=$(KUBEVIRT)
+rig-up: rig ## start the rig, building what is missing; KUBEVIRT=real runs real virtual machines, TEKTON=v1.3.1 another Tekton
+	@$(RIG) up --kubevirt=$(KUBEVIRT) --tekton=$(TEKTON)
 
 rig-hosts: rig-up ## prepare the rig for test hosts; HOSTS="10 11" also boots these
 	@$(RIG) hosts prepare

@@ -41,6 +41,10 @@ const (
 	ImageRepository = DownloadServer + "/k8s"
 	// WorkloadImage is BusyBox, with sh, httpd, wget and nslookup.
 	WorkloadImage = DownloadServer + "/busybox:latest"
+	// DockerHub is another name of DownloadServer inside the rig.
+	DockerHub = "registry-1.docker.io"
+	// ExampleImage is WorkloadImage under the path that the examples pull from Docker Hub.
+	ExampleImage = DownloadServer + "/library/busybox:1.37"
 )
 
 // PodCIDR and ServiceCIDR do not overlap the rig's own networks.

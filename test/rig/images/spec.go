@@ -20,6 +20,8 @@ var libraryPath = regexp.MustCompile(`/\S+`)
 
 // Spec describes an image of one layer, built from files of the machine.
 type Spec struct {
+	// Base has the layers below, if any.
+	Base   v1.Image
 	Config v1.Config
 	// Files maps paths in the image to files of the machine.
 	Files map[string]string
@@ -69,5 +71,8 @@ func (s Spec) Build() (v1.Image, error) {
 		files = append(files, entry)
 	}
 	s.Config.Env = append([]string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"}, s.Config.Env...)
-	return build(empty.Image, s.Config, files)
+	if s.Base == nil {
+		s.Base = empty.Image
+	}
+	return build(s.Base, s.Config, files)
 }

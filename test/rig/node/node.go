@@ -42,7 +42,7 @@ func Write(v Values) error {
 		if err := t.Execute(&out, v); err != nil {
 			return fmt.Errorf("fill %s: %w", t.Name(), err)
 		}
-		file := v.State.Path("config", place(t.Name(), v))
+		file := v.State.Path("config", place(t.Name()))
 		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
 			return fmt.Errorf("make the configuration directory: %w", err)
 		}
@@ -58,10 +58,10 @@ func Write(v Values) error {
 }
 
 // place is where a file goes when the reader wants a directory of its own.
-func place(name string, v Values) string {
+func place(name string) string {
 	switch name {
 	case "hosts.toml":
-		return filepath.Join("registry", v.Registry, name)
+		return filepath.Join("registry", "_default", name) // for every registry
 	case "pods.conflist":
 		return filepath.Join("cni", name)
 	}

@@ -26,6 +26,7 @@ import (
 	"opdev.io/guestcluster/test/rig/standins/hypershift"
 	"opdev.io/guestcluster/test/rig/standins/kubevirt"
 	"opdev.io/guestcluster/test/rig/standins/loop"
+	"opdev.io/guestcluster/test/rig/standins/scc"
 	"opdev.io/guestcluster/test/rig/standins/trust"
 	"opdev.io/guestcluster/test/rig/standins/volumes"
 )
@@ -47,7 +48,7 @@ type Options struct {
 	Hosted   hypershift.Place
 	// Domain is the ingress domain, below which routes without a host get one.
 	Domain string
-	// Listen is the router's address, Admission that of CDI's webhook.
+	// Listen is the router's address, Admission that of the webhooks.
 	Listen    string
 	Admission string
 }
@@ -90,6 +91,7 @@ func Run(ctx context.Context, o Options) error {
 	if o.Machines {
 		machines = kubevirt.New(clients, inTheirName, o.Images)
 	}
+	accounts := scc.NewAccounts(clients.Typed, clients.Watch)
 	hosted := hypershift.New(clients, o.Hosted)
 	clients.Watch.Start(ctx.Done())
 	clients.Objects.Start(ctx.Done())
@@ -105,9 +107,10 @@ func Run(ctx context.Context, o Options) error {
 		group.Go(func() { loop.Run(ctx, machines.Changes, machines.Reconcile) })
 	}
 	group.Go(func() { loop.Run(ctx, hosted.Changes, hosted.Reconcile) })
+	group.Go(func() { loop.Run(ctx, accounts.Changes, accounts.Reconcile) })
 	group.Go(func() { certificates.Run(ctx) })
 	defer group.Wait()
-	return serveAdmission(ctx, o, cdi.Admission{Client: clients.Typed})
+	return serveAdmission(ctx, o, cdi.Admission{Client: clients.Typed}, scc.Webhook{Client: clients.Typed})
 }
 
 func connect(config *rest.Config) (cdi.Clients, error) {
@@ -129,9 +132,10 @@ func connect(config *rest.Config) (cdi.Clients, error) {
 	}, nil
 }
 
-func serveAdmission(ctx context.Context, o Options, handler http.Handler) error {
+func serveAdmission(ctx context.Context, o Options, dataVolumes, pods http.Handler) error {
 	mux := http.NewServeMux()
-	mux.Handle("/datavolumes", handler)
+	mux.Handle("/datavolumes", dataVolumes)
+	mux.Handle("/pods", pods)
 	server := &http.Server{Addr: o.Admission, Handler: mux, TLSConfig: &tls.Config{MinVersion: tls.VersionTLS12}}
 	context.AfterFunc(ctx, func() { _ = server.Close() })
 	file := filepath.Join(o.Identities, Certificate)

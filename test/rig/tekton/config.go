@@ -20,7 +20,6 @@ var unused = []string{"resolvers", "events.yaml", "webhook-hpa.yaml", "config-le
 var settings = map[string]map[string]string{
 	"feature-flags": {
 		"coschedule":              "disabled",
-		"set-security-context":    "true",
 		"await-sidecar-readiness": "false",
 		"running-in-environment-with-injected-sidecars": "false",
 	},

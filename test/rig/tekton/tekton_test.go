@@ -30,7 +30,7 @@ func TestPrepareLeavesOutAndEdits(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := string(out)
-	for _, want := range []string{`set-security-context: "true"`, "- first\n", "-kube-api-qps=100", "initialDelaySeconds: 1", "cpu: 10m"} {
+	for _, want := range []string{`set-security-context: "false"`, "coschedule: disabled", "- first\n", "-kube-api-qps=100", "initialDelaySeconds: 1", "cpu: 10m"} {
 		if !strings.Contains(text, want) {
 			t.Errorf("missing %q in\n%s", want, text)
 		}

@@ -51,7 +51,7 @@ func (r *rig) startDownloads(ctx context.Context, lab *hosts.Lab) error {
 	if err != nil {
 		return err
 	}
-	subject := pki.Subject{User: "rig-downloads", Names: []string{hosts.DownloadServer}, IPs: []net.IP{net.ParseIP(hosts.GatewayIPv4)}}
+	subject := pki.Subject{User: "rig-downloads", Names: []string{hosts.DownloadServer, hosts.DockerHub}, IPs: []net.IP{net.ParseIP(hosts.GatewayIPv4)}}
 	if err := errors.Join(ca.Ensure(downloadsName, subject), r.link(program, filepath.Base(lab.Program()))); err != nil {
 		return err
 	}

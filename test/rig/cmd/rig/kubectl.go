@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"opdev.io/guestcluster/test/rig/builds"
@@ -79,7 +80,7 @@ func (r *rig) applyManifests(ctx context.Context, _ *compiling) error {
 	if err != nil {
 		return err
 	}
-	parts := [][]byte{manifest("storage.yaml"), manifest("restricted.yaml"), manifest("check-namespace.yaml")}
+	parts := [][]byte{manifest("storage.yaml"), manifest("check-namespace.yaml")}
 	for _, kind := range openshiftKinds {
 		text, err := os.ReadFile(filepath.Join(dir, kind))
 		if err != nil {
@@ -108,15 +109,19 @@ func (r *rig) applyVirtualization(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	return r.applyOnce(ctx, "virtualization", bytes.Join(append(kinds, manifest(more)), separator))
+}
+
+// applyWebhooks registers the simulators' admission webhooks.
+func (r *rig) applyWebhooks(ctx context.Context, _ *compiling) error {
 	authority, err := os.ReadFile(filepath.Join(r.plan.IdentityDir(), "ca.crt"))
 	if err != nil {
 		return fmt.Errorf("read the authority: %w", err)
 	}
-	webhook := strings.NewReplacer(
-		"ADMISSION_URL", admissionURL, "CA_BUNDLE", base64.StdEncoding.EncodeToString(authority),
-	).Replace(string(manifest("cdi.yaml")))
-	parts := append(kinds, manifest(more), []byte(webhook))
-	return r.applyOnce(ctx, "virtualization", bytes.Join(parts, separator))
+	webhooks := strings.NewReplacer(
+		"ADMISSION_URL", admissionURL, "SCC_URL", sccURL, "CA_BUNDLE", base64.StdEncoding.EncodeToString(authority),
+	).Replace(string(slices.Concat(manifest("cdi.yaml"), separator, manifest("scc.yaml"))))
+	return r.applyOnce(ctx, "webhooks", []byte(webhooks))
 }
 
 func (r *rig) startStandins(context.Context, *compiling) error {

@@ -24,6 +24,7 @@ const usage = `usage: rig COMMAND
 
   up [--kubevirt real]        build what is missing, start what does not run;
                               virtual machines are played, or KubeVirt runs them
+     [--tekton VERSION]       a Tekton release in place of the one in go.mod
   down [--keep-state]         stop everything; remove the state unless kept
   status                      show what runs, and the names to use
   exec -- COMMAND...          run a command inside the rig
@@ -78,10 +79,14 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 	case "up":
 		flags := flag.NewFlagSet("up", flag.ContinueOnError)
 		kubevirt := flags.String("kubevirt", "", "real, or played (the default); what runs stays")
+		tekton := flags.String("tekton", "", "a release such as v1.3.1, or go.mod (the default)")
 		if err := flags.Parse(args); err != nil {
 			return err
 		}
 		if err := r.choose(*kubevirt); err != nil {
+			return err
+		}
+		if err := r.chooseTekton(ctx, *tekton); err != nil {
 			return err
 		}
 		return r.up(ctx)

@@ -25,6 +25,7 @@ const (
 	guestImage       = guestRepository + ":" + builds.KubeVersion
 	launcherImage    = registryAddress + "/guest-launcher:latest"
 	admissionURL     = "https://" + admissionAddress + "/datavolumes"
+	sccURL           = "https://" + admissionAddress + "/pods"
 	probeTimeout     = 3 * time.Minute
 )
 
@@ -38,6 +39,8 @@ type rig struct {
 	started time.Time
 	// kubevirt is realKubeVirt or playedKubeVirt.
 	kubevirt string
+	// tekton is a release or pinnedTekton.
+	tekton string
 }
 
 func newRig() (*rig, error) {

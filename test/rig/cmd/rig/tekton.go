@@ -29,11 +29,7 @@ func (r *rig) resolveTekton(ctx context.Context) ([]byte, error) {
 	if err := r.link(filepath.Join(ko, "ko"), "ko"); err != nil {
 		return nil, err
 	}
-	// Listing what Tekton imports downloads it; ko has no proxy to ask later.
-	if _, err := r.goCommand(ctx, "list", "-e", "-deps", "-tags=tools", "./test/rig"); err != nil {
-		return nil, err
-	}
-	dir, err := builds.ModuleDir(ctx, r.builder.Root, tektonModule)
+	dir, err := r.tektonSource(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -48,7 +44,7 @@ func (r *rig) resolveTekton(ctx context.Context) ([]byte, error) {
 	if images.Saved(cache) {
 		return r.restoreTekton(ctx, cache)
 	}
-	return r.buildTekton(ctx, cache, prepared)
+	return r.buildTekton(ctx, dir, cache, prepared)
 }
 
 // tektonCache names the folder by all that decides the images.
@@ -85,10 +81,14 @@ func (r *rig) restoreTekton(ctx context.Context, cache string) ([]byte, error) {
 	return release, os.WriteFile(note, nil, 0o644)
 }
 
-func (r *rig) buildTekton(ctx context.Context, cache string, prepared []byte) ([]byte, error) {
+func (r *rig) buildTekton(ctx context.Context, source, cache string, prepared []byte) ([]byte, error) {
+	dir, err := r.tektonBuildDir(ctx, source)
+	if err != nil {
+		return nil, err
+	}
 	r.log("compile Tekton's images")
 	cmd := exec.CommandContext(ctx, r.state.Path("bin", "rig"), "exec", "--",
-		"env", "KO_DOCKER_REPO="+registryAddress+"/tekton",
+		"env", "--chdir="+dir, "KO_CONFIG_PATH="+r.builder.Root, "KO_DOCKER_REPO="+registryAddress+"/tekton",
 		"ko", "resolve", "--base-import-paths", "--sbom=none", "--jobs=2", "-f", "-")
 	cmd.Dir, cmd.Stdin = r.builder.Root, bytes.NewReader(prepared)
 	var progress bytes.Buffer

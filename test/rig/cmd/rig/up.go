@@ -48,7 +48,7 @@ func (r *rig) up(ctx context.Context) error {
 	steps := []func(context.Context, *compiling) error{
 		r.pushSmallImages,
 		func(context.Context, *compiling) error { close(ready); return nil },
-		r.startControlPlane, r.waitAPI, r.applyManifests, r.startStandins,
+		r.startControlPlane, r.waitAPI, r.applyManifests, r.applyWebhooks, r.startStandins,
 		r.pushGuestImage, r.pushLauncherImage, r.startMirror, r.startNode, r.waitNode,
 	}
 	for _, step := range steps {
@@ -163,7 +163,7 @@ func (r *rig) pushGuestImage(ctx context.Context, c *compiling) error {
 		return err
 	}
 	// The directories name the content, so a note of them tells of a push.
-	note, pushed := r.state.Path("registry", "guest-image"), filepath.Dir(kube)+"\n"+filepath.Dir(etcd)
+	note, pushed := r.state.Path("registry", "guest-image"), filepath.Dir(kube)+"\n"+filepath.Dir(etcd)+"\n"+exampleKubectlImage
 	if old, err := os.ReadFile(note); err == nil && string(old) == pushed {
 		return nil
 	}
@@ -177,6 +177,9 @@ func (r *rig) pushGuestImage(ctx context.Context, c *compiling) error {
 	}
 	r.log("push the guest image")
 	if err := r.images.Push(ctx, guest, guestImage, guestRepository+":latest"); err != nil {
+		return err
+	}
+	if err := r.pushExampleImages(ctx, guest); err != nil {
 		return err
 	}
 	return os.WriteFile(note, []byte(pushed), 0o644)

@@ -22,7 +22,7 @@ func PushImages(ctx context.Context, client images.Client, registry string, bina
 		return fmt.Errorf("list kubeadm's images: %w", err)
 	}
 	known := imageSpecs(binaries)
-	for _, reference := range append(strings.Fields(string(list)), hosts.WorkloadImage) {
+	for _, reference := range append(strings.Fields(string(list)), hosts.WorkloadImage, hosts.ExampleImage) {
 		name, _, _ := strings.Cut(path.Base(reference), ":")
 		spec, ok := known[name]
 		if !ok {

@@ -4,4 +4,3 @@ metadata:
   name: rig-check
   labels:
     pod-security.kubernetes.io/enforce: restricted
-    rig.guestcluster.opdev.io/scc: restricted-v2
