@@ -3,8 +3,6 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: ci
-  labels:
-    pod-security.kubernetes.io/enforce: restricted
 ---
 # The controller may keep the kubeconfig Secrets of leases here.
 apiVersion: rbac.authorization.k8s.io/v1
@@ -21,6 +19,7 @@ subjects:
     name: guestcluster-controller
     namespace: guestcluster-system
 ---
+# For plain Kubernetes. OpenShift Pipelines creates it by itself.
 apiVersion: v1
 kind: ServiceAccount
 metadata:

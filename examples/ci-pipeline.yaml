@@ -13,7 +13,7 @@ spec:
     - name: pool-namespace
       description: Namespace of the ClusterPool.
     - name: image
-      description: Image with kubectl.
+      description: Image with kubectl and cp. Outside OpenShift it needs a numeric non-root user.
   tasks:
     - name: acquire
       taskRef:
@@ -41,7 +41,7 @@ spec:
           - name: kubeconfig-secret
             description: Secret with the cluster's kubeconfig.
           - name: image
-            description: Image with kubectl.
+            description: Image with kubectl and cp.
         volumes:
           - name: cluster
             secret:
@@ -49,21 +49,22 @@ spec:
           - name: tmp
             emptyDir: {}
         stepTemplate:
+          env:
+            - {name: KUBECONFIG, value: /tmp/kubeconfig}
+            - {name: HOME, value: /tmp}
           volumeMounts:
             - {name: cluster, mountPath: /cluster, readOnly: true}
             - {name: tmp, mountPath: /tmp}
         steps:
-          - name: create-namespace
+          # kubectl config, oc login and oc project write to the kubeconfig, and a Secret volume is read-only.
+          - name: copy-kubeconfig
             image: $(params.image)
-            command: [kubectl]
-            args: [create, namespace, demo]
-            env:
-              - {name: KUBECONFIG, value: /cluster/kubeconfig}
-              - {name: HOME, value: /tmp}
-            computeResources:
+            command: [cp]
+            args: [/cluster/kubeconfig, /tmp/kubeconfig]
+            computeResources: &resources
               requests: {cpu: 20m, memory: 64Mi}
               limits: {cpu: 500m, memory: 256Mi}
-            securityContext:
+            securityContext: &restricted
               runAsNonRoot: true
               allowPrivilegeEscalation: false
               readOnlyRootFilesystem: true
@@ -72,35 +73,27 @@ spec:
           - name: create-object
             image: $(params.image)
             command: [kubectl]
-            args: [create, configmap, greeting, --namespace=demo, --from-literal=hello=world]
-            env:
-              - {name: KUBECONFIG, value: /cluster/kubeconfig}
-              - {name: HOME, value: /tmp}
-            computeResources:
-              requests: {cpu: 20m, memory: 64Mi}
-              limits: {cpu: 500m, memory: 256Mi}
-            securityContext:
-              runAsNonRoot: true
-              allowPrivilegeEscalation: false
-              readOnlyRootFilesystem: true
-              capabilities: {drop: [ALL]}
-              seccompProfile: {type: RuntimeDefault}
+            args: [create, configmap, greeting, --from-literal=hello=world]
+            computeResources: *resources
+            securityContext: *restricted
+          - name: create-namespace
+            image: $(params.image)
+            command: [kubectl]
+            args: [create, namespace, demo]
+            computeResources: *resources
+            securityContext: *restricted
+          - name: switch-namespace
+            image: $(params.image)
+            command: [kubectl]
+            args: [config, set-context, --current, --namespace=demo]
+            computeResources: *resources
+            securityContext: *restricted
           - name: read-object
             image: $(params.image)
             command: [kubectl]
-            args: [get, configmap, greeting, --namespace=demo, "--output=jsonpath={.data.hello}"]
-            env:
-              - {name: KUBECONFIG, value: /cluster/kubeconfig}
-              - {name: HOME, value: /tmp}
-            computeResources:
-              requests: {cpu: 20m, memory: 64Mi}
-              limits: {cpu: 500m, memory: 256Mi}
-            securityContext:
-              runAsNonRoot: true
-              allowPrivilegeEscalation: false
-              readOnlyRootFilesystem: true
-              capabilities: {drop: [ALL]}
-              seccompProfile: {type: RuntimeDefault}
+            args: [get, configmap, greeting, --namespace=default, "--output=jsonpath={.data.hello}"]
+            computeResources: *resources
+            securityContext: *restricted
   finally:
     - name: release
       taskRef:
@@ -123,14 +116,10 @@ spec:
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline
-    podTemplate:
-      securityContext:
-        seccompProfile: {type: RuntimeDefault}
-        runAsUser: 65532   # the image names none; remove this where only SCC restricted-v2 admits your pods
   params:
     - name: pool
       value: crc-pool
     - name: pool-namespace
       value: clusters
     - name: image
-      value: registry.k8s.io/kubectl:v1.34.0
+      value: ghcr.io/fluxcd/flux-cli:v2.7.2

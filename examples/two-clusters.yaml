@@ -9,11 +9,13 @@ spec:
   description: Take two clusters, test across them, give both back.
   params:
     - name: pool
-      description: Name of the ClusterPool.
+      description: Name of the hub's ClusterPool.
+    - name: spoke-pool
+      description: Name of the spoke's ClusterPool.
     - name: pool-namespace
-      description: Namespace of the ClusterPool.
+      description: Namespace of both pools.
     - name: image
-      description: Image with kubectl.
+      description: Image with kubectl and cp. Outside OpenShift it needs a numeric non-root user.
   tasks:
     - name: acquire-hub
       taskRef:
@@ -36,7 +38,7 @@ spec:
       timeout: 25m0s
       params:
         - name: pool
-          value: $(params.pool)
+          value: $(params.spoke-pool)
         - name: pool-namespace
           value: $(params.pool-namespace)
         - name: acquire-timeout
@@ -62,7 +64,7 @@ spec:
           - name: spoke-secret
             description: Secret with the spoke's kubeconfig.
           - name: image
-            description: Image with kubectl.
+            description: Image with kubectl and cp.
         volumes:
           - name: hub
             secret:
@@ -73,75 +75,57 @@ spec:
           - name: tmp
             emptyDir: {}
         stepTemplate:
+          env:
+            - {name: HOME, value: /tmp}
           volumeMounts:
             - {name: hub, mountPath: /hub, readOnly: true}
             - {name: spoke, mountPath: /spoke, readOnly: true}
             - {name: tmp, mountPath: /tmp}
         steps:
+          # kubectl config, oc login and oc project write to the kubeconfig, and a Secret volume is read-only.
+          - name: copy-hub
+            image: $(params.image)
+            command: [cp]
+            args: [/hub/kubeconfig, /tmp/hub]
+            computeResources: &resources
+              requests: {cpu: 20m, memory: 64Mi}
+              limits: {cpu: 500m, memory: 256Mi}
+            securityContext: &restricted
+              runAsNonRoot: true
+              allowPrivilegeEscalation: false
+              readOnlyRootFilesystem: true
+              capabilities: {drop: [ALL]}
+              seccompProfile: {type: RuntimeDefault}
+          - name: copy-spoke
+            image: $(params.image)
+            command: [cp]
+            args: [/spoke/kubeconfig, /tmp/spoke]
+            computeResources: *resources
+            securityContext: *restricted
           - name: mark-hub
             image: $(params.image)
             command: [kubectl]
-            args: [create, namespace, only-on-hub]
-            env:
-              - {name: KUBECONFIG, value: /hub/kubeconfig}
-              - {name: HOME, value: /tmp}
-            computeResources:
-              requests: {cpu: 20m, memory: 64Mi}
-              limits: {cpu: 500m, memory: 256Mi}
-            securityContext:
-              runAsNonRoot: true
-              allowPrivilegeEscalation: false
-              readOnlyRootFilesystem: true
-              capabilities: {drop: [ALL]}
-              seccompProfile: {type: RuntimeDefault}
+            args: [--kubeconfig=/tmp/hub, create, namespace, only-on-hub]
+            computeResources: *resources
+            securityContext: *restricted
           - name: mark-spoke
             image: $(params.image)
             command: [kubectl]
-            args: [create, namespace, only-on-spoke]
-            env:
-              - {name: KUBECONFIG, value: /spoke/kubeconfig}
-              - {name: HOME, value: /tmp}
-            computeResources:
-              requests: {cpu: 20m, memory: 64Mi}
-              limits: {cpu: 500m, memory: 256Mi}
-            securityContext:
-              runAsNonRoot: true
-              allowPrivilegeEscalation: false
-              readOnlyRootFilesystem: true
-              capabilities: {drop: [ALL]}
-              seccompProfile: {type: RuntimeDefault}
+            args: [--kubeconfig=/tmp/spoke, create, namespace, only-on-spoke]
+            computeResources: *resources
+            securityContext: *restricted
           - name: read-hub
             image: $(params.image)
             command: [kubectl]
-            args: [get, namespace, only-on-hub]
-            env:
-              - {name: KUBECONFIG, value: /hub/kubeconfig}
-              - {name: HOME, value: /tmp}
-            computeResources:
-              requests: {cpu: 20m, memory: 64Mi}
-              limits: {cpu: 500m, memory: 256Mi}
-            securityContext:
-              runAsNonRoot: true
-              allowPrivilegeEscalation: false
-              readOnlyRootFilesystem: true
-              capabilities: {drop: [ALL]}
-              seccompProfile: {type: RuntimeDefault}
+            args: [--kubeconfig=/tmp/hub, get, namespace, only-on-hub]
+            computeResources: *resources
+            securityContext: *restricted
           - name: read-spoke
             image: $(params.image)
             command: [kubectl]
-            args: [get, namespace, only-on-spoke]
-            env:
-              - {name: KUBECONFIG, value: /spoke/kubeconfig}
-              - {name: HOME, value: /tmp}
-            computeResources:
-              requests: {cpu: 20m, memory: 64Mi}
-              limits: {cpu: 500m, memory: 256Mi}
-            securityContext:
-              runAsNonRoot: true
-              allowPrivilegeEscalation: false
-              readOnlyRootFilesystem: true
-              capabilities: {drop: [ALL]}
-              seccompProfile: {type: RuntimeDefault}
+            args: [--kubeconfig=/tmp/spoke, get, namespace, only-on-spoke]
+            computeResources: *resources
+            securityContext: *restricted
   finally:
     - name: release-hub
       taskRef:
@@ -174,14 +158,12 @@ spec:
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline
-    podTemplate:
-      securityContext:
-        seccompProfile: {type: RuntimeDefault}
-        runAsUser: 65532   # the image names none; remove this where only SCC restricted-v2 admits your pods
   params:
     - name: pool
+      value: crc-pool
+    - name: spoke-pool
       value: crc-pool
     - name: pool-namespace
       value: clusters
     - name: image
-      value: registry.k8s.io/kubectl:v1.34.0
+      value: ghcr.io/fluxcd/flux-cli:v2.7.2

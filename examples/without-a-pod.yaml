@@ -13,7 +13,7 @@ spec:
     - name: pool-namespace
       description: Namespace of the ClusterPool.
     - name: image
-      description: Image with kubectl.
+      description: Image with kubectl and cp. Outside OpenShift it needs a numeric non-root user.
   tasks:
     - name: acquire
       taskRef:
@@ -42,7 +42,7 @@ spec:
           - name: kubeconfig-secret
             description: Secret with the cluster's kubeconfig.
           - name: image
-            description: Image with kubectl.
+            description: Image with kubectl and cp.
         volumes:
           - name: cluster
             secret:
@@ -50,26 +50,33 @@ spec:
           - name: tmp
             emptyDir: {}
         stepTemplate:
+          env:
+            - {name: KUBECONFIG, value: /tmp/kubeconfig}
+            - {name: HOME, value: /tmp}
           volumeMounts:
             - {name: cluster, mountPath: /cluster, readOnly: true}
             - {name: tmp, mountPath: /tmp}
         steps:
-          - name: create-namespace
+          # kubectl config, oc login and oc project write to the kubeconfig, and a Secret volume is read-only.
+          - name: copy-kubeconfig
             image: $(params.image)
-            command: [kubectl]
-            args: [create, namespace, demo]
-            env:
-              - {name: KUBECONFIG, value: /cluster/kubeconfig}
-              - {name: HOME, value: /tmp}
-            computeResources:
+            command: [cp]
+            args: [/cluster/kubeconfig, /tmp/kubeconfig]
+            computeResources: &resources
               requests: {cpu: 20m, memory: 64Mi}
               limits: {cpu: 500m, memory: 256Mi}
-            securityContext:
+            securityContext: &restricted
               runAsNonRoot: true
               allowPrivilegeEscalation: false
               readOnlyRootFilesystem: true
               capabilities: {drop: [ALL]}
               seccompProfile: {type: RuntimeDefault}
+          - name: create-namespace
+            image: $(params.image)
+            command: [kubectl]
+            args: [create, namespace, demo]
+            computeResources: *resources
+            securityContext: *restricted
   finally:
     - name: release
       taskRef:
@@ -93,14 +100,10 @@ spec:
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline
-    podTemplate:
-      securityContext:
-        seccompProfile: {type: RuntimeDefault}
-        runAsUser: 65532   # the image names none; remove this where only SCC restricted-v2 admits your pods
   params:
     - name: pool
       value: crc-pool
     - name: pool-namespace
       value: clusters
     - name: image
-      value: registry.k8s.io/kubectl:v1.34.0
+      value: ghcr.io/fluxcd/flux-cli:v2.7.2

@@ -83,7 +83,7 @@ spec:
     - name: pool-namespace
       description: Namespace of the ClusterPool.
     - name: image
-      description: Image with kubectl.
+      description: Image with kubectl and cp. Outside OpenShift it needs a numeric non-root user.
   tasks:
     - name: acquire
       taskRef:
@@ -111,7 +111,7 @@ spec:
           - name: kubeconfig-secret
             description: Secret with the cluster's kubeconfig.
           - name: image
-            description: Image with kubectl.
+            description: Image with kubectl and cp.
         volumes:
           - name: cluster
             secret:
@@ -123,17 +123,18 @@ spec:
             emptyDir: {}
         stepTemplate:
           env:
-            - {name: KUBECONFIG, value: /cluster/kubeconfig}
+            - {name: KUBECONFIG, value: /tmp/kubeconfig}
             - {name: HOME, value: /tmp}
           volumeMounts:
             - {name: cluster, mountPath: /cluster, readOnly: true}
             - {name: workload, mountPath: /workload, readOnly: true}
             - {name: tmp, mountPath: /tmp}
         steps:
-          - name: create
+          # kubectl config, oc login and oc project write to the kubeconfig, and a Secret volume is read-only.
+          - name: copy-kubeconfig
             image: $(params.image)
-            command: [kubectl]
-            args: [create, --filename=/workload/workload.yaml]
+            command: [cp]
+            args: [/cluster/kubeconfig, /tmp/kubeconfig]
             computeResources: &resources
               requests: {cpu: 20m, memory: 64Mi}
               limits: {cpu: 500m, memory: 256Mi}
@@ -143,6 +144,12 @@ spec:
               readOnlyRootFilesystem: true
               capabilities: {drop: [ALL]}
               seccompProfile: {type: RuntimeDefault}
+          - name: create
+            image: $(params.image)
+            command: [kubectl]
+            args: [create, --filename=/workload/workload.yaml]
+            computeResources: *resources
+            securityContext: *restricted
           - name: roll-out
             image: $(params.image)
             command: [kubectl]
@@ -182,14 +189,10 @@ spec:
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline
-    podTemplate:
-      securityContext:
-        seccompProfile: {type: RuntimeDefault}
-        runAsUser: 65532   # the image names none; remove this where only SCC restricted-v2 admits your pods
   params:
     - name: pool
       value: host-pool
     - name: pool-namespace
       value: clusters
     - name: image
-      value: registry.k8s.io/kubectl:v1.34.0
+      value: ghcr.io/fluxcd/flux-cli:v2.7.2

@@ -5,8 +5,6 @@ metadata:
   name: clusters
   labels:
     guestcluster.opdev.io/enabled: "true"
-    # Steps pass restricted; KubeVirt's launcher pods may not.
-    pod-security.kubernetes.io/enforce: baseline
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

@@ -5,7 +5,6 @@ metadata:
   name: clusters
   labels:
     guestcluster.opdev.io/enabled: "true"
-    pod-security.kubernetes.io/enforce: baseline # restricted would do; examples/crc shares the namespace
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

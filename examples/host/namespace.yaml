@@ -6,8 +6,6 @@ metadata:
   name: clusters
   labels:
     guestcluster.opdev.io/enabled: "true"
-    # Host pools also work with restricted; crc pools in this namespace may not.
-    pod-security.kubernetes.io/enforce: baseline
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

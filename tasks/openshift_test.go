@@ -1,0 +1,66 @@
+package tasks
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+)
+
+func readFile(t *testing.T, file string) string {
+	t.Helper()
+	content, err := os.ReadFile(file)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(content)
+}
+
+// forbid reports the manifests and documents below the roots that match a pattern.
+func forbid(t *testing.T, pattern, why string, roots ...string) {
+	t.Helper()
+	for _, root := range roots {
+		err := filepath.WalkDir(root, func(file string, _ fs.DirEntry, err error) error {
+			if ext := filepath.Ext(file); ext == ".yaml" || ext == ".md" {
+				if found := regexp.MustCompile(pattern).FindString(readFile(t, file)); found != "" {
+					t.Errorf("%s has %q: %s", file, found, why)
+				}
+			}
+			return err
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestNothingShippedConflictsWithSCCs(t *testing.T) {
+	forbid(t, `(runAsUser|runAsGroup|fsGroup): \d+`, "OpenShift assigns IDs", ".", "../pipelines", "../config", "../examples", "../docs", "../README.md")
+	forbid(t, `pod-security.kubernetes.io/enforce`, "the namespace belongs to the user", "../examples")
+	forbid(t, `tektonconfig.*"set-security-context": ?true`, "no SCC would admit image builds", "../docs", "../README.md")
+	for name, run := range load(t).runs {
+		if pod := run.Spec.TaskRunTemplate.PodTemplate; pod != nil && pod.SecurityContext != nil {
+			t.Errorf("PipelineRun %s sets a securityContext for all pods, including the Tasks that users add", name)
+		}
+	}
+}
+
+// The end-to-end tests run the complete objects and the examples.
+func TestDocumentedSnippetsAreCompleteOrFromAnExample(t *testing.T) {
+	var shipped string
+	for _, d := range load(t).docs {
+		shipped += string(d.raw) + "\n"
+	}
+	blocks := strings.Split(readFile(t, "../docs/leases.md"), "```yaml\n")[1:]
+	if len(blocks) == 0 {
+		t.Fatal("docs/leases.md has no YAML")
+	}
+	for _, block := range blocks {
+		block, _, _ = strings.Cut(block, "```")
+		if !strings.HasPrefix(block, "apiVersion:") && !strings.Contains(shipped, block) {
+			t.Errorf("no example has this snippet of docs/leases.md:\n%s", block)
+		}
+	}
+}
