@@ -20,6 +20,7 @@ default_e2e=(
   TestLeases/every_way_a_run_ends_frees_the_lease/Cancelled
   TestEveryImageIsPinnedByDigest
   TestControllerRunsRestricted
+  TestOtherTasksRunInTheCINamespace
   TestMetricsAreServed
 )
 # The default tier leaves out these top-level tests.

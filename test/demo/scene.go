@@ -3,9 +3,6 @@ package main
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strings"
 	"time"
 
 	"opdev.io/guestcluster/test/rigtest"
@@ -55,24 +52,14 @@ func setUpHCP(ctx context.Context, d *demo) error {
 // setUpExample does what the README beside a pool tells an admin to do.
 func setUpExample(ctx context.Context, d *demo, pool string) error {
 	d.say("applying examples/crc/namespace.yaml, a pull secret and " + pool)
-	const namespace = "examples/crc/namespace.yaml"
-	for _, file := range []string{namespace, pool} {
-		text, err := os.ReadFile(filepath.Join(d.Root, file))
-		if err != nil {
-			return err
-		}
-		yaml := string(text)
-		if d.slow {
-			yaml = strings.Replace(yaml, "warmSpares: 1", "warmSpares: 0", 1)
-		}
-		if err := d.ApplyText(ctx, "", yaml); err != nil {
-			return fmt.Errorf("apply %s: %w", file, err)
-		}
-		if file == namespace {
-			if err := d.ApplyText(ctx, poolNamespace, rigtest.PullSecret("pull-secret")); err != nil {
-				return fmt.Errorf("apply the pull secret: %w", err)
-			}
-		}
+	if err := d.Apply(ctx, "", "examples/crc/namespace.yaml"); err != nil {
+		return err
 	}
-	return nil
+	if err := d.ApplyText(ctx, poolNamespace, rigtest.PullSecret("pull-secret")); err != nil {
+		return fmt.Errorf("apply the pull secret: %w", err)
+	}
+	if err := d.Apply(ctx, "", pool); err != nil || !d.slow {
+		return err
+	}
+	return d.PatchPool(ctx, d.scene.pool, `{"warmSpares":0}`)
 }

@@ -235,12 +235,12 @@ func readyBundle(t *testing.T, version string) {
 // mount runs a pod that has a golden volume mounted, until it is told to free it.
 func mount(t *testing.T, version string) (free func()) {
 	t.Helper()
-	yes, no, user := true, false, int64(65532)
+	yes, no := true, false
 	pods := rig.Kube.CoreV1().Pods(guestcluster.BundleNamespace)
 	pod := &corev1.Pod{
 		ObjectMeta: metav1.ObjectMeta{Name: "reads-" + strings.ReplaceAll(version, ".", "-")},
 		Spec: corev1.PodSpec{
-			SecurityContext: &corev1.PodSecurityContext{RunAsNonRoot: &yes, RunAsUser: &user, SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
+			SecurityContext: &corev1.PodSecurityContext{RunAsNonRoot: &yes, SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
 			Containers: []corev1.Container{{
 				Name: "hang", Image: rig.GuestImage, Command: []string{"kubectl", "proxy", "--port=0"},
 				SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: &no, Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},

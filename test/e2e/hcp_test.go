@@ -5,7 +5,6 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"os"
 	"strings"
 	"testing"
 	"time"
@@ -27,7 +26,7 @@ var (
 	nodePools      = schema.GroupVersionResource{Group: "hypershift.openshift.io", Version: "v1beta1", Resource: "nodepools"}
 )
 
-// TestHostedClusters applies examples/hcp/pool.yaml, without a warm spare so
+// TestHostedClusters applies examples/hcp/pool.yaml, then scales it to no spares so
 // that each test has the clusters it asks for.
 func TestHostedClusters(t *testing.T) {
 	if err := rig.ApplyText(t.Context(), poolNamespace, rigtest.PullSecret(guestcluster.DefaultPullSecret)); err != nil {
@@ -36,15 +35,8 @@ func TestHostedClusters(t *testing.T) {
 	if err := rig.Apply(t.Context(), "", "examples/hcp/rbac.yaml"); err != nil {
 		t.Fatal(err)
 	}
-	text, err := os.ReadFile(rig.Root + "/examples/hcp/pool.yaml")
-	if err != nil {
-		t.Fatal(err)
-	}
-	yaml := strings.NewReplacer("warmSpares: 1", "warmSpares: 0", "namespace: clusters\n", "namespace: "+poolNamespace+"\n",
-		"kubernetes.io/metadata.name: ci\n", ciLabel+`: "true"`+"\n").Replace(string(text))
-	if err := rig.ApplyText(t.Context(), "", yaml); err != nil {
-		t.Fatal(err)
-	}
+	noError(t, rig.Apply(t.Context(), "", "examples/hcp/pool.yaml"))
+	noError(t, rig.PatchPool(t.Context(), hcpPool, `{"warmSpares":0,"allowedNamespaces":{"matchLabels":{"kubernetes.io/metadata.name":null,"`+ciLabel+`":"true"}}}`))
 	t.Cleanup(func() { removePool(t, poolNamespace, hcpPool) })
 	t.Run("one run leases a crc and a hosted cluster", oneRunLeasesTwoTopologies)
 	t.Run("a leased hosted cluster tells what ails it", hostedClusterTellsWhatAilsIt)
@@ -59,12 +51,11 @@ func oneRunLeasesTwoTopologies(t *testing.T) {
 	}
 	t.Cleanup(func() { removePool(t, poolNamespace, crc) })
 	ns := ciNamespace(t)
-	yaml := strings.ReplaceAll(example(t, "two-clusters.yaml", ns), "value: "+poolName, "value: "+crc)
-	hub, spoke, found := strings.Cut(yaml, "- name: acquire-spoke")
-	if !found {
-		t.Fatal("examples/two-clusters.yaml has no task acquire-spoke")
+	yaml := example(t, "two-clusters.yaml", ns)
+	for _, pool := range []string{crc, hcpPool} {
+		yaml = strings.Replace(yaml, "value: "+poolName, "value: "+pool, 1)
 	}
-	runPipeline(t, ns, "test-on-two-clusters-1", hub+"- name: acquire-spoke"+strings.Replace(spoke, "value: $(params.pool)", "value: "+hcpPool, 1))
+	runPipeline(t, ns, "test-on-two-clusters-1", yaml)
 	if done := waitRun(t, ns, "test-on-two-clusters-1"); !done.IsSuccessful() {
 		t.Fatalf("run failed: %+v; leases: %s", done.Status.Conditions, leaseTexts(t.Context(), ns))
 	}

@@ -57,6 +57,7 @@ func TestControllerRunsRestricted(t *testing.T) {
 	if err != nil || len(pods.Items) == 0 || pods.Items[0].Status.Phase != corev1.PodRunning {
 		t.Fatalf("controller pods: %+v, %v", pods, err)
 	}
+	checkSCC(t, ns.Name, "", "restricted-v2")
 	for namespace, want := range map[string]string{"kube-system": "no", poolNamespace: "yes"} {
 		out, err := rig.Exec(t.Context(), "", "bash", "-c", "kubectl auth can-i get secrets -n "+namespace+
 			" --as=system:serviceaccount:guestcluster-system:guestcluster-controller || true")

@@ -24,7 +24,6 @@ func example(t *testing.T, file, namespace string) string {
 		t.Fatal(err)
 	}
 	yaml := strings.ReplaceAll(string(text), "namespace: ci\n", "namespace: "+namespace+"\n")
-	yaml = strings.ReplaceAll(yaml, "        runAsUser: 65532 ", "        # ") // here restricted-v2 gives the user
 	return strings.ReplaceAll(yaml, "value: crc-pool", "value: "+poolName)
 }
 
@@ -32,6 +31,9 @@ func example(t *testing.T, file, namespace string) string {
 // the whole installation and run alone.
 func TestLeases(t *testing.T) {
 	t.Run("a pipeline tests on a leased cluster", pipelineTestsOnALeasedCluster)
+	t.Run("the example runs without SCCs", pipelineRunsWithoutSCCs)
+	t.Run("the documented pipeline runs as printed", documentedPipelineRuns)
+	t.Run("the documented lease works as printed", documentedLeaseWorks)
 	t.Run("two clusters in one run by slots", twoClustersInOneRunBySlots)
 	t.Run("an unknown pool fails the run at once and leaves no lease", unknownPoolFailsTheRunAtOnceAndLeavesNoLease)
 	t.Run("a pipeline acquires and releases without a pod", pipelineTestsWithoutAPodForAcquire)
@@ -58,6 +60,7 @@ func pipelineTestsOnALeasedCluster(t *testing.T) {
 	if reason := released.Status.BoundReason(); reason != v1alpha1.ReasonReleased {
 		t.Errorf("reason %s, want the release Task to be first: Released", reason)
 	}
+	checkSCC(t, ns, "", "restricted-v2")
 	checkResults(t, ns)
 	checkNoCanary(t, ns, secrets)
 	waitDestroyed(t, *lease.Status.InstanceRef)
@@ -66,6 +69,7 @@ func pipelineTestsOnALeasedCluster(t *testing.T) {
 func twoClustersInOneRunBySlots(t *testing.T) {
 	t.Parallel()
 	ns := ciNamespace(t)
+	noError(t, rig.LabelNamespace(t.Context(), ns, rigtest.PodSecurityLabel, "restricted"))
 	run := runPipeline(t, ns, "test-on-two-clusters-1", example(t, "two-clusters.yaml", ns))
 	if done := waitRun(t, ns, run.Name); !done.IsSuccessful() {
 		t.Fatalf("run failed: %+v", done.Status.Conditions)

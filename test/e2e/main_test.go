@@ -111,7 +111,6 @@ func ciNamespace(t *testing.T) string {
 	}
 	yaml := strings.ReplaceAll(string(text), "namespace: ci\n", "namespace: "+name+"\n")
 	yaml = strings.ReplaceAll(yaml, "name: ci\n", "name: "+name+"\n")
-	yaml = strings.Replace(yaml, "labels:\n", "labels:\n    "+ciLabel+": \"true\"\n    rig.guestcluster.opdev.io/scc: restricted-v2\n", 1)
 	if err := rig.ApplyText(ctx, "", yaml); err != nil {
 		t.Fatal(err)
 	}
@@ -121,6 +120,7 @@ func ciNamespace(t *testing.T) string {
 			t.Errorf("delete namespace %s: %v", name, err)
 		}
 	})
+	noError(t, rig.LabelNamespace(ctx, name, ciLabel, "true"))
 	if err := rig.Apply(ctx, name, "tasks/lessee/"); err != nil {
 		t.Fatal(err)
 	}

@@ -107,13 +107,17 @@ func (p *HostPool) CreateInventory(ctx context.Context) error {
 		return err
 	}
 	if p.Namespace != exampleNamespace {
-		namespace = strings.Replace(namespace, "enforce: baseline", "enforce: restricted\n    rig.guestcluster.opdev.io/scc: restricted-v2", 1)
 		if err := waitDeleted(ctx, p.rig.Kube.CoreV1().Namespaces(), p.Namespace); err != nil {
 			return err
 		}
 	}
 	if err := p.rig.ApplyText(ctx, "", namespace); err != nil {
 		return err
+	}
+	if p.Namespace != exampleNamespace {
+		if err := p.rig.LabelNamespace(ctx, p.Namespace, PodSecurityLabel, "restricted"); err != nil {
+			return err
+		}
 	}
 	if _, err := p.rig.Exec(ctx, "", "kubectl", "-n", p.Namespace, "create", "secret", "generic", p.Inventory.Spec.CredentialsRef.Name,
 		"--from-literal=sshUser="+hosts.User, "--from-file=sshKey="+p.Lab.KeyFile()); err != nil {

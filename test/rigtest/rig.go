@@ -18,7 +18,6 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
-	"opdev.io/guestcluster/test/rig/hosts"
 )
 
 // Rig is a running rig, seen from the machine.
@@ -86,7 +85,7 @@ func (r *Rig) Exec(ctx context.Context, stdin string, command ...string) (string
 }
 
 // Apply resolves and applies manifests, files or folders relative to the
-// repository, with the guest image in place of the examples' placeholder.
+// repository.
 func (r *Rig) Apply(ctx context.Context, namespace string, paths ...string) error {
 	args := []string{"ko", "resolve"}
 	for _, p := range paths {
@@ -105,18 +104,12 @@ func (r *Rig) ApplyText(ctx context.Context, namespace, text string) error {
 	if namespace != "" {
 		args = append(args, "-n", namespace)
 	}
-	_, err := r.Exec(ctx, strings.NewReplacer(PlaceholderImage, r.GuestImage, kubectlImage, r.GuestImage, busyboxImage, hosts.WorkloadImage).Replace(text), args...)
+	_, err := r.Exec(ctx, text, args...)
 	return err
 }
 
 // PlaceholderImage is the image in examples/ that users replace by their own.
 const PlaceholderImage = "registry.example.com/guest-kubernetes:latest"
-
-// kubectlImage is the public one in examples/: the rig has no internet.
-const kubectlImage = "registry.k8s.io/kubectl:v1.34.0"
-
-// busyboxImage runs on leased hosts, which pull from the rig's registry.
-const busyboxImage = "docker.io/library/busybox:1.37"
 
 // ErrFailed marks an error that ends a Wait at once. Other errors are retried.
 var ErrFailed = errors.New("failed")

@@ -69,7 +69,12 @@ func (c *cluster) upgrade() {
 // with more replacements as pairs of old and new text.
 func (c *cluster) applyExample(file string, replacements ...string) {
 	c.t.Helper()
-	text, err := os.ReadFile(filepath.Join(c.release.Root, "examples", file))
+	c.applyExampleOf(c.release, file, replacements...)
+}
+
+func (c *cluster) applyExampleOf(tree *rigtest.Rig, file string, replacements ...string) {
+	c.t.Helper()
+	text, err := os.ReadFile(filepath.Join(tree.Root, "examples", file))
 	c.must(err)
 	replacements = append([]string{": clusters\n", ": " + poolNamespace + "\n", ": ci\n", ": " + ciNamespace + "\n"}, replacements...)
 	c.must(c.release.ApplyText(c.t.Context(), "", strings.NewReplacer(replacements...).Replace(string(text))))

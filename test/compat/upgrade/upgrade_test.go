@@ -53,7 +53,7 @@ func TestUpgrade(t *testing.T) {
 
 	t.Log("the released lessee Tasks lease the old spare")
 	c.kubectl("-n", poolNamespace, "patch", "clusterpool", crcPool, "--type=merge", "-p", `{"spec":{"paused":true}}`)
-	c.startCIRun("after", crcPool)
+	c.startCIRun(c.head, "after", crcPool) // needs a namespace in the old spare's kubeconfig
 	c.awaitCIRun("after", before["instance "+crcPool+"-0"])
 
 	t.Log("the old lease still has its cluster, and can be released")
@@ -87,7 +87,7 @@ func (c *cluster) populate() {
 	c.await(poolNamespace, "clusterpool/"+crcPool, "{.status.availableInstances}", "1")
 
 	c.kubectl("annotate", "namespace", poolNamespace, stall+"=true")
-	c.startCIRun("in-flight", hcpPool)
+	c.startCIRun(c.release, "in-flight", hcpPool)
 	c.await(poolNamespace, "hostedclusters", "{.items[*].kind}", "HostedCluster")
 }
 
@@ -122,8 +122,9 @@ func (c *cluster) reconcilePool(name string) {
 	c.await(poolNamespace, "clusterpool/"+name, "{.status.observedGeneration}", generation)
 }
 
-func (c *cluster) startCIRun(name, pool string) {
-	c.applyExample("ci-pipeline.yaml", "test-on-a-cluster-1", name, "value: crc-pool", "value: "+pool)
+// startCIRun removes the released example's fixed user, as its comment tells OpenShift users to.
+func (c *cluster) startCIRun(tree *rigtest.Rig, name, pool string) {
+	c.applyExampleOf(tree, "ci-pipeline.yaml", "test-on-a-cluster-1", name, "value: crc-pool", "value: "+pool, "runAsUser: 65532", "")
 }
 
 // awaitCIRun requires that a run succeeds on the instance with a UID, and releases it itself.
