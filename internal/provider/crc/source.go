@@ -13,6 +13,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
@@ -74,7 +75,7 @@ func (p *Provider) keepSource(ctx context.Context, i *v1alpha1.ClusterInstance) 
 	if err == nil {
 		return nil
 	}
-	if !apierrors.IsNotFound(err) {
+	if !catalog.ObjectNotFound(err) {
 		return fmt.Errorf("read DataVolume %s: %w", i.DerivedName(), err)
 	}
 	return p.sourceStands(ctx, i)
@@ -84,7 +85,7 @@ func (p *Provider) keepSource(ctx context.Context, i *v1alpha1.ClusterInstance) 
 func (p *Provider) sourceStands(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	chosen := i.ChosenBundle()
 	bundle, err := p.Client.GuestclusterV1alpha1().CRCBundles().Get(ctx, chosen.Name, metav1.GetOptions{})
-	if err != nil && !apierrors.IsNotFound(err) {
+	if err != nil && !catalog.ObjectNotFound(err) {
 		return fmt.Errorf("read CRCBundle %s: %w", chosen.Name, err)
 	}
 	if err != nil {

@@ -26,6 +26,7 @@ import (
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/access"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/holder"
 	"opdev.io/guestcluster/pkg/reconciler/index"
@@ -97,7 +98,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, key string) error {
 // is told that there is none gives up.
 func (r *Reconciler) comes(ctx context.Context, id types.NamespacedName) (bool, error) {
 	live, err := r.Client.GuestclusterV1alpha1().ClusterPools(id.Namespace).Get(ctx, id.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+	if catalog.ObjectNotFound(err) {
 		return false, nil
 	}
 	if err != nil {
@@ -381,7 +382,7 @@ func eventType(reason v1alpha1.Reason) string {
 // dropConflict: a conflict means that the cache lags behind a write whose event
 // brings the pool back; trying at once would only spin.
 func dropConflict(err error) error {
-	if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
+	if apierrors.IsConflict(err) || catalog.ObjectNotFound(err) {
 		return nil
 	}
 	return err

@@ -170,7 +170,7 @@ func (r *Reconciler) ensureRun(ctx context.Context, b *v1alpha1.CRCBundle, want 
 // leader with an old cache could otherwise start a run for one that is deleted.
 func (r *Reconciler) checkFresh(ctx context.Context, b *v1alpha1.CRCBundle) error {
 	live, err := r.client.GuestclusterV1alpha1().CRCBundles().Get(ctx, b.Name, metav1.GetOptions{})
-	if err != nil && !apierrors.IsNotFound(err) {
+	if err != nil && !catalog.ObjectNotFound(err) {
 		return fmt.Errorf("read bundle: %w", err)
 	}
 	if err != nil || live.UID != b.UID || live.ResourceVersion != b.ResourceVersion {
@@ -216,7 +216,7 @@ func (r *Reconciler) dropRuns(ctx context.Context, b *v1alpha1.CRCBundle) (time.
 			continue
 		}
 		err := r.tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace).Delete(ctx, run.Name, claim.OnlyThis(run.UID))
-		if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
+		if err != nil && !catalog.ObjectNotFound(err) && !apierrors.IsConflict(err) {
 			return 0, fmt.Errorf("delete PipelineRun %s: %w", run.Name, err)
 		}
 	}

@@ -64,7 +64,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, b *v1alpha1.CRCBundle) re
 // stillThere skips a bundle that is gone and only stands in the cache.
 func (r *Reconciler) stillThere(ctx context.Context, b *v1alpha1.CRCBundle) error {
 	live, err := r.client.GuestclusterV1alpha1().CRCBundles().Get(ctx, b.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) || (err == nil && live.UID != b.UID) {
+	if catalog.ObjectNotFound(err) || (err == nil && live.UID != b.UID) {
 		return controller.NewSkipKey(b.Name)
 	}
 	if err != nil {

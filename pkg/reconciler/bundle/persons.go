@@ -25,6 +25,7 @@ import (
 	client "opdev.io/guestcluster/pkg/client/injection/client"
 	bundleinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/crcbundle"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/runs"
 )
@@ -100,7 +101,7 @@ func (r *PersonsRuns) Reconcile(ctx context.Context, key string) error {
 		return controller.NewSkipKey(key)
 	}
 	run, err := r.tekton.TektonV1().PipelineRuns(namespace).Get(ctx, name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+	if catalog.ObjectNotFound(err) {
 		return nil
 	}
 	if err != nil {

@@ -85,6 +85,11 @@ func NotServed(err error) bool {
 	return apierrors.IsNotFound(err) && apierrors.HasStatusCause(err, metav1.CauseTypeUnexpectedServerResponse)
 }
 
+// ObjectNotFound reports a 404 for an object. A 404 for its whole API does not prove that it was deleted.
+func ObjectNotFound(err error) bool {
+	return apierrors.IsNotFound(err) && !NotServed(err)
+}
+
 // served are the resources of an API.
 func served(d Discovery, version string) (sets.Set[string], error) {
 	list, err := d.ServerResourcesForGroupVersion(version)

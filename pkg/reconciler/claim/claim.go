@@ -16,6 +16,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 )
 
 // ErrTaken means that another lease has claimed the instance.
@@ -105,7 +106,7 @@ func deleteInstance(ctx context.Context, client versioned.Interface, namespace, 
 	background := metav1.DeletePropagationBackground
 	err := client.GuestclusterV1alpha1().ClusterInstances(namespace).Delete(ctx, name,
 		metav1.DeleteOptions{Preconditions: &guard, PropagationPolicy: &background})
-	if err != nil && !apierrors.IsNotFound(err) {
+	if err != nil && !catalog.ObjectNotFound(err) {
 		return fmt.Errorf("delete instance %s/%s: %w", namespace, name, err)
 	}
 	return nil

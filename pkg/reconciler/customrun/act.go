@@ -16,6 +16,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 )
 
 // act does one step and returns the CustomRun as it is then.
@@ -82,7 +83,7 @@ func (r *Reconciler) create(ctx context.Context, run *v1beta1.CustomRun, seen pl
 func (r *Reconciler) delete(ctx context.Context, lease *v1alpha1.ClusterLease, version *string) error {
 	err := r.client.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Delete(ctx, lease.Name,
 		metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &lease.UID, ResourceVersion: version}})
-	if err != nil && !apierrors.IsNotFound(err) {
+	if err != nil && !catalog.ObjectNotFound(err) {
 		return fmt.Errorf("delete lease %s/%s: %w", lease.Namespace, lease.Name, err)
 	}
 	return nil

@@ -24,6 +24,7 @@ import (
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -90,7 +91,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, key string) error {
 // work takes live steps until there is nothing to do.
 func (r *Reconciler) work(ctx context.Context, at types.NamespacedName) error {
 	run, err := r.tekton.TektonV1beta1().CustomRuns(at.Namespace).Get(ctx, at.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+	if catalog.ObjectNotFound(err) {
 		return nil
 	}
 	if err != nil {
@@ -127,7 +128,7 @@ func (r *Reconciler) lookAgain(at types.NamespacedName, next plan.CustomRunPlan)
 
 // found makes an absent lease nil.
 func found(lease *v1alpha1.ClusterLease, err error) (*v1alpha1.ClusterLease, error) {
-	if apierrors.IsNotFound(err) {
+	if catalog.ObjectNotFound(err) {
 		return nil, nil
 	}
 	if err != nil {

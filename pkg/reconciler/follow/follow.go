@@ -7,11 +7,11 @@ import (
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
 	listers "github.com/tektoncd/pipeline/pkg/client/listers/pipeline/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -54,7 +54,7 @@ func (f Finder) Live(ctx context.Context, want *v1alpha1.RunStatus) (*pipelinev1
 
 func (f Finder) named(ctx context.Context, name string) (*pipelinev1.PipelineRun, error) {
 	run, err := f.Client.TektonV1().PipelineRuns(f.Namespace).Get(ctx, name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+	if catalog.ObjectNotFound(err) {
 		return nil, nil
 	}
 	if err != nil {
@@ -88,7 +88,7 @@ func (f Finder) taskRuns(ctx context.Context, run *pipelinev1.PipelineRun) ([]*p
 	for _, name := range runs.Outcome(run).TaskRuns {
 		taskRun, err := f.Client.TektonV1().TaskRuns(run.Namespace).Get(ctx, name, metav1.GetOptions{})
 		switch {
-		case apierrors.IsNotFound(err):
+		case catalog.ObjectNotFound(err):
 		case err != nil:
 			return nil, fmt.Errorf("read TaskRun %s: %w", name, err)
 		default:

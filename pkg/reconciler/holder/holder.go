@@ -10,7 +10,6 @@ import (
 	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
 	listers "github.com/tektoncd/pipeline/pkg/client/listers/pipeline/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -53,7 +52,7 @@ func (c *Checker) Live(ctx context.Context, lease *v1alpha1.ClusterLease) (plan.
 		return plan.HolderNone, nil
 	}
 	run, err := c.Client.TektonV1().PipelineRuns(lease.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) && !catalog.NotServed(err) {
+	if catalog.ObjectNotFound(err) {
 		return plan.HolderGone, nil
 	}
 	// A cluster without Tekton's CRDs answers 404 too: that says nothing of the run.

@@ -7,7 +7,6 @@ import (
 	"slices"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"knative.dev/pkg/logging"
@@ -81,7 +80,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 // liveConsumer returns nil if no consumer with that UID exists.
 func (r *dependencies) liveConsumer(ctx context.Context, namespace string, ref *v1alpha1.HostConsumer) (*v1alpha1.ClusterInstance, error) {
 	i, err := r.client.GuestclusterV1alpha1().ClusterInstances(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
-	if (apierrors.IsNotFound(err) && !catalog.NotServed(err)) || (err == nil && i.UID != ref.UID) {
+	if catalog.ObjectNotFound(err) || (err == nil && i.UID != ref.UID) {
 		return nil, nil
 	}
 	if err != nil {

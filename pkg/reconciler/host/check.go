@@ -11,13 +11,13 @@ import (
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/uuid"
 
 	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -119,7 +119,7 @@ func (r *dependencies) recordCheck(ctx context.Context, inventory *v1alpha1.Host
 // checkedHost reads a target's Host live. It returns nil if a result for the target would be out of date.
 func (r *dependencies) checkedHost(ctx context.Context, inventory *v1alpha1.HostInventory, target hostjob.CheckTarget) (*v1alpha1.Host, error) {
 	h, err := r.hosts.Hosts(inventory.Namespace).Get(ctx, target.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) || (err == nil && r.hosts.Facts(inventory, h).CheckTarget().Revision != target.Revision) {
+	if catalog.ObjectNotFound(err) || (err == nil && r.hosts.Facts(inventory, h).CheckTarget().Revision != target.Revision) {
 		return nil, nil
 	}
 	if err != nil {

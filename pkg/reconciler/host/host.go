@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/logging"
@@ -17,6 +16,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/event"
 )
 
@@ -58,7 +58,7 @@ func (r *dependencies) observe(ctx context.Context, h *v1alpha1.Host) (plan.Host
 		live, err := r.hosts.Inventories(h.Namespace).Get(ctx, h.Spec.InventoryRef.Name, metav1.GetOptions{})
 		if err == nil {
 			facts.Inventory = live
-		} else if !apierrors.IsNotFound(err) {
+		} else if !catalog.ObjectNotFound(err) {
 			return facts, fmt.Errorf("read inventory: %w", err)
 		}
 	}

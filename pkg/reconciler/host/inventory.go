@@ -15,6 +15,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/event"
 )
@@ -85,7 +86,7 @@ func (r *dependencies) syncHosts(ctx context.Context, inventory *v1alpha1.HostIn
 		errs = append(errs, r.hosts.Save(ctx, update.From, update.To))
 	}
 	for _, h := range sync.Delete {
-		if err := hosts.Delete(ctx, h.Name, claim.OnlyThis(h.UID)); err != nil && !apierrors.IsNotFound(err) {
+		if err := hosts.Delete(ctx, h.Name, claim.OnlyThis(h.UID)); err != nil && !catalog.ObjectNotFound(err) {
 			errs = append(errs, fmt.Errorf("delete Host %s: %w", h.Name, err))
 		}
 	}

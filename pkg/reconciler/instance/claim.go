@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
 
@@ -37,7 +36,7 @@ func (r *Reconciler) deleteStray(ctx context.Context, i *v1alpha1.ClusterInstanc
 		return false, nil
 	}
 	pool, err := r.client.GuestclusterV1alpha1().ClusterPools(i.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) && !catalog.NotServed(err) {
+	if catalog.ObjectNotFound(err) {
 		pool, err = nil, nil
 	}
 	if err != nil {
@@ -65,7 +64,7 @@ func (r *Reconciler) deleteOrphan(ctx context.Context, i *v1alpha1.ClusterInstan
 		return false, nil
 	}
 	lease, err := r.client.GuestclusterV1alpha1().ClusterLeases(ref.LeaseNamespace).Get(ctx, ref.LeaseName, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+	if catalog.ObjectNotFound(err) {
 		lease, err = nil, nil
 	}
 	if err != nil {

@@ -18,6 +18,7 @@ import (
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -60,7 +61,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 // to drop its finalizer would be an error and an Event.
 func (r *Reconciler) begun(ctx context.Context, i *v1alpha1.ClusterInstance) (bool, error) {
 	live, err := r.client.GuestclusterV1alpha1().ClusterInstances(i.Namespace).Get(ctx, i.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) || (err == nil && live.UID != i.UID) {
+	if catalog.ObjectNotFound(err) || (err == nil && live.UID != i.UID) {
 		return false, controller.NewSkipKey(i.Namespace + "/" + i.Name)
 	}
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/access"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/lease/resources"
 	"opdev.io/guestcluster/pkg/reconciler/probe"
@@ -82,7 +83,7 @@ func (r *Reconciler) restore(ctx context.Context, lease *v1alpha1.ClusterLease, 
 // leader that was stopped for a while may have made it long after that.
 func (r *Reconciler) takeBack(ctx context.Context, lease *v1alpha1.ClusterLease) error {
 	live, err := r.Client.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Get(ctx, lease.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+	if catalog.ObjectNotFound(err) {
 		return nil // its Secret is garbage
 	}
 	if err != nil {

@@ -21,6 +21,7 @@ import (
 	leasereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterlease"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/holder"
@@ -143,7 +144,7 @@ func (r *Reconciler) hold(ctx context.Context, lease *v1alpha1.ClusterLease) (pl
 		}
 	}
 	live, err := r.Client.GuestclusterV1alpha1().ClusterInstances(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+	if catalog.ObjectNotFound(err) {
 		return plan.HoldGone, nil, nil
 	}
 	if err != nil {
@@ -241,7 +242,7 @@ func (r *Reconciler) end(ctx context.Context, lease *v1alpha1.ClusterLease, next
 func (r *Reconciler) remove(ctx context.Context, lease *v1alpha1.ClusterLease) error {
 	err := r.Client.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Delete(ctx, lease.Name,
 		metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &lease.UID}})
-	if err != nil && !apierrors.IsNotFound(err) {
+	if err != nil && !catalog.ObjectNotFound(err) {
 		return fmt.Errorf("delete ended lease: %w", err)
 	}
 	return nil

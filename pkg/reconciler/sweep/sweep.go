@@ -235,7 +235,7 @@ func (s *Sweeper) gone(ctx context.Context, p *pass, id plan.InstanceID) bool {
 	switch {
 	case err == nil:
 		gone = live.UID != id.UID
-	case apierrors.IsNotFound(err) && !catalog.NotServed(err):
+	case catalog.ObjectNotFound(err):
 		gone = true
 	default:
 		p.errs = append(p.errs, fmt.Errorf("read instance %s/%s: %w", id.Namespace, id.Name, err))

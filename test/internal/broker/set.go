@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -58,6 +59,8 @@ type SetOptions struct {
 	LookForKinds time.Duration
 	// SweepDryRun makes the sweep only report.
 	SweepDryRun bool
+	// Log replaces the log that is printed when the test fails.
+	Log *zap.SugaredLogger
 	// Controllers of the set; nil is all that work in Namespace.
 	Controllers []injection.ControllerConstructor
 }
@@ -105,7 +108,7 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	set := &Set{cancel: cancel, done: make(chan struct{})}
 	t.Cleanup(set.Stop)
-	ctx = logging.WithLogger(ctx, newLog(t))
+	ctx = logging.WithLogger(ctx, cmp.Or(o.Log, newLog(t)))
 	if o.Namespace != "" {
 		ctx = injection.WithNamespaceScope(ctx, o.Namespace)
 	}
