@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/gentype"
 	"k8s.io/client-go/rest"
-	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -88,8 +88,11 @@ func (a API) Release(ctx context.Context, namespace string, consumer types.UID) 
 		if h.Spec.Claim != nil {
 			released.RequestReset(v1alpha1.HostResetNormal)
 		}
-		logging.FromContext(ctx).Infow("Releasing host", "host", h.Name, "consumer", h.Spec.ConsumerRef.Name)
-		errs = append(errs, a.Save(ctx, &h, released))
+		err := a.Save(ctx, &h, released)
+		if err == nil {
+			decision.Log(ctx, &h, "HostReleased", "released by instance "+h.Spec.ConsumerRef.Name)
+		}
+		errs = append(errs, err)
 	}
 	return errors.Join(errs...)
 }

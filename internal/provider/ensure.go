@@ -7,6 +7,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
@@ -29,6 +30,9 @@ func Ensure[T metav1.Object](ctx context.Context, c creator[T], i *v1alpha1.Clus
 			return none, fmt.Errorf("build %s %s: %w", kind, name, buildErr)
 		}
 		live, err = c.Create(ctx, want, metav1.CreateOptions{})
+		if err == nil {
+			decision.Created(ctx, i, kind, name)
+		}
 		if apierrors.IsAlreadyExists(err) {
 			live, err = c.Get(ctx, name, metav1.GetOptions{})
 		}

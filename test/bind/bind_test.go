@@ -1,7 +1,6 @@
 package bind
 
 import (
-	"bytes"
 	"context"
 	"fmt"
 	"os"
@@ -141,12 +140,12 @@ func (r *round) bind(f *farm, controller *process.Process) {
 	f.b.Helper()
 	fmt.Fprintf(os.Stderr, "bind: bind %d leases\n", r.size)
 	servers := []int{f.server.PID(apiserver.APIServer), f.server.PID(apiserver.Etcd)}
-	before, log := countCalls(f.b, f.server), reconciles(controller)
+	before, reconciled := countCalls(f.b, f.server), f.reconciles(controller)
 	own, theirs := cpuOf(controller.PID()), cpuOf(servers...)
 	r.ours = f.leases("job", r.size, poolName)
 	f.quiet(3 * time.Second)
 	r.writes = countCalls(f.b, f.server).since(before)
-	r.reconciles = float64(reconciles(controller) - log)
+	r.reconciles = f.reconciles(controller) - reconciled
 	r.controller, r.servers, r.memory = cpuOf(controller.PID())-own, cpuOf(servers...)-theirs, memoryOf(controller.PID())
 	rest := countCalls(f.b, f.server)
 	time.Sleep(idle) // the time that is measured
@@ -166,10 +165,11 @@ func (r *round) recover(f *farm, start func() *process.Process) {
 	controller.Kill()
 }
 
-func reconciles(p *process.Process) int {
-	text, err := os.ReadFile(p.Log())
+func (f *farm) reconciles(p *process.Process) float64 {
+	f.b.Helper()
+	n, err := p.Reconciles()
 	if err != nil {
-		return 0
+		f.b.Fatal(err)
 	}
-	return bytes.Count(text, []byte("Reconcile succeeded")) + bytes.Count(text, []byte("Reconcile failed"))
+	return n
 }

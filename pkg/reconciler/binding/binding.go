@@ -20,6 +20,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -298,6 +299,7 @@ func (r *Reconciler) commitPair(ctx context.Context, pair plan.Pair) error {
 		return dropConflict(err)
 	}
 	r.claimed.Add(pair.Lease, lease.ResourceVersion)
+	decision.Log(ctx, lease, "InstanceReserved", "set status.instanceRef to instance "+pair.Instance.Name)
 	if err := claim.Write(ctx, r.Client, lease, pair.Instance); err != nil {
 		if errors.Is(err, claim.ErrTaken) {
 			return nil

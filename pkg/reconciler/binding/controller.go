@@ -32,6 +32,7 @@ const queueName = "guestcluster-binding"
 
 // NewController wires the binding to pools, leases, instances and namespaces.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	ctx = event.WithLog(ctx, queueName)
 	logger := logging.FromContext(ctx)
 	leases, instances, pools := leaseinformer.Get(ctx), instanceinformer.Get(ctx), poolinformer.Get(ctx)
 	namespaces := namespaceinformer.Get(ctx)

@@ -14,6 +14,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -153,6 +154,9 @@ func (r *Reconciler) makeRun(ctx context.Context, b *v1alpha1.CRCBundle) error {
 func (r *Reconciler) ensureRun(ctx context.Context, b *v1alpha1.CRCBundle, want *pipelinev1.PipelineRun) (*pipelinev1.PipelineRun, error) {
 	client := r.tekton.TektonV1().PipelineRuns(want.Namespace)
 	run, err := client.Create(ctx, want, metav1.CreateOptions{})
+	if err == nil {
+		decision.Created(ctx, b, "PipelineRun", want.Name)
+	}
 	if apierrors.IsAlreadyExists(err) {
 		run, err = client.Get(ctx, want.Name, metav1.GetOptions{})
 	}
@@ -216,6 +220,9 @@ func (r *Reconciler) dropRuns(ctx context.Context, b *v1alpha1.CRCBundle) (time.
 			continue
 		}
 		err := r.tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace).Delete(ctx, run.Name, claim.OnlyThis(run.UID))
+		if err == nil {
+			decision.Deleted(ctx, b, "PipelineRun", run.Name)
+		}
 		if err != nil && !catalog.ObjectNotFound(err) && !apierrors.IsConflict(err) {
 			return 0, fmt.Errorf("delete PipelineRun %s: %w", run.Name, err)
 		}

@@ -21,6 +21,7 @@ import (
 	bundlereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/crcbundle"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
+	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/metrics"
 	"opdev.io/guestcluster/pkg/runs"
@@ -29,6 +30,7 @@ import (
 // NewController wires the bundle reconciler to bundles, prepare-bundle runs and
 // the catalog.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	ctx = event.WithLog(ctx, "crcbundle-controller")
 	logger := logging.FromContext(ctx)
 	bundles, runInformer := bundleinformer.Get(ctx), pipelineruninformer.Get(ctx)
 	r := &Reconciler{

@@ -13,6 +13,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -92,7 +93,7 @@ func (r *Reconciler) destroy(ctx context.Context, b *v1alpha1.CRCBundle) ([]stri
 	}
 	var left []string
 	for _, name := range names {
-		what, err := r.remove(ctx, child{runGVR, "PipelineRun", name}, func(o *unstructured.Unstructured) bool {
+		what, err := r.remove(ctx, b, child{runGVR, "PipelineRun", name}, func(o *unstructured.Unstructured) bool {
 			return metav1.IsControlledBy(o, b) || writers[o.GetUID()]
 		})
 		if err != nil {
@@ -107,7 +108,7 @@ func (r *Reconciler) destroy(ctx context.Context, b *v1alpha1.CRCBundle) ([]stri
 		{secretGVR, "Secret", v1alpha1.BootKeySecretName(b.Name)},
 		{volumeGVR, "PersistentVolumeClaim", b.Name},
 	} {
-		what, err := r.remove(ctx, c, func(o *unstructured.Unstructured) bool {
+		what, err := r.remove(ctx, b, c, func(o *unstructured.Unstructured) bool {
 			return plan.OwnedByBundle(b, childFacts(o), writers)
 		})
 		if err != nil {
@@ -147,11 +148,14 @@ func childFacts(o metav1.Object) plan.BundleChild {
 }
 
 // remove deletes an object if it is ours and describes it as long as it exists.
-func (r *Reconciler) remove(ctx context.Context, c child, ours func(*unstructured.Unstructured) bool) ([]string, error) {
+func (r *Reconciler) remove(ctx context.Context, b *v1alpha1.CRCBundle, c child, ours func(*unstructured.Unstructured) bool) ([]string, error) {
 	client := r.dynamic.Resource(c.resource).Namespace(guestcluster.BundleNamespace)
 	live, err := client.Get(ctx, c.name, metav1.GetOptions{})
 	if err == nil && ours(live) && live.GetDeletionTimestamp() == nil {
 		err = client.Delete(ctx, c.name, withPods(live.GetUID()))
+		if err == nil {
+			decision.Deleted(ctx, b, c.kind, c.name)
+		}
 		if err == nil || apierrors.IsConflict(err) {
 			live, err = client.Get(ctx, c.name, metav1.GetOptions{})
 		}

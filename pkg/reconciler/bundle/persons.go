@@ -19,6 +19,7 @@ import (
 	"knative.dev/pkg/logging"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -26,6 +27,7 @@ import (
 	bundleinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/crcbundle"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/runs"
 )
@@ -50,6 +52,7 @@ var (
 
 // NewPersonsRunsController wires it to the runs in guestcluster-bundles.
 func NewPersonsRunsController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	ctx = event.WithLog(ctx, "crcbundle-controller")
 	logger := logging.FromContext(ctx)
 	informer := pipelineruninformer.Get(ctx)
 	r := &PersonsRuns{
@@ -142,5 +145,6 @@ func (r *PersonsRuns) makeBundle(ctx context.Context, run *pipelinev1.PipelineRu
 	case err != nil:
 		return fmt.Errorf("create CRCBundle %s: %w", bundle.Name, err)
 	}
+	decision.Log(ctx, bundle, "BundleCreated", "created for PipelineRun "+run.Name)
 	return nil
 }

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
@@ -44,6 +45,7 @@ func Write(ctx context.Context, client versioned.Interface, lease *v1alpha1.Clus
 	for range 3 {
 		err = patchClaim(ctx, client, lease, instance)
 		if err == nil {
+			decision.Log(ctx, lease, "InstanceClaimed", "set spec.claimRef of instance "+instance.Name)
 			return nil
 		}
 		if !apierrors.IsConflict(err) && !apierrors.IsInvalid(err) {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"knative.dev/pkg/apis/duck"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -53,6 +54,9 @@ func (r *Reconciler) tell(ctx context.Context, run *v1beta1.CustomRun, seen plan
 	if err != nil {
 		return run, err
 	}
+	if next.Step == plan.CustomRunRetry {
+		decision.Log(ctx, run, string(next.Reason), "retrying: "+next.Message)
+	}
 	if written.IsDone() {
 		kind := corev1.EventTypeNormal
 		if !written.IsSuccessful() {
@@ -70,7 +74,10 @@ func (r *Reconciler) create(ctx context.Context, run *v1beta1.CustomRun, seen pl
 	lease.Annotations = map[string]string{guestcluster.CustomRunAnnotation: string(run.UID)}
 	_, err := r.client.GuestclusterV1alpha1().ClusterLeases(run.Namespace).Create(ctx, lease, metav1.CreateOptions{})
 	switch {
-	case err == nil, apierrors.IsAlreadyExists(err):
+	case err == nil:
+		decision.Log(ctx, run, "LeaseCreated", "created lease "+lease.Name)
+		return run, nil
+	case apierrors.IsAlreadyExists(err):
 		return run, nil
 	case apierrors.IsInvalid(err), apierrors.IsBadRequest(err), apierrors.IsForbidden(err):
 		return r.tell(ctx, run, seen, seen.Refused(fmt.Errorf("create lease: %w", err)))
@@ -83,6 +90,9 @@ func (r *Reconciler) create(ctx context.Context, run *v1beta1.CustomRun, seen pl
 func (r *Reconciler) delete(ctx context.Context, lease *v1alpha1.ClusterLease, version *string) error {
 	err := r.client.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Delete(ctx, lease.Name,
 		metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &lease.UID, ResourceVersion: version}})
+	if err == nil {
+		decision.Log(ctx, lease, "LeaseDeleted", "deleted the unbound lease: its CustomRun has ended or is retrying")
+	}
 	if err != nil && !catalog.ObjectNotFound(err) {
 		return fmt.Errorf("delete lease %s/%s: %w", lease.Namespace, lease.Name, err)
 	}
@@ -99,6 +109,7 @@ func (r *Reconciler) release(ctx context.Context, lease *v1alpha1.ClusterLease) 
 	if err != nil {
 		return fmt.Errorf("release lease %s/%s: %w", lease.Namespace, lease.Name, err)
 	}
+	decision.Log(ctx, lease, "ReleaseRequested", "set spec.release for a CustomRun")
 	return nil
 }
 

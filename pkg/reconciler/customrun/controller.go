@@ -35,6 +35,7 @@ const runsByLease = "guestcluster/custom-runs-by-lease"
 // none of Tekton's generated ones: those write status of every CustomRun on
 // promotion, and over that of others on a conflict.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	ctx = event.WithLog(ctx, queueName)
 	logger := logging.FromContext(ctx)
 	informer, leases := runinformer.Get(ctx), leaseinformer.Get(ctx)
 	r := &Reconciler{

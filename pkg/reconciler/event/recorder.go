@@ -9,6 +9,7 @@ import (
 	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned/scheme"
 )
 
@@ -21,4 +22,10 @@ func NewRecorder(ctx context.Context, component string) record.EventRecorder {
 	broadcaster := record.NewBroadcaster(record.WithContext(ctx))
 	broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: kubeclient.Get(ctx).CoreV1().Events("")})
 	return broadcaster.NewRecorder(scheme.Scheme, corev1.EventSource{Component: component})
+}
+
+// WithLog gives a controller's constructor its logger, and a recorder that logs each Event.
+func WithLog(ctx context.Context, component string) context.Context {
+	ctx = decision.WithLogger(ctx)
+	return controller.WithEventRecorder(ctx, decision.Recorder(ctx, NewRecorder(ctx, component)))
 }

@@ -9,8 +9,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
-	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
@@ -39,7 +39,11 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	for _, h := range next.RollBack {
 		free := h.DeepCopy()
 		free.Spec.ConsumerRef = nil
-		errs = append(errs, r.hosts.Save(ctx, h, free))
+		err := r.hosts.Save(ctx, h, free)
+		if err == nil {
+			decision.Log(ctx, h, "ReservationRolledBack", "cleared spec.consumerRef")
+		}
+		errs = append(errs, err)
 	}
 	for _, grant := range next.Grants {
 		errs = append(errs, r.grant(ctx, namespace, grant))
@@ -65,6 +69,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 		if err := r.hosts.Save(ctx, reservation.Host, reserved); err != nil {
 			return err
 		}
+		decision.Log(ctx, reserved, "HostReserved", fmt.Sprintf("reserved for instance %s as %s", consumer.Name, reservation.Role))
 	}
 	for _, h := range g.Claim {
 		claimed := h.DeepCopy()
@@ -72,7 +77,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 		if err := r.hosts.Save(ctx, h, claimed); err != nil {
 			return err
 		}
-		logging.FromContext(ctx).Infow("Claimed host", "host", h.Name, "consumer", consumer.Name, "role", h.Spec.ConsumerRef.Role)
+		decision.Log(ctx, h, "HostClaimed", "claimed for instance "+consumer.Name)
 	}
 	return nil
 }

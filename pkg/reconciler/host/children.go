@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -41,6 +42,9 @@ func ensure[T metav1.Object](ctx context.Context, c creator[T], kind string, wan
 	live, err := c.Get(ctx, want.GetName(), metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		live, err = c.Create(ctx, want, metav1.CreateOptions{})
+		if err == nil {
+			decision.LogOwner(ctx, want, "ChildCreated", "created "+kind+" "+want.GetName())
+		}
 	}
 	if err != nil {
 		var none T
@@ -61,6 +65,9 @@ func (r *dependencies) ensureState(ctx context.Context, inventory *v1alpha1.Host
 		want := &corev1.ConfigMap{ObjectMeta: childMeta(inventory, h.OwnerReference(), h.StateName())}
 		want.OwnerReferences = nil
 		live, err = configMaps.Create(ctx, want, metav1.CreateOptions{})
+		if err == nil {
+			decision.Created(ctx, h, "ConfigMap", want.Name)
+		}
 	}
 	if err != nil {
 		return fmt.Errorf("create ConfigMap %s: %w", h.StateName(), err)
@@ -82,6 +89,9 @@ func (r *dependencies) deleteState(ctx context.Context, h *v1alpha1.Host) error 
 			return err
 		}
 		err = configMaps.Delete(ctx, live.Name, claim.OnlyThis(live.UID))
+		if err == nil {
+			decision.Deleted(ctx, h, "ConfigMap", live.Name)
+		}
 	}
 	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsForbidden(err) {
 		return fmt.Errorf("delete ConfigMap %s: %w", h.StateName(), err)

@@ -11,7 +11,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
-	"knative.dev/pkg/logging"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -120,7 +119,6 @@ func (r *dependencies) finalizeHost(ctx context.Context, facts plan.HostFacts) e
 		return err
 	}
 	reason := facts.State().Reason
-	logging.FromContext(ctx).Warnw("Deleted Host without a passed reset", "address", h.Spec.Address, "reason", reason)
 	controller.GetEventRecorder(ctx).Eventf(h, corev1.EventTypeWarning, "DeletedWithoutReset",
 		"%s keeps its claim file (%s); if it is listed again, it shows HostOccupied", h.Spec.Address, reason)
 	return nil

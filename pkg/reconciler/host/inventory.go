@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -78,7 +79,9 @@ func (r *dependencies) syncHosts(ctx context.Context, inventory *v1alpha1.HostIn
 	hosts := r.hosts.Hosts(inventory.Namespace)
 	var errs []error
 	for _, h := range sync.Create {
-		if _, err := hosts.Create(ctx, h, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+		if _, err := hosts.Create(ctx, h, metav1.CreateOptions{}); err == nil {
+			decision.Log(ctx, h, "HostCreated", "listed in inventory "+inventory.Name)
+		} else if !apierrors.IsAlreadyExists(err) {
 			errs = append(errs, fmt.Errorf("create Host %s: %w", h.Name, err))
 		}
 	}
@@ -86,7 +89,9 @@ func (r *dependencies) syncHosts(ctx context.Context, inventory *v1alpha1.HostIn
 		errs = append(errs, r.hosts.Save(ctx, update.From, update.To))
 	}
 	for _, h := range sync.Delete {
-		if err := hosts.Delete(ctx, h.Name, claim.OnlyThis(h.UID)); err != nil && !catalog.ObjectNotFound(err) {
+		if err := hosts.Delete(ctx, h.Name, claim.OnlyThis(h.UID)); err == nil {
+			decision.Log(ctx, h, "HostDeleted", "removed from inventory "+inventory.Name)
+		} else if !catalog.ObjectNotFound(err) {
 			errs = append(errs, fmt.Errorf("delete Host %s: %w", h.Name, err))
 		}
 	}

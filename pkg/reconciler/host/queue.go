@@ -28,6 +28,7 @@ type leaderReconciler struct {
 
 // newImpl creates a controller whose keys are those of an informer. The name is that of its election Lease.
 func newImpl(ctx context.Context, name string, objects cache.SharedIndexInformer, reconcile reconcileFunc) *controller.Impl {
+	ctx = event.WithLog(ctx, name)
 	r := &leaderReconciler{reconcile: reconcile, events: event.NewRecorder(ctx, name)}
 	r.PromoteFunc = func(bucket reconciler.Bucket, enqueue func(reconciler.Bucket, types.NamespacedName)) error {
 		for _, obj := range objects.GetStore().List() {

@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -115,6 +116,9 @@ func (r *dependencies) readReport(ctx context.Context, h *v1alpha1.Host, id stri
 
 func (r *dependencies) deleteRun(ctx context.Context, run *pipelinev1.PipelineRun) error {
 	err := r.tekton.TektonV1().PipelineRuns(run.Namespace).Delete(ctx, run.Name, claim.OnlyThis(run.UID))
+	if err == nil {
+		decision.LogOwner(ctx, run, "ChildDeleted", "deleted PipelineRun "+run.Name)
+	}
 	if err != nil && !access.Gone(r.namespaces, run.Namespace, err) {
 		return fmt.Errorf("delete PipelineRun %s: %w", run.Name, err)
 	}

@@ -28,12 +28,14 @@ import (
 	instancereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterinstance"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
+	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/metrics"
 )
 
 // NewController makes the instance controller.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	ctx = event.WithLog(ctx, "clusterinstance-controller")
 	config := configFrom(ctx)
 	if config.Catalog == nil {
 		logging.FromContext(ctx).Fatal("no catalog: call catalog.WithCatalog before the controller is made")

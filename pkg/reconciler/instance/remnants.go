@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -86,6 +87,9 @@ func (r *Reconciler) remove(ctx context.Context, i *v1alpha1.ClusterInstance, c 
 	}
 	if err == nil && ours && live.GetDeletionTimestamp() == nil {
 		err = client.Delete(ctx, c.Name, claim.OnlyThis(live.GetUID()))
+		if err == nil {
+			decision.Deleted(ctx, i, c.Kind, c.Name)
+		}
 		if err == nil || apierrors.IsConflict(err) {
 			live, err = client.Get(ctx, c.Name, metav1.GetOptions{})
 		}

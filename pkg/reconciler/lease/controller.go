@@ -21,6 +21,7 @@ import (
 	poolinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterpool"
 	leasereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterlease"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
+	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/reconciler/holder"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/metrics"
@@ -28,6 +29,7 @@ import (
 
 // NewController wires the lease reconciler to leases, their holders, instances and pools.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	ctx = event.WithLog(ctx, "clusterlease-controller")
 	logger := logging.FromContext(ctx)
 	leases, instances, runs := leaseinformer.Get(ctx), instanceinformer.Get(ctx), pipelineruninformer.Get(ctx)
 	if err := index.Leases(leases.Informer()); err != nil {

@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/lease/resources"
@@ -40,12 +41,13 @@ func (r *Reconciler) returnInstance(ctx context.Context, lease *v1alpha1.Cluster
 	case i == nil || i.UID != lease.Status.InstanceRef.UID || i.DeletionTimestamp != nil:
 		return nil
 	case i.ClaimedBy(lease):
-		return claim.DeleteClaimed(ctx, r.Client, i.Namespace, i.Name, i.UID)
+		err = claim.DeleteClaimed(ctx, r.Client, i.Namespace, i.Name, i.UID)
 	case i.Spec.ClaimRef != nil:
 		return nil
 	default:
-		return claim.DeleteOpen(ctx, r.Client, i.Namespace, i.Name, i.UID, i.ResourceVersion)
+		err = claim.DeleteOpen(ctx, r.Client, i.Namespace, i.Name, i.UID, i.ResourceVersion)
 	}
+	return logged(ctx, lease, "InstanceDeleted", "deleted instance "+i.Name+": the lease has ended or was deleted", err)
 }
 
 // deleteSecret deletes the access Secret if it is this lease's. Without the
@@ -60,6 +62,9 @@ func (r *Reconciler) deleteSecret(ctx context.Context, lease *v1alpha1.ClusterLe
 			return "", nil
 		}
 		err = secrets.Delete(ctx, name, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &found.UID}})
+		if err == nil {
+			decision.Log(ctx, lease, "AccessSecretDeleted", "deleted Secret "+name)
+		}
 	}
 	switch {
 	case err == nil || apierrors.IsNotFound(err):

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -148,6 +149,7 @@ func (r *Reconciler) ensureSecret(ctx context.Context, lease *v1alpha1.ClusterLe
 	_, err := secrets.Create(ctx, wanted, metav1.CreateOptions{})
 	switch {
 	case err == nil:
+		decision.Log(ctx, lease, "AccessSecretCreated", "created Secret "+wanted.Name)
 		return nil, nil
 	case apierrors.IsForbidden(err):
 		return refusedSecret(wanted, err), nil
@@ -196,6 +198,7 @@ func (r *Reconciler) replaceSecret(ctx context.Context, lease *v1alpha1.ClusterL
 	if _, err := secrets.Create(ctx, wanted, metav1.CreateOptions{}); err != nil {
 		return fmt.Errorf("create access secret: %w", err)
 	}
+	decision.Log(ctx, lease, "AccessSecretCreated", "replaced the outdated Secret "+wanted.Name)
 	return nil
 }
 

@@ -16,6 +16,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	leasereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterlease"
@@ -179,10 +180,11 @@ func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen
 		return r.claim(ctx, lease, seen.instance)
 	case plan.LeaseForget:
 		lease.MarkUnclaimed(fmt.Sprintf("instance %s went to another lease or is being destroyed; waiting for the next one", lease.Status.InstanceRef.Name))
-		return claim.WriteStatus(ctx, r.Client, before, lease)
+		return logged(ctx, lease, "ReservationLost", lease.Status.BoundMessage(), claim.WriteStatus(ctx, r.Client, before, lease))
 	case plan.LeaseGiveUp:
 		i := seen.instance
-		return claim.DeleteOpen(ctx, r.Client, i.Namespace, i.Name, i.UID, i.ResourceVersion)
+		err := claim.DeleteOpen(ctx, r.Client, i.Namespace, i.Name, i.UID, i.ResourceVersion)
+		return logged(ctx, lease, "InstanceDeleted", "deleted the reserved instance "+i.Name+": it is no longer Ready", err)
 	case plan.LeaseHandOver:
 		return r.handOver(ctx, lease, seen.instance, next.TTL)
 	case plan.LeaseKeep:
@@ -190,7 +192,7 @@ func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen
 		return errors.Join(claim.WriteStatus(ctx, r.Client, before, lease), r.restore(ctx, lease, seen.instance))
 	case plan.LeaseRetime:
 		lease.MarkTTL(next.TTL)
-		return claim.WriteStatus(ctx, r.Client, before, lease)
+		return logged(ctx, lease, "TTLChanged", fmt.Sprintf("status.expiresAt is %v", lease.Status.ExpiresAt), claim.WriteStatus(ctx, r.Client, before, lease))
 	case plan.LeaseEnd:
 		return r.end(ctx, lease, next)
 	case plan.LeaseRemove:
@@ -221,6 +223,7 @@ func (r *Reconciler) end(ctx context.Context, lease *v1alpha1.ClusterLease, next
 			return err
 		}
 		before = lease.DeepCopy()
+		decision.Log(ctx, lease, "Releasing", next.Message)
 	}
 	left, err := r.giveBack(ctx, lease)
 	if err != nil {
@@ -242,8 +245,19 @@ func (r *Reconciler) end(ctx context.Context, lease *v1alpha1.ClusterLease, next
 func (r *Reconciler) remove(ctx context.Context, lease *v1alpha1.ClusterLease) error {
 	err := r.Client.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Delete(ctx, lease.Name,
 		metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &lease.UID}})
+	if err == nil {
+		decision.Log(ctx, lease, "LeaseDeleted", "deleted the ended lease: its retention is over")
+	}
 	if err != nil && !catalog.ObjectNotFound(err) {
 		return fmt.Errorf("delete ended lease: %w", err)
 	}
 	return nil
+}
+
+// logged logs a decision if its write succeeded, and returns the write's error.
+func logged(ctx context.Context, lease *v1alpha1.ClusterLease, reason, message string, err error) error {
+	if err == nil {
+		decision.Log(ctx, lease, reason, message)
+	}
+	return err
 }

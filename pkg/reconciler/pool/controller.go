@@ -27,6 +27,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
+	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
@@ -37,6 +38,7 @@ const gatherEach = 6 * time.Millisecond
 // NewController wires the pool reconciler to pools, instances, leases, bundles,
 // namespaces and the catalog of Pipelines.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	ctx = event.WithLog(ctx, "clusterpool-controller")
 	logger := logging.FromContext(ctx)
 	pools, instances, leases := poolinformer.Get(ctx), instanceinformer.Get(ctx), leaseinformer.Get(ctx)
 	bundles, namespaces := bundleinformer.Get(ctx), namespaceinformer.Get(ctx)

@@ -65,6 +65,7 @@ var (
 
 // NewController makes the controller that sweeps.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	ctx = event.WithLog(ctx, queueName)
 	logger := logging.FromContext(ctx)
 	r := &Reconciler{sweeper: New(ctx)}
 	r.PromoteFunc = func(bucket reconciler.Bucket, enqueue func(reconciler.Bucket, types.NamespacedName)) error {
