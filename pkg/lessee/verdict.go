@@ -2,6 +2,7 @@ package lessee
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -29,8 +30,8 @@ type Verdict struct {
 //	Failed     AcquireTimeout                   fail as timeout
 //	Failed     any other                        fail
 //
-// waited is what the lease last waited for; it is repeated on a timeout,
-// because only it says what to do.
+// waited is what the lease last waited for; it is repeated on a timeout
+// whose message does not give the cause.
 func Judge(lease *v1alpha1.ClusterLease, waited string) Verdict {
 	reason := lease.Status.BoundReason()
 	why := fmt.Sprintf("lease %s/%s: %s: %s", lease.Namespace, lease.Name, reason, lease.Status.BoundMessage())
@@ -56,7 +57,7 @@ func failed(reason v1alpha1.Reason, why, waited string) *Problem {
 	if reason != v1alpha1.ReasonAcquireTimeout {
 		return &Problem{Infra, reason, why}
 	}
-	if waited != "" {
+	if waited != "" && !strings.Contains(why, "; it waited because: ") {
 		why += "; it waited for: " + waited
 	}
 	return &Problem{Timeout, reason, why}

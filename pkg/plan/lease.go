@@ -195,7 +195,7 @@ func waited(l *v1alpha1.ClusterLease) string {
 	if text := l.Status.BoundMessage(); text != "" {
 		return fmt.Sprintf("%s: %s", l.Status.BoundReason(), text)
 	}
-	return "the controller had not looked at it"
+	return "the lease was never reconciled; check the controller pod"
 }
 
 func untilEnd(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) time.Duration {
@@ -211,8 +211,12 @@ func untilEnd(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) time.Duration
 
 // EffectiveTTL is the lease's ttl or the pool's default, capped by the pool's
 // maximum, which also holds for leases that name none; nil for no limit.
+// A ttl that is added to a bound lease never shortens the one in force.
 func EffectiveTTL(l *v1alpha1.ClusterLease, policy *v1alpha1.LeasePolicy) *v1alpha1.Duration {
 	ttl := l.Spec.TTL
+	if granted := l.Status.EffectiveTTL; l.Status.BoundTime != nil && ttl != nil && granted != nil && granted.Duration.Duration > ttl.Duration.Duration {
+		ttl = granted
+	}
 	if policy == nil {
 		if ttl == nil && l.Status.BoundTime != nil {
 			return l.Status.EffectiveTTL

@@ -109,7 +109,7 @@ func TestLease(t *testing.T) {
 		"nobody looked before the acquire timeout": {
 			facts: LeaseFacts{Lease: newLease(acquireTimeout(10 * time.Minute))},
 			want: LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonAcquireTimeout,
-				Message: "not bound within 10m0s; it waited because: the controller had not looked at it"}},
+				Message: "not bound within 10m0s; it waited because: the lease was never reconciled; check the controller pod"}},
 		"the acquire timeout says why the lease waited": {
 			facts: LeaseFacts{Lease: newLease(atCapacity), Policy: &v1alpha1.LeasePolicy{MaxPending: span(5 * time.Minute)}},
 			want: LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonAcquireTimeout,

@@ -74,15 +74,16 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	return impl
 }
 
-// policyHandler wakes a pool's leases when its spec changed: limits may have.
+// policyHandler enqueues a pool's leases when it is created, replaced or its spec changes: their limits may differ.
 func policyHandler(impl *controller.Impl, leases cache.Indexer) cache.ResourceEventHandler {
-	return cache.ResourceEventHandlerFuncs{UpdateFunc: func(before, after any) {
+	changed := func(before, after any) {
 		old, okOld := before.(*v1alpha1.ClusterPool)
 		pool, ok := after.(*v1alpha1.ClusterPool)
-		if ok && okOld && old.Generation != pool.Generation {
+		if ok && (!okOld || old.UID != pool.UID || old.Generation != pool.Generation) {
 			enqueueLeases(impl, leases, index.LeasesOfPool, pool.Namespace+"/"+pool.Name)
 		}
-	}}
+	}
+	return cache.ResourceEventHandlerFuncs{AddFunc: func(pool any) { changed(nil, pool) }, UpdateFunc: changed}
 }
 
 // enqueueInstanceLeases wakes the lease that claims an instance and those that name it.

@@ -20,7 +20,7 @@ const blockedPause = 5 * time.Second
 
 // giveBack deletes the access Secret and the instance. Neither waits for the
 // other, and nothing waits for the guest, Tekton or a pod. left is a text about
-// a Secret that only garbage collection can delete.
+// a Secret that the controller may not delete now.
 func (r *Reconciler) giveBack(ctx context.Context, lease *v1alpha1.ClusterLease) (left string, err error) {
 	err = r.returnInstance(ctx, lease)
 	left, secretErr := r.deleteSecret(ctx, lease)
@@ -51,7 +51,7 @@ func (r *Reconciler) returnInstance(ctx context.Context, lease *v1alpha1.Cluster
 }
 
 // deleteSecret deletes the access Secret if it is this lease's. Without the
-// right to (the RoleBinding or the namespace is going) it is left to garbage
+// right to (the RoleBinding or the namespace is going) it is left to afterEnd and garbage
 // collection: its owner is the lease, and its cluster is being destroyed.
 func (r *Reconciler) deleteSecret(ctx context.Context, lease *v1alpha1.ClusterLease) (left string, err error) {
 	secrets := r.Kube.CoreV1().Secrets(lease.Namespace)
@@ -70,7 +70,7 @@ func (r *Reconciler) deleteSecret(ctx context.Context, lease *v1alpha1.ClusterLe
 	case err == nil || apierrors.IsNotFound(err):
 		return "", nil
 	case apierrors.IsForbidden(err):
-		return fmt.Sprintf("; Secret %s goes with the lease: the controller has no rights in namespace %s any more", name, lease.Namespace), nil
+		return secretNote(lease) + "will be deleted when the controller is permitted to, or with the lease", nil
 	}
 	return "", fmt.Errorf("delete access secret: %w", err)
 }

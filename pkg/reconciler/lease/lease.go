@@ -198,6 +198,9 @@ func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen
 	case plan.LeaseRemove:
 		return r.remove(ctx, lease)
 	case plan.LeaseWait:
+		if lease.Ended() {
+			return r.afterEnd(ctx, lease)
+		}
 	}
 	return nil
 }
@@ -229,7 +232,7 @@ func (r *Reconciler) end(ctx context.Context, lease *v1alpha1.ClusterLease, next
 	if err != nil {
 		return err
 	}
-	lease.MarkEnded(next.Reason, next.Message+left, metav1.NewTime(r.Clock.Now()))
+	lease.MarkEnded(next.Reason, endMessage(lease, next.Message)+left, metav1.NewTime(r.Clock.Now()))
 	if err := claim.WriteStatus(ctx, r.Client, before, lease); err != nil {
 		return err
 	}
