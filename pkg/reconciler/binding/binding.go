@@ -117,7 +117,7 @@ func (r *Reconciler) pass(ctx context.Context, pool *v1alpha1.ClusterPool) error
 	if err != nil {
 		return controller.NewPermanentError(err)
 	}
-	available, err := r.available(pool, hash)
+	available, err := r.available(pool, hash, plan.Available)
 	if err != nil {
 		return err
 	}
@@ -126,7 +126,8 @@ func (r *Reconciler) pass(ctx context.Context, pool *v1alpha1.ClusterPool) error
 		return err
 	}
 	queue, err := r.serve(ctx, within, available, hash)
-	errs := []error{waitErr, err, r.tellQueue(ctx, pool, queue)}
+	queue, withheldErr := r.serveWithheld(ctx, pool, queue, hash)
+	errs := []error{waitErr, err, withheldErr, r.tellQueue(ctx, pool, queue)}
 	for _, w := range over {
 		errs = append(errs, r.tell(ctx, w.Lease, plan.WaitForNamespace(pool, w)))
 	}
@@ -227,14 +228,14 @@ func (r *Reconciler) mayUse(ctx context.Context, pool *v1alpha1.ClusterPool, l *
 }
 
 // available instances are Ready, unclaimed and named by no lease.
-func (r *Reconciler) available(pool *v1alpha1.ClusterPool, hash string) ([]*v1alpha1.ClusterInstance, error) {
+func (r *Reconciler) available(pool *v1alpha1.ClusterPool, hash string, fits func(*v1alpha1.ClusterPool, *v1alpha1.ClusterInstance, string) bool) ([]*v1alpha1.ClusterInstance, error) {
 	instances, err := index.InstancesOfPool(r.Instances, pool.Namespace+"/"+pool.Name)
 	if err != nil {
 		return nil, err
 	}
 	var found []*v1alpha1.ClusterInstance
 	for _, i := range instances {
-		if !plan.Available(pool, i, hash) || r.claimed.Has(i) {
+		if !fits(pool, i, hash) || r.claimed.Has(i) {
 			continue
 		}
 		named, err := index.LeasesOfInstance(r.Leases, string(i.UID))

@@ -3,6 +3,7 @@ package pool
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -43,9 +44,22 @@ func (r *Reconciler) instances(pool *v1alpha1.ClusterPool, hash string) ([]plan.
 		if err != nil {
 			return nil, err
 		}
-		found = append(found, instanceFacts(pool, i, slot, hash, len(named) > 0))
+		facts := instanceFacts(pool, i, slot, hash, len(named) > 0)
+		facts.Stale = facts.Stale && !r.awaited(pool, i, hash)
+		found = append(found, facts)
 	}
 	return found, nil
+}
+
+// awaited reports whether a pending lease may still bind an instance that Recreate would delete.
+func (r *Reconciler) awaited(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, hash string) bool {
+	if !plan.Withheld(pool, i, hash) {
+		return false
+	}
+	leases, err := index.LeasesOfPool(r.Leases, pool.Namespace+"/"+pool.Name)
+	return err == nil && slices.ContainsFunc(leases, func(l *v1alpha1.ClusterLease) bool {
+		return l.Wanted() && l.Status.BoundTime == nil && r.mayDemand(pool, l) && plan.ServesDespiteInputs(pool, i, hash, l)
+	})
 }
 
 func instanceFacts(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, slot int32, hash string, named bool) plan.PoolInstance {
