@@ -63,14 +63,11 @@ func main() {
 	ctx := signals.NewContext()
 	kube := kubernetes.NewForConfigOrDie(cfg)
 	ready := answerProbes()
-	if err := catalog.WaitServed(ctx, kube.Discovery(), func(text string) { log.Print(text) }); err != nil {
-		log.Fatal(err)
-	}
-	ready()
 	pipelines := catalog.New(ctx, tekton.NewForConfigOrDie(cfg))
 	if err := pipelines.Start(ctx.Done()); err != nil {
 		log.Fatalf("read Pipelines and Tasks: %v", err)
 	}
+	ready()
 	ctx = catalog.WithCatalog(ctx, pipelines)
 	ctx = access.WithChecker(ctx, access.New(kube.AuthorizationV1().SelfSubjectAccessReviews(), clock.RealClock{}))
 	ctx = instance.WithConfig(ctx, instance.Config{IngressDomain: *domain, Routes: routes})
@@ -80,6 +77,7 @@ func main() {
 		log.Fatalf("prepare the leader election: %v", err)
 	}
 	injection.Default.RegisterClient(index.ListPlainly)
+	injection.Default.RegisterInformerFactory(catalog.TolerateMissingTekton)
 	sharedmain.MainWithConfig(ctx, component, cfg, prepared(pool.NewController), instance.NewController,
 		timed(lease.NewController, server), timed(binding.NewController, server), customrun.NewController, bundle.NewController, bundle.NewPersonsRunsController, sweep.NewController,
 		timed(host.NewController, server), timed(host.NewInventoryController, server), timed(host.NewAllocationController, server))
@@ -94,7 +92,7 @@ func timed(next injection.ControllerConstructor, server *clocks.Server) injectio
 }
 
 // answerProbes tells the kubelet that the process lives while it waits for
-// Tekton, until knative's own server takes the port.
+// the API server, until knative's own server takes the port.
 func answerProbes() (stop func()) {
 	paths := http.NewServeMux() // not /readiness: an old pod must go on until this one can
 	paths.HandleFunc("/health", func(http.ResponseWriter, *http.Request) {})

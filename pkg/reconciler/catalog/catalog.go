@@ -36,6 +36,7 @@ func (e *NotFoundError) Error() string {
 type Catalog struct {
 	client                versioned.Interface
 	provisioning, bundles shelf
+	tekton                outage
 	virtualization
 }
 
@@ -72,22 +73,23 @@ func (c *Catalog) informers() []cache.SharedIndexInformer {
 	return slices.Concat(c.provisioning.informers, c.bundles.informers)
 }
 
-// Start fills the catalog and returns when provisioning Pipelines can be read.
+// Start fills the catalog and returns when provisioning Pipelines can be read, or Tekton is missing.
 // That of the bundles may come later: without their namespace or a right in it
 // all other work must go on.
 func (c *Catalog) Start(stop <-chan struct{}) error {
 	for _, informer := range c.bundles.informers {
-		go informer.Run(stop)
+		go c.tolerate(informer).Run(stop)
 	}
 	var all []controller.Informer
 	for _, informer := range c.provisioning.informers {
-		all = append(all, informer)
+		all = append(all, c.tolerate(informer))
 	}
 	return controller.StartInformers(stop, all...)
 }
 
-// AddHandler calls back after every change of a Pipeline or Task.
+// AddHandler calls back after every change of a Pipeline or Task, and when Tekton's API appears or disappears.
 func (c *Catalog) AddHandler(changed func()) error {
+	c.tekton.subscribe(changed)
 	for _, informer := range c.informers() {
 		if _, err := informer.AddEventHandler(controller.HandleAll(func(any) { changed() })); err != nil {
 			return fmt.Errorf("watch Pipelines and Tasks: %w", err)
@@ -99,12 +101,18 @@ func (c *Catalog) AddHandler(changed func()) error {
 // Lookup returns a provisioning Pipeline and those of its Tasks that exist, by
 // name. The error is a *NotFoundError when there is no such Pipeline.
 func (c *Catalog) Lookup(name string) (*pipelinev1.Pipeline, map[string]*pipelinev1.Task, error) {
+	if c.tekton.missing.Load() {
+		return nil, nil, ErrTektonMissing
+	}
 	return c.provisioning.lookup(name)
 }
 
 // PrepareBundle is Lookup for the Pipeline that prepares bundles. The error wraps
 // the API server's while nothing in their namespace can be read.
 func (c *Catalog) PrepareBundle(ctx context.Context) (*pipelinev1.Pipeline, map[string]*pipelinev1.Task, error) {
+	if c.tekton.missing.Load() {
+		return nil, nil, ErrTektonMissing
+	}
 	for _, informer := range c.bundles.informers {
 		if informer.HasSynced() {
 			continue
@@ -156,6 +164,8 @@ func Reason(err error) v1alpha1.Reason {
 	var invalid *runs.InvalidError
 	var unserved *VirtualizationError
 	switch {
+	case errors.Is(err, ErrTektonMissing):
+		return v1alpha1.ReasonTektonMissing
 	case errors.As(err, &missing):
 		return v1alpha1.ReasonPipelineNotFound
 	case errors.As(err, &invalid):

@@ -15,6 +15,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -98,6 +99,9 @@ func (r *dependencies) consumerStopped(ctx context.Context, h *v1alpha1.Host) er
 	}
 	selector := metav1.ListOptions{LabelSelector: guestcluster.InstanceUIDLabel + "=" + string(h.Spec.Claim.ConsumerUID)}
 	list, err := r.tekton.TektonV1().PipelineRuns(h.Namespace).List(ctx, selector)
+	if catalog.NotServed(err) {
+		return catalog.ErrTektonMissing
+	}
 	if err != nil {
 		return fmt.Errorf("list PipelineRuns: %w", err)
 	}

@@ -13,6 +13,7 @@ import (
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/runs"
 )
@@ -34,6 +35,9 @@ func (r *Reconciler) startRun(ctx context.Context, i *v1alpha1.ClusterInstance, 
 // follow reads the run and does what follows from it.
 func (r *Reconciler) follow(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
 	run, err := r.finder(i).Recorded(ctx, i.Status.Run, i)
+	if catalog.NotServed(err) {
+		return 0, &provider.WaitError{Reason: v1alpha1.ReasonTektonMissing, Message: catalog.ErrTektonMissing.Error(), After: provider.RetryInterval}
+	}
 	if err != nil {
 		return 0, err
 	}

@@ -129,7 +129,10 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 	return set, set.run(ctx, config, o.controllers())
 }
 
+var registerFactories = sync.OnceFunc(func() { injection.Default.RegisterInformerFactory(catalog.TolerateMissingTekton) })
+
 func (s *Set) run(ctx context.Context, config *rest.Config, constructors []injection.ControllerConstructor) error {
+	registerFactories()
 	ctx, informers := injection.Default.SetupInformers(injection.WithConfig(ctx, config), config)
 	if err := errors.Join(holder.TrimInformer(ctx), index.TrimInformers(ctx), metrics.Observe(ctx)); err != nil {
 		close(s.done)
