@@ -2,6 +2,7 @@ package broker_test
 
 import (
 	"net/http"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -13,12 +14,12 @@ import (
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
-// pathOutage answers requests whose path contains a text with a bare status code, while it is on.
+// pathOutage answers requests whose "METHOD path;" contains all texts with a bare status code, while it is on.
 type pathOutage struct {
-	on   *atomic.Bool
-	path string
-	code int
-	next http.RoundTripper
+	on    *atomic.Bool
+	texts []string
+	code  int
+	next  http.RoundTripper
 }
 
 func (o pathOutage) wrap(next http.RoundTripper) http.RoundTripper {
@@ -28,7 +29,8 @@ func (o pathOutage) wrap(next http.RoundTripper) http.RoundTripper {
 
 // RoundTrip implements http.RoundTripper.
 func (o pathOutage) RoundTrip(r *http.Request) (*http.Response, error) {
-	if o.on.Load() && strings.Contains(r.URL.Path, o.path) {
+	lacks := func(text string) bool { return !strings.Contains(r.Method+" "+r.URL.Path+";", text) }
+	if o.on.Load() && !slices.ContainsFunc(o.texts, lacks) {
 		return &http.Response{StatusCode: o.code, Body: http.NoBody, Request: r, Header: http.Header{}}, nil
 	}
 	return o.next.RoundTrip(r)
@@ -37,7 +39,7 @@ func (o pathOutage) RoundTrip(r *http.Request) (*http.Response, error) {
 func TestAccessSecretIsDeletedWhenPermissionsReturn(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, nil)
-	denied := pathOutage{on: &atomic.Bool{}, path: "/secrets/job-access", code: http.StatusForbidden}
+	denied := pathOutage{on: &atomic.Bool{}, texts: []string{"/secrets/job-access"}, code: http.StatusForbidden}
 	w.start(denied.wrap)
 	t.Cleanup(w.giveBack)
 	w.pool(size(1, 0))
@@ -73,7 +75,7 @@ func TestControllerStartsWithoutTekton(t *testing.T) {
 	}).Status.Run
 	first.Stop()
 
-	missing := pathOutage{on: &atomic.Bool{}, path: "/apis/tekton.dev/", code: http.StatusNotFound}
+	missing := pathOutage{on: &atomic.Bool{}, texts: []string{"/apis/tekton.dev/"}, code: http.StatusNotFound}
 	missing.on.Store(true)
 	unblock := time.AfterFunc(broker.Patience, func() { missing.on.Store(false) })
 	w.start(missing.wrap)
@@ -101,4 +103,18 @@ func TestControllerStartsWithoutTekton(t *testing.T) {
 	}
 	w.endHolder("ci", corev1.ConditionTrue, "Succeeded")
 	w.reason("kept", v1alpha1.ReasonHolderDone)
+}
+
+func TestCustomRunReportsADeniedFinalizer(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, nil)
+	denied := pathOutage{on: &atomic.Bool{}, texts: []string{http.MethodPatch, "/customruns/acquire;"}, code: http.StatusForbidden}
+	denied.on.Store(true)
+	w.start(denied.wrap)
+	t.Cleanup(w.giveBack)
+	w.pool(size(1, 0))
+	w.acquire("acquire", w.holder("ci"), nil, nil)
+	w.ran("acquire", corev1.ConditionUnknown, v1alpha1.ReasonLeaseRefused, "set finalizers")
+	denied.on.Store(false)
+	w.ran("acquire", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded)
 }

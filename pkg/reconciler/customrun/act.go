@@ -12,8 +12,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"knative.dev/pkg/apis/duck"
+	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/decision"
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -67,6 +69,21 @@ func (r *Reconciler) tell(ctx context.Context, run *v1beta1.CustomRun, seen plan
 		r.events.Event(subject, kind, string(next.Reason), next.Message)
 	}
 	return written, nil
+}
+
+// reportDenial shows a denied write on an unfinished CustomRun and retries it. Other errors are returned.
+func (r *Reconciler) reportDenial(ctx context.Context, run *v1beta1.CustomRun, seen plan.CustomRunFacts, err error) error {
+	if !denial.Is(err) || seen.Done || seen.Deleted {
+		return err
+	}
+	message := denial.Message(err, []metav1.Condition{{Message: seen.Waits.Message}})
+	if message != seen.Waits.Message {
+		if _, err := r.tell(ctx, run, seen, plan.CustomRunPlan{Step: plan.CustomRunWait, Reason: v1alpha1.ReasonLeaseRefused, Message: message}); err != nil {
+			return err
+		}
+		decision.Log(ctx, run, string(v1alpha1.ReasonLeaseRefused), message)
+	}
+	return controller.NewRequeueAfter(denial.RetryInterval)
 }
 
 func (r *Reconciler) create(ctx context.Context, run *v1beta1.CustomRun, seen plan.CustomRunFacts) (*v1beta1.CustomRun, error) {

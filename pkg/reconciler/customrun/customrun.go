@@ -114,7 +114,7 @@ func (r *Reconciler) work(ctx context.Context, at types.NamespacedName) error {
 			return nil
 		}
 		if run, err = r.act(ctx, run, seen, next); err != nil {
-			return err
+			return r.reportDenial(ctx, run, seen, err)
 		}
 	}
 	return controller.NewRequeueAfter(conflictPause)
