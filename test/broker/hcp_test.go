@@ -196,7 +196,7 @@ func TestHostedClustersNeedANamespaceWithAShortName(t *testing.T) {
 	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonNamespaceNameTooLong, "at most 37")
 }
 
-// TestMirrorsOfHostedClusters merges a set and a policy of one name.
+// TestMirrorsOfHostedClusters merges a set and a policy of one name, after the template's imageMirrors.
 func TestMirrorsOfHostedClusters(t *testing.T) {
 	t.Parallel()
 	w := runningHCP(t, nil)
@@ -220,13 +220,16 @@ func TestMirrorsOfHostedClusters(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	w.pool(hcpPool(1, func(t *v1alpha1.ClusterTemplate) { t.IDMSRef = &v1alpha1.LocalReference{Name: name} }))
+	w.pool(hcpPool(1, func(t *v1alpha1.ClusterTemplate) {
+		t.IDMSRef = &v1alpha1.LocalReference{Name: name}
+		t.ImageMirrors = []v1alpha1.ImageMirror{{Source: "quay.io/a", Mirrors: []v1alpha1.ImageLocation{"first.test/x"}}}
+	}))
 	w.available(1)
 	identity, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), w.slot(0).IdentitySecretName(), metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	const want = `[{"source":"quay.io/a","mirrors":["mirror.test/x"]},{"source":"quay.io/b","mirrors":["mirror.test/x"]}]`
+	const want = `[{"source":"quay.io/a","mirrors":["first.test/x","mirror.test/x"]},{"source":"quay.io/b","mirrors":["mirror.test/x"]}]`
 	if got := string(identity.Data[guestcluster.ImageContentSourcesKey]); got != want {
 		t.Errorf("image content sources are %s, want %s", got, want)
 	}

@@ -66,8 +66,6 @@ func TestWhatEndsTheWait(t *testing.T) {
 	}{
 		"a release that is not supported": {[]frame{says("ValidReleaseImage=False InvalidImage: the latest version supported is 4.20"), later(3 * time.Minute)},
 			step.ExitUser, "is refused by HyperShift: ValidReleaseImage is False: InvalidImage: the latest version supported is 4.20; set template.releaseImage"},
-		"a release with holes": {[]frame{says("ValidReleaseInfo=False MissingReleaseImages: etcd"), later(3 * time.Minute)},
-			step.ExitUser, "mirror all images of the release"},
 		"a configuration that is not valid": {[]frame{says("ValidConfiguration=False InvalidConfiguration: needs KubeVirt 1.0.0"), later(2 * time.Minute)},
 			step.ExitUser, "ValidConfiguration is False: InvalidConfiguration: needs KubeVirt 1.0.0; correct"},
 		"an operator for other platforms": {[]frame{says("SupportedHostedCluster=False UnsupportedHostedCluster: "), later(2 * time.Minute)},
@@ -88,12 +86,15 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 		script []frame
 		text   string
 	}{
-		"nobody looks at it": {nil, "Available is Unknown: HyperShift has not said anything of it yet: see that its operator runs"},
-		"etcd":               {[]frame{says("EtcdAvailable=False EtcdWaitingForQuorum: Waiting for etcd to reach quorum")}, "waits for etcd: EtcdAvailable is False: EtcdWaitingForQuorum: Waiting for etcd to reach quorum; see pods and PersistentVolumeClaims"},
-		"the API server":     {[]frame{says("EtcdAvailable=True X: ", "KubeAPIServerAvailable=False NotFound: no pod")}, "waits for its API server: KubeAPIServerAvailable is False: NotFound: no pod"},
-		"the operator":       {[]frame{says("ReconciliationSucceeded=False ReconcileError: namespace is taken")}, "ReconcileError: namespace is taken"},
-		"an earlier one":     {[]frame{{Cluster: "metadata: {deletionTimestamp: '2030-01-01T00:00:00Z', finalizers: [hypershift.openshift.io/finalizer]}"}}, "is being deleted; its finalizers hold it: hypershift.openshift.io/finalizer"},
-		"something else":     {[]frame{says("Available=False KubeconfigWaitingForCreate: Waiting for hosted control plane kubeconfig to be created")}, "waits for its control plane: Available is False: KubeconfigWaitingForCreate"},
+		"nobody looks at it":   {nil, "Available is Unknown: HyperShift has not said anything of it yet: see that its operator runs"},
+		"etcd":                 {[]frame{says("EtcdAvailable=False EtcdWaitingForQuorum: Waiting for etcd to reach quorum")}, "waits for etcd: EtcdAvailable is False: EtcdWaitingForQuorum: Waiting for etcd to reach quorum; see pods and PersistentVolumeClaims"},
+		"the API server":       {[]frame{says("EtcdAvailable=True X: ", "KubeAPIServerAvailable=False NotFound: no pod")}, "waits for its API server: KubeAPIServerAvailable is False: NotFound: no pod"},
+		"the operator":         {[]frame{says("ReconciliationSucceeded=False ReconcileError: namespace is taken")}, "ReconcileError: namespace is taken"},
+		"an earlier one":       {[]frame{{Cluster: "metadata: {deletionTimestamp: '2030-01-01T00:00:00Z', finalizers: [hypershift.openshift.io/finalizer]}"}}, "is being deleted; its finalizers hold it: hypershift.openshift.io/finalizer"},
+		"a release with holes": {[]frame{says("ValidReleaseInfo=False MissingReleaseImages: etcd", "EtcdAvailable=False X: "), later(time.Hour)}, "room on a node; also ValidReleaseInfo is False: MissingReleaseImages: etcd"},
+		"the operator, after it read the release": {[]frame{says("ValidReleaseImage=True X: ", "ReconciliationSucceeded=False X: busy"), later(time.Hour)}, "busy; see the log"},
+		"an operator's error behind another wait": {[]frame{says("ValidReleaseImage=True X: ", "EtcdAvailable=False X: ", "ReconciliationSucceeded=False X: denied")}, "; also ReconciliationSucceeded is False: X: denied"},
+		"something else": {[]frame{says("Available=False KubeconfigWaitingForCreate: Waiting for hosted control plane kubeconfig to be created")}, "waits for its control plane: Available is False: KubeconfigWaitingForCreate"},
 	} {
 		t.Run(name, func(t *testing.T) { b := bench(t, tc.script...); b.ExpectTimeout(creator(b), tc.text) })
 	}

@@ -59,7 +59,7 @@ func TestTheClusterGetsItsNodes(t *testing.T) {
 			says("AllNodesHealthy=False NodeProvisioning: "), nodes("1"), nodes("2"), {Cluster: partial}, done},
 		"after slow machines":            {says("AllMachinesReady=False X: "), later(30 * time.Minute), nodes("2"), done},
 		"after the registry was away":    {says("ValidPlatformImage=False X: 503"), later(time.Minute), nodes("2"), done},
-		"though the network looked odd":  {says("ClusterNetworkCIDRConflict=True CIDRConflict: "), {}, nodes("2"), done},
+		"though the network looked odd":  {says("ClusterNetworkCIDRConflict=True CIDRConflict: "), later(time.Hour), nodes("2"), done},
 		"after a node was lost again":    {nodes("2"), nodes("1"), later(time.Hour), nodes("2"), done},
 		"with an update after the first": {nodes("2"), {Cluster: "status: {version: {history: [{state: Partial, version: 4.20.6}, {state: Completed, version: 4.20.5}]}}"}},
 	} {
@@ -81,8 +81,6 @@ func TestWhatEndsTheWait(t *testing.T) {
 			step.ExitUser, "bad mirror; correct the mirrors of template.idmsRef"},
 		"machines that cannot be made": {[]frame{says("ValidMachineTemplate=False InvalidKubevirtMachineTemplate: no such class"), later(2 * time.Minute)},
 			step.ExitUser, "no such class; correct the pool's template"},
-		"networks that overlap": {[]frame{says("ClusterNetworkCIDRConflict=True CIDRConflict: 10.132.0.7 collides with 10.132.0.0/14"), later(2 * time.Minute)},
-			step.ExitUser, "10.132.0.7 collides with 10.132.0.0/14; set cluster-network in Pipeline provision-hcp"},
 		"somebody who deletes the nodes": {[]frame{{}, {Do: func(b *hostedtest.Bench) { b.API.Remove(hostedtest.PoolPath) }}},
 			step.ExitInfra, "NodePool clusters/" + hostedtest.Name + " was deleted by somebody"},
 		"somebody who deletes the cluster": {[]frame{{}, {Do: func(b *hostedtest.Bench) { b.API.Remove(hostedtest.ClusterPath) }}},
@@ -99,11 +97,15 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 		script []frame
 		text   string
 	}{
-		"no HyperShift":  {nil, "waits for its nodes to join: AllNodesHealthy is Unknown: HyperShift has not said anything of it yet"},
-		"no room":        {[]frame{says("AllMachinesReady=False VMNotReady: 0/3 nodes are available")}, "waits for the VMs of its nodes: AllMachinesReady is False: VMNotReady: 0/3 nodes are available; see VirtualMachines"},
-		"no ignition":    {[]frame{says("AllMachinesReady=True X: ", "ReachedIgnitionEndpoint=False ignitionNotReached: ")}, "must reach Route ignition-server of namespace clusters-" + hostedtest.Name},
-		"no node joins":  {[]frame{says("AllMachinesReady=True X: ", "AllNodesHealthy=False NodeProvisioning: no node")}, "waits for its nodes to join: AllNodesHealthy is False: NodeProvisioning: no node"},
-		"a node too few": {[]frame{nodes("1")}, "has 1 of 2 nodes; see VirtualMachines"},
+		"no HyperShift": {nil, "waits for its nodes to join: AllNodesHealthy is Unknown: HyperShift has not said anything of it yet"},
+		"no room":       {[]frame{says("AllMachinesReady=False VMNotReady: 0/3 nodes are available")}, "waits for the VMs of its nodes: AllMachinesReady is False: VMNotReady: 0/3 nodes are available; see VirtualMachines"},
+		"no ignition":   {[]frame{says("AllMachinesReady=True X: ", "ReachedIgnitionEndpoint=False ignitionNotReached: ")}, "must reach Route ignition-server of namespace clusters-" + hostedtest.Name},
+		"no node joins": {[]frame{says("AllMachinesReady=True X: ", "AllNodesHealthy=False NodeProvisioning: no node")}, "waits for its nodes to join: AllNodesHealthy is False: NodeProvisioning: no node"},
+		"networks that overlap": {[]frame{says("ClusterNetworkCIDRConflict=True X: 10.132.0.7 collides", "AllMachinesReady=False X: "), later(time.Hour)},
+			"quota and storage; also ClusterNetworkCIDRConflict is True: X: 10.132.0.7 collides"},
+		"no ignition server":                    {[]frame{says("IgnitionEndpointAvailable=False X: no endpoint")}, "no endpoint; see Route and pod ignition-server"},
+		"no payload, reported without a status": {[]frame{says("ValidGeneratedPayload= InvalidConfig: x509")}, "; also ValidGeneratedPayload is Unknown: InvalidConfig: x509"},
+		"a node too few":                        {[]frame{nodes("1")}, "has 1 of 2 nodes; see VirtualMachines"},
 		"no ingress": {[]frame{nodes("2"), {Cluster: hostedtest.Conditions("Available=True X: ", "ClusterVersionSucceeding=False ClusterOperatorNotAvailable: Cluster operator ingress is not available")}},
 			"ClusterOperatorNotAvailable: Cluster operator ingress is not available; see the guest's ClusterOperators; its ingress needs wildcard Routes"},
 		"an installation that goes on": {[]frame{nodes("2"), {Cluster: hostedtest.Conditions("ClusterVersionSucceeding=True X: ", "ClusterVersionProgressing=True X: Working towards 4.20.5: 590 of 613 done")}},

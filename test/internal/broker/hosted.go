@@ -103,11 +103,12 @@ func (h *HyperShift) make(ctx context.Context, cluster *unstructured.Unstructure
 	return err
 }
 
-// destroy needs the pull secret until the end, as the real one does.
+// destroy waits for the namespace (openshift/hypershift, hostedcluster_controller.go, delete).
+// It also checks our own promise that the pull secret outlives the cluster.
 func (h *HyperShift) destroy(ctx context.Context, cluster *unstructured.Unstructured) error {
 	name, _, _ := unstructured.NestedString(cluster.Object, "spec", "pullSecret", "name")
 	if _, err := h.server.Kube.CoreV1().Secrets(h.namespace).Get(ctx, name, metav1.GetOptions{}); err != nil {
-		return fmt.Errorf("pull secret: %v: HyperShift would hang", err)
+		return fmt.Errorf("pull secret: %v: deleted before its HostedCluster", err)
 	}
 	namespaces := h.server.Kube.CoreV1().Namespaces()
 	if err := namespaces.Delete(ctx, h.controlPlane(cluster), metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {

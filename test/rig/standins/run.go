@@ -92,6 +92,7 @@ func Run(ctx context.Context, o Options) error {
 		machines = kubevirt.New(clients, inTheirName, o.Images)
 	}
 	accounts := scc.NewAccounts(clients.Typed, clients.Watch)
+	o.Hosted.Domain = o.Domain
 	hosted := hypershift.New(clients, o.Hosted)
 	clients.Watch.Start(ctx.Done())
 	clients.Objects.Start(ctx.Done())

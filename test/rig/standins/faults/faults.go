@@ -32,6 +32,8 @@ const (
 	// InvalidRelease is the message with which the release image is refused,
 	// by a NodePool too.
 	InvalidRelease = prefix + "invalid-release"
+	// UnreadableRelease is the registry's error for the release image.
+	UnreadableRelease = prefix + "unreadable-release"
 	// RotateKubeconfig gives the administrator another authority and
 	// certificate for each other value.
 	RotateKubeconfig = prefix + "rotate-kubeconfig"
@@ -46,6 +48,11 @@ const (
 	AvailableBeforeNodes = prefix + "available-before-nodes"
 	// LoseNode makes the first node NotReady.
 	LoseNode = prefix + "lose-node"
+	// PrivateCA keeps nodes from joining unless their cluster has a trust bundle.
+	PrivateCA = prefix + "private-ca"
+	// ProxyOnly keeps nodes from joining unless they use a proxy for registries,
+	// and bypass it for the management cluster.
+	ProxyOnly = prefix + "proxy-only"
 )
 
 // Faults are the annotations that are faults.

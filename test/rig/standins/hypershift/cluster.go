@@ -26,6 +26,8 @@ type clusterFacts struct {
 	// noPullSecret is true when it is about the pull secret.
 	missing      string
 	noPullSecret bool
+	// badTrust is the error about a ConfigMap of trusted certificates, or empty.
+	badTrust string
 
 	namespace *corev1.Namespace
 	service   *corev1.Service
@@ -66,6 +68,12 @@ func decideCluster(f clusterFacts, now metav1.Time) clusterDecision {
 	case !slices.Contains(f.cluster.Finalizers, finalizer) || f.cluster.Spec.InfraID == "" || f.cluster.Spec.ClusterID == "":
 		d.do = adopt
 		return d
+	case f.faults.Has(faults.UnreadableRelease):
+		// HO hostedcluster/hostedcluster_controller.go: reconcile returns before it sets
+		// any condition, and Reconcile records the error.
+		failed := d.reconciled("failed to get controlPlaneOperatorImage: " + f.faults[faults.UnreadableRelease])
+		d.status.Conditions = objects.Set(slices.Clone(d.status.Conditions), failed.condition(f.cluster.Generation), now)
+		return d
 	case f.invalid() == "" && f.badRelease() == "" && f.missing == "" && f.unpublished() == "" && (f.deployed || !f.faults.Has(faults.Stall)):
 		d.do = build
 	}
@@ -74,7 +82,8 @@ func decideCluster(f clusterFacts, now metav1.Time) clusterDecision {
 	return d
 }
 
-// remove takes the documented order: node pools, control plane, namespace.
+// remove takes the documented order: node pools, control plane, namespace
+// (HO hostedcluster/hostedcluster_controller.go, delete).
 func (f clusterFacts) remove() clusterAction {
 	held := f.service != nil && slices.Contains(f.service.Finalizers, cleanup)
 	hold := f.faults.Has(faults.HangFinalizer)
@@ -95,7 +104,9 @@ func (f clusterFacts) remove() clusterAction {
 	return leaveCluster
 }
 
-// invalid is why the operator refuses the configuration, or empty.
+// invalid is why the operator refuses the configuration, or empty
+// (HO hostedcluster/hostedcluster_controller.go, compareCIDREntries;
+// hostedcluster/validations/ocpapiserver.go, ValidateOCPAPIServerSANs).
 func (f clusterFacts) invalid() string {
 	type named struct{ name, cidr string }
 	var all []named
@@ -122,13 +133,16 @@ func (f clusterFacts) invalid() string {
 			return fmt.Sprintf("spec.configuration.apiServer.servingCerts.namedCertificates: conflicting SANs with the API server's own certificate: %s", name)
 		}
 	}
-	return ""
+	return f.badTrust
 }
 
 // ownNames are some of those in the certificate that HyperShift makes for the
-// API server. It refuses another certificate with one of them.
+// API server. It refuses another certificate with one of them
+// (support/pki, GetKASServerCertificatesSANs).
 var ownNames = []string{"localhost", "127.0.0.1", "kubernetes", "kubernetes.default", "kubernetes.default.svc", "kubernetes.default.svc.cluster.local"}
 
+// badRelease follows HO hostedcluster/hostedcluster_controller.go, reconcile, of release-4.18,
+// which sets ValidReleaseImage before it needs the pull secret.
 func (f clusterFacts) badRelease() string {
 	switch {
 	case f.faults.Has(faults.InvalidRelease):
@@ -140,7 +154,8 @@ func (f clusterFacts) badRelease() string {
 }
 
 // unpublished is what is wrong with the publishing of services, or empty. The
-// schema does not check it.
+// schema does not check it (CPO infra/infra.go, reconcileAPIServerService and its
+// siblings; kas/service.go, reconcileExternalRoute).
 func (f clusterFacts) unpublished() string {
 	for _, name := range []string{apiServer, "OAuthServer", "Konnectivity", "Ignition"} {
 		if f.cluster.Spec.published(name).Strategy.Type == "" {
@@ -154,7 +169,7 @@ func (f clusterFacts) unpublished() string {
 }
 
 // endpoint is where the API server is published, or nil. The rig has no load
-// balancers: the Service's own address stands for one.
+// balancers: the Service's own address stands for one (CPO kas/service.go, ReconcileServiceStatus).
 func (f clusterFacts) endpoint() *endpoint {
 	api := f.cluster.Spec.published(apiServer).Strategy
 	switch {

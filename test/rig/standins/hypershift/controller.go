@@ -24,7 +24,11 @@ import (
 )
 
 // Place is where control planes keep their files on the node, and what they run.
-type Place struct{ Dir, Image string }
+type Place struct {
+	Dir, Image string
+	// Domain is the ingress domain.
+	Domain string
+}
 
 // Controller runs HostedClusters.
 type Controller struct {
@@ -39,6 +43,7 @@ type Controller struct {
 	pools       cache.GenericLister
 	namespaces  corelisters.NamespaceLister
 	secrets     corelisters.SecretLister
+	configMaps  corelisters.ConfigMapLister
 	services    corelisters.ServiceLister
 	pods        corelisters.PodLister
 	deployments appslisters.DeploymentLister
@@ -51,14 +56,14 @@ func New(c cdi.Clients, place Place) *Controller {
 	clusters, pools := c.Objects.ForResource(Clusters), c.Objects.ForResource(Pools)
 	for _, informer := range []cache.SharedIndexInformer{
 		clusters.Informer(), pools.Informer(), core.Namespaces().Informer(), core.Secrets().Informer(),
-		core.Services().Informer(), core.Pods().Informer(), apps.Deployments().Informer(),
+		core.Services().Informer(), core.Pods().Informer(), apps.Deployments().Informer(), core.ConfigMaps().Informer(),
 	} {
 		_, _ = informer.AddEventHandler(changes)
 	}
 	return &Controller{
 		Changes: changes, place: place, client: c.Typed, dynamic: c.Dynamic, contents: map[types.UID]content{},
 		clusters: clusters.Lister(), pools: pools.Lister(), namespaces: core.Namespaces().Lister(), secrets: core.Secrets().Lister(),
-		services: core.Services().Lister(), pods: core.Pods().Lister(), deployments: apps.Deployments().Lister(),
+		services: core.Services().Lister(), pods: core.Pods().Lister(), deployments: apps.Deployments().Lister(), configMaps: core.ConfigMaps().Lister(),
 	}
 }
 
@@ -93,6 +98,7 @@ func (c *Controller) Reconcile(ctx context.Context) error {
 func (c *Controller) observeCluster(cluster *hostedCluster) (clusterFacts, error) {
 	f := clusterFacts{cluster: cluster, faults: c.faultsOf(cluster.Namespace, cluster.Annotations)}
 	f.missing, f.noPullSecret = c.missing(cluster)
+	f.badTrust = c.badTrust(cluster)
 	f.names = c.servedNames(cluster)
 	var err error
 	if f.pools, err = c.poolsOf(cluster); err != nil {
@@ -136,7 +142,8 @@ func found[T any](object *T, err error) (*T, error) {
 }
 
 // missing is the operator's error about the first Secret that is not as the
-// HostedCluster has it.
+// HostedCluster has it (support/util/util.go, GetPullSecretBytes;
+// HO hostedcluster/hostedcluster_controller.go, reconcile).
 func (c *Controller) missing(cluster *hostedCluster) (problem string, pullSecret bool) {
 	type reference struct{ what, name, key string }
 	all := []reference{{"pull secret", cluster.Spec.PullSecret.Name, corev1.DockerConfigJsonKey}}
@@ -156,6 +163,23 @@ func (c *Controller) missing(cluster *hostedCluster) (problem string, pullSecret
 		}
 	}
 	return "", false
+}
+
+// badTrust follows HO hostedcluster/hostedcluster_controller.go, validateUserCAConfigMaps.
+func (c *Controller) badTrust(cluster *hostedCluster) string {
+	for _, ref := range []named{cluster.Spec.TrustBundle, cluster.Spec.Configuration.Proxy.TrustedCA} {
+		if ref.Name == "" {
+			continue
+		}
+		bundle, err := c.configMaps.ConfigMaps(cluster.Namespace).Get(ref.Name)
+		if err != nil {
+			return err.Error()
+		}
+		if _, ok := bundle.Data["ca-bundle.crt"]; !ok {
+			return "no key ca-bundle.crt in ConfigMap " + ref.Name
+		}
+	}
+	return ""
 }
 
 // servedNames are the hosts and addresses in the certificates that a
@@ -226,7 +250,6 @@ func (c *Controller) observePool(ctx context.Context, pool *nodePool) (poolFacts
 	if f.cluster, err = objects.Read[hostedCluster](object); err != nil {
 		return f, err
 	}
-	_, f.noPullSecret = c.missing(f.cluster)
 	content, filled := c.contents[f.cluster.UID]
 	f.known = filled || pool.Status.Version == ""
 	for _, n := range content.nodes {

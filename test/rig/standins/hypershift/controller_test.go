@@ -36,6 +36,7 @@ spec:
   release: {image: "quay.io/openshift-release-dev/ocp-release:4.20.5-multi"}
   pullSecret: {name: pull}
   sshKey: {}
+  additionalTrustBundle: {name: trusted}
   networking:
     clusterNetwork: [{cidr: 10.132.0.0/14}]
     serviceNetwork: [{cidr: 172.31.0.0/16}]
@@ -88,7 +89,7 @@ func newWorld(t *testing.T) world {
 		Typed: w.kube, Dynamic: w.dynamic,
 		Watch: informers.NewSharedInformerFactory(w.kube, 0), Objects: dynamicinformer.NewDynamicSharedInformerFactory(w.dynamic, 0),
 	}
-	controller := New(clients, Place{Dir: t.TempDir(), Image: "guest"})
+	controller := New(clients, Place{Dir: t.TempDir(), Image: "guest", Domain: "apps.rig.test"})
 	ctx, cancel := context.WithCancel(t.Context())
 	clients.Watch.Start(ctx.Done())
 	clients.Objects.Start(ctx.Done())
@@ -155,6 +156,17 @@ func TestLifeWithTheRealKinds(t *testing.T) {
 	})
 	pull := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "pull"}, Data: map[string][]byte{corev1.DockerConfigJsonKey: []byte("{}")}}
 	if _, err := w.kube.CoreV1().Secrets("default").Create(t.Context(), pull, metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	bundle := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "trusted"}, Data: map[string]string{"ca.crt": "PEM"}}
+	if _, err := w.kube.CoreV1().ConfigMaps("default").Create(t.Context(), bundle, metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	w.until("the trust bundle's key is refused", func() bool {
+		return strings.Contains(objects.Find(w.cluster().Status.Conditions, "ValidConfiguration").Message, "ca-bundle.crt")
+	})
+	bundle.Data["ca-bundle.crt"] = "PEM"
+	if _, err := w.kube.CoreV1().ConfigMaps("default").Update(t.Context(), bundle, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	w.until("the control plane is asked for", func() bool {

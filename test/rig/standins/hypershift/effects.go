@@ -1,6 +1,7 @@
 package hypershift
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -29,6 +30,8 @@ const (
 )
 
 func (c *Controller) stepCluster(ctx context.Context, object runtime.Object, cluster *hostedCluster) error {
+	// HO hostedcluster/hostedcluster_controller.go, reconcileKubevirtPlatformDefaultSettings.
+	cluster.Spec.DNS.BaseDomain = cmp.Or(cluster.Spec.DNS.BaseDomain, c.place.Domain)
 	f, err := c.observeCluster(cluster)
 	if err != nil {
 		return err
@@ -123,6 +126,9 @@ func (c *Controller) build(ctx context.Context, f clusterFacts) error {
 		return loop.Outdated(err)
 	}
 	if f.service == nil {
+		if err := c.publishOAuth(ctx, f.cluster); err != nil {
+			return err
+		}
 		_, err := c.client.CoreV1().Services(name).Create(ctx, buildService(f.cluster), metav1.CreateOptions{})
 		return loop.Outdated(err)
 	}

@@ -32,9 +32,10 @@ func controllersFile(plan controlplane.Plan) string {
 // identify writes what the control plane reads and returns the administrator's
 // kubeconfig. The administrator has an authority of their own, another for
 // each value of rotation; the API server notices a changed file by itself.
+// The kubeconfig trusts the root CA alone (CPO v2/kas/kubeconfig.go, GenerateKubeConfig).
 func identify(plan controlplane.Plan, c *hostedCluster, at endpoint, rotation string) ([]byte, error) {
 	service := planeName + "." + namespaceOf(c)
-	published := pki.Subject{User: planeName, Names: []string{planeName, service, service + ".svc"}}
+	published := pki.Subject{User: planeName, Names: []string{planeName, service, service + ".svc", oauthHost(c)}}
 	addresses := []net.IP{net.ParseIP("127.0.0.1")}
 	if ip := net.ParseIP(at.Host); ip != nil {
 		addresses = append(addresses, ip)

@@ -2,6 +2,7 @@ package hypershift
 
 import (
 	"fmt"
+	"maps"
 	"path/filepath"
 	"strings"
 
@@ -23,7 +24,8 @@ const (
 	labelPlane = "hypershift.openshift.io/hosted-control-plane"
 )
 
-// namespaceOf is the control plane's.
+// namespaceOf is the control plane's. The three names are from HO manifests:
+// HostedControlPlaneNamespace, KubeConfigSecret and KubeadminPasswordSecret.
 func namespaceOf(c *hostedCluster) string      { return c.Namespace + "-" + c.Name }
 func kubeconfigSecret(c *hostedCluster) string { return c.Name + "-admin-kubeconfig" }
 func passwordSecret(c *hostedCluster) string   { return c.Name + "-kubeadmin-password" }
@@ -34,6 +36,7 @@ func buildNamespace(c *hostedCluster) *corev1.Namespace {
 	}}}
 }
 
+// buildService has a single port (CPO kas/service.go, ReconcileService).
 func buildService(c *hostedCluster) *corev1.Service {
 	s := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Name: planeName, Namespace: namespaceOf(c), Labels: map[string]string{labelApp: planeName}},
@@ -102,14 +105,19 @@ func buildPlane(place Place, c *hostedCluster) *appsv1.Deployment {
 	api.StartupProbe = &corev1.Probe{ProbeHandler: answers, PeriodSeconds: 1, TimeoutSeconds: 5, FailureThreshold: 120}
 	api.ReadinessProbe = &corev1.Probe{ProbeHandler: answers, PeriodSeconds: 5, TimeoutSeconds: 5}
 	labels := map[string]string{labelApp: planeName}
+	// support/controlplane-component/defaults.go: the cluster's tolerations are added,
+	// and its labels overwrite those of the pods, even the ones in a selector.
+	podLabels := maps.Clone(labels)
+	maps.Copy(podLabels, c.Spec.Labels)
 	return &appsv1.Deployment{
 		ObjectMeta: metav1.ObjectMeta{Name: planeName, Namespace: namespaceOf(c), Labels: labels},
 		Spec: appsv1.DeploymentSpec{
 			Selector: &metav1.LabelSelector{MatchLabels: labels},
 			Strategy: appsv1.DeploymentStrategy{Type: appsv1.RecreateDeploymentStrategyType},
 			Template: corev1.PodTemplateSpec{
-				ObjectMeta: metav1.ObjectMeta{Labels: labels},
+				ObjectMeta: metav1.ObjectMeta{Labels: podLabels},
 				Spec: corev1.PodSpec{
+					Tolerations:    c.Spec.Tolerations,
 					InitContainers: []corev1.Container{etcd, api}, Containers: []corev1.Container{manager},
 					AutomountServiceAccountToken: ptr.To(false), EnableServiceLinks: ptr.To(false),
 					TerminationGracePeriodSeconds: ptr.To[int64](1),

@@ -28,8 +28,6 @@ type poolFacts struct {
 	nodes []node
 	// undrained is a pod that stays on a node, or empty.
 	undrained string
-	// noPullSecret is true when the cluster's is gone.
-	noPullSecret bool
 }
 
 type poolAction int
@@ -62,15 +60,15 @@ func decidePool(f poolFacts, now metav1.Time) poolDecision {
 }
 
 // remove keeps a NodePool while its nodes cannot be drained, at most for the
-// time that it names; none is for ever. Without the pull secret the operator
-// fails before it looks at the nodes.
+// time that it names; none is for ever (HO nodepool/nodepool_controller.go, delete;
+// nodepool/capi.go, reconcileMachineDeployment).
 func (f poolFacts) remove(now metav1.Time) poolAction {
 	var timeout time.Duration
 	if f.pool.Spec.DrainTimeout != nil {
 		timeout = f.pool.Spec.DrainTimeout.Duration
 	}
 	switch {
-	case !slices.Contains(f.pool.Finalizers, finalizer), f.faults.Has(faults.HangFinalizer), f.noPullSecret:
+	case !slices.Contains(f.pool.Finalizers, finalizer), f.faults.Has(faults.HangFinalizer):
 		return leavePool
 	case f.undrained != "" && (timeout == 0 || now.Sub(f.pool.DeletionTimestamp.Time) < timeout):
 		return drain
@@ -78,6 +76,9 @@ func (f poolFacts) remove(now metav1.Time) poolAction {
 	return releasePool
 }
 
+// conditions follows HO nodepool/conditions.go: releaseImageCondition, validArchPlatformCondition,
+// setAllMachinesReadyCondition and setAllNodesHealthyCondition. Replicas counts available
+// machines (nodepool/capi.go, reconcileMachineDeployment).
 func (d *poolDecision) conditions(f poolFacts, now metav1.Time) {
 	wanted, healthy, sick := f.pool.size(), 0, ""
 	for _, n := range f.nodes {
@@ -116,6 +117,16 @@ func (d *poolDecision) conditions(f poolFacts, now metav1.Time) {
 		return
 	}
 	d.status.Conditions = rise(d.status.Conditions, findings, f.pool.Generation, now)
+	arch := finding{"ValidArchPlatform", archProblem(f.pool, f.cluster), "InvalidArchPlatform", ""}
+	d.status.Conditions = objects.Set(d.status.Conditions, arch.condition(f.pool.Generation), now)
+	if len(f.nodes) > 0 {
+		// setCIDRConflictCondition of release-4.18 counts every address of a machine,
+		// including OVN's own port in the guest's pod network.
+		d.status.Conditions = objects.Set(d.status.Conditions, objects.Condition{
+			Type: "ClusterNetworkCIDRConflict", Status: metav1.ConditionTrue, Reason: "InvalidConfiguration",
+			Message: "machine " + f.nodes[0].name + " has an address in the cluster network",
+		}, now)
+	}
 	if d.status.Replicas = int64(healthy); healthy > 0 {
 		d.status.Version = versionOf(f.pool.Spec.Release.Image)
 	}
@@ -125,12 +136,16 @@ func (d *poolDecision) conditions(f poolFacts, now metav1.Time) {
 // plane gives them at once, where real machines need ten minutes.
 func nodesOf(p *nodePool, cluster *hostedCluster, told faults.Faults) []node {
 	available := objects.Is(cluster.Status.Conditions, "Available", metav1.ConditionTrue) || p.Status.Version != ""
-	if !available || told.Has(faults.AvailableBeforeNodes) || p.Status.Version == "" && told.Has(faults.InvalidRelease) {
+	if !available || !canJoin(p, cluster, told) || told.Has(faults.AvailableBeforeNodes) || p.Status.Version == "" && told.Has(faults.InvalidRelease) {
 		return nil
 	}
 	var nodes []node
 	for i := range p.size() {
 		nodes = append(nodes, node{fmt.Sprintf("%s-%d", p.Name, i), p.Name, i > 0 || !told.Has(faults.LoseNode)})
+	}
+	// HO nodepool/capi.go, reconcileMachineHealthCheck, whose 8 minutes are not simulated.
+	if p.Spec.Management.AutoRepair && len(nodes) > 0 && !nodes[0].healthy {
+		nodes[0] = node{p.Name + "-replacement", p.Name, true}
 	}
 	return nodes
 }

@@ -37,8 +37,8 @@ func TestDecidePool(t *testing.T) {
 		{"a pod on its nodes delays it", poolFacts{pool: poolWith(gone), undrained: "a/b"}, 59 * time.Second, drain},
 		{"not longer than its timeout", poolFacts{pool: poolWith(gone), undrained: "a/b"}, time.Minute, releasePool},
 		{"without one for ever", poolFacts{pool: poolWith(patient), undrained: "a/b"}, time.Hour, drain},
-		{"a lost pull secret keeps it", poolFacts{pool: poolWith(gone), noPullSecret: true}, time.Hour, leavePool},
-		{"and so does a fault", poolFacts{pool: poolWith(gone), faults: faults.Faults{faults.HangFinalizer: "true"}}, time.Hour, leavePool},
+		{"it needs no pull secret", poolFacts{pool: poolWith(gone), cluster: clusterWith(func(c *hostedCluster) { c.Spec.PullSecret = named{} })}, 0, releasePool},
+		{"a fault keeps it", poolFacts{pool: poolWith(gone), faults: faults.Faults{faults.HangFinalizer: "true"}}, time.Hour, leavePool},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			if got := decidePool(row.facts, metav1.NewTime(start.Add(row.after))).do; got != row.want {

@@ -1,6 +1,8 @@
 package hypershift
 
 import (
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
@@ -43,14 +45,25 @@ type hostedCluster struct {
 }
 
 type clusterSpec struct {
-	Release       release    `json:"release"`
-	PullSecret    named      `json:"pullSecret"`
-	SSHKey        named      `json:"sshKey"`
-	InfraID       string     `json:"infraID,omitempty"`
-	ClusterID     string     `json:"clusterID,omitempty"`
-	Services      []service  `json:"services"`
-	Networking    networking `json:"networking"`
+	Release     release    `json:"release"`
+	PullSecret  named      `json:"pullSecret"`
+	SSHKey      named      `json:"sshKey"`
+	InfraID     string     `json:"infraID,omitempty"`
+	ClusterID   string     `json:"clusterID,omitempty"`
+	Services    []service  `json:"services"`
+	Networking  networking `json:"networking"`
+	TrustBundle named      `json:"additionalTrustBundle"`
+	DNS         struct {
+		BaseDomain string `json:"baseDomain"`
+	} `json:"dns"`
+	Labels        map[string]string   `json:"labels,omitempty"`
+	Tolerations   []corev1.Toleration `json:"tolerations,omitempty"`
 	Configuration struct {
+		Proxy struct {
+			HTTPSProxy string `json:"httpsProxy"`
+			NoProxy    string `json:"noProxy"`
+			TrustedCA  named  `json:"trustedCA"`
+		} `json:"proxy"`
 		APIServer struct {
 			ServingCerts struct {
 				Named []namedCertificate `json:"namedCertificates,omitempty"`
@@ -152,6 +165,24 @@ type poolSpec struct {
 		Min int64 `json:"min,omitempty"`
 	} `json:"autoScaling"`
 	DrainTimeout *metav1.Duration `json:"nodeDrainTimeout,omitempty"`
+	Arch         string           `json:"arch,omitempty"`
+	Management   struct {
+		AutoRepair bool `json:"autoRepair"`
+	} `json:"management"`
+	Platform struct {
+		Kubevirt machine `json:"kubevirt"`
+	} `json:"platform"`
+}
+
+type machine struct {
+	Compute struct {
+		Memory *resource.Quantity `json:"memory,omitempty"`
+	} `json:"compute"`
+	RootVolume struct {
+		Persistent struct {
+			Size *resource.Quantity `json:"size,omitempty"`
+		} `json:"persistent"`
+	} `json:"rootVolume"`
 }
 
 // size is how many nodes there should be: the stand-in never scales.

@@ -1,0 +1,119 @@
+package hypershift
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"opdev.io/guestcluster/internal/egress"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/steps/createhostedcluster"
+	"opdev.io/guestcluster/pkg/steps/createnodepool"
+	"opdev.io/guestcluster/pkg/steps/kube"
+	"opdev.io/guestcluster/pkg/steps/step"
+	"opdev.io/guestcluster/pkg/steps/virt/hosted/hostedtest"
+	"opdev.io/guestcluster/test/rig/standins/faults"
+)
+
+// provisioning runs the real steps against the simulator's decisions, with a fake clock.
+type provisioning struct {
+	*hostedtest.Bench
+	cluster *createhostedcluster.Creator
+	pool    *createnodepool.Creator
+	faults  faults.Faults
+}
+
+func newProvisioning(t *testing.T, fault string, config egress.Config) *provisioning {
+	p := &provisioning{faults: faults.Faults{fault: "manifest unknown"}}
+	b := hostedtest.New(t, hostedtest.ClusterPath, slices.Repeat([]hostedtest.Frame{{Do: p.reconcile}}, 60)...)
+	owner, image := kube.Owner{Name: "hcp-0", Namespace: hostedtest.Namespace, UID: "uid"}, "quay.io/ocp/release:4.20.5-multi"
+	p.Bench = b
+	p.cluster = &createhostedcluster.Creator{Clients: b.Clients(), Progress: b.Out, Pause: b.Pause(), Now: b.Now, Options: createhostedcluster.Options{
+		Owner: owner, HostedCluster: hostedtest.Name, ReleaseImage: image, APIHost: "api-hcp-0.apps.rig.test", IdentityDir: t.TempDir(),
+		AvailabilityPolicy: "SingleReplica", ClusterNetwork: "10.132.0.0/14", ServiceNetwork: "172.31.0.0/16", Timeout: 10 * time.Second,
+	}}
+	p.pool = &createnodepool.Creator{Clients: b.Clients(), Progress: b.Out, Pause: b.Pause(), Now: b.Now, Options: createnodepool.Options{
+		Owner: owner, HostedCluster: hostedtest.Name, ReleaseImage: image,
+		Replicas: 2, Memory: "4Gi", Cores: 2, RootVolumeSize: "16Gi", Arch: "amd64", Timeout: 10 * time.Second,
+	}}
+	for key, value := range config.Data() {
+		if err := os.WriteFile(filepath.Join(p.cluster.IdentityDir, key), value, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return p
+}
+
+func (p *provisioning) reconcile(b *hostedtest.Bench) {
+	f := running(func(c *hostedCluster) {
+		b.API.Get(hostedtest.ClusterPath, c)
+		c.Spec.DNS.BaseDomain = "apps.rig.test"
+	})
+	f.faults = p.faults
+	if pool := poolWith(nil); b.API.Get(hostedtest.PoolPath, pool) {
+		f.pools = []*nodePool{pool}
+		facts := poolFacts{pool: pool, cluster: f.cluster, faults: p.faults, known: true, nodes: nodesOf(pool, f.cluster, p.faults)}
+		mergeStatus(b, hostedtest.PoolPath, decidePool(facts, start).status)
+	}
+	mergeStatus(b, hostedtest.ClusterPath, decideCluster(f, start).status)
+}
+
+func mergeStatus[T clusterStatus | poolStatus](b *hostedtest.Bench, path string, status T) {
+	patch, err := json.Marshal(map[string]T{"status": status})
+	if err != nil {
+		b.Error(err)
+	}
+	b.API.Merge(path, string(patch))
+}
+
+func TestStepsReportAnUnusableRelease(t *testing.T) {
+	for _, fault := range []string{faults.InvalidRelease, faults.UnreadableRelease} {
+		t.Run(filepath.Base(fault), func(t *testing.T) {
+			p := newProvisioning(t, fault, egress.Config{})
+			p.Expect(p.cluster, step.ExitUser, "manifest unknown; set template.releaseImage")
+		})
+	}
+	t.Run("another architecture", func(t *testing.T) {
+		p := newProvisioning(t, "", egress.Config{})
+		p.cluster.ReleaseImage = "quay.io/ocp/release:4.20.5-aarch64"
+		p.Expect(p.cluster, 0, "")
+		p.Expect(p.pool, step.ExitUser, "-multi")
+	})
+}
+
+func TestStepsConfigureEgress(t *testing.T) {
+	for fault, config := range map[string]egress.Config{
+		faults.PrivateCA: {TrustedCA: []byte("PEM")},
+		faults.ProxyOnly: {Proxy: v1alpha1.Proxy{HTTPSProxy: "http://proxy.test:3128"}},
+	} {
+		t.Run(filepath.Base(fault), func(t *testing.T) {
+			without := newProvisioning(t, fault, egress.Config{})
+			without.Expect(without.cluster, 0, "")
+			without.ExpectTimeout(without.pool, "2 of 2 machines are not ready")
+			with := newProvisioning(t, fault, config)
+			with.Expect(with.cluster, 0, "")
+			with.Expect(with.pool, 0, "")
+		})
+	}
+}
+
+// The node is not replaced, and the false network conflict neither ends the wait nor hides its cause.
+func TestStepsWaitForAnUnreadyNode(t *testing.T) {
+	p := newProvisioning(t, faults.LoseNode, egress.Config{})
+	p.Expect(p.cluster, 0, "")
+	p.ExpectTimeout(p.pool, "waits for its nodes to join: AllNodesHealthy is False: NodeConditionsFailed")
+}
+
+func TestUndersizedNodesNeverJoin(t *testing.T) {
+	for _, size := range []struct{ memory, disk string }{{"16384", "32Gi"}, {"1Gi", "32Gi"}, {"8Gi", "80"}, {"8Gi", "15Gi"}} {
+		p := newProvisioning(t, "", egress.Config{})
+		p.Expect(p.cluster, 0, "")
+		small := p.pool.Options
+		small.Memory, small.RootVolumeSize = size.memory, size.disk
+		p.API.Put(hostedtest.PoolPath, small.Build())
+		p.ExpectTimeout(p.pool, "2 of 2 machines are not ready")
+	}
+}
