@@ -68,7 +68,8 @@ func (c *Credentials) tlsConfig() (*tls.Config, error) {
 		if err != nil {
 			return nil, errors.New("the kubeconfig's client certificate and key do not fit together")
 		}
-		config.Certificates = []tls.Certificate{pair}
+		// With Certificates, Go omits one whose issuer the server does not list, and /version answers anonymously.
+		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
 	}
 	return config, nil
 }
