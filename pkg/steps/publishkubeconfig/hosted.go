@@ -3,6 +3,7 @@ package publishkubeconfig
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -39,10 +40,13 @@ func (p *Publisher) admin(ctx context.Context, id *identity) (*identity, error) 
 	if err != nil {
 		return nil, err
 	}
-	found := &identity{servingCA: id.servingCA, origin: map[string][]byte{guestcluster.HostedClusterUIDKey: []byte(cluster.UID)}}
-	if found.adminCert, found.adminKey, err = credentials(raw); err != nil {
+	found := &identity{origin: map[string][]byte{guestcluster.HostedClusterUIDKey: []byte(cluster.UID)}}
+	var rootCA []byte
+	if found.adminCert, found.adminKey, rootCA, err = credentials(raw); err != nil {
 		return nil, fmt.Errorf("read Secret %s: %w", cluster.Status.KubeConfig.Name, err)
 	}
+	// oc login also verifies the OAuth server, whose certificate HyperShift's root CA signs.
+	found.servingCA = slices.Concat(id.servingCA, []byte("\n"), rootCA)
 	// There is none when the cluster has identity providers of its own.
 	if cluster.Status.KubeadminPassword != nil {
 		found.password, err = p.source(ctx, "kubeadmin password", cluster.Status.KubeadminPassword, sourcePasswordKey)
@@ -66,16 +70,19 @@ func (p *Publisher) source(ctx context.Context, what string, ref *corev1.LocalOb
 	return secret.Data[key], nil
 }
 
-// credentials are the client certificate and key of a kubeconfig. Its errors
+// credentials are the client certificate, key and CA of a kubeconfig. Its errors
 // hold no content.
-func credentials(kubeconfig []byte) (cert, key []byte, err error) {
+func credentials(kubeconfig []byte) (cert, key, ca []byte, err error) {
 	config := &api.Config{}
 	if err := yaml.Unmarshal(kubeconfig, config); err != nil {
-		return nil, nil, fmt.Errorf("it holds no kubeconfig")
+		return nil, nil, nil, fmt.Errorf("it holds no kubeconfig")
 	}
-	_, user := inside.Current(config)
+	cluster, user := inside.Current(config)
 	if user == nil || len(user.ClientCertificateData) == 0 || len(user.ClientKeyData) == 0 {
-		return nil, nil, fmt.Errorf("its kubeconfig has no client certificate")
+		return nil, nil, nil, fmt.Errorf("its kubeconfig has no client certificate")
 	}
-	return user.ClientCertificateData, user.ClientKeyData, nil
+	if cluster != nil {
+		ca = cluster.CertificateAuthorityData
+	}
+	return user.ClientCertificateData, user.ClientKeyData, ca, nil
 }

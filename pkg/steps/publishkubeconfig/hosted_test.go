@@ -155,7 +155,7 @@ func TestCredentialsThatChangeMeanwhileAreReadAgain(t *testing.T) {
 	got := &corev1.Secret{}
 	b.api.Get(secretPath, got)
 	config, err := clientcmd.RESTConfigFromKubeConfig(got.Data[guestcluster.KubeconfigKey])
-	if cert, _, _ := credentials(raw); err != nil || !bytes.Equal(config.CertData, cert) {
+	if cert, _, _, _ := credentials(raw); err != nil || !bytes.Equal(config.CertData, cert) {
 		t.Errorf("published other credentials: %v", err)
 	}
 }
