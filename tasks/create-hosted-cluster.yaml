@@ -29,7 +29,7 @@ spec:
     - name: serving-secret
       description: Secret with that certificate, of type kubernetes.io/tls.
     - name: identity-secret
-      description: Secret with the pull secret in .dockerconfigjson; it may hold an SSH key in id_rsa.pub and mirrors in image-content-sources.
+      description: Secret with the pull secret in .dockerconfigjson; it may hold an SSH key in id_rsa.pub, mirrors, proxy, trusted CA and the management cluster's networks.
     - name: ssh-key
       description: true when the identity Secret has an SSH key for the nodes, else empty.
     - name: availability-policy
@@ -52,6 +52,12 @@ spec:
         optional: true
         items:
           - {key: image-content-sources, path: image-content-sources}
+          - {key: http-proxy, path: http-proxy}
+          - {key: https-proxy, path: https-proxy}
+          - {key: no-proxy, path: no-proxy}
+          - {key: ca-bundle.crt, path: ca-bundle.crt}
+          - {key: management-pod-networks, path: management-pod-networks}
+          - {key: management-service-networks, path: management-service-networks}
   steps:
     - name: create-hosted-cluster
       image: ko://opdev.io/guestcluster/cmd/steps

@@ -65,25 +65,25 @@ func (c *Creator) Run(ctx context.Context) error {
 	if err := c.validate(); err != nil {
 		return err
 	}
-	mirrors, err := readMirrors(c.IdentityDir)
+	want, err := c.desired()
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	c.wait = hosted.NewWait(c.Progress, c.Now)
-	err = step.Retry(ctx, c.Pause, c.Progress, func(ctx context.Context) error { return c.look(ctx, mirrors) })
+	err = step.Retry(ctx, c.Pause, c.Progress, func(ctx context.Context) error { return c.look(ctx, want) })
 	return c.wait.Explain(ctx, err)
 }
 
 // look takes one step towards a control plane.
-func (c *Creator) look(ctx context.Context, mirrors []hyperv1.ImageContentSource) error {
+func (c *Creator) look(ctx context.Context, want *hyperv1.HostedCluster) error {
 	cluster, err := c.Clients.Clusters.Get(ctx, c.HostedCluster)
 	switch {
 	case apierrors.IsNotFound(err) && c.seen:
 		return hosted.Deleted("HostedCluster", c.Owner, c.HostedCluster)
 	case apierrors.IsNotFound(err):
-		return c.create(ctx, mirrors)
+		return c.create(ctx, want)
 	case err != nil:
 		return kube.Classify("read HostedCluster", err, hosted.Hint)
 	case !c.Owner.Owns(cluster):
@@ -102,8 +102,8 @@ func (c *Creator) look(ctx context.Context, mirrors []hyperv1.ImageContentSource
 	return c.wait.For(topic, judge(cluster))
 }
 
-func (c *Creator) create(ctx context.Context, mirrors []hyperv1.ImageContentSource) error {
-	if _, err := c.Clients.Clusters.Create(ctx, c.Build(mirrors)); err != nil {
+func (c *Creator) create(ctx context.Context, want *hyperv1.HostedCluster) error {
+	if _, err := c.Clients.Clusters.Create(ctx, want); err != nil {
 		return hosted.Made("create HostedCluster", err)
 	}
 	c.seen = true

@@ -7,6 +7,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
+
+	"opdev.io/guestcluster/pkg/steps/virt/hosted"
 )
 
 // Build is the HostedCluster of these options. HyperShift's defaulting webhook
@@ -35,6 +37,8 @@ func (o *Options) Build(mirrors []hyperv1.ImageContentSource) *hyperv1.HostedClu
 			Services:            services(),
 			Configuration:       &hyperv1.ClusterConfiguration{APIServer: o.apiServer()},
 			ImageContentSources: mirrors,
+			Labels:              hosted.PodLabels(o.Owner),
+			Tolerations:         o.Owner.VMTolerations(),
 		},
 	}
 }

@@ -23,8 +23,6 @@ func judge(cluster *hyperv1.HostedCluster) hosted.State {
 	return hosted.Judge("HostedCluster "+cluster.Namespace+"/"+cluster.Name, cluster.Status.Conditions, []hosted.Rule{
 		{Condition: string(hyperv1.ValidReleaseImage), Bad: bad, Says: refused, Grace: hosted.Pull, Code: step.ExitUser,
 			Advice: "set template.releaseImage to a release that the HyperShift operator supports and the pull secret opens"},
-		{Condition: string(hyperv1.ValidReleaseInfo), Bad: bad, Says: refused, Grace: hosted.Pull, Code: step.ExitUser,
-			Advice: "mirror all images of the release, and name the mirrors in template.idmsRef"},
 		{Condition: string(hyperv1.SupportedHostedCluster), Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
 			Advice: "set the HyperShift operator up for platform KubeVirt"},
 		{Condition: string(hyperv1.ValidHostedClusterConfiguration), Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
@@ -37,9 +35,25 @@ func judge(cluster *hyperv1.HostedCluster) hosted.State {
 			Advice: "see pods and PersistentVolumeClaims of etcd in " + namespace + ": it needs a StorageClass and room on a node"},
 		{Condition: string(hyperv1.KubeAPIServerAvailable), Bad: bad, Says: "waits for its API server", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "see pod kube-apiserver in " + namespace + ": it needs room on a node"},
-		{Condition: string(hyperv1.ReconciliationSucceeded), Bad: bad, Says: "waits for HyperShift's operator", Grace: virt.Forever, Code: step.ExitInfra,
-			Advice: "see the log of Deployment operator in namespace hypershift"},
+		reconcileError(cluster),
 		{Condition: string(hyperv1.HostedClusterAvailable), Says: "waits for its control plane", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "see the pods in " + namespace},
+	}).Warn(cluster.Status.Conditions, []hosted.Rule{
+		{Condition: string(hyperv1.ValidReleaseInfo), Bad: bad, Advice: "the release lacks these images"},
+		reconcileError(cluster),
 	})
+}
+
+// reconcileError is the rule for the operator's own errors. HyperShift 4.19 to 4.22
+// report a release that they cannot read only there, and never set ValidReleaseImage.
+func reconcileError(cluster *hyperv1.HostedCluster) hosted.Rule {
+	rule := hosted.Rule{
+		Condition: string(hyperv1.ReconciliationSucceeded), Bad: metav1.ConditionFalse, Says: "waits for HyperShift's operator",
+		Grace: virt.Forever, Code: step.ExitInfra, Advice: "see the log of Deployment operator in namespace hypershift",
+	}
+	if hosted.Find(cluster.Status.Conditions, string(hyperv1.ValidReleaseImage)).Status == "" {
+		rule.Says, rule.Grace, rule.Code = refused, hosted.Pull, step.ExitUser
+		rule.Advice = "set template.releaseImage to a release that HyperShift can pull with the pull secret and the management cluster's own mirrors, proxy and CAs"
+	}
+	return rule
 }

@@ -74,14 +74,14 @@ func (c *Creator) look(ctx context.Context) error {
 		return err
 	}
 	if !healthy(pool, c.Replicas) {
-		return c.wait.For("nodes", judgeNodes(pool, c.Replicas))
+		return c.wait.For("nodes", judgeNodes(pool, c.Replicas).Warn(hosted.OfPool(pool), warnings))
 	}
 	c.wait.Say("nodes", "all healthy")
 	if version := installed(cluster); version != "" {
 		c.wait.Say("release", version+" is installed")
 		return nil
 	}
-	return c.wait.For("release", judgeRelease(cluster))
+	return c.wait.For("release", judgeRelease(cluster).Warn(hosted.OfPool(pool), warnings))
 }
 
 // cluster returns the HostedCluster that the nodes are for.

@@ -14,6 +14,12 @@ import (
 
 const refused = "is refused by HyperShift"
 
+var warnings = []hosted.Rule{
+	// HyperShift leaves the status empty when the ignition server reports an error.
+	{Condition: hyperv1.NodePoolValidGeneratedPayloadConditionType, Advice: "see the log of pod ignition-server"},
+	{Condition: hyperv1.NodePoolClusterNetworkCIDRConflictType, Bad: metav1.ConditionTrue, Advice: "harmless if the address is OVN's own port"},
+}
+
 // healthy says whether all nodes are there and well. Both are asked for: no
 // node is not healthy, and fewer than wanted may all be.
 func healthy(pool *hyperv1.NodePool, wanted uint) bool {
@@ -30,19 +36,21 @@ func judgeNodes(pool *hyperv1.NodePool, wanted uint) hosted.State {
 		{Condition: hyperv1.NodePoolValidPlatformImageType, Bad: bad, Says: refused, Grace: hosted.Pull, Code: step.ExitUser,
 			Advice: "the release needs a KubeVirt image of its operating system, which a mirror must hold too (oc-mirror: kubeVirtContainer: true)"},
 		{Condition: hyperv1.NodePoolValidMachineConfigConditionType, Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
-			Advice: "correct the mirrors of template.idmsRef or the SSH key, as it says"},
+			Advice: "correct the mirrors of template.idmsRef or imageMirrors, or the SSH key, as it says"},
 		{Condition: hyperv1.NodePoolValidPlatformConfigConditionType, Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
 			Advice: "correct the pool's template, as it says"},
 		{Condition: hyperv1.NodePoolValidMachineTemplateConditionType, Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
 			Advice: "correct the pool's template, as it says"},
-		{Condition: hyperv1.NodePoolClusterNetworkCIDRConflictType, Bad: metav1.ConditionTrue, Says: "has nodes in the guest's own network", Grace: hosted.Flap, Code: step.ExitUser,
-			Advice: "set cluster-network in Pipeline provision-hcp to a network that the management cluster does not use"},
+		{Condition: hyperv1.NodePoolValidArchPlatform, Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
+			Advice: "set template.releaseImage to a -multi or -x86_64 release"},
+		{Condition: string(hyperv1.IgnitionEndpointAvailable), Bad: bad, Says: "waits for its ignition server", Grace: virt.Forever, Code: step.ExitInfra,
+			Advice: "see Route and pod ignition-server in " + namespace},
 		{Condition: hyperv1.NodePoolAllMachinesReadyConditionType, Bad: bad, Says: "waits for the VMs of its nodes", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "see VirtualMachines and DataVolumes in " + namespace + ": a VM needs room on a node that vmNodeSelector allows, quota and storage"},
 		{Condition: hyperv1.NodePoolReachedIgnitionEndpoint, Bad: bad, Says: "waits for its nodes to fetch their configuration", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "the VMs must reach Route ignition-server of " + namespace + ": see DNS, NetworkPolicies and the VMs' consoles (virtctl console)"},
 		{Condition: hyperv1.NodePoolAllNodesHealthyConditionType, Says: "waits for its nodes to join", Grace: virt.Forever, Code: step.ExitInfra,
-			Advice: "see the consoles of the VMs in " + namespace + " (virtctl console): kubelets must reach the load balancer of Service kube-apiserver"},
+			Advice: "see the consoles of the VMs in " + namespace + " (virtctl console): nodes must pull images (template.proxy, trustedCARef, imageMirrors) and reach the load balancer of Service kube-apiserver (proxy.noProxy)"},
 	})
 	if state.Kind != "" {
 		return state

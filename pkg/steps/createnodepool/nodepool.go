@@ -15,19 +15,18 @@ import (
 // for its volumes. Without a bound one PodDisruptionBudget keeps a cluster for ever.
 const goodbye = time.Minute
 
-// Build is the NodePool of these options. A node that is lost is replaced:
-// nothing on it was meant to last.
+// Build is the NodePool of these options. AutoRepair is off: it would replace a node
+// that a test has stopped, and the controller replaces unhealthy spares itself.
 func (o *Options) Build() *hyperv1.NodePool {
 	return &hyperv1.NodePool{
 		TypeMeta:   metav1.TypeMeta{APIVersion: hyperv1.GroupVersion.String(), Kind: "NodePool"},
-		ObjectMeta: o.Owner.Meta(o.HostedCluster),
+		ObjectMeta: o.meta(),
 		Spec: hyperv1.NodePoolSpec{
 			ClusterName: o.HostedCluster,
 			Release:     hyperv1.Release{Image: o.ReleaseImage},
 			Replicas:    ptr.To(int32(o.Replicas)),
 			Arch:        o.Arch,
 			Management: hyperv1.NodePoolManagement{
-				AutoRepair:  true,
 				UpgradeType: hyperv1.UpgradeTypeReplace,
 				Replace: &hyperv1.ReplaceUpgrade{
 					Strategy:      hyperv1.UpgradeStrategyRollingUpdate,

@@ -17,7 +17,7 @@ spec:
   arch: amd64
   clusterName: gc-hcp-0-0123456789abcdef
   management:
-    autoRepair: true
+    autoRepair: false
     replace:
       rollingUpdate:
         maxSurge: 1

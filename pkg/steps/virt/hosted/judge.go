@@ -44,11 +44,26 @@ type State struct {
 func Judge(subject string, conditions []metav1.Condition, rules []Rule) State {
 	for _, rule := range rules {
 		c := Find(conditions, rule.Condition)
-		if c.Status == rule.Bad || (rule.Bad == "" && c.Status != metav1.ConditionTrue) {
+		if rule.applies(c) {
 			return rule.state(subject, c)
 		}
 	}
 	return State{}
+}
+
+// Warn appends the conditions that do not stop HyperShift. They neither end a
+// wait nor hide its cause, so only Condition, Bad and Advice of the rules count.
+func (s State) Warn(conditions []metav1.Condition, rules []Rule) State {
+	for _, rule := range rules {
+		if c := Find(conditions, rule.Condition); c.Reason != "" && c.Type != s.Kind && rule.applies(c) {
+			s.Text += fmt.Sprintf("; also %s is %s: %s: %s (%s)", c.Type, cmp.Or(c.Status, metav1.ConditionUnknown), c.Reason, virt.Brief(c.Message), rule.Advice)
+		}
+	}
+	return s
+}
+
+func (r *Rule) applies(c metav1.Condition) bool {
+	return c.Status == r.Bad || (r.Bad == "" && c.Status != metav1.ConditionTrue)
 }
 
 func (r *Rule) state(subject string, c metav1.Condition) State {

@@ -117,3 +117,18 @@ func TestUndersizedNodesNeverJoin(t *testing.T) {
 		p.ExpectTimeout(p.pool, "2 of 2 machines are not ready")
 	}
 }
+
+func TestTemplateReachesTheControlPlane(t *testing.T) {
+	p := newProvisioning(t, "", egress.Config{})
+	p.cluster.Owner.Template = &v1alpha1.ClusterTemplate{
+		Labels:        map[string]v1alpha1.LabelValue{"team": "qe", labelApp: "tests"},
+		VMTolerations: []v1alpha1.Toleration{{Key: "virt", Operator: "Exists"}},
+	}
+	p.Expect(p.cluster, 0, "")
+	cluster := &hostedCluster{}
+	p.API.Get(hostedtest.ClusterPath, cluster)
+	pod := buildPlane(Place{}, cluster).Spec.Template
+	if pod.Labels["team"] != "qe" || pod.Labels[labelApp] != planeName || len(pod.Spec.Tolerations) != 1 {
+		t.Errorf("got labels %v and tolerations %v", pod.Labels, pod.Spec.Tolerations)
+	}
+}
