@@ -58,6 +58,15 @@ rules:
 - apiGroups: [route.openshift.io]
   resources: [routes]
   verbs: [list, watch]
+# The networks that a hosted cluster must not overlap.
+- apiGroups: [config.openshift.io]
+  resources: [networks]
+  resourceNames: [cluster]
+  verbs: [get]
+# The sweep reports what the multicluster engine keeps of deleted hosted clusters.
+- apiGroups: [cluster.open-cluster-management.io]
+  resources: [managedclusters]
+  verbs: [list]
 # What template.idmsRef names.
 - apiGroups: [config.openshift.io]
   resources: [imagedigestmirrorsets]

@@ -82,6 +82,10 @@ func (s *Sweeper) Sweep(ctx context.Context) error {
 	for _, namespace := range namespaces {
 		s.sweepNamespace(ctx, p, namespace, found)
 	}
+	imported := place{kind: managedCluster.name}
+	if found[imported], err = s.reportManagedClusters(ctx, p); err != nil {
+		p.errs, found[imported] = append(p.errs, err), s.found[imported]
+	}
 	if len(p.errs) > 0 {
 		maps.Copy(p.told, s.told) // who was not seen now is not told of again
 	}
