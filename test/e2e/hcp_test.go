@@ -40,6 +40,7 @@ func TestHostedClusters(t *testing.T) {
 	t.Cleanup(func() { removePool(t, poolNamespace, hcpPool) })
 	t.Run("one run leases a crc and a hosted cluster", oneRunLeasesTwoTopologies)
 	t.Run("a leased hosted cluster tells what ails it", hostedClusterTellsWhatAilsIt)
+	t.Run("behind a proxy, until its credentials change", hostedClusterBehindAProxy)
 }
 
 // oneRunLeasesTwoTopologies: only the pools' names differ between the slots.
@@ -76,8 +77,8 @@ func oneRunLeasesTwoTopologies(t *testing.T) {
 	waitHostedDestroyed(t, topologies["hcp"])
 }
 
-// hostedClusterTellsWhatAilsIt: a node is lost and comes back; then HyperShift
-// makes new credentials. The deletion that hangs names what keeps it.
+// hostedClusterTellsWhatAilsIt: a node is lost and comes back.
+// The deletion that hangs names what keeps it.
 func hostedClusterTellsWhatAilsIt(t *testing.T) {
 	t.Parallel()
 	ns := ciNamespace(t)
@@ -104,8 +105,6 @@ func hostedClusterTellsWhatAilsIt(t *testing.T) {
 	says(v1alpha1.ReasonNodesNotReady)
 	annotate(t, nodePools, name, "lose-node", "false")
 	says(v1alpha1.ReasonGuestAPIReachable)
-	annotate(t, hostedClusters, name, "rotate-kubeconfig", "once")
-	says(v1alpha1.ReasonCredentialsChanged)
 
 	annotate(t, hostedClusters, name, "hang-finalizer", "true")
 	if err := rig.ApplyText(t.Context(), ns, strings.Replace(lease, "ttl: 1h", "ttl: 1h, release: true", 1)); err != nil {
