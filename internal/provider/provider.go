@@ -63,8 +63,10 @@ type Setup struct {
 	IdentityData map[string][]byte
 	// DerivedSecret builds another Secret from the identity Secret. It may be nil.
 	DerivedSecret func(i *v1alpha1.ClusterInstance, identity *corev1.Secret) *corev1.Secret
-	ConfigMaps    []*corev1.ConfigMap
-	RoleBindings  []*rbacv1.RoleBinding
+	// DerivedConfigMap does the same for a ConfigMap.
+	DerivedConfigMap func(i *v1alpha1.ClusterInstance, identity *corev1.Secret) *corev1.ConfigMap
+	ConfigMaps       []*corev1.ConfigMap
+	RoleBindings     []*rbacv1.RoleBinding
 	// Rules are added to the Role of the steps.
 	Rules []rbacv1.PolicyRule
 	// Credentials names the Secrets to mount in the run's workspace credentials.

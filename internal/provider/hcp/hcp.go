@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 
+	"opdev.io/guestcluster/internal/hostedcluster"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -63,10 +64,18 @@ func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (
 	return in, err
 }
 
-// Prepare reads the inputs and adds the Secret with the serving certificate.
+// Prepare reads the inputs and adds the serving certificate and the trusted CA.
 func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (provider.Setup, error) {
 	inputs, err := p.hostedInputs(ctx, i)
-	return provider.Setup{Inputs: inputs, DerivedSecret: resources.ServingSecret}, err
+	if err != nil {
+		return provider.Setup{}, err
+	}
+	setup := provider.Setup{Inputs: inputs, DerivedSecret: resources.ServingSecret}
+	if i.Spec.Template.TrustedCARef != nil {
+		setup.DerivedConfigMap = trustedCA
+	}
+	setup.IdentityData, err = p.managementNetworks(ctx)
+	return setup, err
 }
 
 // EnsureNetwork routes to HyperShift's Service while the control-plane namespace exists.
@@ -81,12 +90,15 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 	return p.EnsureRoute(ctx, i, resources.HostedRoute(i, provider.EndpointHost(i)))
 }
 
-// Teardown keeps the Secrets that HyperShift reads until the hosted cluster is gone.
+// Teardown keeps the objects that HyperShift reads until the hosted cluster is gone.
 func (p *Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 	children := append([]provider.Child{
 		{Resource: topology.HostedClusters, Kind: "HostedCluster", Name: i.HostedClusterName(), Guest: true},
 		{Resource: topology.NodePools, Kind: "NodePool", Name: i.HostedClusterName(), Guest: true},
 	}, provider.Credentials(i, true)...)
+	if i.Spec.Template.TrustedCARef != nil {
+		children = append(children, provider.Child{Resource: provider.ConfigMaps, Kind: "ConfigMap", Name: hostedcluster.TrustedCAName(i.HostedClusterName()), Last: true})
+	}
 	serving := provider.Child{Resource: provider.Secrets, Kind: "Secret", Name: i.ServingSecretName(), Last: true}
 	return provider.Teardown{Children: append(children, serving), Awaited: p.controlPlaneLeft(i)}
 }

@@ -97,8 +97,8 @@ func (p *Provider) nodeSSHKey(ctx context.Context, i *v1alpha1.ClusterInstance) 
 		i.Namespace, ref.Name, problem, i.Namespace, ref.Name, guestcluster.NodeSSHKeyKey)}
 }
 
-// mirrors reads what template.idmsRef names: an object of either kind, or one of each.
-func (p *Provider) mirrors(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
+// referencedMirrors reads what template.idmsRef names: an object of either kind, or one of each.
+func (p *Provider) referencedMirrors(ctx context.Context, i *v1alpha1.ClusterInstance) ([]plan.MirrorSet, error) {
 	ref := i.Spec.Template.IDMSRef
 	if ref == nil {
 		return nil, nil
@@ -121,6 +121,19 @@ func (p *Provider) mirrors(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 	if len(sets) == 0 {
 		return nil, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidMirrors, Message: fmt.Sprintf(
 			"template.idmsRef names %s, but there is neither an ImageDigestMirrorSet nor an ImageContentSourcePolicy of that name: kubectl get imagedigestmirrorsets", ref.Name)}
+	}
+	return sets, nil
+}
+
+// mirrors merges template.imageMirrors, which are tried first, with template.idmsRef.
+func (p *Provider) mirrors(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
+	sets, err := p.templateMirrors(ctx, i)
+	if err != nil {
+		return nil, err
+	}
+	referenced, err := p.referencedMirrors(ctx, i)
+	if sets = append(sets, referenced...); err != nil || len(sets) == 0 {
+		return nil, err
 	}
 	text, lost, err := plan.ImageContentSources(sets)
 	if err != nil {

@@ -87,6 +87,12 @@ func (r *Reconciler) makeSecrets(ctx context.Context, i *v1alpha1.ClusterInstanc
 	if err != nil {
 		return err
 	}
+	if setup.DerivedConfigMap != nil {
+		want := setup.DerivedConfigMap(i, made)
+		if _, err := provider.Ensure(ctx, r.kube.CoreV1().ConfigMaps(i.Namespace), i, "ConfigMap", want.Name, provider.Always(want)); err != nil {
+			return err
+		}
+	}
 	if setup.DerivedSecret != nil {
 		want := setup.DerivedSecret(i, made)
 		if _, err := provider.Ensure(ctx, secrets, i, "Secret", want.Name, provider.Always(want)); err != nil {
