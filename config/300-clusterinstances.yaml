@@ -42,6 +42,10 @@ spec:
       name: Endpoint
       priority: 1
       type: string
+    - jsonPath: .status.host.stage
+      name: Stage
+      priority: 1
+      type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
@@ -238,6 +242,94 @@ spec:
                     description: Host describes the cluster and selects its hosts
                       (host).
                     properties:
+                      bootstrap:
+                        description: Bootstrap says where the first control plane
+                          starts.
+                        properties:
+                          hostSelector:
+                            description: HostSelector selects the bootstrap host;
+                              default is any host of the inventory.
+                            properties:
+                              matchExpressions:
+                                description: MatchExpressions must all hold.
+                                items:
+                                  description: NamespaceRequirement is one expression
+                                    of a NamespaceSelector.
+                                  properties:
+                                    key:
+                                      description: Key of the label.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                    operator:
+                                      description: Operator relates key and values.
+                                      enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                      type: string
+                                    values:
+                                      description: Values for In and NotIn.
+                                      items:
+                                        description: LabelValue is the value of a
+                                          label.
+                                        maxLength: 63
+                                        type: string
+                                      maxItems: 32
+                                      type: array
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                  x-kubernetes-validations:
+                                  - message: In and NotIn need values; Exists and
+                                      DoesNotExist take none
+                                    rule: (self.operator in ['In', 'NotIn']) == (has(self.values)
+                                      && size(self.values) > 0)
+                                maxItems: 16
+                                type: array
+                              matchLabels:
+                                additionalProperties:
+                                  description: LabelValue is the value of a label.
+                                  maxLength: 63
+                                  type: string
+                                description: MatchLabels must all be present.
+                                maxProperties: 16
+                                type: object
+                            type: object
+                          mode:
+                            description: Mode is InPlace, the default, or Temporary,
+                              which needs one more host during provisioning.
+                            enum:
+                            - InPlace
+                            - Temporary
+                            type: string
+                          requiredPods:
+                            description: RequiredPods must be Ready before the temporary
+                              control plane stops. Each is <namespace>/<prefix of
+                              a pod's name>.
+                            items:
+                              maxLength: 317
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9][-.a-z0-9]*$
+                              type: string
+                            maxItems: 32
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          tearDownDelaySeconds:
+                            description: |-
+                              TearDownDelaySeconds gives a load balancer time to find the permanent control planes.
+                              With three or more of them the delay is at least 30 seconds.
+                            format: int32
+                            maximum: 600
+                            minimum: 0
+                            type: integer
+                        type: object
+                        x-kubernetes-validations:
+                        - message: hostSelector, requiredPods and tearDownDelaySeconds
+                            need mode Temporary
+                          rule: (has(self.mode) && self.mode == 'Temporary') || !(has(self.hostSelector)
+                            || has(self.requiredPods) || has(self.tearDownDelaySeconds))
                       cni:
                         description: CNI is the pod network; default Bridge.
                         enum:
@@ -245,8 +337,9 @@ spec:
                         - None
                         type: string
                       controlPlane:
-                        description: ControlPlane selects the control-plane host;
-                          default is any one host.
+                        description: |-
+                          ControlPlane selects the control-plane hosts; default is any one host.
+                          They are spread over the values of the label topology.kubernetes.io/zone, or else zone.
                         properties:
                           hostSelector:
                             description: HostSelector selects Hosts by label; default
@@ -309,12 +402,13 @@ spec:
                             type: integer
                         type: object
                         x-kubernetes-validations:
-                        - message: controlPlane.replicas must be 1
-                          rule: '!has(self.replicas) || self.replicas == 1'
+                        - message: controlPlane.replicas must be 1, 2, 3 or 5
+                          rule: '!has(self.replicas) || self.replicas in [1, 2, 3,
+                            5]'
                       controlPlaneEndpoint:
-                        description: ControlPlaneEndpoint is the host[:port] at which
-                          nodes reach the API server; default is the control plane's
-                          address.
+                        description: |-
+                          ControlPlaneEndpoint is the host[:port] of a load balancer through which nodes reach the API servers.
+                          Default is the instance's API endpoint, or the control plane's address if it is the only API server.
                         maxLength: 259
                         pattern: ^[a-zA-Z0-9]([-.a-zA-Z0-9]*[a-zA-Z0-9])?(:[0-9]{1,5})?$
                         type: string
@@ -912,6 +1006,55 @@ spec:
                     type: string
                 required:
                 - reason
+                type: object
+              host:
+                description: Host is the state of a cluster on SSH hosts.
+                properties:
+                  permanentControlPlaneTime:
+                    description: PermanentControlPlaneTime is when the permanent control
+                      plane became available.
+                    format: date-time
+                    type: string
+                  releasedHost:
+                    description: ReleasedHost is the bootstrap host, from the moment
+                      at which the instance no longer needs it.
+                    properties:
+                      name:
+                        description: Name of the Host.
+                        maxLength: 253
+                        type: string
+                      uid:
+                        description: UID of the Host.
+                        maxLength: 64
+                        type: string
+                    required:
+                    - name
+                    - uid
+                    type: object
+                  stage:
+                    description: |-
+                      Stage is Installing, StartingControlPlane, JoiningNodes, WaitingForControlPlane, DrainingBootstrapHost,
+                      RemovingBootstrapHost, WaitingForNodes, ResettingBootstrapHost or Complete. A failed instance keeps its last stage.
+                    maxLength: 63
+                    type: string
+                  startTime:
+                    description: StartTime is when the step of the first attempt started.
+                    format: date-time
+                    type: string
+                  temporaryControlPlaneTime:
+                    description: TemporaryControlPlaneTime is when the API server
+                      of the bootstrap host became ready.
+                    format: date-time
+                    type: string
+                  unreadyControlPlanes:
+                    description: UnreadyControlPlanes names the Hosts of a provisioned
+                      cluster that get no API traffic because their /readyz fails.
+                    items:
+                      maxLength: 253
+                      type: string
+                    maxItems: 5
+                    type: array
+                    x-kubernetes-list-type: atomic
                 type: object
               hyperShift:
                 description: HyperShift is what the instance is made of (hcp).

@@ -329,6 +329,94 @@ spec:
                     description: Host describes the cluster and selects its hosts
                       (host).
                     properties:
+                      bootstrap:
+                        description: Bootstrap says where the first control plane
+                          starts.
+                        properties:
+                          hostSelector:
+                            description: HostSelector selects the bootstrap host;
+                              default is any host of the inventory.
+                            properties:
+                              matchExpressions:
+                                description: MatchExpressions must all hold.
+                                items:
+                                  description: NamespaceRequirement is one expression
+                                    of a NamespaceSelector.
+                                  properties:
+                                    key:
+                                      description: Key of the label.
+                                      maxLength: 317
+                                      minLength: 1
+                                      type: string
+                                    operator:
+                                      description: Operator relates key and values.
+                                      enum:
+                                      - In
+                                      - NotIn
+                                      - Exists
+                                      - DoesNotExist
+                                      type: string
+                                    values:
+                                      description: Values for In and NotIn.
+                                      items:
+                                        description: LabelValue is the value of a
+                                          label.
+                                        maxLength: 63
+                                        type: string
+                                      maxItems: 32
+                                      type: array
+                                  required:
+                                  - key
+                                  - operator
+                                  type: object
+                                  x-kubernetes-validations:
+                                  - message: In and NotIn need values; Exists and
+                                      DoesNotExist take none
+                                    rule: (self.operator in ['In', 'NotIn']) == (has(self.values)
+                                      && size(self.values) > 0)
+                                maxItems: 16
+                                type: array
+                              matchLabels:
+                                additionalProperties:
+                                  description: LabelValue is the value of a label.
+                                  maxLength: 63
+                                  type: string
+                                description: MatchLabels must all be present.
+                                maxProperties: 16
+                                type: object
+                            type: object
+                          mode:
+                            description: Mode is InPlace, the default, or Temporary,
+                              which needs one more host during provisioning.
+                            enum:
+                            - InPlace
+                            - Temporary
+                            type: string
+                          requiredPods:
+                            description: RequiredPods must be Ready before the temporary
+                              control plane stops. Each is <namespace>/<prefix of
+                              a pod's name>.
+                            items:
+                              maxLength: 317
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9][-.a-z0-9]*$
+                              type: string
+                            maxItems: 32
+                            type: array
+                            x-kubernetes-list-type: atomic
+                          tearDownDelaySeconds:
+                            description: |-
+                              TearDownDelaySeconds gives a load balancer time to find the permanent control planes.
+                              With three or more of them the delay is at least 30 seconds.
+                            format: int32
+                            maximum: 600
+                            minimum: 0
+                            type: integer
+                        type: object
+                        x-kubernetes-validations:
+                        - message: hostSelector, requiredPods and tearDownDelaySeconds
+                            need mode Temporary
+                          rule: (has(self.mode) && self.mode == 'Temporary') || !(has(self.hostSelector)
+                            || has(self.requiredPods) || has(self.tearDownDelaySeconds))
                       cni:
                         description: CNI is the pod network; default Bridge.
                         enum:
@@ -336,8 +424,9 @@ spec:
                         - None
                         type: string
                       controlPlane:
-                        description: ControlPlane selects the control-plane host;
-                          default is any one host.
+                        description: |-
+                          ControlPlane selects the control-plane hosts; default is any one host.
+                          They are spread over the values of the label topology.kubernetes.io/zone, or else zone.
                         properties:
                           hostSelector:
                             description: HostSelector selects Hosts by label; default
@@ -400,12 +489,13 @@ spec:
                             type: integer
                         type: object
                         x-kubernetes-validations:
-                        - message: controlPlane.replicas must be 1
-                          rule: '!has(self.replicas) || self.replicas == 1'
+                        - message: controlPlane.replicas must be 1, 2, 3 or 5
+                          rule: '!has(self.replicas) || self.replicas in [1, 2, 3,
+                            5]'
                       controlPlaneEndpoint:
-                        description: ControlPlaneEndpoint is the host[:port] at which
-                          nodes reach the API server; default is the control plane's
-                          address.
+                        description: |-
+                          ControlPlaneEndpoint is the host[:port] of a load balancer through which nodes reach the API servers.
+                          Default is the instance's API endpoint, or the control plane's address if it is the only API server.
                         maxLength: 259
                         pattern: ^[a-zA-Z0-9]([-.a-zA-Z0-9]*[a-zA-Z0-9])?(:[0-9]{1,5})?$
                         type: string

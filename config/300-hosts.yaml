@@ -130,6 +130,7 @@ spec:
                   role:
                     description: Role of the host in the consumer's cluster.
                     enum:
+                    - Bootstrap
                     - ControlPlane
                     - Worker
                     type: string

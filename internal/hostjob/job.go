@@ -93,15 +93,18 @@ type Reset struct {
 
 // Provision is the job of the step provision-host.
 type Provision struct {
-	// Template is the instance's, with KubernetesVersion resolved.
+	// Template is the instance's, with KubernetesVersion resolved. ControlPlaneEndpoint
+	// is always set if more than one host runs an API server.
 	Template v1alpha1.HostTemplate `json:"template"`
 	Software v1alpha1.HostSoftware `json:"software"`
 	// RegistryHosts maps a registry to containerd's hosts.toml for it.
 	RegistryHosts map[string]string `json:"registryHosts,omitempty"`
 	// Manifests is the data of the ConfigMap that the template names.
 	Manifests map[string]string `json:"manifests,omitempty"`
-	// Nodes lists the control plane first.
+	// Nodes lists the bootstrap host, if any, then the control planes, then the workers.
 	Nodes []Node `json:"nodes"`
+	// Progress names the ConfigMap with ProgressKey and DrainedKey. Without a name the step reports nothing.
+	Progress string `json:"progress,omitempty"`
 }
 
 // Node is one host of a Provision.

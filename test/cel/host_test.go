@@ -48,7 +48,11 @@ func TestHostPoolSpec(t *testing.T) {
 		{name: "the base is accepted"},
 		{name: "another type", with: "spec: {type: crc, template: {crcVersion: 4.19.3}}", refused: "for that type only"},
 		{name: "a VM size", with: "spec: {template: {memory: 8Gi}}", refused: "choose hosts with hostSelector"},
-		{name: "two control planes", with: "spec: {template: {host: {controlPlane: {replicas: 2}}}}", refused: "must be 1"},
+		{name: "two control planes", with: "spec: {template: {host: {controlPlane: {replicas: 2}}}}"},
+		{name: "four control planes", with: "spec: {template: {host: {controlPlane: {replicas: 4}}}}", refused: "must be 1, 2, 3 or 5"},
+		{name: "a pivot", with: "spec: {template: {host: {bootstrap: {mode: Temporary, requiredPods: [kube-system/coredns-], tearDownDelaySeconds: 60}}}}"},
+		{name: "a bootstrap host without a pivot", with: "spec: {template: {host: {bootstrap: {hostSelector: {}}}}}", refused: "need mode Temporary"},
+		{name: "a required pod without namespace", with: "spec: {template: {host: {bootstrap: {mode: Temporary, requiredPods: [coredns]}}}}", refused: "requiredPods[0]"},
 		{name: "a pod network", with: "spec: {template: {host: {podCIDR: 10.245.0.0/16}}}"},
 		{name: "an IPv6 pod network", with: "spec: {template: {host: {podCIDR: 'fd00::/48'}}}", refused: "IPv4 CIDR"},
 	})

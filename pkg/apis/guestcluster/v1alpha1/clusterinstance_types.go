@@ -20,6 +20,7 @@ import (
 // +kubebuilder:printcolumn:name="Lease",type=string,JSONPath=`.spec.claimRef.leaseName`
 // +kubebuilder:printcolumn:name="Lease-Namespace",type=string,priority=1,JSONPath=`.spec.claimRef.leaseNamespace`
 // +kubebuilder:printcolumn:name="Endpoint",type=string,priority=1,JSONPath=`.status.apiEndpoint`
+// +kubebuilder:printcolumn:name="Stage",type=string,priority=1,JSONPath=`.status.host.stage`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type ClusterInstance struct {
@@ -137,6 +138,9 @@ type ClusterInstanceStatus struct {
 	// HyperShift is what the instance is made of (hcp).
 	// +optional
 	HyperShift *HyperShiftStatus `json:"hyperShift,omitempty"`
+	// Host is the state of a cluster on SSH hosts.
+	// +optional
+	Host *HostClusterStatus `json:"host,omitempty"`
 	// Conditions: Ready, Provisioned, GuestAPIReachable, VersionMismatch, ProvisioningAllowed, Deleting.
 	// +optional
 	// +listType=map

@@ -45,3 +45,9 @@ const (
 	ReasonInvalidHostTemplate Reason = "InvalidHostTemplate"
 	ReasonWaitingForHosts     Reason = "WaitingForHosts"
 )
+
+// Reasons of an instance whose keys may still be on its bootstrap host.
+const (
+	ReasonBootstrapHostResetting Reason = "BootstrapHostResetting"
+	ReasonBootstrapHostNotReset  Reason = "BootstrapHostNotReset"
+)

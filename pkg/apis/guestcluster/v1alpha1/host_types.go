@@ -69,11 +69,12 @@ type HostSpec struct {
 }
 
 // HostRole is the role of a host in its cluster.
-// +kubebuilder:validation:Enum=ControlPlane;Worker
+// +kubebuilder:validation:Enum=Bootstrap;ControlPlane;Worker
 type HostRole string
 
 // Roles of a host.
 const (
+	HostRoleBootstrap    HostRole = "Bootstrap"
 	HostRoleControlPlane HostRole = "ControlPlane"
 	HostRoleWorker       HostRole = "Worker"
 )

@@ -7,9 +7,10 @@ type HostTemplate struct {
 	// KubernetesVersion of the cluster; default is the inventory's.
 	// +optional
 	KubernetesVersion ReleaseVersion `json:"kubernetesVersion,omitempty"`
-	// ControlPlane selects the control-plane host; default is any one host.
+	// ControlPlane selects the control-plane hosts; default is any one host.
+	// They are spread over the values of the label topology.kubernetes.io/zone, or else zone.
 	// +optional
-	// +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.replicas == 1",message="controlPlane.replicas must be 1"
+	// +kubebuilder:validation:XValidation:rule="!has(self.replicas) || self.replicas in [1, 2, 3, 5]",message="controlPlane.replicas must be 1, 2, 3 or 5"
 	ControlPlane *HostGroup `json:"controlPlane,omitempty"`
 	// Workers selects the worker hosts. Without workers, pods run on the control plane.
 	// +optional
@@ -35,11 +36,15 @@ type HostTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=16384
 	KubeadmPatches string `json:"kubeadmPatches,omitempty"`
-	// ControlPlaneEndpoint is the host[:port] at which nodes reach the API server; default is the control plane's address.
+	// ControlPlaneEndpoint is the host[:port] of a load balancer through which nodes reach the API servers.
+	// Default is the instance's API endpoint, or the control plane's address if it is the only API server.
 	// +optional
 	// +kubebuilder:validation:MaxLength=259
 	// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9]([-.a-zA-Z0-9]*[a-zA-Z0-9])?(:[0-9]{1,5})?$`
 	ControlPlaneEndpoint string `json:"controlPlaneEndpoint,omitempty"`
+	// Bootstrap says where the first control plane starts.
+	// +optional
+	Bootstrap *HostBootstrap `json:"bootstrap,omitempty"`
 }
 
 // HostCNI selects the pod network.
