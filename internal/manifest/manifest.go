@@ -5,6 +5,7 @@ package manifest
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,6 +33,11 @@ type Object struct {
 	// File is the name of the file that holds the object.
 	File string
 	JSON []byte
+}
+
+// Key is equal for two definitions of the same object, also across API versions.
+func (o Object) Key() string {
+	return o.GroupVersionKind().GroupKind().String() + "/" + cmp.Or(o.Namespace, metav1.NamespaceDefault) + "/" + o.Name
 }
 
 // Parse returns the objects of all files, in the order of the files' names.

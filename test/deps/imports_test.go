@@ -74,10 +74,12 @@ var mayImport = []struct {
 	folder string
 	allow  []string
 }{
+	{"cmd/cluster-bootstrap", []string{"internal/bootstrap", "internal/manifest", "internal/savedtext"}},
 	{"cmd/controller", []string{"pkg/reconciler"}},
 	{"cmd/steps", []string{"pkg/steps"}},
 	{"examples", []string{"pkg/apis", "pkg/steps"}},
 	{"internal", []string{"pkg/apis", "internal/savedtext", "internal/egress"}},
+	{"internal/bootstrap", []string{"internal/manifest"}},
 	{"internal/denial", []string{"pkg/apis", "pkg/redact"}},
 	{"internal/decision", []string{"pkg/redact"}},
 	{"internal/hostclient", []string{"internal/decision", "pkg/apis", "pkg/client", "pkg/plan"}},

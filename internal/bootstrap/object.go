@@ -1,0 +1,90 @@
+package bootstrap
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"path"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/rest"
+
+	"opdev.io/guestcluster/internal/manifest"
+)
+
+// discovery caches the resources of each API version. Only the versions in use are
+// requested, so an unavailable aggregated API affects no other object.
+type discovery map[string]struct {
+	list metav1.APIResourceList
+	err  error
+}
+
+// collection returns the path at which o is created.
+func (d discovery) collection(ctx context.Context, client rest.Interface, o manifest.Object) (string, error) {
+	prefix := "/api/" + o.APIVersion
+	if strings.Contains(o.APIVersion, "/") {
+		prefix = "/apis/" + o.APIVersion
+	}
+	served, ok := d[prefix]
+	if !ok {
+		served.list, served.err = get[metav1.APIResourceList](ctx, client, prefix)
+		d[prefix] = served
+	}
+	for _, resource := range served.list.APIResources {
+		if resource.Kind != o.Kind || strings.Contains(resource.Name, "/") {
+			continue
+		}
+		if resource.Namespaced {
+			prefix = path.Join(prefix, "namespaces", cmp.Or(o.Namespace, metav1.NamespaceDefault))
+		}
+		return path.Join(prefix, resource.Name), nil
+	}
+	if served.err != nil && !apierrors.IsNotFound(served.err) {
+		return "", served.err
+	}
+	return "", fmt.Errorf("the cluster does not serve this kind in %s; check the spelling, or add its CRD", o.APIVersion)
+}
+
+func (m *Manifests) write(ctx context.Context, client rest.Interface, collection string, o manifest.Object) error {
+	self := path.Join(collection, o.Name)
+	if m.Apply {
+		_, err := send(ctx, client.Patch(types.ApplyPatchType).AbsPath(self).Param("fieldManager", "guestcluster").Param("force", "true").Body(o.JSON))
+		return err
+	}
+	live, err := sendJSON(ctx, client.Post().AbsPath(collection), o.JSON)
+	if err != nil {
+		// An existing object can also fail on a quota, a webhook or its own allocated address.
+		var getErr error
+		if live, getErr = send(ctx, client.Get().AbsPath(self)); getErr != nil {
+			return err
+		}
+	}
+	return initializeStatus(ctx, client, self, o.JSON, live)
+}
+
+// initializeStatus writes a manifest's status, which creation drops, unless the object already has one.
+func initializeStatus(ctx context.Context, client rest.Interface, self string, desiredJSON, liveJSON []byte) error {
+	var desired struct {
+		Status *json.RawMessage `json:"status"`
+	}
+	if err := json.Unmarshal(desiredJSON, &desired); err != nil || desired.Status == nil {
+		return err
+	}
+	var live map[string]json.RawMessage
+	if err := json.Unmarshal(liveJSON, &live); err != nil || live == nil || live["status"] != nil {
+		return err
+	}
+	live["status"] = *desired.Status
+	body, err := json.Marshal(live)
+	if err == nil {
+		_, err = sendJSON(ctx, client.Put().AbsPath(self, "status"), body)
+	}
+	if apierrors.IsNotFound(err) { // the kind has no status subresource
+		return nil
+	}
+	return err
+}

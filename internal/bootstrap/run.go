@@ -1,0 +1,172 @@
+package bootstrap
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+)
+
+const (
+	haReplicas = 3
+	// minimumHADelay lets a load balancer's health checks find the permanent API servers.
+	minimumHADelay = 30 * time.Second
+	cleanUpTimeout = time.Minute
+)
+
+type engine struct {
+	Config
+	state state
+	// abort ends the run with the error of a background task.
+	abort context.CancelCauseFunc
+	// round creates manifests, and monitor detects an outage of the temporary API server.
+	round, monitor *task
+}
+
+type step struct {
+	stage Stage
+	skip  bool
+	run   func(context.Context) error
+}
+
+// Run performs the bootstrap, or resumes it. After a failure it tears the temporary
+// control plane down. If ctx ends, it leaves everything in place for another run.
+func Run(ctx context.Context, config Config) error {
+	config.Timeouts = config.Timeouts.withDefaults()
+	e := &engine{Config: config}
+	if err := e.load(ctx); err != nil {
+		return err
+	}
+	if !e.state.Done[StageReportingSuccess] {
+		if err := e.checkConflicts(ctx); err != nil {
+			return err
+		}
+	}
+	err := e.runSteps(ctx)
+	if err == nil || ctx.Err() != nil || errors.Is(err, ErrTearDown) || e.Resumable != nil && e.Resumable(err) {
+		return err
+	}
+	if cleanUpErr := e.cleanUp(ctx); cleanUpErr != nil {
+		return fmt.Errorf("%w; the tear-down failed too: %v", err, cleanUpErr)
+	}
+	return err
+}
+
+func (e *engine) steps() []step {
+	steps := []step{
+		{stage: StageStarting, run: e.start},
+		{stage: StagePods, run: e.waitForPods},
+		{stage: StageControlPlane, run: e.waitForControlPlane, skip: e.Replicas < haReplicas},
+		{stage: StageDelay, run: e.waitForLoadBalancer},
+		{stage: StageReportingSuccess, run: e.reportSuccess},
+		{stage: StageTearDownEvent, run: e.waitForTearDownEvent, skip: e.TearDownEvent.Name == ""},
+	}
+	manifests := step{stage: StageManifests, run: func(context.Context) error { return e.round.wait() }}
+	finish := step{stage: StageReportingFinish, run: e.reportFinish}
+	handOver := step{stage: StageHandingOver, run: e.HandOver, skip: e.HandOver == nil}
+	tearDown := step{stage: StageTearingDown, run: e.tearDown}
+	switch {
+	case !e.TearDownEarly:
+		return append(steps, manifests, finish, handOver, tearDown)
+	case e.Endpoint == nil: // only the temporary API server can create the manifests
+		return append(steps, manifests, handOver, tearDown, finish)
+	}
+	return append(steps, handOver, tearDown, manifests, finish)
+}
+
+func (e *engine) runSteps(ctx context.Context) (tearDownErr error) {
+	ctx, e.abort = context.WithCancelCause(ctx)
+	defer e.abort(nil)
+	defer e.stopTasks()
+	for _, s := range e.steps() {
+		switch err := e.runStep(ctx, s); {
+		case err == nil:
+		case ctx.Err() != nil && !errors.Is(err, context.Cause(ctx)):
+			return context.Cause(ctx)
+		case ctx.Err() == nil && errors.Is(err, ErrTearDown):
+			tearDownErr = err
+		default:
+			return err
+		}
+	}
+	if tearDownErr != nil {
+		return tearDownErr
+	}
+	return e.begin(ctx, StageDone)
+}
+
+func (e *engine) runStep(ctx context.Context, s step) error {
+	if s.skip {
+		return nil
+	}
+	if e.state.Done[s.stage] {
+		e.notify(s.stage)
+		return nil
+	}
+	if err := e.begin(ctx, s.stage); err != nil {
+		return err
+	}
+	if e.round == nil && e.state.Done[StageReportingSuccess] && !e.state.Done[StageManifests] {
+		e.startRound(ctx, e.client(), e.Timeouts.Manifests)
+	}
+	if err := s.run(ctx); err != nil {
+		return err
+	}
+	e.state.Done[s.stage] = true // saved when the next stage begins
+	return nil
+}
+
+func (e *engine) start(ctx context.Context) error {
+	if err := e.copyFiles(ctx); err != nil {
+		return err
+	}
+	if err := e.poll(ctx, "the temporary API server", e.Timeouts.API, e.Temporary, ready); err != nil {
+		return err
+	}
+	// The first round has no limit of its own: each of the following waits can depend on it.
+	e.startRound(ctx, e.Temporary, 0)
+	if e.Timeouts.Outage > 0 {
+		e.monitor = e.startTask(ctx, e.detectOutage)
+	}
+	return nil
+}
+
+func (e *engine) waitForPods(ctx context.Context) error {
+	group, ctx := errgroup.WithContext(ctx)
+	if e.Join != nil {
+		group.Go(func() error { return e.Join(ctx) })
+	}
+	group.Go(func() error {
+		return e.poll(ctx, "the required pods", e.Timeouts.Pods, e.Temporary, podsReady(e.RequiredPods))
+	})
+	return e.withPendingManifests(group.Wait())
+}
+
+func (e *engine) waitForControlPlane(ctx context.Context) error {
+	return e.withPendingManifests(e.poll(ctx, "the permanent control plane", e.Timeouts.ControlPlane, e.Temporary, e.Available))
+}
+
+// withPendingManifests adds a likely cause to a timeout.
+func (e *engine) withPendingManifests(err error) error {
+	if !errors.Is(err, ErrTimeout) {
+		return err
+	}
+	e.stopTasks()
+	if e.Manifests.problem != nil {
+		return fmt.Errorf("%w; %v", err, e.Manifests.problem)
+	}
+	return err
+}
+
+func (e *engine) waitForLoadBalancer(ctx context.Context) error {
+	delay := e.TearDownDelay
+	if e.Replicas >= haReplicas {
+		delay = max(delay, minimumHADelay)
+	}
+	if delay > 0 {
+		fmt.Fprintf(e.Log, "Load balancers have %s to find the permanent control plane\n", delay)
+	}
+	return sleep(ctx, delay)
+}
