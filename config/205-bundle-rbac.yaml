@@ -20,6 +20,10 @@ rules:
   # Whether the run that has locked a volume still lives.
   resources: [pipelineruns]
   verbs: [get]
+# Steps report refused writes.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [create]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding

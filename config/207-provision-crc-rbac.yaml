@@ -22,7 +22,7 @@ rules:
   verbs: [get]
 - apiGroups: [""]
   resources: [events]
-  verbs: [list]
+  verbs: [list, create]
 ---
 # The controller hands that role to the instance's ServiceAccount. Without this
 # it may not: it holds no such rights itself.

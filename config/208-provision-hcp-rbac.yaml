@@ -11,6 +11,10 @@ rules:
 - apiGroups: [hypershift.openshift.io]
   resources: [hostedclusters, nodepools]
   verbs: [get, create]
+# Steps report refused writes.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [create]
 ---
 # The controller hands that role to the instance's ServiceAccount. Without this
 # it may not: it holds no such rights itself.

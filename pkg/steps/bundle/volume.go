@@ -3,6 +3,7 @@ package bundle
 import (
 	"context"
 	"encoding/json"
+	"fmt"
 	"maps"
 	"slices"
 
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -137,6 +139,9 @@ func Patch(seen, metadata metav1.ObjectMeta, data map[string][]byte) ([]byte, er
 
 // Classify makes errors final that trying again cannot mend.
 func Classify(doing string, err error) error {
+	if err != nil && denial.ByAdmission(err.Error()) {
+		return fmt.Errorf("%s: %w", doing, err) // retried, because nothing replaces a failed bundle
+	}
 	return kube.Classify(doing, err, "ServiceAccount default of namespace "+guestcluster.BundleNamespace+" needs Role prepare-bundle, which is installed with Guestcluster")
 }
 

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/internal/denial"
 	client "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -114,9 +115,9 @@ func Classify(doing string, err error, hint string) error {
 	switch {
 	case err == nil:
 		return nil
-	case apierrors.IsForbidden(err):
+	case apierrors.IsForbidden(err) && !denial.ByAdmission(err.Error()):
 		return step.UserError("%s: %w; %s", doing, err, hint)
-	case apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
+	case apierrors.IsForbidden(err), apierrors.IsInvalid(err), apierrors.IsBadRequest(err):
 		return step.UserError("%s: %w", doing, err)
 	case apierrors.IsNotFound(err):
 		return step.UserError("%s: %w", doing, err)

@@ -24,6 +24,7 @@ const requestTimeout = 30 * time.Second
 type Objects[T any] struct {
 	rest                rest.Interface
 	namespace, resource string
+	config              *rest.Config
 }
 
 // NewObjects returns a client for a resource in a namespace.
@@ -42,7 +43,7 @@ func NewObjects[T any](config *rest.Config, resource schema.GroupVersionResource
 	if err != nil {
 		return nil, step.InfraError("make a client: %w", err)
 	}
-	return &Objects[T]{rest: made, namespace: namespace, resource: resource.Resource}, nil
+	return &Objects[T]{rest: made, namespace: namespace, resource: resource.Resource, config: config}, nil
 }
 
 // Get reads an object.
@@ -56,12 +57,12 @@ func (o *Objects[T]) Create(ctx context.Context, object *T) (*T, error) {
 	if err != nil {
 		return nil, step.InfraError("encode object: %w", err)
 	}
-	return decode[T](o.rest.Post().Namespace(o.namespace).Resource(o.resource).Body(raw).Do(ctx))
+	return o.write(ctx, o.rest.Post().Namespace(o.namespace).Resource(o.resource).Body(raw))
 }
 
 // Patch applies a merge patch, such as one of Guarded.
 func (o *Objects[T]) Patch(ctx context.Context, name string, patch []byte) (*T, error) {
-	return decode[T](o.rest.Patch(types.MergePatchType).Namespace(o.namespace).Resource(o.resource).Name(name).Body(patch).Do(ctx))
+	return o.write(ctx, o.rest.Patch(types.MergePatchType).Namespace(o.namespace).Resource(o.resource).Name(name).Body(patch))
 }
 
 // List reads the objects that a field selector matches, 500 at most.
