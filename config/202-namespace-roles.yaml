@@ -35,6 +35,10 @@ rules:
 - apiGroups: [tekton.dev]
   resources: [taskruns]
   verbs: [get]
+# Only Events say why a TaskRun is not created or a volume is not mounted.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list]
 # crc: steps make machine and disk; the controller starts a machine that was
 # stopped, and destroys both.
 - apiGroups: [kubevirt.io]

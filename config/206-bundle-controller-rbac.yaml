@@ -17,6 +17,10 @@ rules:
 - apiGroups: [tekton.dev]
   resources: [taskruns]
   verbs: [get]
+# Only Events say why a TaskRun is not created or a volume is not mounted.
+- apiGroups: [""]
+  resources: [events]
+  verbs: [list]
 - apiGroups: [""]
   resources: [persistentvolumeclaims, secrets]
   verbs: [get, patch, delete]

@@ -58,11 +58,14 @@ func Quoted(text string) bool { return ByAdmission(text) || strings.Contains(tex
 func Message(err error, current []metav1.Condition) string {
 	text := v1alpha1.Truncate(strings.ReplaceAll(redact.Text(err.Error()), "\n", "; "), maxMessage)
 	for _, c := range current {
-		if shape(c.Message) == shape(text) {
+		if Similar(c.Message, text) {
 			return c.Message
 		}
 	}
 	return text
 }
 
-func shape(text string) string { return variable.ReplaceAllString(text, "0") }
+// Similar says whether two messages differ at most in numbers.
+func Similar(a, b string) bool {
+	return variable.ReplaceAllString(a, "0") == variable.ReplaceAllString(b, "0")
+}

@@ -6,6 +6,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -68,4 +69,17 @@ func hasSlot(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance) bool {
 // AccessMissing says what an admin must do before the controller can work in a namespace.
 func AccessMissing(namespace, command string) string {
 	return fmt.Sprintf("the controller lacks rights that namespace %s needs; an admin must run: %s", namespace, command)
+}
+
+// NamespaceOptedIn says whether the controller may create objects in a namespace.
+func NamespaceOptedIn(namespace metav1.Object) v1alpha1.Verdict {
+	name := namespace.GetName()
+	switch {
+	case namespace.GetDeletionTimestamp() != nil:
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonNamespaceTerminating, Message: fmt.Sprintf("namespace %s is being deleted", name)}
+	case namespace.GetLabels()[guestcluster.EnabledLabel] != "true":
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonNamespaceDisabled, Message: fmt.Sprintf(
+			"namespace %s has not opted in: kubectl label namespace %s %s=true", name, name, guestcluster.EnabledLabel)}
+	}
+	return v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonNamespaceEnabled}
 }

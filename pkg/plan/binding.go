@@ -128,16 +128,21 @@ func WaitFor(pool *v1alpha1.ClusterPool, position, queued int) Wait {
 	w := Wait{Reason: v1alpha1.ReasonWaitingForCapacity, Position: int32(position)}
 	numbers := fmt.Sprintf("position %d of %d; pool %s/%s has %d of %d instances, %d leased, %d provisioning",
 		position, queued, pool.Namespace, pool.Name, s.TotalInstances, pool.Spec.MaxSize, s.LeasedInstances, s.ProvisioningInstances)
+	health := conditionReason(pool, v1alpha1.ConditionProvisioningHealthy)
+	blocked := health == v1alpha1.ReasonInstanceBlocked || health == v1alpha1.ReasonWaitingForHosts
 	switch {
 	case pool.Spec.Paused:
 		w.Reason = v1alpha1.ReasonPoolPaused
 		w.Message = "the pool is paused and has no Ready instance: ask its owner to set spec.paused to false; " + numbers
-	case s.ProvisioningInstances == 0 && conditionFalse(pool, v1alpha1.ConditionProvisioningHealthy):
+	case s.ProvisioningInstances == 0 && !blocked && conditionFalse(pool, v1alpha1.ConditionProvisioningHealthy):
 		w.Reason = v1alpha1.ReasonProvisioningFailing
 		w.Message = "provisioning fails: " + quote(FailureText(s.LastFailure)) + "; " + numbers
 	case conditionFalse(pool, v1alpha1.ConditionProvisioningAllowed):
 		w.Reason = v1alpha1.ReasonPoolNotProvisioning
 		w.Message = "the pool may not make instances: " + quote(conditionMessage(pool, v1alpha1.ConditionProvisioningAllowed)) + "; " + numbers
+	case health == v1alpha1.ReasonInstanceBlocked:
+		w.Reason = health
+		w.Message = quote(conditionMessage(pool, v1alpha1.ConditionProvisioningHealthy)) + "; " + numbers
 	case conditionReason(pool, v1alpha1.ConditionCapacityAvailable) == v1alpha1.ReasonWaitingForHosts:
 		w.Reason = v1alpha1.ReasonWaitingForHosts
 		w.Message = quote(conditionMessage(pool, v1alpha1.ConditionCapacityAvailable)) + "; " + numbers
@@ -149,23 +154,29 @@ func WaitFor(pool *v1alpha1.ClusterPool, position, queued int) Wait {
 		}
 	default:
 		w.Message = "waiting for an instance; " + numbers
+		if s.ConsecutiveFailures > 0 {
+			w.Message = "waiting for an instance; the last one failed: " + quote(FailureText(s.LastFailure)) + "; " + numbers
+		}
 	}
 	return w
 }
+
+// maxWaitMessage is where a condition cuts its message.
+const maxWaitMessage = 1024
 
 // quote leaves room for the numbers behind a text. A condition's message that is
 // too long is cut, and would look changed for ever.
 func quote(text string) string { return v1alpha1.Truncate(text, 640) }
 
 // TellWait says whether to write the wait into the lease now: at once when the
-// reason changes, else when what it says is older than QueueInterval. Otherwise
+// reason or cause changes, else when what it says is older than QueueInterval. Otherwise
 // later says when to look again, zero for never.
 func TellWait(lease *v1alpha1.ClusterLease, w Wait, now time.Time) (tell bool, later time.Duration) {
 	s := lease.Status
-	if s.Phase != v1alpha1.LeasePending || s.BoundReason() != w.Reason {
+	if s.Phase != v1alpha1.LeasePending || s.BoundReason() != w.Reason || causeChanged(s.BoundMessage(), w.Message) {
 		return true, 0
 	}
-	if s.QueuePosition == w.Position && s.BoundMessage() == w.Message {
+	if s.QueuePosition == w.Position && s.BoundMessage() == v1alpha1.Truncate(w.Message, maxWaitMessage) {
 		return false, 0
 	}
 	if s.QueuePositionTime == nil {

@@ -121,6 +121,9 @@ func HostsOf(i *v1alpha1.ClusterInstance, inventory *v1alpha1.HostInventory, hos
 		parts = append(parts, need.describe(hosts))
 	}
 	waiting = fmt.Sprintf("waiting for hosts of HostInventory %s: %s", inventory.Name, strings.Join(parts, ", "))
+	if cause := request.obstacle(inventory, hosts); cause != "" {
+		waiting += "; " + cause
+	}
 	if newHostSupply(hosts).take(request.needs) == nil {
 		waiting += "; too few hosts match, even if all were Available: add hosts or change template.host"
 	}

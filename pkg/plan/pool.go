@@ -47,6 +47,9 @@ type PoolInstance struct {
 	// WaitingSince is zero unless it waits for hosts; WaitingFor says for which.
 	WaitingSince time.Time
 	WaitingFor   string
+	// Blocked is its InstanceBlockage. NoStatusSince is zero once it has a condition.
+	Blocked       string
+	NoStatusSince time.Time
 }
 
 func (i PoolInstance) deleting() bool { return !i.DeletionTime.IsZero() }
@@ -124,6 +127,7 @@ func Pool(f PoolFacts, now time.Time) PoolPlan {
 		p.scaleUp()
 	}
 	p.verdicts()
+	p.reportBlockage()
 	return p.plan
 }
 

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -48,7 +49,7 @@ func (p *Provider) PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, 
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		return plan.UnseenPause, nil // another pool was quicker: its event brings us back
-	case apierrors.IsInvalid(err):
+	case apierrors.IsInvalid(err) && !denial.ByAdmission(err.Error()):
 		allowed.Reason, allowed.Message = v1alpha1.ReasonBundleFailed, fmt.Sprintf(
 			"template.crcVersion %q names no bundle: %v", pool.Spec.Template.CRCVersion, err)
 		return plan.UnseenPause, nil

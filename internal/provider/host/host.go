@@ -32,11 +32,14 @@ func (p *Provider) Watches(ctx context.Context) []provider.Watch {
 			return !uses(i.Spec.Template.Host, inventory) || (i.Status.Run != nil && !holds)
 		})
 	}
+	users := func(namespace, inventory string) []*v1alpha1.ClusterPool {
+		all, _ := pools.ClusterPools(namespace).List(labels.Everything())
+		return slices.DeleteFunc(all, func(pool *v1alpha1.ClusterPool) bool { return !uses(pool.Spec.Template.Host, inventory) })
+	}
 	return []provider.Watch{{
 		Informer: p.Hosts.InventoryInformer,
 		Pools: func(inventory metav1.Object) []*v1alpha1.ClusterPool {
-			all, _ := pools.ClusterPools(inventory.GetNamespace()).List(labels.Everything())
-			return slices.DeleteFunc(all, func(pool *v1alpha1.ClusterPool) bool { return !uses(pool.Spec.Template.Host, inventory.GetName()) })
+			return users(inventory.GetNamespace(), inventory.GetName())
 		},
 		Instances: func(inventory metav1.Object) []*v1alpha1.ClusterInstance {
 			return concerned(inventory.GetNamespace(), inventory.GetName(), nil)
@@ -44,6 +47,9 @@ func (p *Provider) Watches(ctx context.Context) []provider.Watch {
 	}, {
 		Informer: p.Hosts.HostInformer,
 		Network:  true,
+		Pools: func(h metav1.Object) []*v1alpha1.ClusterPool {
+			return users(h.GetNamespace(), h.(*v1alpha1.Host).Spec.InventoryRef.Name)
+		},
 		Instances: func(object metav1.Object) []*v1alpha1.ClusterInstance {
 			h := object.(*v1alpha1.Host)
 			return concerned(h.Namespace, h.Spec.InventoryRef.Name, h.Spec.Claim)

@@ -30,7 +30,8 @@ const (
 	invalidTemplateInterval = 10 * time.Second
 )
 
-// CheckPool reports a missing inventory or an invalid template.
+// CheckPool reports a missing inventory or an invalid template. A shortage of hosts
+// still allows instances, which hold their place in the queue.
 func (p *Provider) CheckPool(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
 	_, err := p.resolve(ctx, pool.Namespace, &pool.Spec.Template)
 	if wait, ok := errors.AsType[*provider.WaitError](err); ok {
@@ -38,6 +39,12 @@ func (p *Provider) CheckPool(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	}
 	if refused, ok := errors.AsType[*provider.RefusedError](err); ok {
 		return v1alpha1.Verdict{Reason: refused.Reason, Message: refused.Message}, nil
+	}
+	t := pool.Spec.Template.Host
+	if inventory := p.Hosts.Inventory(pool.Namespace, t.InventoryRef.Name); inventory != nil {
+		if shortage := plan.HostShortage(t, inventory, p.Hosts.HostsOf(pool.Namespace, inventory.Name)); shortage != "" {
+			return v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonWaitingForHosts, Message: shortage}, err
+		}
 	}
 	return provider.Allowed(), err
 }

@@ -46,6 +46,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	impl := bundlereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.BundleFinalizer}
 	})
+	index.ReportDenials(event.NewRecorder(ctx, "guestcluster-bundle"), impl, bundles.Informer().GetStore(), r.reportDenial)
 	index.Persist(impl)
 	if err := r.catalog.AddHandler(func() { r.enqueueUnstarted(impl.EnqueueKey) }); err != nil {
 		logger.Fatalw("watch the catalog", "error", err)

@@ -14,11 +14,11 @@ import (
 	"knative.dev/pkg/reconciler"
 
 	"opdev.io/guestcluster/internal/decision"
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
-	"opdev.io/guestcluster/pkg/runs"
 )
 
 var (
@@ -45,8 +45,8 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, b *v1alpha1.CRCBundle) re
 	switch {
 	case apierrors.IsForbidden(err) && r.namespaceGoes(ctx):
 		return nil // with all that is left; our rights there went first
-	case apierrors.IsForbidden(err):
-		b.MarkDeleting("cannot delete: " + runs.Redact(err.Error()))
+	case denial.Is(err):
+		b.MarkDeleting(denial.Message(fmt.Errorf("cannot delete: %w", err), b.Status.Conditions))
 		err = nil
 	case err == nil && len(left) == 0:
 		return nil

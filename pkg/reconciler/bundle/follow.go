@@ -31,6 +31,9 @@ func (r *Reconciler) follow(ctx context.Context, b *v1alpha1.CRCBundle) (time.Du
 		return 0, err
 	}
 	next := plan.Run(facts, r.clock.Now())
+	if next, err = r.withBlockage(ctx, run, facts, next); err != nil {
+		return 0, err
+	}
 	switch next.Step {
 	case plan.RunAccept:
 		return r.accept(ctx, b)

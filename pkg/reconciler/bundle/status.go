@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
@@ -43,6 +44,8 @@ func explain(b *v1alpha1.CRCBundle, err error) (time.Duration, error) {
 		wait = &waitError{reason: v1alpha1.ReasonAccessMissing, after: lookAgain, message: fmt.Sprintf(
 			"the controller needs its Role in namespace %s (config/206-bundle-controller-rbac.yaml), or a policy refuses: %s",
 			guestcluster.BundleNamespace, runs.Redact(err.Error()))}
+	case denial.Is(err):
+		wait = &waitError{reason: v1alpha1.ReasonRequestRefused, after: denial.RetryInterval, message: denial.Message(err, b.Status.Conditions)}
 	default:
 		return 0, err
 	}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/decision"
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
@@ -60,6 +61,9 @@ func Write(ctx context.Context, client versioned.Interface, lease *v1alpha1.Clus
 		case live.Spec.ClaimRef != nil:
 			return ErrTaken
 		case live.UID != instance.UID || !live.IsReady():
+			return err
+		}
+		if denial.ByAdmission(err.Error()) {
 			return err
 		}
 		instance = live

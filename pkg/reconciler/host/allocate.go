@@ -48,7 +48,7 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	for _, grant := range next.Grants {
 		errs = append(errs, r.grant(ctx, namespace, grant))
 	}
-	return 0, errors.Join(errs...)
+	return r.reportAllocation(ctx, inventory, errors.Join(errs...))
 }
 
 // grant reads the consumer live. If it is deleted after that read, its release

@@ -18,6 +18,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -35,7 +36,8 @@ func (r *dependencies) checkHosts(ctx context.Context, inventory *v1alpha1.HostI
 	errs := []error{err}
 	for _, run := range existing {
 		if left := r.timeLeft(run, checkTimeout); left > 0 {
-			after = min(after, left)
+			after = min(after, left, follow.PollInterval)
+			errs = append(errs, r.runBlockage(ctx, run))
 		} else if run.DeletionTimestamp == nil {
 			errs = append(errs, r.finishCheck(ctx, inventory, run))
 		}
@@ -79,6 +81,9 @@ func (r *dependencies) startCheck(ctx context.Context, name string, batch []plan
 func (r *dependencies) finishCheck(ctx context.Context, inventory *v1alpha1.HostInventory, cached *pipelinev1.PipelineRun) error {
 	run, err := r.finder(cached.Namespace).Live(ctx, &v1alpha1.RunStatus{Name: cached.Name, UID: cached.UID})
 	if run == nil {
+		return err
+	}
+	if err := r.repeatRefused(ctx, run); err != nil {
 		return err
 	}
 	var job hostjob.Check

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -28,26 +29,35 @@ func (r *dependencies) reconcileHost(ctx context.Context, namespace, name string
 	if err != nil {
 		return 0, err
 	}
-	if h.DeletionTimestamp != nil && (facts.Deletable() || r.terminating(namespace)) {
-		return 0, r.finalizeHost(ctx, facts)
+	state := facts.State()
+	saved, after, err := r.advanceHost(ctx, facts, state)
+	if blocked := asProblem(err, h.Status.Conditions); blocked != nil {
+		state.Reason, state.Message, after = blocked.Reason, blocked.Message, cmp.Or(after, retryInterval)
+		if state.Phase == v1alpha1.HostResetting {
+			state.Message = denial.Message(errors.New("the reset waits: "+blocked.Message), h.Status.Conditions)
+		}
+	} else if saved || err != nil {
+		return 0, err
+	}
+	return after, r.writeState(ctx, h, state)
+}
+
+// advanceHost takes a Host's next step. Saved means that the step writes the Host, whose state is then out of date.
+func (r *dependencies) advanceHost(ctx context.Context, facts plan.HostFacts, state plan.HostState) (saved bool, after time.Duration, err error) {
+	h := facts.Host
+	if h.DeletionTimestamp != nil && (facts.Deletable() || r.terminating(h.Namespace)) {
+		return true, 0, r.finalizeHost(ctx, facts)
 	}
 	if action := facts.Action(); action != nil {
-		return 0, r.apply(ctx, h, action)
+		return true, 0, r.apply(ctx, h, action)
 	}
-	state, after := facts.State(), time.Duration(0)
 	if state.Reason == v1alpha1.ReasonHostResetting {
 		var ended *v1alpha1.Host
 		if ended, after, err = r.reset(ctx, facts); ended != nil {
-			return 0, r.hosts.Save(ctx, h, ended)
-		}
-		if blocked := asProblem(err); blocked != nil {
-			state.Reason, state.Message, after, err = blocked.Reason, "the reset waits: "+blocked.Message, cmp.Or(after, retryInterval), nil
+			return true, 0, r.hosts.Save(ctx, h, ended)
 		}
 	}
-	if err != nil {
-		return 0, err
-	}
-	return after, errors.Join(r.deleteEarlierResets(ctx, h), r.writeState(ctx, h, state))
+	return false, after, errors.Join(err, r.deleteEarlierResets(ctx, h))
 }
 
 // observe confirms by a live read what would quarantine the host.

@@ -26,18 +26,17 @@ func (r *dependencies) reconcileInventory(ctx context.Context, namespace, name s
 	if inventory == nil {
 		return 0, nil
 	}
-	if inventory.DeletionTimestamp == nil && !slices.Contains(inventory.Finalizers, guestcluster.InventoryFinalizer) {
-		return 0, r.hosts.SetInventoryFinalizers(ctx, inventory, append(slices.Clone(inventory.Finalizers), guestcluster.InventoryFinalizer))
-	}
 	hosts := r.hosts.HostsOf(namespace, name)
-	if inventory.DeletionTimestamp != nil {
-		if done, err := r.finalizeInventory(ctx, inventory); done || err != nil {
-			return 0, err
-		}
-	}
 	sync := plan.SyncHosts(inventory, hosts)
-	after, err := r.advanceInventory(ctx, inventory, hosts, sync)
-	blocked := asProblem(err)
+	var after time.Duration
+	done, err := r.syncFinalizer(ctx, inventory)
+	if err == nil {
+		if done {
+			return 0, nil
+		}
+		after, err = r.advanceInventory(ctx, inventory, hosts, sync)
+	}
+	blocked := asProblem(err, inventory.Status.Conditions)
 	if blocked != nil {
 		after = retryInterval
 	} else if err != nil {
@@ -52,6 +51,17 @@ func (r *dependencies) reconcileInventory(ctx context.Context, namespace, name s
 	}
 	event.Transition(ctx, updated, inventory.Status.Conditions, updated.Status.Conditions)
 	return after, nil
+}
+
+// syncFinalizer adds or removes the finalizer. Done means that this reconcile has nothing else to do.
+func (r *dependencies) syncFinalizer(ctx context.Context, inventory *v1alpha1.HostInventory) (done bool, err error) {
+	switch {
+	case inventory.DeletionTimestamp != nil:
+		return r.finalizeInventory(ctx, inventory)
+	case slices.Contains(inventory.Finalizers, guestcluster.InventoryFinalizer):
+		return false, nil
+	}
+	return true, r.hosts.SetInventoryFinalizers(ctx, inventory, append(slices.Clone(inventory.Finalizers), guestcluster.InventoryFinalizer))
 }
 
 func (r *dependencies) advanceInventory(ctx context.Context, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, sync plan.HostSync) (time.Duration, error) {

@@ -8,34 +8,33 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/internal/sshcreds"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/index"
-	"opdev.io/guestcluster/pkg/runs"
 )
 
 // retryInterval applies to obstacles whose end no watch reports.
 const retryInterval = 5 * time.Second
 
 // asProblem returns the condition for an error that an administrator must resolve; nil for any other.
-func asProblem(err error) *v1alpha1.HostProblem {
+func asProblem(err error, current []metav1.Condition) *v1alpha1.HostProblem {
 	if problem, ok := errors.AsType[*v1alpha1.HostProblem](err); ok {
 		return problem
 	}
 	reason := catalog.Reason(err)
-	if apierrors.IsForbidden(err) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) {
+	if denial.Is(err) {
 		reason = v1alpha1.ReasonRequestRefused
 	}
 	if reason == "" {
 		return nil
 	}
-	return &v1alpha1.HostProblem{Reason: reason, Message: runs.Redact(err.Error())}
+	return &v1alpha1.HostProblem{Reason: reason, Message: denial.Message(err, current)}
 }
 
 func foreignObject(kind, name string) error {
@@ -50,14 +49,11 @@ func (r *dependencies) terminating(namespace string) bool {
 // authorize returns a problem unless the namespace has opted in.
 func (r *dependencies) authorize(ctx context.Context, namespace string) error {
 	ns, err := r.namespaces.Get(namespace)
-	switch {
-	case err != nil:
+	if err != nil {
 		return fmt.Errorf("read namespace: %w", err)
-	case ns.DeletionTimestamp != nil:
-		return &v1alpha1.HostProblem{Reason: v1alpha1.ReasonNamespaceTerminating, Message: "the namespace is being deleted"}
-	case ns.Labels[guestcluster.EnabledLabel] != "true":
-		return &v1alpha1.HostProblem{Reason: v1alpha1.ReasonNamespaceDisabled,
-			Message: fmt.Sprintf("the namespace has not opted in: kubectl label namespace %s %s=true", namespace, guestcluster.EnabledLabel)}
+	}
+	if optIn := plan.NamespaceOptedIn(ns); !optIn.OK {
+		return &v1alpha1.HostProblem{Reason: optIn.Reason, Message: optIn.Message}
 	}
 	command, ok, err := r.access.Instances(ctx, namespace, "")
 	if err != nil || ok {

@@ -16,6 +16,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -48,7 +49,10 @@ func (r *dependencies) reset(ctx context.Context, facts plan.HostFacts) (ended *
 		return nil, 0, foreignObject("PipelineRun", run.Name)
 	}
 	if left := r.timeLeft(run, resetTimeout); left > 0 {
-		return nil, left, nil
+		return nil, min(left, follow.PollInterval), r.runBlockage(ctx, run)
+	}
+	if err := r.repeatRefused(ctx, run); err != nil {
+		return nil, 0, err
 	}
 	report, err := r.readReport(ctx, h, run.Name)
 	cause := ""

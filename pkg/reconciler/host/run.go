@@ -74,6 +74,7 @@ func (r *dependencies) startRun(ctx context.Context, q runRequest) error {
 // ownedRuns returns the cached runs that an inventory or one of its Hosts controls.
 func (r *dependencies) ownedRuns(inventory string, owner metav1.Object) ([]*pipelinev1.PipelineRun, error) {
 	list, err := r.runs.PipelineRuns(owner.GetNamespace()).List(labels.SelectorFromSet(labels.Set{guestcluster.InventoryLabel: inventory}))
+	slices.SortFunc(list, func(a, b *pipelinev1.PipelineRun) int { return strings.Compare(a.Name, b.Name) }) // for a stable condition
 	return slices.DeleteFunc(list, func(run *pipelinev1.PipelineRun) bool { return !metav1.IsControlledBy(run, owner) }), err
 }
 

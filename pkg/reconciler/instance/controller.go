@@ -58,6 +58,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	impl := instancereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.InstanceFinalizer}
 	})
+	index.ReportDenials(event.NewRecorder(ctx, "guestcluster-instance"), impl, instanceinformer.Get(ctx).Informer().GetStore(), r.reportDenial)
 	index.Persist(impl)
 	r.prober = config.NewProber(ctx, impl.EnqueueKey)
 	watch(ctx, impl, r)

@@ -9,12 +9,12 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -45,8 +45,12 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 	if err == nil && r.letGo(ctx, i, left, deletingText(original)) {
 		return nil
 	}
-	if apierrors.IsForbidden(err) {
-		i.MarkDeleting("cannot destroy: " + r.forbidden(ctx, i, err).Message)
+	if err == nil {
+		clearDenial(i)
+	} else if denial.Is(err) {
+		wait := r.forbidden(ctx, i, err)
+		i.MarkNotAllowed(wait.Reason, wait.Message)
+		i.MarkDeleting("cannot destroy: " + wait.Message)
 		err = nil
 	}
 	if writeErr := r.writeStatus(ctx, original, i); writeErr != nil || err != nil {

@@ -66,6 +66,9 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, i *v1alpha1.ClusterInsta
 	if err != nil {
 		after, err = r.explain(ctx, i, err)
 	}
+	if left, between := r.timeToRetry(i); between && (after == 0 || left < after) {
+		after = max(left, time.Second)
+	}
 	if writeErr := r.writeStatus(ctx, original, i); writeErr != nil {
 		return writeErr
 	}
@@ -80,17 +83,26 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, i *v1alpha1.ClusterInsta
 func (r *Reconciler) advance(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
 	unwanted, err := r.deleteUnwanted(ctx, i)
 	supported := r.providers.Check(i.Spec.Type)
+	left, between := r.timeToRetry(i)
 	switch {
 	case err != nil || unwanted:
 		return 0, err
 	case !supported.OK:
 		return 0, &provider.WaitError{Reason: supported.Reason, Message: supported.Message, Denied: true}
 	case i.IsFailed():
-		return r.cleanUp(ctx, i)
+		after, err := r.cleanUp(ctx, i)
+		if err == nil {
+			clearDenial(i)
+		}
+		return after, err
 	case i.IsProvisioned():
 		return r.serve(ctx, i)
 	case i.Status.Run != nil && i.Status.Run.UID != "":
 		return r.follow(ctx, i)
+	case between && left <= 0:
+		r.markFailed(i, v1alpha1.ReasonProvisioningTimeout, v1alpha1.FailureStatus{
+			Message: "provisioning.timeout ended before the next attempt could start: " + readyMessage(i)})
+		return 0, nil
 	case i.Status.APIEndpoint == "":
 		return 0, r.assign(ctx, i)
 	default:

@@ -25,13 +25,8 @@ func (r *Reconciler) authorise(ctx context.Context, i *v1alpha1.ClusterInstance)
 	if err != nil {
 		return fmt.Errorf("read namespace %s: %w", i.Namespace, err)
 	}
-	if ns.DeletionTimestamp != nil {
-		return &provider.WaitError{Reason: v1alpha1.ReasonNamespaceTerminating, Denied: true,
-			Message: fmt.Sprintf("namespace %s is being deleted", ns.Name)}
-	}
-	if ns.Labels[guestcluster.EnabledLabel] != "true" {
-		return &provider.WaitError{Reason: v1alpha1.ReasonNamespaceDisabled, Denied: true,
-			Message: fmt.Sprintf("namespace %s is not opted in: kubectl label namespace %s %s=true", ns.Name, ns.Name, guestcluster.EnabledLabel)}
+	if optIn := plan.NamespaceOptedIn(ns); !optIn.OK {
+		return &provider.WaitError{Reason: optIn.Reason, Message: optIn.Message, Denied: true}
 	}
 	command, ok, err := r.access.Instances(ctx, i.Namespace, i.Spec.Type)
 	if err != nil {

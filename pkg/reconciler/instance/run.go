@@ -78,8 +78,15 @@ func (r *Reconciler) follow(ctx context.Context, i *v1alpha1.ClusterInstance) (t
 		r.failRun(i, run, taskRuns, next)
 		return 0, nil
 	}
+	cause, err := r.runBlockage(ctx, i, run)
+	if err != nil {
+		return 0, err
+	}
+	if cause != "" {
+		next.Reason, next.Message = v1alpha1.ReasonRunBlocked, cause
+	}
 	i.MarkProvisioning(next.Reason, next.Message)
-	return next.After, r.repairSometimes(ctx, i)
+	return min(next.After, follow.PollInterval), r.repairSometimes(ctx, i)
 }
 
 func (r *Reconciler) runFacts(ctx context.Context, i *v1alpha1.ClusterInstance, run *pipelinev1.PipelineRun) (plan.RunFacts, []*pipelinev1.TaskRun, error) {
@@ -110,10 +117,22 @@ func (r *Reconciler) failRun(i *v1alpha1.ClusterInstance, run *pipelinev1.Pipeli
 		failure = runs.Failure(run, taskRuns)
 		failure.Message = r.withRouteHint(i, failure.Message)
 	}
+	if next.Reason == v1alpha1.ReasonProvisioningTimeout && i.Status.ReadyReason() == v1alpha1.ReasonRunBlocked {
+		failure.Message = readyMessage(i) + "; " + failure.Message
+	}
 	r.markFailed(i, next.Reason, failure)
 }
 
 func (r *Reconciler) markFailed(i *v1alpha1.ClusterInstance, reason v1alpha1.Reason, failure v1alpha1.FailureStatus) {
 	failure.Reason, failure.Time = string(reason), metav1.NewTime(r.clock.Now())
 	i.MarkFailed(failure)
+}
+
+// timeToRetry returns what is left of provisioning.timeout for an instance that is between two attempts.
+func (r *Reconciler) timeToRetry(i *v1alpha1.ClusterInstance) (left time.Duration, between bool) {
+	run := i.Status.Run
+	if run == nil || run.UID != "" || run.StartedAt == nil || i.IsFailed() {
+		return 0, false
+	}
+	return runs.Timeout(i.Spec.Provisioning) - r.clock.Since(run.StartedAt.Time), true
 }

@@ -9,13 +9,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/event"
-	"opdev.io/guestcluster/pkg/runs"
 )
 
 // explain turns an error that a person can act on into conditions.
@@ -30,7 +31,7 @@ func (r *Reconciler) explain(ctx context.Context, i *v1alpha1.ClusterInstance, e
 	case errors.As(err, &wait):
 	case errors.As(err, &foreign):
 		wait = &provider.WaitError{Reason: v1alpha1.ReasonForeignObject, Message: foreign.Error(), After: provider.RetryInterval}
-	case apierrors.IsForbidden(err):
+	case denial.Is(err):
 		wait = r.forbidden(ctx, i, err)
 	default:
 		return 0, err
@@ -38,6 +39,7 @@ func (r *Reconciler) explain(ctx context.Context, i *v1alpha1.ClusterInstance, e
 	switch {
 	case wait.Denied || (i.IsProvisioned() && !i.IsFailed()):
 		i.MarkNotAllowed(wait.Reason, wait.Message)
+		r.repaired.forget(i.UID) // the next successful repair clears the condition
 	case i.IsFailed():
 		return 0, err
 	default:
@@ -49,7 +51,11 @@ func (r *Reconciler) explain(ctx context.Context, i *v1alpha1.ClusterInstance, e
 // forbidden names the command that gives the missing right, or what the API
 // server said when the right is there: a quota or a policy, for example.
 func (r *Reconciler) forbidden(ctx context.Context, i *v1alpha1.ClusterInstance, err error) *provider.WaitError {
-	wait := &provider.WaitError{Reason: v1alpha1.ReasonAccessMissing, Message: runs.Redact(err.Error()), Denied: true, After: provider.RetryInterval}
+	wait := &provider.WaitError{Reason: v1alpha1.ReasonAccessMissing, Message: denial.Message(err, i.Status.Conditions), Denied: true, After: denial.RetryInterval}
+	if !apierrors.IsForbidden(err) {
+		wait.Reason = v1alpha1.ReasonRequestRefused
+		return wait
+	}
 	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		wait.Reason = v1alpha1.ReasonNamespaceTerminating
 		return wait
@@ -64,6 +70,7 @@ func (r *Reconciler) forbidden(ctx context.Context, i *v1alpha1.ClusterInstance,
 // conflict means that this pass was decided on old facts and is done anew.
 func (r *Reconciler) writeStatus(ctx context.Context, original, i *v1alpha1.ClusterInstance) error {
 	i.MarkDerived()
+	keepDenial(original, i)
 	if equality.Semantic.DeepEqual(original.Status, i.Status) {
 		return nil
 	}
@@ -75,4 +82,42 @@ func (r *Reconciler) writeStatus(ctx context.Context, original, i *v1alpha1.Clus
 	r.metrics.Instance(ctx, original, i)
 	event.Transition(ctx, i, original.Status.Conditions, i.Status.Conditions)
 	return nil
+}
+
+// keepDenial restores the conditions that a reconcile set and then set back, so a lasting denial causes no write.
+func keepDenial(original, i *v1alpha1.ClusterInstance) {
+	if !meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionProvisioningAllowed) {
+		return
+	}
+	for n, is := range i.Status.Conditions {
+		was := meta.FindStatusCondition(original.Status.Conditions, is.Type)
+		if was != nil && was.Status == is.Status {
+			i.Status.Conditions[n].LastTransitionTime = was.LastTransitionTime
+			if was.Reason == is.Reason && denial.Similar(was.Message, is.Message) {
+				i.Status.Conditions[n].Message = was.Message
+			}
+		}
+	}
+}
+
+// reportDenial shows a refused finalizer patch, or a refused release of an instance without children.
+func (r *Reconciler) reportDenial(ctx context.Context, cached *v1alpha1.ClusterInstance, denied error) error {
+	i := cached.DeepCopy()
+	i.MarkNotAllowed(v1alpha1.ReasonRequestRefused, denial.Message(denied, i.Status.Conditions))
+	r.repaired.forget(i.UID)
+	return r.writeStatus(ctx, cached, i)
+}
+
+// clearDenial is for teardown, which does not evaluate ProvisioningAllowed again.
+func clearDenial(i *v1alpha1.ClusterInstance) {
+	if meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionProvisioningAllowed) {
+		meta.RemoveStatusCondition(&i.Status.Conditions, v1alpha1.ConditionProvisioningAllowed)
+	}
+}
+
+func readyMessage(i *v1alpha1.ClusterInstance) string {
+	if c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionReady); c != nil {
+		return c.Message
+	}
+	return ""
 }

@@ -49,6 +49,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	impl := leasereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.LeaseFinalizer}
 	})
+	index.ReportDenials(event.NewRecorder(ctx, "guestcluster-lease"), impl, leases.Informer().GetStore(), r.reportDenial)
 	index.Persist(impl)
 	r.EnqueueAfter = impl.EnqueueAfter
 	if err := r.unseen.Forget(leases.Informer()); err != nil {

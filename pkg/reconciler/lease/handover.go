@@ -14,6 +14,7 @@ import (
 	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/decision"
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -63,21 +64,38 @@ func (r *Reconciler) restore(ctx context.Context, lease *v1alpha1.ClusterLease, 
 	if r.Clock.Since(lease.Status.BoundTime.Time) < justBound {
 		return nil
 	}
-	_, err := r.Kube.CoreV1().Secrets(lease.Namespace).Get(ctx, lease.AccessSecretName(), metav1.GetOptions{})
-	if !apierrors.IsNotFound(err) {
-		return nil // there, or not ours to see
-	}
-	source, obstacle, err := r.kubeconfig(ctx, instance)
+	obstacle, err := r.restoreSecret(ctx, lease, instance)
+	before := lease.DeepCopy()
 	switch {
 	case err != nil:
 		return err
-	case obstacle != nil && obstacle.Final:
+	case obstacle == nil:
+		lease.MarkRecovered()
+	case obstacle.Final:
 		return r.end(ctx, lease, plan.LeasePlan{Step: plan.LeaseEnd, Reason: obstacle.Reason, Message: obstacle.Message})
-	case obstacle != nil:
-		return nil
+	default:
+		lease.MarkDegraded(obstacle.Reason, obstacle.Message)
+		r.EnqueueAfter(lease, blockedPause)
 	}
-	_, err = r.ensureSecret(ctx, lease, resources.AccessSecret(lease, source))
-	return errors.Join(err, r.takeBack(ctx, lease))
+	return claim.WriteStatus(ctx, r.Client, before, lease)
+}
+
+func (r *Reconciler) restoreSecret(ctx context.Context, lease *v1alpha1.ClusterLease, instance *v1alpha1.ClusterInstance) (*plan.Obstacle, error) {
+	found, err := r.Kube.CoreV1().Secrets(lease.Namespace).Get(ctx, lease.AccessSecretName(), metav1.GetOptions{})
+	switch {
+	case err == nil && metav1.IsControlledBy(found, lease):
+		return nil, nil
+	case err == nil && !resources.OfLease(found, lease.Name):
+		return foreignSecret(found), nil
+	case err != nil && !apierrors.IsNotFound(err):
+		return nil, fmt.Errorf("get access secret: %w", err)
+	}
+	source, obstacle, err := r.kubeconfig(ctx, instance)
+	if err != nil || obstacle != nil {
+		return obstacle, err
+	}
+	obstacle, err = r.ensureSecret(ctx, lease, resources.AccessSecret(lease, source))
+	return obstacle, errors.Join(err, r.takeBack(ctx, lease))
 }
 
 // takeBack deletes the access Secret of a lease that has ended meanwhile: a
@@ -152,7 +170,11 @@ func (r *Reconciler) ensureSecret(ctx context.Context, lease *v1alpha1.ClusterLe
 		decision.Log(ctx, lease, "AccessSecretCreated", "created Secret "+wanted.Name)
 		return nil, nil
 	case apierrors.IsForbidden(err):
-		return refusedSecret(wanted, err), nil
+		o := refusedSecret(wanted, err)
+		o.Message = denial.Message(errors.New(o.Message), lease.Status.Conditions)
+		return o, nil
+	case denial.Is(err):
+		return refusal(lease, fmt.Errorf("create access secret: %w", err)), nil
 	case !apierrors.IsAlreadyExists(err):
 		return nil, fmt.Errorf("create access secret: %w", err)
 	}
@@ -164,10 +186,17 @@ func (r *Reconciler) ensureSecret(ctx context.Context, lease *v1alpha1.ClusterLe
 	case metav1.IsControlledBy(found, lease) && found.DeletionTimestamp == nil && sameData(found, wanted):
 		return nil, nil
 	case resources.OfLease(found, lease.Name):
-		return nil, r.replaceSecret(ctx, lease, found, wanted)
+		if err = r.replaceSecret(ctx, lease, found, wanted); denial.Is(err) {
+			return refusal(lease, err), nil
+		}
+		return nil, err
 	}
+	return foreignSecret(found), nil
+}
+
+func foreignSecret(found *corev1.Secret) *plan.Obstacle {
 	return &plan.Obstacle{Reason: v1alpha1.ReasonAccessSecretConflict, Message: fmt.Sprintf(
-		"Secret %s/%s exists and is not of this lease: delete or rename it", found.Namespace, found.Name)}, nil
+		"Secret %s/%s exists and is not of this lease: delete or rename it", found.Namespace, found.Name)}
 }
 
 // refusedSecret tells a missing right from a quota or a policy, which no

@@ -17,6 +17,7 @@ import (
 	"knative.dev/pkg/reconciler"
 
 	"opdev.io/guestcluster/internal/decision"
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	leasereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterlease"
@@ -215,7 +216,10 @@ func (r *Reconciler) claim(ctx context.Context, lease *v1alpha1.ClusterLease, in
 		r.EnqueueAfter(lease, conflictPause)
 		return nil
 	}
-	return claim.Write(ctx, r.Client, lease, instance)
+	if err = claim.Write(ctx, r.Client, lease, instance); denial.Is(err) {
+		return r.blocked(ctx, lease, *refusal(lease, err))
+	}
+	return err
 }
 
 func (r *Reconciler) end(ctx context.Context, lease *v1alpha1.ClusterLease, next plan.LeasePlan) error {

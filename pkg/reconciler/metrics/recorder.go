@@ -123,7 +123,7 @@ func (r *Recorder) OrphansDeleted(ctx context.Context, kind string, n int64) {
 }
 
 // Reasons are how leases end.
-var Reasons = []string{string(v1alpha1.ReasonAccessMissing), string(v1alpha1.ReasonAccessSecretConflict),
+var Reasons = []string{string(v1alpha1.ReasonAccessMissing), string(v1alpha1.ReasonAccessSecretConflict), string(v1alpha1.ReasonRequestRefused),
 	string(v1alpha1.ReasonReleased), string(v1alpha1.ReasonExpired), string(v1alpha1.ReasonHolderDone), string(v1alpha1.ReasonHolderGone),
 	string(v1alpha1.ReasonInstanceLost), string(v1alpha1.ReasonAcquireTimeout), ReasonDeleted}
 

@@ -62,6 +62,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	impl := poolreconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.PoolFinalizer}
 	})
+	index.ReportDenials(event.NewRecorder(ctx, "guestcluster-pool"), impl, pools.Informer().GetStore(), r.reportDenial)
 	index.Persist(impl)
 	r.EnqueueAfter = impl.EnqueueAfter
 

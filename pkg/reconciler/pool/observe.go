@@ -11,7 +11,6 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
@@ -46,6 +45,7 @@ func (r *Reconciler) instances(pool *v1alpha1.ClusterPool, hash string) ([]plan.
 		}
 		facts := instanceFacts(pool, i, slot, hash, len(named) > 0)
 		facts.Stale = facts.Stale && !r.awaited(pool, i, hash)
+		facts.Blocked = plan.InstanceBlockage(i, named)
 		found = append(found, facts)
 	}
 	return found, nil
@@ -72,6 +72,9 @@ func instanceFacts(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, slot
 	}
 	if i.DeletionTimestamp != nil {
 		f.DeletionTime = i.DeletionTimestamp.Time
+	}
+	if len(i.Status.Conditions) == 0 {
+		f.NoStatusSince = i.CreationTimestamp.Time
 	}
 	if i.Status.ReadyTime != nil {
 		f.ReadyTime = i.Status.ReadyTime.Time
@@ -139,6 +142,8 @@ func (r *Reconciler) mayDemand(pool *v1alpha1.ClusterPool, l *v1alpha1.ClusterLe
 	switch l.Status.BoundReason() {
 	case v1alpha1.ReasonAccessMissing, v1alpha1.ReasonNamespaceNotAllowed, v1alpha1.ReasonNamespaceAtLimit, "":
 		return false // not yet, or an instance more would not serve it
+	case v1alpha1.ReasonRequestRefused:
+		return l.Status.InstanceRef != nil // without one, its finalizer was refused
 	}
 	if l.Namespace == pool.Namespace {
 		return true
@@ -157,12 +162,8 @@ func (r *Reconciler) allowed(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	if err != nil {
 		return v1alpha1.Verdict{}, fmt.Errorf("get namespace: %w", err)
 	}
-	if namespace.DeletionTimestamp != nil {
-		return v1alpha1.Verdict{Reason: v1alpha1.ReasonNamespaceTerminating, Message: "the namespace is being deleted"}, nil
-	}
-	if namespace.Labels[guestcluster.EnabledLabel] != "true" {
-		return v1alpha1.Verdict{Reason: v1alpha1.ReasonNamespaceDisabled, Message: fmt.Sprintf(
-			"namespace %s did not opt in: kubectl label namespace %s %s=true", pool.Namespace, pool.Namespace, guestcluster.EnabledLabel)}, nil
+	if optIn := plan.NamespaceOptedIn(namespace); !optIn.OK {
+		return optIn, nil
 	}
 	if supported := r.providers().Check(pool.Spec.Type); !supported.OK {
 		return supported, nil

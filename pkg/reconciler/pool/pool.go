@@ -18,6 +18,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -94,7 +95,24 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 		r.EnqueueAfter(pool, plan.UnseenPause)
 	}
 	err = errors.Join(prepareErr, r.delete(ctx, pool, next.Delete), r.create(ctx, pool, next.Create, hash))
+	if denial.Is(err) {
+		next.Allowed, err = refused(cached, err), nil
+		r.EnqueueAfter(pool, denial.RetryInterval)
+	}
 	return errors.Join(err, r.writeStatus(ctx, cached, pool, next))
+}
+
+func refused(pool *v1alpha1.ClusterPool, err error) v1alpha1.Verdict {
+	return v1alpha1.Verdict{Reason: v1alpha1.ReasonRequestRefused, Message: denial.Message(err, pool.Status.Conditions)}
+}
+
+// reportDenial shows a denial that ended a reconcile before its status write.
+func (r *Reconciler) reportDenial(ctx context.Context, cached *v1alpha1.ClusterPool, denied error) error {
+	pool := cached.DeepCopy()
+	pool.MarkAllowed(refused(pool, denied))
+	pool.MarkReady()
+	_, err := r.write(ctx, cached, pool)
+	return err
 }
 
 // unwatched is when to look again for what no watch tells.

@@ -1,0 +1,59 @@
+package follow
+
+import (
+	"encoding/json"
+	"errors"
+	"strings"
+	"testing"
+	"time"
+
+	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
+	tektonfake "github.com/tektoncd/pipeline/pkg/client/clientset/versioned/fake"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	kubefake "k8s.io/client-go/kubernetes/fake"
+)
+
+func TestBlockage(t *testing.T) {
+	now := time.Date(2026, 8, 1, 12, 0, 0, 0, time.UTC)
+	const (
+		recent        = `"metadata": {"creationTimestamp": "2026-08-01T11:59:58Z"}, `
+		unschedulable = `"status": {"conditions": [{"type": "PodScheduled", "status": "False", "message": "Insufficient cpu"}]}`
+		mount         = `"involvedObject": {"uid": "pod"}, "reason": "FailedMount", "message": "no such Secret"`
+		step          = `"involvedObject": {"name": "pod"}, "reason": "StepRequestRefused", "message": "failed calling webhook"`
+		creation      = `"involvedObject": {"uid": "run"}, "reason": "TaskRunsCreationFailed", "message": `
+	)
+	for name, row := range map[string]struct{ pod, event, want string }{
+		"a running task":   {},
+		"no node fits":     {pod: unschedulable, want: "task boot of PipelineRun run: its pod cannot be scheduled: Insufficient cpu"},
+		"a new pod":        {pod: recent + unschedulable},
+		"an init image":    {pod: `"status": {"initContainerStatuses": [{"state": {"waiting": {"message": "no such image"}}}]}`, want: "no such image"},
+		"a failed mount":   {pod: `"spec": {"nodeName": "n"}`, event: mount, want: "no such Secret"},
+		"a later mount":    {pod: `"spec": {"nodeName": "n"}, "status": {"conditions": [{"type": "PodReadyToStartContainers", "status": "True"}]}`, event: mount},
+		"a denied step":    {event: recent + step, want: "failed calling webhook"},
+		"an old denial":    {event: step},
+		"a denied TaskRun": {event: creation + `"[\"run-boot-2\"]: exceeded quota"`, want: "exceeded quota"},
+		"a later TaskRun":  {event: creation + `"[\"run-boot\"]: exceeded quota"`},
+		"no storage": {pod: `"spec": {"volumes": [{"persistentVolumeClaim": {"claimName": "golden"}}]}`,
+			event: `"involvedObject": {"kind": "PersistentVolumeClaim", "name": "golden"}, "message": "no space"`, want: "no space"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			run := &pipelinev1.PipelineRun{ObjectMeta: metav1.ObjectMeta{Name: "run", UID: "run"}}
+			run.Status.ChildReferences = []pipelinev1.ChildStatusReference{{Name: "run-boot", PipelineTaskName: "boot"}}
+			task := &pipelinev1.TaskRun{ObjectMeta: metav1.ObjectMeta{Name: "run-boot"}}
+			task.Status.PodName = "pod"
+			task.Status.MarkResourceOngoing("Pending", "")
+			pod, event := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "pod", UID: "pod"}}, &corev1.Event{}
+			if row.pod != "" {
+				pod.Labels = map[string]string{"tekton.dev/pipelineRun": "run"}
+			}
+			if err := errors.Join(json.Unmarshal([]byte("{"+row.pod+"}"), pod), json.Unmarshal([]byte("{"+row.event+"}"), event)); err != nil {
+				t.Fatal(err)
+			}
+			got, err := Finder{Client: tektonfake.NewSimpleClientset(task)}.Blockage(t.Context(), kubefake.NewSimpleClientset(pod, event), run, now)
+			if err != nil || !strings.Contains(got, row.want) || (got == "") != (row.want == "") {
+				t.Errorf("got %q, %v; want %q", got, err, row.want)
+			}
+		})
+	}
+}

@@ -1,0 +1,101 @@
+package follow
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/kubernetes"
+	"knative.dev/pkg/apis"
+
+	"opdev.io/guestcluster/internal/denial"
+)
+
+// snapshot holds the pending pods of a run and the warnings of its namespace.
+type snapshot struct {
+	now      time.Time
+	pods     []corev1.Pod
+	warnings []corev1.Event
+}
+
+// read tolerates a copy of an older role that lacks these permissions.
+func (s *snapshot) read(ctx context.Context, kube kubernetes.Interface, run *pipelinev1.PipelineRun) error {
+	pods, err := kube.CoreV1().Pods(run.Namespace).List(ctx, metav1.ListOptions{
+		LabelSelector: "tekton.dev/pipelineRun=" + run.Name, FieldSelector: "status.phase=Pending"})
+	if err == nil {
+		s.pods = pods.Items
+	} else if !apierrors.IsForbidden(err) {
+		return fmt.Errorf("list pods: %w", err)
+	}
+	events, err := kube.CoreV1().Events(run.Namespace).List(ctx, metav1.ListOptions{FieldSelector: "type=Warning"})
+	if err == nil {
+		s.warnings = events.Items
+	} else if !apierrors.IsForbidden(err) {
+		return fmt.Errorf("list Events: %w", err)
+	}
+	return nil
+}
+
+func (s *snapshot) taskBlockage(t *pipelinev1.TaskRun) string {
+	c := t.Status.GetCondition(apis.ConditionSucceeded)
+	switch {
+	case c == nil || !c.IsUnknown():
+		return ""
+	case c.Reason == "ExceededResourceQuota":
+		return c.Message
+	}
+	for _, pod := range s.pods {
+		if pod.Name == t.Status.PodName && s.now.Sub(pod.CreationTimestamp.Time) >= StartGrace {
+			return s.podBlockage(&pod)
+		}
+	}
+	return s.newest(func(e corev1.Event) bool {
+		return e.Reason == denial.StepEvent && e.InvolvedObject.Name == t.Status.PodName && s.now.Sub(e.CreationTimestamp.Time) < stepEventLifetime
+	})
+}
+
+// podBlockage reads the pod because a TaskRun's condition omits init containers, volumes and which
+// resource the nodes lack (tektoncd/pipeline, pkg/pod/status.go: updateIncompleteTaskRunStatus).
+func (s *snapshot) podBlockage(pod *corev1.Pod) string {
+	started := false
+	for _, c := range pod.Status.Conditions {
+		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
+			return "its pod cannot be scheduled: " + cmp.Or(c.Message, c.Reason)
+		}
+		started = started || (c.Type == corev1.PodReadyToStartContainers && c.Status == corev1.ConditionTrue)
+	}
+	for _, c := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		if w := c.State.Waiting; w != nil && w.Message != "" {
+			return fmt.Sprintf("container %s cannot start: %s: %s", c.Name, w.Reason, w.Message)
+		}
+	}
+	if started {
+		return ""
+	}
+	return s.newest(func(e corev1.Event) bool {
+		about := e.InvolvedObject
+		if pod.Spec.NodeName != "" {
+			return about.UID == pod.UID && e.Reason != "FailedScheduling"
+		}
+		return about.Kind == "PersistentVolumeClaim" && slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
+			return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == about.Name
+		})
+	})
+}
+
+// newest returns the message of the newest matching warning.
+func (s *snapshot) newest(matches func(corev1.Event) bool) string {
+	var found corev1.Event
+	for _, e := range s.warnings {
+		if matches(e) && !e.CreationTimestamp.Before(&found.CreationTimestamp) {
+			found = e
+		}
+	}
+	return found.Message
+}
