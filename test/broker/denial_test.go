@@ -1,0 +1,203 @@
+package broker_test
+
+import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"slices"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	clocktesting "k8s.io/utils/clock/testing"
+
+	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/test/internal/broker"
+)
+
+// TestEveryDeniedWriteIsReported denies every write from the first finalizer to the
+// teardown. It has no list of kinds, so it also covers those that are added later.
+func TestEveryDeniedWriteIsReported(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct {
+		reason metav1.StatusReason
+		world  func(*testing.T) *world
+		pool   func(*v1alpha1.ClusterPoolSpec)
+	}{
+		"custom": {metav1.StatusReasonForbidden, func(t *testing.T) *world { return newWorld(t, nil) }, size(1, 0)},
+		"crc":    {metav1.StatusReasonInvalid, func(t *testing.T) *world { return newCRCWorld(t, nil).world }, crcPool(0)},
+		"hcp":    {metav1.StatusReasonRequestEntityTooLarge, func(t *testing.T) *world { return newHCPWorld(t, nil).world }, hcpPool(0, nil)},
+		"host": {metav1.StatusReasonInvalid, func(t *testing.T) *world {
+			w := newHostWorld(t, broker.NewLab(t), nil)
+			w.inventory(hostA)
+			return w.world
+		}, func(s *v1alpha1.ClusterPoolSpec) { *s = broker.HostPool(1, 1) }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			g := gated(row.world(t), row.reason, ".")
+			t.Cleanup((&hostWorld{world: g.world, inventories: hostclient.NewAPI(shared.Guest).Inventories(g.namespace)}).deleteAll)
+			g.pool(row.pool)
+			g.lease(job, nil)
+			g.allowUntilBound(job)
+			g.release(job)
+			g.lease("next", nil)
+			g.allowUntilBound("next")
+			g.open()
+			g.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
+			t.Log(len(g.allowed), g.allowed)
+			for _, write := range []string{"<CREATE pipelineruns>", "<CREATE secrets-access>", "<UPDATE clusterinstances spec>", "<UPDATE clusterinstances terminating>"} {
+				if !slices.Contains(g.allowed, write) {
+					t.Errorf("%s was never denied", write)
+				}
+			}
+		})
+	}
+}
+
+func TestDeniedRunIsReportedOnce(t *testing.T) {
+	t.Parallel()
+	g := gated(newWorld(t, nil), metav1.StatusReasonForbidden, "CREATE pipelineruns")
+	t.Cleanup(g.giveBack)
+	g.pool(size(1, 0))
+	g.lease(job, nil)
+	before := g.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonAccessMissing, "ValidatingAdmissionPolicy")
+	for n := range 6 { // transition times have a resolution of one second
+		g.set("reconcile", fmt.Sprint(n))
+		time.Sleep(pause)
+	}
+	if after := g.slot(0); after.ResourceVersion != before.ResourceVersion {
+		t.Fatalf("the status was rewritten: %v, then %v", before.Status.Conditions, after.Status.Conditions)
+	}
+	g.open()
+	g.bound(job)
+}
+
+func TestDeniedByFailingWebhook(t *testing.T) {
+	t.Parallel()
+	w := running(t, nil)
+	withoutTLS := httptest.NewServer(http.NotFoundHandler())
+	defer withoutTLS.Close()
+	applyManifests(t, fmt.Sprintf(`
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingWebhookConfiguration
+metadata: {name: %[1]s}
+webhooks:
+- name: broken.example.com
+  clientConfig: {url: "https://%[2]s"}
+  namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: %[1]s}}
+  rules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [secrets]}]
+  sideEffects: None
+  admissionReviewVersions: [v1]`, w.namespace, withoutTLS.Listener.Addr()))
+	w.awaitDryRunError("broken.example.com")
+	w.pool(size(1, 0))
+	w.lease(job, nil)
+	w.blockedBy(v1alpha1.ReasonRequestRefused, "broken.example.com")
+	if err := shared.Kube.AdmissionregistrationV1().ValidatingWebhookConfigurations().Delete(t.Context(), w.namespace, metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	w.bound(job)
+}
+
+func TestDeniedByQuotaOfZeroInstances(t *testing.T) {
+	t.Parallel()
+	const none = `{"count/clusterinstances.guestcluster.opdev.io": "0"}`
+	w := running(t, nil)
+	applyManifests(t, fmt.Sprintf("apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: none, namespace: %s}\nspec: {hard: %s}", w.namespace, none))
+	// The quota controller needs up to 30 s to discover a new CRD.
+	quotas, status := shared.Kube.CoreV1().ResourceQuotas(w.namespace), `{"status": {"hard": `+none+`, "used": `+none+`}}`
+	if _, err := quotas.Patch(t.Context(), "none", types.MergePatchType, []byte(status), metav1.PatchOptions{}, "status"); err != nil {
+		t.Fatal(err)
+	}
+	w.pool(size(1, 0))
+	w.lease(job, nil)
+	w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonRequestRefused, "exceeded quota: none")
+	w.reason(job, v1alpha1.ReasonPoolNotProvisioning, "exceeded quota: none")
+	if err := quotas.Delete(t.Context(), "none", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	w.bound(job)
+	w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
+}
+
+// gatedWithClock also returns a function that advances the clock and enqueues the lease.
+func gatedWithClock(t *testing.T, acts script, pattern string) (*gatedWorld, func(time.Duration)) {
+	w, clock := newWorld(t, acts), clocktesting.NewFakeClock(time.Now())
+	w.clock = clock
+	g := gated(w, metav1.StatusReasonInvalid, pattern)
+	t.Cleanup(g.giveBack)
+	g.pool(one)
+	g.lease(job, nil)
+	return g, func(d time.Duration) {
+		clock.Step(d)
+		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{"now":%q}}}`, clock.Now())
+		if _, err := g.leases.Patch(t.Context(), job, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+func TestDeniedAccessSecretEndsTheLease(t *testing.T) {
+	t.Parallel()
+	g, advance := gatedWithClock(t, nil, "CREATE secrets-access")
+	g.reason(job, v1alpha1.ReasonRequestRefused, "ValidatingAdmissionPolicy")
+	advance(plan.BlockedLimit)
+	g.phase(job, v1alpha1.LeaseFailed)
+}
+
+func TestDeniedRestoreOfAccessSecret(t *testing.T) {
+	t.Parallel()
+	g, advance := gatedWithClock(t, nil, "nothing")
+	deleteSecret := func() {
+		if err := shared.Kube.CoreV1().Secrets(g.namespace).Delete(t.Context(), job+"-access", metav1.DeleteOptions{}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	g.bound(job)
+	g.set("deny", "CREATE secrets-access")
+	deleteSecret()
+	advance(10 * time.Second)
+	g.leaseReady(v1alpha1.ReasonRequestRefused, "ValidatingAdmissionPolicy")
+	crcWorld{g.world}.secret(job+"-access", "owner", "another")
+	advance(time.Second)
+	g.leaseReady(v1alpha1.ReasonAccessSecretConflict)
+	deleteSecret()
+	g.open()
+	g.leaseReady(v1alpha1.ReasonInstanceBound)
+	g.bound(job)
+}
+
+func TestDeniedSecondAttemptTimesOut(t *testing.T) {
+	t.Parallel()
+	g, advance := gatedWithClock(t, always(broker.Act{Hang: true}), "nothing")
+	i := g.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunRunning)
+	g.set("deny", "CREATE pipelineruns")
+	if err := shared.Tekton.TektonV1().PipelineRuns(g.namespace).Delete(t.Context(), i.Status.Run.Name, metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	g.blockedBy(v1alpha1.ReasonRequestRefused, "<CREATE pipelineruns>")
+	advance(time.Hour)
+	g.wake(i.Name)
+	g.reason(job, v1alpha1.ReasonProvisioningFailing, string(v1alpha1.ReasonProvisioningTimeout), "<CREATE pipelineruns>")
+}
+
+func TestDeniedBundleWritesAreReported(t *testing.T) {
+	t.Parallel()
+	b := newBundleWorld(t, nil)
+	g := gated(newCRCWorld(t, nil).world, metav1.StatusReasonInvalid, "crcbundles|CREATE pipelineruns|UPDATE (secrets|persistent)")
+	broker.StartSet(t, g.config, broker.SetOptions{Namespace: "guestcluster-bundles", Controllers: broker.Bundles()[:1],
+		Wrap: func(next http.RoundTripper) http.RoundTripper { return onlyBundle{name: b.name, next: next} }})
+	t.Cleanup(b.giveBack)
+	t.Cleanup(g.giveBack)
+	g.pool(func(s *v1alpha1.ClusterPoolSpec) {
+		b.pool(s)
+		s.Provisioning = nil
+	})
+	g.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonRequestRefused, "<CREATE crcbundles>")
+	g.lease(job, nil)
+	g.allowUntilBound(job)
+	g.open()
+}
