@@ -47,6 +47,9 @@ spec:
       description: Labels of the nodes, key=value,key=value; may be empty.
     - name: arch
       description: amd64 or arm64.
+    - name: step-deadline
+      description: When steps give up and say what they waited for; a time or a duration. The controller fills it.
+      default: 54m
   results:
     - name: api-endpoint
       description: External URL of the guest API.
@@ -55,11 +58,10 @@ spec:
       description: Version the guest reports.
       value: $(tasks.publish-kubeconfig.results.ocp-version)
   tasks:
-    # A step's own deadline, its timeout, comes before its task's, so that it can say what it waited for.
+    # The controller sets each task's timeout from provisioning.timeout.
     - name: create-datavolume
       taskRef:
         name: create-datavolume
-      timeout: 20m0s
       params:
         - name: instance
           value: $(params.instance)
@@ -80,12 +82,11 @@ spec:
         - name: storage-class
           value: $(params.storage-class)
         - name: timeout
-          value: 19m
+          value: $(params.step-deadline)
     - name: boot-vm
       runAfter: [create-datavolume]
       taskRef:
         name: boot-vm
-      timeout: 20m0s
       params:
         - name: instance
           value: $(params.instance)
@@ -106,12 +107,11 @@ spec:
         - name: schedule-grace
           value: 5m # another guest may be going
         - name: timeout
-          value: 19m
+          value: $(params.step-deadline)
     - name: fix-up-guest
       runAfter: [boot-vm]
       taskRef:
         name: fix-up-guest
-      timeout: 35m0s
       params:
         - name: instance
           value: $(params.instance)
@@ -126,12 +126,11 @@ spec:
         - name: identity-secret
           value: $(params.identity-secret)
         - name: timeout
-          value: 34m
+          value: $(params.step-deadline)
     - name: publish-kubeconfig
       runAfter: [fix-up-guest]
       taskRef:
         name: publish-kubeconfig
-      timeout: 10m0s
       params:
         - name: instance
           value: $(params.instance)
@@ -146,7 +145,7 @@ spec:
         - name: run-uid
           value: $(context.pipelineRun.uid)
         - name: timeout
-          value: 9m
+          value: $(params.step-deadline)
   finally:
     - name: gather
       taskRef:

@@ -50,6 +50,9 @@ spec:
       description: Labels of the nodes that the VMs run on, key=value,key=value; may be empty.
     - name: arch
       description: Architecture of the nodes.
+    - name: step-deadline
+      description: When steps give up and say what they waited for; a time or a duration. The controller fills it.
+      default: 54m
   results:
     - name: api-endpoint
       description: External URL of the guest API.
@@ -58,11 +61,10 @@ spec:
       description: Version the guest reports.
       value: $(tasks.publish-kubeconfig.results.ocp-version)
   tasks:
-    # A step's own deadline, its timeout, comes before its task's, so that it can say what it waited for.
+    # The controller sets each task's timeout from provisioning.timeout.
     - name: create-hosted-cluster
       taskRef:
         name: create-hosted-cluster
-      timeout: 20m0s
       params:
         - name: instance
           value: $(params.instance)
@@ -93,12 +95,11 @@ spec:
         - name: service-network
           value: 172.31.0.0/16
         - name: timeout
-          value: 19m
+          value: $(params.step-deadline)
     - name: create-node-pool
       runAfter: [create-hosted-cluster]
       taskRef:
         name: create-node-pool
-      timeout: 30m0s
       params:
         - name: instance
           value: $(params.instance)
@@ -125,12 +126,11 @@ spec:
         - name: arch
           value: $(params.arch)
         - name: timeout
-          value: 29m
+          value: $(params.step-deadline)
     - name: publish-kubeconfig
       runAfter: [create-node-pool]
       taskRef:
         name: publish-kubeconfig
-      timeout: 5m0s
       params:
         - name: instance
           value: $(params.instance)
@@ -147,4 +147,4 @@ spec:
         - name: run-uid
           value: $(context.pipelineRun.uid)
         - name: timeout
-          value: 4m
+          value: $(params.step-deadline)

@@ -20,6 +20,9 @@ spec:
       description: Secret to fill. It exists and the ClusterInstance owns it.
     - name: identity-secret
       description: Secret whose key host-job.json lists the hosts, the template and the software.
+    - name: step-deadline
+      description: When steps give up and say what they waited for; a time or a duration. The controller fills it.
+      default: 54m
   workspaces:
     - name: credentials
       description: SSH credentials, as files <Secret>/<key>.
@@ -32,10 +35,10 @@ spec:
       description: Version of Kubernetes.
       value: $(tasks.provision-host.results.ocp-version)
   tasks:
+    # The controller sets each task's timeout from provisioning.timeout.
     - name: provision-host
       taskRef:
         name: provision-host
-      timeout: 55m0s
       workspaces:
         - name: credentials
           workspace: credentials
@@ -55,4 +58,4 @@ spec:
         - name: run-uid
           value: $(context.pipelineRun.uid)
         - name: timeout
-          value: 54m
+          value: $(params.step-deadline)

@@ -22,7 +22,8 @@ func TestPipelinesGiveTasksExactlyTheirParams(t *testing.T) {
 				continue
 			}
 			checkParams(t, where, task.Params, spec.Params)
-			if task.Timeout == nil || task.Timeout.Duration <= 0 {
+			byController := slices.ContainsFunc(task.Params, func(p pipelinev1.Param) bool { return p.Value.StringVal == "$(params.step-deadline)" })
+			if !byController && (task.Timeout == nil || task.Timeout.Duration <= 0) {
 				t.Errorf("%s has no timeout: Tekton's hour is not ours", where)
 			}
 			for _, w := range task.Workspaces {

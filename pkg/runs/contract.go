@@ -136,6 +136,8 @@ type Input struct {
 	Attempt int32
 	// Timeout of this run; zero means the instance's provisioning timeout.
 	Timeout time.Duration
+	// Now is when the run starts; if it is zero, param step-deadline is not filled.
+	Now time.Time
 }
 
 // Timeout is the time that all attempts to provision an instance may take.
@@ -181,6 +183,9 @@ func Build(in Input) (*pipelinev1.PipelineRun, error) {
 // params fills what the Pipeline declares; Validate has seen that the rest has defaults.
 func params(in Input) pipelinev1.Params {
 	values := values(in.Instance)
+	if !in.Now.IsZero() {
+		values[paramStepDeadline] = newLimits(in).stepDeadline(in.Now)
+	}
 	if more := contracts[in.Instance.Spec.Type].values; more != nil {
 		maps.Copy(values, more(in.Instance))
 	}

@@ -31,6 +31,14 @@ func (l limits) fields() *pipelinev1.TimeoutFields {
 	}
 }
 
+const paramStepDeadline = "step-deadline"
+
+// stepDeadline is shortly before Tekton cancels the tasks, so that a step can
+// still say what it waited for.
+func (l limits) stepDeadline(start time.Time) string {
+	return start.Add(l.tasks - min(time.Minute, l.tasks/10)).UTC().Format(time.RFC3339)
+}
+
 // bound gives a task a timeout of at most limit. Without one Tekton takes an
 // hour, and 0 means none, whatever the run's own timeouts say.
 func bound(task *pipelinev1.PipelineTask, limit time.Duration) {

@@ -95,7 +95,7 @@ func (r *Reconciler) prepare(ctx context.Context, i *v1alpha1.ClusterInstance) e
 	if err != nil {
 		return waitForCatalog(err)
 	}
-	in := runs.Input{Instance: i, Pipeline: pipeline, Tasks: tasks, Timeout: runs.Timeout(i.Spec.Provisioning)}
+	in := runs.Input{Instance: i, Pipeline: pipeline, Tasks: tasks, Timeout: runs.Timeout(i.Spec.Provisioning), Now: r.clock.Now()}
 	if last := i.Status.Run; last != nil {
 		in.Attempt = last.Attempt
 		if last.StartedAt != nil {

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"strings"
+	"time"
 
 	"opdev.io/guestcluster/pkg/redact"
 )
@@ -57,7 +58,7 @@ func (c *clean) Write(p []byte) (int, error) {
 func (c Command) Execute(ctx context.Context, args []string, progress io.Writer) error {
 	said := &tail{next: progress}
 	flags, runner := c.build(&clean{said})
-	err := parse(flags, args)
+	err := parse(flags, resolveDeadline(args, time.Now()))
 	if err == nil {
 		err = interruption(ctx, runner.Run(ctx))
 	}
