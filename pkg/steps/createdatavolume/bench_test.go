@@ -49,7 +49,7 @@ type bench struct {
 	out    *bytes.Buffer
 	now    time.Time
 	script []frame
-	// deny answers the creation with 403 and this message.
+	// deny answers the creation with this message.
 	deny string
 	// kill ends the pod at the request of that number, which is still served.
 	kill int
@@ -106,7 +106,11 @@ func (b *bench) before(w http.ResponseWriter, r *http.Request) bool {
 		b.dies()
 	}
 	if r.Method == http.MethodPost && b.deny != "" {
-		fakeapi.Refuse(w, http.StatusForbidden, b.deny)
+		code := http.StatusForbidden
+		if strings.Contains(b.deny, "clone source") {
+			code = http.StatusUnprocessableEntity // CDI pkg/apiserver/webhooks, toRejectedAdmissionResponse
+		}
+		fakeapi.Refuse(w, code, b.deny)
 		return true
 	}
 	if r.Method == http.MethodGet && r.URL.Path == volumePath && b.exists() && len(b.script) > 0 {

@@ -154,7 +154,7 @@ func (c *Creator) create(ctx context.Context, golden *corev1.PersistentVolumeCla
 		fmt.Fprintf(c.Progress, "made DataVolume %s/%s of %s\n", c.Owner.Namespace, c.Name, c.Size)
 		return step.ErrAgain
 	}
-	if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "clone source namespace") {
+	if strings.Contains(err.Error(), "clone source namespace") { // CDI's webhook answers 422, not 403
 		return step.UserError("create DataVolume: %w; the ServiceAccount of the run needs create on datavolumes/source (cdi.kubevirt.io) for %s in namespace %s: "+
 			"a run of the controller has it by RoleBinding %s-clone there", err, c.SourceVolume, c.SourceNamespace, c.Name)
 	}

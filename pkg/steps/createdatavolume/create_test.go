@@ -81,7 +81,7 @@ func TestWhatEndsTheWait(t *testing.T) {
 			[]frame{{volume: "status: {phase: Pending}", warning: "ErrResourceExists: not managed by DataVolume"}, {wait: 2 * time.Minute}},
 			step.ExitUser, "delete it"},
 		"a volume that the storage lost": {
-			[]frame{{volume: "status: {phase: Pending, conditions: [{type: Bound, status: 'False', reason: ErrClaimLost, message: 'Claim Lost'}]}"}, {wait: 2 * time.Minute}},
+			[]frame{{volume: "status: {phase: Pending, conditions: [{type: Bound, status: 'False', reason: ClaimLost, message: 'Claim Lost'}]}"}, {wait: 2 * time.Minute}, phase("Succeeded")},
 			step.ExitInfra, "Claim Lost"},
 		"somebody who deletes the DataVolume": {
 			[]frame{phase("CloneInProgress"), {do: func(b *bench) { b.api.Remove(volumePath) }}},
@@ -106,6 +106,7 @@ func TestTheDeadlineSaysWhatWasSeenLast(t *testing.T) {
 		"a source in use":   {[]frame{{volume: "status: {phase: CloneScheduled}", warning: "CloneSourceInUse: pod x uses it"}}, "disk: CloneScheduled; the disk is not filled: CloneSourceInUse: pod x uses it; a pod still mounts the golden volume"},
 		"a quota":           {[]frame{{volume: "status: {phase: Pending}", warning: "ErrExceededQuota: exceeded quota: q"}}, "ErrExceededQuota: exceeded quota: q; raise the ResourceQuota"},
 		"a stuck clone":     {[]frame{{volume: "status: {phase: CSICloneInProgress}", warning: "ProvisioningFailed: storage is full"}}, "disk: CSICloneInProgress; warning on PersistentVolumeClaim: ProvisioningFailed: storage is full"},
+		"no node":           {[]frame{{volume: "status: {phase: ImportScheduled, conditions: [{type: Running, status: 'False', reason: Unschedulable, message: 'Importer pod cannot be scheduled'}]}"}}, "Importer pod cannot be scheduled"},
 		"no CDI":            {nil, "not looked at by CDI yet"},
 		"a slow clone":      {[]frame{{volume: "status: {phase: CloneInProgress, progress: 49.99%}"}}, "disk: CloneInProgress 40%"},
 		"an import's error": {[]frame{{volume: "status: {phase: ImportInProgress, conditions: [{type: Running, status: 'False', reason: Error, message: 'no route'}]}"}}, "is tried again: no route"},

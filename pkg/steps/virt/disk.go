@@ -3,7 +3,6 @@ package virt
 import (
 	"context"
 	"strconv"
-	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -43,6 +42,8 @@ type Disks struct {
 	Owner kube.Owner
 	// Warnings explain why a disk is not filled.
 	Warnings *Warnings
+
+	transfer transfer
 }
 
 // Look says where the disk of that name stands, and refuses one of another owner.
@@ -59,6 +60,7 @@ func (d *Disks) Look(ctx context.Context, name string) (Disk, error) {
 		return Disk{Volume: volume, Leaving: true, Said: "DataVolume is being deleted"}, nil
 	}
 	disk := judge(volume)
+	d.followTransfer(ctx, &disk)
 	if warning := d.Warnings.Newest(ctx, name, volume.CreationTimestamp.Time); warning != nil && waiting(volume) && disk.Trouble.Kind == "" {
 		disk.Trouble = explain(warning.Reason, warning.Message)
 	}
@@ -120,7 +122,7 @@ func said(volume *cdiv1.DataVolume) string {
 	if phase == "" {
 		phase = "not looked at by CDI yet"
 	}
-	percent, err := strconv.ParseFloat(strings.TrimSuffix(string(volume.Status.Progress), "%"), 64)
+	percent, err := percentDone(volume)
 	if err != nil || volume.Status.Phase == cdiv1.Succeeded {
 		return phase
 	}

@@ -29,6 +29,8 @@ var known = map[string]Trouble{
 	"ErrResourceExists":     {Code: step.ExitUser, Grace: flap, Text: "a PersistentVolumeClaim of that name is in the way: delete it"},
 	"CloneWithoutSource":    {Code: step.ExitInfra, Grace: flap, Text: "the golden volume is gone: delete its CRCBundle to have it prepared anew"},
 	"ErrClaimLost":          {Code: step.ExitInfra, Grace: flap, Text: "the storage lost the volume"},
+	"ClaimLost":             {Code: step.ExitInfra, Grace: flap, Text: "the storage lost the volume"},
+	"Unschedulable":         {Code: step.ExitInfra, Grace: Forever, Text: "check the nodes' capacity and CDI's workload placement"},
 	"ErrExceededQuota":      {Code: step.ExitInfra, Grace: Forever, Text: "raise the ResourceQuota of the namespace, or lower maxSize of the pool"},
 	"CloneSourceInUse":      {Code: step.ExitInfra, Grace: Forever, Text: "a pod still mounts the golden volume: delete it"},
 }

@@ -34,7 +34,7 @@ func (a Admission) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case err != nil:
 		response.Result = &metav1.Status{Message: err.Error(), Code: http.StatusBadRequest}
 	case refusal != "":
-		response.Result = &metav1.Status{Message: refusal, Code: http.StatusUnprocessableEntity, Reason: metav1.StatusReasonInvalid}
+		response.Result = &metav1.Status{Message: refusal, Code: http.StatusUnprocessableEntity} // upstream: toRejectedAdmissionResponse
 	default:
 		response.Allowed = true
 	}
@@ -77,6 +77,7 @@ func read(raw []byte) (*DataVolume, error) {
 	return volume, nil
 }
 
+// Upstream: pkg/apiserver/webhooks/datavolume-validate.go, Admit.
 func judgeUpdate(request *admissionv1.AdmissionRequest) (string, error) {
 	var older, newer struct {
 		Spec map[string]any `json:"spec"`
@@ -93,6 +94,7 @@ func judgeUpdate(request *admissionv1.AdmissionRequest) (string, error) {
 	return "", nil
 }
 
+// Upstream: pkg/apiserver/webhooks/datavolume-validate.go, validateDataVolumeSpec.
 func judgeSpec(spec Spec) string {
 	switch {
 	case spec.PVC == nil && spec.Storage == nil:
@@ -112,6 +114,7 @@ func judgeSpec(spec Spec) string {
 	return judgeSource(*spec.Source)
 }
 
+// Upstream: pkg/apiserver/webhooks, validateSourceURL.
 func judgeSource(source Source) string {
 	switch {
 	case source.HTTP != nil:
@@ -128,6 +131,7 @@ func judgeSource(source Source) string {
 	return ""
 }
 
+// Upstream: pkg/apiserver/webhooks/datavolume-validate.go, Admit.
 func (a Admission) judgeClaim(ctx context.Context, volume *DataVolume) (string, error) {
 	claim, err := a.Client.CoreV1().PersistentVolumeClaims(volume.Namespace).Get(ctx, volume.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
@@ -144,6 +148,7 @@ func (a Admission) judgeClaim(ctx context.Context, volume *DataVolume) (string, 
 
 // judgeUser asks whether the user may clone the source, or could read it
 // through a pod anyway.
+// Upstream: authorize_utils.go of the API module, sendSubjectAccessReviewsPvc.
 func (a Admission) judgeUser(ctx context.Context, user authenticationv1.UserInfo, source PVCSource) (string, error) {
 	if _, err := a.Client.CoreV1().Namespaces().Get(ctx, source.Namespace, metav1.GetOptions{}); err != nil {
 		return "", err

@@ -16,12 +16,14 @@ const (
 )
 
 // required is the size of a claim that has room for an image of this size.
+// Upstream: pkg/util/util.go, GetRequiredSpace.
 func required(image int64) int64 {
 	aligned := (image + alignment - 1) / alignment * alignment
 	return int64(math.Ceil(float64(aligned) * (1 + overhead)))
 }
 
 // usable is the size of the largest image in a claim of this size.
+// Upstream: pkg/util/util.go, GetUsableSpace.
 func usable(claim int64) int64 {
 	return int64(math.Ceil(float64(claim)/(1+overhead))) / alignment * alignment
 }
@@ -34,6 +36,7 @@ func requested(spec *corev1.PersistentVolumeClaimSpec) int64 {
 // buildClaim makes the claim of a DataVolume. Without a size a clone gets its
 // source's. A populator's claim refers to a source that no provisioner knows,
 // so that it stays unbound until it is filled.
+// Upstream: pkg/controller/datavolume/util.go, renderPvcSpecVolumeSize.
 func buildClaim(v *DataVolume, source *corev1.PersistentVolumeClaim, populator bool) *corev1.PersistentVolumeClaim {
 	spec := v.target().DeepCopy()
 	if len(spec.AccessModes) == 0 {

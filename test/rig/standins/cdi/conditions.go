@@ -18,6 +18,7 @@ func (d *decision) conditions(f facts, now metav1.Time) {
 	}
 }
 
+// Upstream: pkg/controller/datavolume/conditions.go, updateBoundCondition.
 func (d *decision) bound(f facts) objects.Condition {
 	c := objects.Condition{Type: Bound, Status: metav1.ConditionFalse}
 	switch {
@@ -27,6 +28,8 @@ func (d *decision) bound(f facts) objects.Condition {
 		c.Reason, c.Message = "NotFound", "No PVC found"
 	case f.claim.Status.Phase == corev1.ClaimBound:
 		c.Status, c.Reason, c.Message = metav1.ConditionTrue, "Bound", fmt.Sprintf("PVC %s Bound", f.claim.Name)
+	case f.claim.Status.Phase == corev1.ClaimLost:
+		c.Reason, c.Message = "ClaimLost", "Claim Lost"
 	default:
 		c.Reason, c.Message = "Pending", fmt.Sprintf("PVC %s Pending", f.claim.Name)
 	}
@@ -50,6 +53,7 @@ func (d *decision) ready(f facts, running objects.Condition) objects.Condition {
 
 // running speaks of the importer pod, which an error ends and which starts
 // again: CDI has no other word for a failed attempt.
+// Upstream: pkg/controller/datavolume/conditions.go, updateRunningCondition.
 func (d *decision) running(f facts) objects.Condition {
 	c := objects.Condition{Type: Running, Status: metav1.ConditionFalse}
 	switch {

@@ -172,6 +172,7 @@ func (c *Controller) claim(namespace, name string) (*corev1.PersistentVolumeClai
 }
 
 // users are pods that may write to the source. One that ended does not.
+// Upstream: pkg/controller/common/util.go, GetPodsUsingPVCs.
 func (c *Controller) users(source *PVCSource) ([]string, error) {
 	pods, err := c.pods.Pods(source.Namespace).List(labels.Everything())
 	if err != nil {
@@ -183,7 +184,7 @@ func (c *Controller) users(source *PVCSource) ([]string, error) {
 			continue
 		}
 		for _, v := range pod.Spec.Volumes {
-			if v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == source.Name {
+			if v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == source.Name && !v.PersistentVolumeClaim.ReadOnly {
 				users = append(users, pod.Namespace+"/"+pod.Name)
 			}
 		}
@@ -191,12 +192,13 @@ func (c *Controller) users(source *PVCSource) ([]string, error) {
 	return users, nil
 }
 
+// Upstream: pkg/controller/common/util.go, ImmediateBindingRequested.
 func (c *Controller) waits(volume *DataVolume, claim *corev1.PersistentVolumeClaim) bool {
 	if claim.Status.Phase == corev1.ClaimBound || claim.Annotations[volumes.AnnotationSelected] != "" {
 		return false
 	}
 	class := c.class(claim)
-	return class != nil && volume.Annotations[annotationImmediate] == "" &&
+	return class != nil && !metav1.HasAnnotation(volume.ObjectMeta, annotationImmediate) &&
 		class.VolumeBindingMode != nil && *class.VolumeBindingMode == storagev1.VolumeBindingWaitForFirstConsumer
 }
 

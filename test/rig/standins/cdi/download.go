@@ -68,6 +68,7 @@ func (d download) run(ctx context.Context, dir string, report func(done, total i
 	return convert(ctx, scratch, file, d.limit)
 }
 
+// Upstream: pkg/importer, createHTTPReader.
 func (d download) get(ctx context.Context) (*http.Response, error) {
 	roots, err := x509.SystemCertPool()
 	if err != nil {
@@ -154,6 +155,7 @@ func writeSparse(from io.Reader, file string, limit int64) error {
 	}
 }
 
+// Upstream: pkg/image, checkIfURLIsValid.
 func convert(ctx context.Context, from, to string, limit int64) error {
 	text, err := exec.CommandContext(ctx, "qemu-img", "info", "-f", "qcow2", "--output=json", from).Output()
 	if err != nil {

@@ -13,6 +13,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -27,6 +28,7 @@ import (
 const primePrefix = "prime-"
 
 // prepare writes once what CDI notes on a DataVolume before it acts.
+// Upstream: pkg/controller/datavolume, shouldUseCDIPopulator and syncClone.
 func (c *Controller) prepare(ctx context.Context, object runtime.Object, f facts) (bool, error) {
 	if f.volume.Annotations[annotationPopulator] != "" {
 		return false, nil
@@ -69,8 +71,15 @@ func (c *Controller) act(ctx context.Context, f facts, d decision) error {
 	}
 	switch d.do {
 	case createClaim:
-		_, err := c.client.CoreV1().PersistentVolumeClaims(f.volume.Namespace).
-			Create(ctx, buildClaim(f.volume, f.source, f.populator), metav1.CreateOptions{})
+		claim := buildClaim(f.volume, f.source, f.populator)
+		if f.volume.clones() {
+			claim.Annotations[annotationFallback] = fallbackReason(f.populator)
+		}
+		if f.volume.Spec.Storage != nil {
+			classes, _ := c.classes.List(labels.Everything()) // listing a cache does not fail
+			preferVirtClass(claim, classes)
+		}
+		_, err := c.client.CoreV1().PersistentVolumeClaims(f.volume.Namespace).Create(ctx, claim, metav1.CreateOptions{})
 		return loop.Outdated(err)
 	case startTransfer:
 		return c.start(ctx, f)
@@ -102,7 +111,7 @@ func (c *Controller) tell(f facts, e event, again bool) {
 // bindImmediately stands for the importer pod, which is a consumer itself.
 func (c *Controller) bindImmediately(ctx context.Context, f facts) error {
 	if f.claim == nil || f.populator || f.waits || f.claim.Status.Phase != corev1.ClaimPending ||
-		f.volume.Annotations[annotationImmediate] == "" || f.claim.Annotations[volumes.AnnotationSelected] != "" {
+		!metav1.HasAnnotation(f.volume.ObjectMeta, annotationImmediate) || f.claim.Annotations[volumes.AnnotationSelected] != "" {
 		return nil
 	}
 	return c.annotate(ctx, f.claim, volumes.AnnotationSelected, c.place.Node)
@@ -127,6 +136,9 @@ func (c *Controller) start(ctx context.Context, f facts) error {
 	work, err := c.work(ctx, f, dir)
 	if err != nil {
 		return err
+	}
+	if extra, err := time.ParseDuration(f.faults[faults.Slow]); err == nil {
+		work = slowly(work, extra)
 	}
 	size := usable(requested(&f.claim.Spec))
 	c.transfers.start(ctx, f.volume.UID, f.volume.Status.RestartCount, func(ctx context.Context, report func(done, total int64)) error {

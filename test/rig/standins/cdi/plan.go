@@ -75,6 +75,7 @@ func decide(f facts, now metav1.Time) decision {
 	return d
 }
 
+// Upstream: pkg/controller/datavolume/pvc-clone-controller.go, validateCloneAndSourcePVC.
 func (d *decision) beforeClaim(f facts) {
 	switch {
 	case f.volume.clones() && f.source == nil:
@@ -86,6 +87,7 @@ func (d *decision) beforeClaim(f facts) {
 	}
 }
 
+// Upstream: pkg/controller/datavolume, updateStatusPVCPending and updateStatusPhaseForPopulator.
 func (d *decision) withClaim(f facts) {
 	bound := f.claim.Status.Phase == corev1.ClaimBound
 	filled := f.claim.Annotations[annotationPodPhase] == string(corev1.PodSucceeded)
@@ -111,6 +113,7 @@ func (d *decision) withClaim(f facts) {
 	}
 }
 
+// Upstream: pkg/controller/clone/planner.go, validateSourcePVC.
 func (d *decision) transfer(f facts) {
 	idle := f.transfer.state == idle
 	switch {
@@ -188,8 +191,9 @@ func message(f facts, state string) string {
 }
 
 // simplify is what CDI makes of the many words for too little space.
+// Upstream: pkg/controller/util.go, simplifyKnownMessage.
 func simplify(message string) string {
-	for _, words := range []string{"is larger than the reported available", "no space left on device", "disk quota exceeded"} {
+	for _, words := range []string{"is larger than the reported available", "no space left on device", "disk quota exceeded", "file largest block is bigger than maxblock"} {
 		if strings.Contains(message, words) {
 			return "DataVolume too small to contain image"
 		}

@@ -8,6 +8,8 @@ const prefix = "rig.guestcluster.opdev.io/"
 const (
 	// Stall stops before any byte moves.
 	Stall = prefix + "stall"
+	// Slow lengthens a transfer by the duration that is its value.
+	Slow = prefix + "slow"
 	// Fail ends every attempt with the message that is its value.
 	Fail = prefix + "fail"
 	// FailFinally makes the phase Failed with the message that is its value.

@@ -13,3 +13,12 @@ metadata:
   name: rig-local-immediate
 provisioner: rig.guestcluster.opdev.io/local
 volumeBindingMode: Immediate
+---
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: rig-virt
+  annotations:
+    storageclass.kubevirt.io/is-default-virt-class: "true"
+provisioner: rig.guestcluster.opdev.io/local
+volumeBindingMode: WaitForFirstConsumer

@@ -1,0 +1,58 @@
+package virt
+
+import (
+	"context"
+	"fmt"
+	"strconv"
+	"strings"
+	"time"
+
+	cdiv1 "kubevirt.io/containerized-data-importer-api/pkg/apis/core/v1beta1"
+
+	"opdev.io/guestcluster/pkg/steps/step"
+)
+
+const (
+	// fallbackAnnotation is on the claim (CDI pkg/controller/populators/clone-populator.go).
+	fallbackAnnotation = "cdi.kubevirt.io/cloneFallbackReason"
+	stallLimit         = 10 * time.Minute
+)
+
+// transfer is the last seen state of a copy or an import.
+type transfer struct {
+	progress cdiv1.DataVolumeProgress
+	since    time.Time
+	// fallback is why CDI copies instead of letting the storage clone.
+	fallback  string
+	claimRead bool
+}
+
+// followTransfer adds why a disk is copied, and reports progress that has stalled.
+func (d *Disks) followTransfer(ctx context.Context, disk *Disk) {
+	t, status, now := &d.transfer, disk.Volume.Status, d.Warnings.Now()
+	if status.Phase != cdiv1.CloneInProgress && status.Phase != cdiv1.ImportInProgress {
+		*t = transfer{}
+		return
+	}
+	if status.Phase == cdiv1.CloneInProgress && !t.claimRead {
+		if claim, err := d.Claims.Get(ctx, disk.Volume.Name); err == nil { // best effort: it only explains
+			t.claimRead, t.fallback = true, claim.Annotations[fallbackAnnotation]
+		}
+	}
+	if t.fallback != "" {
+		disk.Said += ", as a full copy because the storage cannot clone it: " + Brief(t.fallback)
+	}
+	if status.Progress != t.progress {
+		t.progress, t.since = status.Progress, now
+	}
+	// CDI counts the bytes read: not the scan before, nor the conversion and sync after.
+	percent, err := percentDone(disk.Volume)
+	if err == nil && percent > 0 && percent < 99 && disk.Trouble.Kind == "" && now.Sub(t.since) >= stallLimit {
+		disk.Trouble = Trouble{Kind: "stalled", Code: step.ExitInfra, Text: fmt.Sprintf(
+			"DataVolume %s has stayed at %s for %s (%s); check the storage and CDI's pods", disk.Volume.Name, t.progress, stallLimit, disk.Said)}
+	}
+}
+
+func percentDone(volume *cdiv1.DataVolume) (float64, error) {
+	return strconv.ParseFloat(strings.TrimSuffix(string(volume.Status.Progress), "%"), 64)
+}

@@ -1,0 +1,57 @@
+package cdi
+
+import (
+	"context"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
+)
+
+const (
+	annotationVirtClass = "storageclass.kubevirt.io/is-default-virt-class"
+	annotationFallback  = "cdi.kubevirt.io/cloneFallbackReason"
+)
+
+// preferVirtClass gives a claim without a class the newest default for virtualization.
+// Upstream: pkg/controller/common/util.go, getFallbackStorageClass.
+func preferVirtClass(claim *corev1.PersistentVolumeClaim, classes []*storagev1.StorageClass) {
+	var best *storagev1.StorageClass
+	for _, c := range classes {
+		if c.Annotations[annotationVirtClass] != "true" {
+			continue
+		}
+		if best == nil || best.CreationTimestamp.Before(&c.CreationTimestamp) || (best.CreationTimestamp.Equal(&c.CreationTimestamp) && c.Name < best.Name) {
+			best = c
+		}
+	}
+	if best != nil && claim.Spec.StorageClassName == nil {
+		claim.Spec.StorageClassName = new(best.Name)
+	}
+}
+
+// fallbackReason says why a clone is a copy, as all are on storage without snapshots.
+// Upstream: pkg/controller/clone/planner.go, computeStrategyForSourcePVC, and
+// pkg/controller/datavolume/clone-controller-base.go, fallbackToHostAssisted.
+func fallbackReason(populator bool) string {
+	if populator {
+		return "No compatible volumesnapshotclass found"
+	}
+	return "In tree storage class does not support snapshot/clone"
+}
+
+// slowly lengthens an attempt by a duration, during which progress grows steadily.
+func slowly(work attempt, extra time.Duration) attempt {
+	return func(ctx context.Context, report func(done, total int64)) error {
+		const steps = 100
+		for i := range int64(steps) {
+			report(i, steps)
+			select {
+			case <-ctx.Done():
+				return ctx.Err()
+			case <-time.After(extra / steps):
+			}
+		}
+		return work(ctx, func(int64, int64) {})
+	}
+}
