@@ -114,7 +114,7 @@ func clusterFromADiskImage(t *testing.T) {
 func serversThatFail(t *testing.T) {
 	t.Parallel()
 	canary := "canary" + rand.String(10) // Events of the last run are still there
-	signed := "https://mirror.rig.test/pub/openshift-v4/clients/crc/bundles/openshift/%[1]s/crc_libvirt_%[1]s_amd64.crcbundle?X-Signature=" + canary
+	signed := "https://mirror.rig.test/pub/cgw/crc/bundles/openshift/%[1]s/crc_libvirt_%[1]s_amd64.crcbundle?X-Signature=" + canary
 	tests := map[string]struct {
 		version, url, task string
 		code               int32

@@ -392,6 +392,7 @@ func TestOddBundles(t *testing.T) {
 		says          []string
 	}{
 		"a checksum that does not match":    {version: "4.98.10", task: "fetch-bundle", says: []string{"checksum of https://mirror.openshift.com/", ", not "}},
+		"a public list without a signature": {version: "4.97.14", task: "fetch-bundle", says: []string{"sha256sum.txt.sig"}},
 		"a truncated archive":               {version: "4.98.11", task: "fetch-bundle"},
 		"another architecture inside":       {version: "4.98.33", task: "create-golden-volume", says: []string{"arm64", "amd64"}},
 		"a disk of 43 GiB, as from 4.22 on": {version: "4.98.1"},

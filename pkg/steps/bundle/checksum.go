@@ -5,11 +5,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"strings"
+	"net/http"
 
 	"github.com/ProtonMail/go-crypto/openpgp/clearsign"
 	"github.com/google/go-containerregistry/pkg/name"
 
+	"opdev.io/guestcluster/internal/savedtext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -35,28 +36,46 @@ func (m *Mirror) Checksum(ctx context.Context) (Checksum, error) {
 	if m.Source.image() {
 		return m.digest()
 	}
-	url := signatureOf(m.Source.listURL())
-	list, err := m.small(ctx, url)
-	message, _ := clearsign.Decode([]byte(list))
-	if message == nil && (err == nil || step.ExitCode(err) == step.ExitUser) { // there is none, and no passing fault hides it
-		url = m.Source.listURL()
-		list, err = m.small(ctx, url)
-		message, _ = clearsign.Decode([]byte(list))
-	}
+	list, err := m.chooseList(ctx)
 	if err != nil {
 		return Checksum{}, err
 	}
 	origin := guestcluster.OriginUnsigned
-	if message != nil {
-		if list, origin, err = m.verify(message); err != nil {
-			return Checksum{}, unverified(url, err)
+	switch {
+	case list.signed != nil:
+		if list.text, origin, err = m.verify(list.signed); err != nil {
+			return Checksum{}, unverified(list.url, err)
 		}
-		fmt.Fprintf(m.Progress, "%s is signed with key %s\n", url, origin)
-	} else {
-		fmt.Fprintf(m.Progress, "%s is not signed: only sha256 protects from a mirror that you do not trust\n", url)
+		fmt.Fprintf(m.Progress, "%s is signed with key %s\n", list.url, origin)
+	case list.foreignHost != "":
+		return Checksum{}, step.UserError("%s is not signed, so its redirect to host %s is not allowed: give the bundle's sha256, or a sha256URL on that host", list.url, list.foreignHost)
+	default:
+		fmt.Fprintf(m.Progress, "%s is not signed: only sha256 protects from a mirror that you do not trust\n", list.url)
 	}
-	sum, err := find(list, url, m.Source.fileName())
+	sum, err := find(list.text, list.url, m.Source.fileName())
 	return Checksum{sum, origin}, err
+}
+
+// checksumList is a downloaded list whose signature, if any, is not verified yet.
+type checksumList struct {
+	url, text string
+	signed    *clearsign.Block
+	// foreignHost took part in sending it, although the Source does not name it.
+	foreignHost string
+}
+
+// chooseList reads the signed list, or the plain one if a user's server has none.
+func (m *Mirror) chooseList(ctx context.Context) (checksumList, error) {
+	list, err := m.readList(ctx, signatureOf(m.Source.listURL()))
+	switch {
+	case list.signed != nil, err != nil && step.ExitCode(err) != step.ExitUser:
+		return list, err
+	case !m.Source.needsSignature():
+		return m.readList(ctx, m.Source.listURL())
+	case err == nil:
+		err = fmt.Errorf("%s is not a signed message", list.url)
+	}
+	return list, step.UserError("the public mirror's signed list of checksums cannot be read (%w): give the bundle's sha256", err)
 }
 
 // digest leaves the checksum to that of the image, which binds the bundle: its
@@ -73,8 +92,9 @@ func (m *Mirror) digest() (Checksum, error) {
 	return Checksum{Origin: guestcluster.OriginUnsigned}, nil
 }
 
-// small reads a small file, trying again a bounded number of times.
-func (m *Mirror) small(ctx context.Context, url string) (string, error) {
+// readList reads a list, trying again a bounded number of times.
+func (m *Mirror) readList(ctx context.Context, url string) (checksumList, error) {
+	list := checksumList{url: url}
 	var content []byte
 	tries := 0
 	err := step.Retry(ctx, m.Pause, m.Progress, func(ctx context.Context) error {
@@ -82,6 +102,7 @@ func (m *Mirror) small(ctx context.Context, url string) (string, error) {
 		defer cancel()
 		response, err := m.get(ctx, url, 0, "")
 		if err == nil {
+			list.foreignHost = m.foreignHost(response)
 			body := watch(response.Body, cancel, m.Now)
 			defer body.close()
 			content, err = io.ReadAll(io.LimitReader(body, maxList+1))
@@ -91,7 +112,20 @@ func (m *Mirror) small(ctx context.Context, url string) (string, error) {
 	if err == nil && len(content) > maxList {
 		err = step.UserError("%s: larger than %d bytes: not a list of checksums", url, maxList)
 	}
-	return string(content), err
+	content = savedtext.Normalize(content)
+	list.text = string(content)
+	list.signed, _ = clearsign.Decode(content)
+	return list, err
+}
+
+// foreignHost returns a host among a response's redirects that the Source does not allow.
+func (m *Mirror) foreignHost(response *http.Response) string {
+	for ; response != nil; response = response.Request.Response {
+		if host := response.Request.URL.Hostname(); !m.Source.allows(host) {
+			return host
+		}
+	}
+	return ""
 }
 
 // bounded makes the last try's error final.
@@ -103,26 +137,6 @@ func bounded(tries *int, err error) error {
 		return step.InfraError("gave up after %d tries: %w", maxTries, err)
 	}
 	return err
-}
-
-// find looks for the line whose last field is exactly the file's name: other
-// bundles' names hold or begin with it.
-func find(list, url, file string) (string, error) {
-	sum := ""
-	for _, line := range strings.Split(list, "\n") {
-		fields := strings.Fields(line)
-		if len(fields) != 2 || strings.TrimPrefix(fields[1], "*") != file {
-			continue
-		}
-		if !sumPattern.MatchString(fields[0]) || (sum != "" && sum != fields[0]) {
-			return "", step.UserError("%s: the checksum of %s is malformed or ambiguous", url, file)
-		}
-		sum = fields[0]
-	}
-	if sum == "" {
-		return "", step.UserError("%s: no line for %s: give its sha256", url, file)
-	}
-	return sum, nil
 }
 
 // Mismatch says that a bundle is not the one that its publisher made.

@@ -42,9 +42,10 @@ func FuzzParseInfo(f *testing.F) {
 func FuzzChecksums(f *testing.F) {
 	sum := bundletest.SHA256(nil)
 	f.Add(sum + "  a.crcbundle\n" + sum + " *b.crcbundle\n")
+	f.Add("SHA256 (./a.crcbundle) = " + sum + "\r\n")
 	f.Fuzz(func(t *testing.T, list string) {
 		got, err := find(list, "https://mirror/list", "a.crcbundle")
-		if err == nil && (!sumPattern.MatchString(got) || !bytes.Contains([]byte(list), []byte(got))) {
+		if err == nil && (!sumPattern.MatchString(got) || !bytes.Contains(bytes.ToLower([]byte(list)), []byte(got))) {
 			t.Errorf("found %q", got)
 		}
 	})

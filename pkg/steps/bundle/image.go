@@ -61,7 +61,6 @@ func (m *Mirror) openImage(ctx context.Context) (Stream, error) {
 		return nil, step.UserError("bundle-url: %w", err)
 	}
 	registry := *m
-	registry.anywhere = true
 	var layer v1.Descriptor
 	tries := 0
 	err = step.Retry(ctx, m.Pause, m.Progress, func(ctx context.Context) error {

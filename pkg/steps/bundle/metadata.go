@@ -124,7 +124,7 @@ func checkCluster(doc *document, source *Source) error {
 		return refuse("clusterInfo.openshiftVersion", c.OpenShiftVersion, source.Version+" as asked for")
 	case c.ClusterName+"."+c.BaseDomain != "crc.testing":
 		return refuse("clusterInfo.clusterName and baseDomain", c.ClusterName+"."+c.BaseDomain, "crc.testing")
-	case c.AppsDomain != "apps-crc.testing" && c.AppsDomain != "apps.crc.testing":
+	case c.AppsDomain != "apps-crc.testing": // crc-org/snc snc-library.sh, create_json_description
 		return refuse("clusterInfo.appsDomain", c.AppsDomain, "apps-crc.testing")
 	}
 	return nil

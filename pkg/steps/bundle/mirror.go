@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"bytes"
 	"context"
 	"crypto/tls"
 	"crypto/x509"
@@ -11,11 +12,13 @@ import (
 	"net/http"
 	"os"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"opdev.io/guestcluster/internal/savedtext"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -37,7 +40,7 @@ func patient(api wait.Backoff) wait.Backoff {
 	return api
 }
 
-// Mirror downloads from the hosts that a Source allows.
+// Mirror downloads what a Source names.
 type Mirror struct {
 	// Source says what is wanted.
 	Source Source
@@ -50,11 +53,9 @@ type Mirror struct {
 	// Now is the clock.
 	Now func() time.Time
 
-	client *http.Client
-	// anywhere: what comes is bound to a digest, so any host may send it.
-	anywhere bool
-	signers  openpgp.EntityList
-	max      int64
+	client  *http.Client
+	signers openpgp.EntityList
+	max     int64
 }
 
 // NewMirror makes a client that trusts the system's CAs and the Source's own.
@@ -101,21 +102,23 @@ func trust(file string) (*x509.CertPool, error) {
 	}
 	raw, err := os.ReadFile(file)
 	switch {
-	case errors.Is(err, os.ErrNotExist) || (err == nil && len(raw) == 0):
+	case errors.Is(err, os.ErrNotExist) || (err == nil && len(bytes.TrimSpace(raw)) == 0):
 		return pool, nil
 	case err != nil:
 		return nil, step.InfraError("read trusted CAs: %w", err)
-	case !pool.AppendCertsFromPEM(raw):
+	case !pool.AppendCertsFromPEM(savedtext.Normalize(raw)):
 		return nil, step.UserError("ConfigMap trusted-ca: ca-bundle.crt holds no PEM certificate")
 	}
 	return pool, nil
 }
 
-// follow lets a server send the step only to allowed hosts, by https.
+// follow allows a redirect to any host by https: a checksum or a signature binds
+// what is downloaded. Checksum restricts the hosts of an unsigned list.
 func (m *Mirror) follow(request *http.Request, before []*http.Request) error {
 	if len(before) > maxRedirects {
 		return step.UserError("%s: more than %d redirects", before[0].URL, maxRedirects)
 	}
+	request.Header.Del("Referer") // its query may hold a token
 	return m.check(request)
 }
 
@@ -124,15 +127,31 @@ func (m *Mirror) check(request *http.Request) error {
 	if u.Scheme != "https" {
 		return step.UserError("%s://%s: only https is allowed", u.Scheme, u.Host)
 	}
-	if !m.anywhere && !m.Source.allows(u.Hostname()) {
-		return step.UserError("host %s is not allowed; if you trust it, give the bundle's URL on that host", u.Hostname())
-	}
 	return nil
 }
 
-// get sends one request; offset asks for the rest of a file of which etag tells
-// the version. Final errors are for people, others are worth another try.
+// get is send, but asks the public mirror's former path for a file that the current one lacks.
 func (m *Mirror) get(ctx context.Context, url string, offset int64, etag string) (*http.Response, error) {
+	response, err := m.send(ctx, url, offset, etag)
+	file, public := strings.CutPrefix(url, mirror)
+	if !public || !errors.Is(err, errMissing) {
+		return response, err
+	}
+	response, formerErr := m.send(ctx, formerMirror+file, offset, etag)
+	switch {
+	case formerErr == nil:
+		return response, nil
+	case step.Final(formerErr):
+		return nil, err
+	}
+	return nil, fmt.Errorf("%s was not found, and its former place failed: %w", url, formerErr)
+}
+
+var errMissing = errors.New("the mirror has no such bundle")
+
+// send sends one request; offset asks for the rest of a file of which etag tells
+// the version. Final errors are for people, others are worth another try.
+func (m *Mirror) send(ctx context.Context, url string, offset int64, etag string) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return nil, step.UserError("%s: %w", url, err)
@@ -199,7 +218,7 @@ func (m *Mirror) judge(url string, response *http.Response) error {
 	case code == http.StatusOK, code == http.StatusPartialContent:
 		return nil
 	case code == http.StatusNotFound, code == http.StatusGone:
-		return step.UserError("%s: %s: the mirror has no such bundle; which versions exist is seen at %s", url, response.Status, m.Source.versionsURL())
+		return step.UserError("%s: %s: %w; which versions exist is seen at %s", url, response.Status, errMissing, m.Source.versionsURL())
 	case code >= 500, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout:
 		return fmt.Errorf("%s: %s", url, response.Status)
 	case code == http.StatusRequestedRangeNotSatisfiable:

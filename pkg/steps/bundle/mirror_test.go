@@ -27,7 +27,7 @@ type bench struct {
 
 func newBench(t *testing.T) *bench {
 	b := &bench{T: t, mirror: bundletest.Start(t)}
-	b.source = Source{Version: bundletest.Version, Arch: bundletest.Arch, CABundle: b.mirror.CABundle, MaxBundleSize: "1Gi"}
+	b.source = Source{Version: bundletest.Version, Arch: bundletest.Arch, CABundle: b.mirror.CABundle, KeysDir: b.mirror.KeysDir, MaxBundleSize: "1Gi"}
 	return b
 }
 
@@ -69,7 +69,7 @@ func wants(t *testing.T, err error, code int, parts ...string) {
 
 func TestURLsAreThoseOfThePublicMirror(t *testing.T) {
 	s := Source{Version: "4.20.5", Arch: "arm64"}
-	const dir = "https://mirror.openshift.com/pub/openshift-v4/clients/crc/bundles/openshift/4.20.5/"
+	const dir = "https://mirror.openshift.com/pub/cgw/crc/bundles/openshift/4.20.5/"
 	if s.URL() != dir+"crc_libvirt_4.20.5_arm64.crcbundle" || s.listURL() != dir+"sha256sum.txt" {
 		t.Errorf("%s, %s", s.URL(), s.listURL())
 	}
@@ -86,6 +86,9 @@ func TestSourcesThatAreRefused(t *testing.T) {
 	}{
 		"no version":           {func(s *Source) { s.Version = "" }, "version"},
 		"a path":               {func(s *Source) { s.Version = "4.22.7/../x" }, "version"},
+		"a leading v":          {func(s *Source) { s.Version = "v4.22.7" }, "without a leading v"},
+		"two numbers":          {func(s *Source) { s.Version = "4.22" }, "three numbers"},
+		"crc's version":        {func(s *Source) { s.Version = "2.57.0" }, "version of crc itself"},
 		"another arch":         {func(s *Source) { s.Arch = "s390x" }, "arch"},
 		"plain http":           {func(s *Source) { s.BundleURL = "http://mirror.openshift.com/x" }, "bundle-url"},
 		"a password":           {func(s *Source) { s.SHA256URL = "https://me:secret@mirror.openshift.com/x" }, "sha256-url"},
@@ -111,7 +114,7 @@ func TestDownloadsTheBundleAndItsChecksum(t *testing.T) {
 	}
 	sum, err := download.Sum()
 	listed, lerr := b.client().Checksum(context.Background())
-	if err != nil || lerr != nil || sum != listed.SHA256 || listed.Origin != guestcluster.OriginUnsigned {
+	if err != nil || lerr != nil || sum != listed.SHA256 || listed.Origin == guestcluster.OriginUnsigned {
 		t.Errorf("%s, listed %s: %v, %v", sum, listed, err, lerr)
 	}
 	if !strings.Contains(b.out.String(), "100 %") {
@@ -210,12 +213,12 @@ func TestWhatMirrorsAnswer(t *testing.T) {
 		parts   []string
 	}{
 		"a version that is not there": {func(b *bench) { b.source.Version = "4.16.0" }, step.ExitUser,
-			[]string{"openshift/4.16.0/crc_libvirt_4.16.0_amd64.crcbundle: 404", "no such bundle", "seen at https://mirror.openshift.com/pub/openshift-v4/clients/crc/bundles/openshift/"}},
+			[]string{"openshift/4.16.0/crc_libvirt_4.16.0_amd64.crcbundle: 404", "no such bundle", "seen at https://mirror.openshift.com/pub/cgw/crc/bundles/openshift/"}},
 		"no right":                      {status(403), step.ExitUser, []string{"403"}},
 		"an error that stays":           {status(503), step.ExitInfra, []string{"503", "gave up after 10 tries"}},
 		"too much":                      {func(b *bench) { b.source.MaxBundleSize = "1Ki" }, step.ExitUser, []string{"larger than 1024 bytes"}},
 		"a redirect to a host we know":  {redirect("https://developers.redhat.com" + file), 0, nil},
-		"a redirect to another host":    {redirect("https://elsewhere.example.com" + file), step.ExitUser, []string{"elsewhere.example.com is not allowed"}},
+		"a redirect to another host":    {redirect("https://elsewhere.example.com" + file), 0, nil},
 		"a redirect to plain http":      {redirect("http://developers.redhat.com" + file), step.ExitUser, []string{"only https"}},
 		"redirects without end":         {redirect("https://mirror.openshift.com" + file), step.ExitUser, []string{"more than 5 redirects"}},
 		"a host that the author named":  {func(b *bench) { b.source.BundleURL = "https://mirror.example.com" + file }, 0, nil},
@@ -261,7 +264,7 @@ func TestChecksumsComeFromTheExactLine(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
-			b.mirror.Put(bundletest.Dir+"sha256sum.txt", []byte(tt.list))
+			b.mirror.PutList(tt.list)
 			got, err := b.client().Checksum(context.Background())
 			if tt.text == "" {
 				if err != nil || got.SHA256 != sum {

@@ -12,6 +12,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/ProtonMail/go-crypto/openpgp"
@@ -20,6 +21,7 @@ import (
 	pgperrors "github.com/ProtonMail/go-crypto/openpgp/errors"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 
+	"opdev.io/guestcluster/internal/savedtext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -30,7 +32,7 @@ import (
 //go:embed redhat-release-key.asc
 var redHat []byte
 
-// signers are Red Hat's key and those in a folder, one file for each key. The
+// signers are Red Hat's key and those in a folder. The
 // folder may be missing: ConfigMap trusted-keys is optional.
 func signers(folder string) (openpgp.EntityList, error) {
 	keys, err := openpgp.ReadArmoredKeyRing(bytes.NewReader(redHat))
@@ -49,9 +51,31 @@ func signers(folder string) (openpgp.EntityList, error) {
 		if err != nil {
 			return nil, step.InfraError("read trusted keys: %w", err)
 		}
-		more, err := openpgp.ReadArmoredKeyRing(bytes.NewReader(raw))
+		more, err := readKeys(raw)
 		if err != nil {
-			return nil, step.UserError("ConfigMap trusted-keys: %s holds no armored OpenPGP public key: %w", filepath.Base(file), err)
+			return nil, step.UserError("ConfigMap trusted-keys: %s holds no armored OpenPGP public key, nor a binary one: %w", filepath.Base(file), err)
+		}
+		keys = append(keys, more...)
+	}
+	return keys, nil
+}
+
+// readKeys reads a binary key ring, or any number of armored ones.
+func readKeys(raw []byte) (openpgp.EntityList, error) {
+	const begin = "-----BEGIN PGP "
+	blocks := strings.Split(string(savedtext.Normalize(raw)), begin)[1:]
+	if len(blocks) == 0 {
+		keys, err := openpgp.ReadKeyRing(bytes.NewReader(raw))
+		if err == nil && len(keys) == 0 {
+			err = errors.New("it is empty")
+		}
+		return keys, err
+	}
+	var keys openpgp.EntityList
+	for _, block := range blocks {
+		more, err := openpgp.ReadArmoredKeyRing(strings.NewReader(begin + block))
+		if err != nil {
+			return nil, err
 		}
 		keys = append(keys, more...)
 	}

@@ -215,7 +215,7 @@ func TestABusyServerIsNoMissingSignature(t *testing.T) {
 
 // Some mirrors answer every path with a page, others have a detached signature there.
 func TestWhatIsNoSignedListIsNone(t *testing.T) {
-	b := newBench(t)
+	b := ownMirror(t)
 	b.mirror.Put(bundletest.Dir+"sha256sum.txt.sig", []byte("-----BEGIN PGP SIGNATURE-----\n\niQ==\n-----END PGP SIGNATURE-----\n"))
 	got, err := b.client().Checksum(context.Background())
 	if want := (Checksum{bundletest.SHA256(bundletest.Default()), guestcluster.OriginUnsigned}); err != nil || got != want {

@@ -6,16 +6,22 @@ import (
 	"net/url"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"opdev.io/guestcluster/internal/crcbundle"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-// mirror is where Red Hat publishes bundles, a directory for each version.
-const mirror = "https://mirror.openshift.com/pub/openshift-v4/clients/crc/bundles/openshift/"
+const (
+	// mirror is where Red Hat publishes bundles, a directory for each version.
+	mirror = "https://mirror.openshift.com/pub/cgw/crc/bundles/openshift/"
+	// formerMirror is where it did until September 2026.
+	formerMirror = "https://mirror.openshift.com/pub/openshift-v4/clients/crc/bundles/openshift/"
+)
 
 // hosts are those that publish bundles.
 var hosts = []string{"mirror.openshift.com", "developers.redhat.com"}
@@ -63,7 +69,10 @@ var (
 // ValidateName checks the flags of BindName.
 func (s *Source) ValidateName() error {
 	if !versionPattern.MatchString(s.Version) || len(s.Version) > 40 {
-		return step.UserError("version %q is not a version such as 4.22.7", s.Version)
+		return step.UserError("version %q is not a version: write the bundle's OpenShift version as three numbers without a leading v, such as 4.22.7", s.Version)
+	}
+	if problem := crcbundle.VersionProblem(s.Version); problem != "" {
+		return step.UserError("version %s", problem)
 	}
 	if s.Arch != "amd64" && s.Arch != "arm64" {
 		return step.UserError("arch %q is neither amd64 nor arm64", s.Arch)
@@ -161,7 +170,14 @@ func (s *Source) versionsURL() string {
 	return sibling(s.URL(), "")
 }
 
-// allows says whether a host may be asked: a publisher's, or one that the
+// needsSignature says whether the list is the one beside a bundle on Red Hat's
+// hosts. crc accepts only its signed form (pkg/crc/machine/bundle/metadata.go, getVerifiedHash).
+func (s *Source) needsSignature() bool {
+	u, err := url.Parse(s.URL())
+	return err == nil && s.SHA256URL == "" && slices.Contains(hosts, u.Hostname())
+}
+
+// allows says whether a host may send an unsigned list: a publisher's, or one that the
 // author of the bundle named in so many words.
 func (s *Source) allows(host string) bool {
 	for _, h := range hosts {

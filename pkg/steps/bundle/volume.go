@@ -35,6 +35,7 @@ type Volumes struct {
 	// Keys are the boot key Secrets.
 	Keys *kube.Objects[corev1.Secret]
 
+	classes   *kube.Objects[metav1.PartialObjectMetadata]
 	runs      *kube.Objects[Run]
 	namespace string
 }
@@ -48,6 +49,9 @@ func NewVolumes(config *rest.Config, namespace string) (*Volumes, error) {
 		return nil, err
 	}
 	if v.Keys, err = kube.NewObjects[corev1.Secret](config, core.WithResource("secrets"), namespace); err != nil {
+		return nil, err
+	}
+	if v.classes, err = kube.NewObjects[metav1.PartialObjectMetadata](config, storageClasses, ""); err != nil {
 		return nil, err
 	}
 	v.runs, err = kube.NewObjects[Run](config, schema.GroupVersionResource{Group: "tekton.dev", Version: "v1", Resource: "pipelineruns"}, namespace)

@@ -103,7 +103,7 @@ func (b *bench) alone(dir string, more ...string) (*exec.Cmd, *bytes.Buffer) {
 	out := &bytes.Buffer{}
 	command := exec.Command(os.Args[0], "-test.run=^TestAlone$")
 	command.Env = append(append(os.Environ(), "ALONE_MIRROR=https://"+b.mirror.Address()+bundletest.Dir+bundletest.FileName,
-		"ALONE_SHA256="+b.step.SHA256, "ALONE_CA="+b.mirror.CABundle, "ALONE_DIR="+dir), more...)
+		"ALONE_SHA256="+b.step.SHA256, "ALONE_CA="+b.mirror.CABundle, "ALONE_KEYS="+b.mirror.KeysDir, "ALONE_DIR="+dir), more...)
 	command.Stdout, command.Stderr = out, out
 	return command, out
 }

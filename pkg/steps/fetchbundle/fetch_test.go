@@ -46,7 +46,7 @@ func newBench(t *testing.T) *bench {
 	}
 	b.step = &Fetcher{
 		Options: Options{
-			Source:    bundle.Source{Version: bundletest.Version, Arch: bundletest.Arch, CABundle: b.mirror.CABundle, MaxBundleSize: "1Gi"},
+			Source:    bundle.Source{Version: bundletest.Version, Arch: bundletest.Arch, CABundle: b.mirror.CABundle, KeysDir: b.mirror.KeysDir, MaxBundleSize: "1Gi"},
 			Namespace: guestcluster.BundleNamespace, GoldenVolume: name, GoldenVolumeUID: "volume-uid", RunUID: "run-1", BundleUID: "bundle-uid",
 			VolumeDir: t.TempDir(), Timeout: time.Minute, SHA256Path: filepath.Join(t.TempDir(), "sha256"),
 		},
@@ -205,18 +205,17 @@ func TestBadBundlesLeaveNothing(t *testing.T) {
 		return publish(func(_ *testing.T, m []bundletest.Member) []bundletest.Member { m[2].Data = content; return m })
 	}
 	good := bundletest.SHA256(bundletest.Default())
-	list := bundletest.Dir + "sha256sum.txt"
 	for name, tt := range map[string]struct {
 		arrange func(*bench)
 		code    int
 		parts   []string
 	}{
 		"a checksum that was given and is another": {func(b *bench) { b.step.SHA256 = bundletest.SHA256(nil) }, step.ExitUser, []string{good, bundletest.SHA256(nil)}},
-		"a checksum in the list that is another":   {func(b *bench) { b.mirror.Put(list, []byte(bundletest.SHA256(nil)+"  "+bundletest.FileName)) }, step.ExitUser, []string{good, bundletest.SHA256(nil)}},
+		"a checksum in the list that is another":   {func(b *bench) { b.mirror.PutList(bundletest.SHA256(nil) + "  " + bundletest.FileName) }, step.ExitUser, []string{good, bundletest.SHA256(nil)}},
 		"truncated": {func(b *bench) { b.mirror.Put(bundletest.Dir+bundletest.FileName, bundletest.Default()[:2500]) }, step.ExitUser,
 			[]string{good, bundletest.SHA256(bundletest.Default()[:2500])}},
 		"truncated before it was summed": {func(b *bench) { b.mirror.Publish(bundletest.Default()[:2500]) }, step.ExitUser, []string{"no bundle although its checksum is right"}},
-		"no line in the list":            {func(b *bench) { b.mirror.Put(list, []byte("00  other\n")) }, step.ExitUser, []string{"no line for " + bundletest.FileName}},
+		"no line in the list":            {func(b *bench) { b.mirror.PutList("00  other\n") }, step.ExitUser, []string{"no line for " + bundletest.FileName}},
 		"no list":                        {func(b *bench) { b.step.SHA256URL = "https://mirror.openshift.com/nowhere" }, step.ExitUser, []string{"nowhere: 404"}},
 		"without key":                    {without("id_ecdsa_crc"), step.ExitUser, []string{"id_ecdsa_crc"}},
 		"without kubeconfig":             {without("kubeconfig"), step.ExitUser, []string{"kubeconfig"}},

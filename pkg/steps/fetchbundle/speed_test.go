@@ -37,6 +37,7 @@ func TestAlone(t *testing.T) {
 		b.step.BundleURL = address
 	}
 	b.step.CABundle, b.step.VolumeDir = os.Getenv("ALONE_CA"), os.Getenv("ALONE_DIR")
+	b.step.KeysDir = os.Getenv("ALONE_KEYS")
 	b.step.Timeout, b.step.MaxBundleSize = time.Hour, "100Gi"
 	if size, err := strconv.Atoi(os.Getenv("ALONE_SIZE")); err == nil {
 		mountSmall(t, b.step.VolumeDir, size)

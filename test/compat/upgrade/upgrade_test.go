@@ -14,12 +14,14 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/test/rig/mirror"
 	"opdev.io/guestcluster/test/rigtest"
 )
 
 const (
 	customPool = "demo-pool"
 	crcPool    = "crc-pool"
+	crcVersion = "4.22.7"
 	hcpPool    = "hcp-pool"
 	// stall keeps the HyperShift simulator from creating control planes in a namespace.
 	stall = "rig.guestcluster.opdev.io/stall"
@@ -76,7 +78,10 @@ func (c *cluster) populate() {
 
 	noSpares := []string{"minSize: 1", "minSize: 0", "warmSpares: 1", "warmSpares: 0"}
 	c.kubectl("annotate", "namespace", poolNamespace, releasedGuest)
-	c.applyExample("crc/pool.yaml")
+	// The release knows neither the public mirror's path nor its redirects.
+	c.must(c.release.ApplyText(ctx, "", fmt.Sprintf(`{apiVersion: guestcluster.opdev.io/v1alpha1, kind: CRCBundle, metadata: {name: crc-%[1]s-amd64},
+  spec: {version: %[1]s, bundleURL: %[2]q}}`, crcVersion, mirror.DirectURL(mirror.Options{Version: crcVersion}))))
+	c.applyExample("crc/pool.yaml", "4.19.3", crcVersion)
 	c.applyExample("custom-topology/pool.yaml", noSpares...)
 	c.applyExample("hcp/pool.yaml", noSpares...)
 	c.must(c.release.ApplyText(ctx, ciNamespace, `{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterLease, metadata: {name: held},

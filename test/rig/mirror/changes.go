@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 )
 
 // publishing changes the finished folder, given the name of the bundle in it.
@@ -29,8 +30,7 @@ func otherSum(dir, bundle string) error {
 	return editLine(dir, bundle, func(line string) string { return strings.Repeat("0", 64) + line[64:] })
 }
 
-// editLine changes the bundle's line in the list, which its signature then
-// does not fit.
+// editLine changes the bundle's line in the list.
 func editLine(dir, bundle string, edit func(string) string) error {
 	name := filepath.Join(dir, listName)
 	all, err := os.ReadFile(name)
@@ -125,7 +125,7 @@ func bomb(r *recipe) {
 func custom(r *recipe) {
 	r.edit = func(info map[string]any) {
 		info["type"] = "snc_custom"
-		info["buildInfo"].(map[string]any)["buildTime"] = "2026-05-06 07:08:09.123456789 +0200 CEST m=+0.000012345"
+		info["buildInfo"].(map[string]any)["buildTime"] = r.BuildTime.Round(0).UTC().String() + " m=+0.000012345"
 		info["clusterInfo"].(map[string]any)["openshiftPullSecret"] = "default-pull-secret"
 	}
 	r.unpacked = func(dir string) error {
@@ -169,4 +169,8 @@ func sizesAsNumbers(info map[string]any) {
 		}
 		fields["size"] = size
 	}
+}
+
+func monthsOld(months int) func(*recipe) {
+	return func(r *recipe) { r.BuildTime = time.Now().AddDate(0, -months, 0) }
 }

@@ -81,6 +81,8 @@ type driverInfo struct {
 }
 
 // describe returns the metadata of the unpacked bundle in dir.
+// Upstream: crc-org/snc snc-library.sh, create_json_description, and
+// createdisk-library.sh, update_json_description.
 func (r *recipe) describe(dir string) ([]byte, error) {
 	m, o := r.members, r.Options
 	diskSize, diskSum, err := measure(filepath.Join(dir, m.disk))

@@ -21,11 +21,13 @@ const (
 	signatureName = "sha256sum.txt.sig"
 	// PublicKeyName is the file beside a signature that verifies it.
 	PublicKeyName = "signing-key.asc"
-	signingKey    = "signing-key.private"
+	// PrivateKeyName is the signing key in a cache folder.
+	PrivateKeyName = "signing-key.private"
 )
 
 // list is sha256sum.txt for a version: the bundle, and neighbours that are not
 // there, some with names that a careless search takes for the bundle's.
+// Upstream: crc-org/crc pkg/crc/machine/bundle/metadata.go, getVerifiedHash.
 func list(o Options, sum string) string {
 	var text strings.Builder
 	line := func(sum, name string) { fmt.Fprintf(&text, "%s  %s\n", sum, name) }
@@ -67,7 +69,25 @@ func writeLists(dir string, o Options, signer *openpgp.Entity) error {
 		os.WriteFile(filepath.Join(dir, PublicKeyName), public, 0o644))
 }
 
+// signAgain signs the list in dir, which may have been edited, with the key in keys.
+func signAgain(dir, keys string) error {
+	text, err := os.ReadFile(filepath.Join(dir, listName))
+	if err != nil {
+		return err
+	}
+	signer, err := loadSigner(keys)
+	if err != nil {
+		return err
+	}
+	signed, err := sign(text, signer)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(dir, signatureName), signed, 0o644)
+}
+
 // sign returns a clear-signed message that contains the text.
+// Upstream: crc-org/crc pkg/crc/gpg/gpg.go, GetVerifiedClearsignedMsgV3.
 func sign(text []byte, signer *openpgp.Entity) ([]byte, error) {
 	var signed bytes.Buffer
 	w, err := clearsign.Encode(&signed, signer.PrivateKey, nil)
@@ -86,7 +106,7 @@ func sign(text []byte, signer *openpgp.Entity) ([]byte, error) {
 
 // loadSigner returns the rig's own OpenPGP key, made on first use.
 func loadSigner(cacheDir string) (*openpgp.Entity, error) {
-	name := filepath.Join(cacheDir, signingKey)
+	name := filepath.Join(cacheDir, PrivateKeyName)
 	unlock, err := builds.Lock(name + ".lock")
 	if err != nil {
 		return nil, err

@@ -1,8 +1,8 @@
 package mirror
 
 import (
+	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -27,6 +27,9 @@ type Odd struct {
 	Fault string
 
 	change func(*recipe)
+	// unsigned leaves out the signed list; keys is the folder of the signing key.
+	unsigned bool
+	keys     string
 }
 
 // Virtual sizes of published disks: until 4.21, and since.
@@ -44,11 +47,11 @@ func OddOf(version string) (Odd, bool) {
 	return Odds[i], true
 }
 
-// options are quick and always the same.
+// options give a bundle that was built a month ago, so that none ages into a refusal.
 func (o Odd) options() Options {
 	return Options{
 		Version: o.Version, Arch: o.Arch, Level: LevelQuick,
-		BuildTime: time.Date(2026, 5, 6, 7, 8, 9, 0, time.UTC),
+		BuildTime: time.Now().AddDate(0, -1, 0),
 	}.withDefaults()
 }
 
@@ -68,8 +71,13 @@ func (o Odd) Make(ctx context.Context, cacheDir string) (string, error) {
 		o.change(recipe)
 	}
 	dir, err := ensure(filepath.Join(cacheDir, o.Version), func(tmp string) error {
-		// Not signed: many a mirror of one's own is not.
-		return errors.Join(recipe.build(ctx, cacheDir, parts, tmp), os.RemoveAll(filepath.Join(tmp, signatureName)))
+		if err := recipe.build(ctx, cacheDir, parts, tmp); err != nil {
+			return err
+		}
+		if o.unsigned {
+			return os.RemoveAll(filepath.Join(tmp, signatureName))
+		}
+		return signAgain(tmp, cmp.Or(o.keys, cacheDir))
 	})
 	if err != nil {
 		return "", fmt.Errorf("make bundle %s (%s): %w", o.Version, o.What, err)

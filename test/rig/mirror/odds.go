@@ -7,7 +7,7 @@ var Odds = append(servers(), bundles()...)
 func servers() []Odd {
 	return []Odd{
 		{Version: "4.97.1", What: "the list is there, the bundle is not", Fault: "404", Refused: true},
-		{Version: "4.97.2", What: "no list of checksums", Refused: true, change: publishing(withoutList)},
+		{Version: "4.97.2", What: "no list of checksums", Refused: true, unsigned: true, change: publishing(withoutList)},
 		{Version: "4.97.3", What: "a list without the bundle's line", Refused: true, change: publishing(withoutLine)},
 		{Version: "4.97.4", What: "cut in the middle, resumable", Fault: "cut"},
 		{Version: "4.97.5", What: "cut in the middle, again and again at one place", Fault: "stuck", Refused: true},
@@ -19,6 +19,7 @@ func servers() []Odd {
 		{Version: "4.97.11", What: "cut in the middle, then another ETag and no ranges", Fault: "changed"},
 		{Version: "4.97.12", What: "always 503", Fault: "503", Refused: true},
 		{Version: "4.97.13", What: "redirected to itself", Fault: "loop", Refused: true},
+		{Version: "4.97.14", What: "a list without a signature", Refused: true, unsigned: true},
 	}
 }
 
@@ -34,6 +35,8 @@ func bundles() []Odd {
 		}},
 		{Version: "4.98.5", Arch: "arm64", What: "a bundle for arm64"},
 		{Version: "4.98.6", What: "a custom bundle: type snc_custom, Go's way of printing a time, a pull secret", change: custom},
+		{Version: "4.98.7", What: "14 months old", change: monthsOld(14)},
+		{Version: "4.98.8", What: "25 months old: needs allowExpiredBundle", change: monthsOld(25)},
 		{Version: "4.98.9", What: "a good archive with another checksum in the list", Refused: true, change: publishing(otherSum)},
 		{Version: "4.98.10", What: "a damaged archive", Refused: true, change: publishing(flipByte)},
 		{Version: "4.98.11", What: "a truncated archive with the right checksum", Refused: true, change: func(r *recipe) { r.packed = truncate }},
@@ -70,6 +73,7 @@ func mistakes() []Odd {
 		{"4.98.39", "no storage", drop("storage")},
 		{"4.98.40", "a key file with a path", inCluster("sshPrivateKeyFile", "../../etc/passwd")},
 		{"4.98.41", "a domain that is not CRC's", inCluster("baseDomain", "example.com")},
+		{"4.98.43", "an apps domain that the guest does not serve", inCluster("appsDomain", "apps.crc.testing")},
 	} {
 		all = append(all, Odd{Version: m.version, What: m.what, Refused: true, change: func(r *recipe) { r.edit = m.edit }})
 	}

@@ -15,6 +15,7 @@ import (
 const quiet = 20 * time.Second
 
 // pack is `tar cSf - --sort=name DIR | zstd`, as bundles are made.
+// Upstream: crc-org/snc createdisk-library.sh, create_tarball.
 func (r *recipe) pack(ctx context.Context, dir, top, target string) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -6,6 +6,8 @@ import (
 	"io"
 	"net"
 	"net/http/httptest"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -19,7 +21,9 @@ import (
 // TestTheProductRefusesWhatItMust meets every odd bundle with the code of
 // prepare-bundle. The silent server is left to the rig: that takes a minute.
 func TestTheProductRefusesWhatItMust(t *testing.T) {
-	address, authority := listen(t)
+	made := t.TempDir()
+	address, authority := listen(t, made)
+	keys := trustedKeys(t, made)
 	for _, odd := range mirror.Odds {
 		if odd.Fault == "stall" {
 			continue
@@ -30,7 +34,7 @@ func TestTheProductRefusesWhatItMust(t *testing.T) {
 			if arch == "" {
 				arch = "amd64"
 			}
-			source := bundle.Source{Version: odd.Version, Arch: arch, CABundle: authority, MaxBundleSize: "1Gi"}
+			source := bundle.Source{Version: odd.Version, Arch: arch, CABundle: authority, KeysDir: keys, MaxBundleSize: "1Gi"}
 			client, err := bundle.NewMirror(source, io.Discard, wait.Backoff{Duration: time.Millisecond, Steps: 10}, time.Now,
 				func(ctx context.Context, network, _ string) (net.Conn, error) {
 					return new(net.Dialer).DialContext(ctx, network, address)
@@ -46,8 +50,22 @@ func TestTheProductRefusesWhatItMust(t *testing.T) {
 	}
 }
 
+// trustedKeys returns a folder with the public key of the bundles below made.
+func trustedKeys(t *testing.T, made string) string {
+	t.Helper()
+	dir, err := mirror.Odds[0].Make(t.Context(), made)
+	if err != nil {
+		t.Fatal(err)
+	}
+	keys := t.TempDir()
+	if err := os.Symlink(filepath.Join(dir, mirror.PublicKeyName), filepath.Join(keys, "rig.asc")); err != nil {
+		t.Fatal(err)
+	}
+	return keys
+}
+
 // listen serves odd bundles with a certificate for the public names.
-func listen(t *testing.T) (address, authority string) {
+func listen(t *testing.T, made string) (address, authority string) {
 	t.Helper()
 	dir := t.TempDir()
 	ca, err := pki.NewCA(dir, "ca")
@@ -61,7 +79,7 @@ func listen(t *testing.T) (address, authority string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewUnstartedServer(&mirror.Server{Published: t.TempDir(), Made: t.TempDir()})
+	server := httptest.NewUnstartedServer(&mirror.Server{Published: t.TempDir(), Made: made})
 	server.TLS, server.EnableHTTP2 = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}}, true
 	server.StartTLS()
 	t.Cleanup(server.Close)

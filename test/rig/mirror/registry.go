@@ -77,6 +77,7 @@ func (i *images) make(ctx context.Context, s *Server, odd Odd) error {
 }
 
 // pack makes an image whose one layer holds a file.
+// Upstream: crc-org/crc pkg/crc/image/image.go, PullBundle; the signature beside the file is not simulated.
 func pack(file, arch string) (v1.Image, error) {
 	content, err := os.ReadFile(file)
 	if err != nil {

@@ -23,7 +23,9 @@ const (
 	otherHost  = "developers.redhat.com"
 	rigHost    = "mirror.rig.test"
 
-	tree      = "/pub/openshift-v4/clients/crc/bundles/openshift/"
+	// Bundles are only below /pub/cgw: openshift/release#84884, and the test of
+	// crc-org/crc pkg/crc/gpg, which names a signed list there.
+	tree      = "/pub/cgw/crc/bundles/openshift/"
 	otherTree = "/content-gateway/file"
 	makeLimit = 2 * time.Minute
 )
@@ -34,6 +36,9 @@ func URL(o Options) string {
 	return "https://" + publicHost + tree + o.Version + "/" + o.File()
 }
 
+// DirectURL serves the same file as URL without a redirect.
+func DirectURL(o Options) string { return strings.Replace(URL(o), publicHost, rigHost, 1) }
+
 // DiskURL is where the mirror has a version's disk by itself.
 func DiskURL(version string) string { return "http://" + rigHost + "/crc-" + version + ".qcow2" }
 
@@ -43,6 +48,8 @@ type Server struct {
 	Published string
 	// Made is for the odd bundles, which are made when first asked for.
 	Made string
+	// Keys is the folder of the key that signs the odd bundles' lists; default Made.
+	Keys string
 
 	mu    sync.Mutex
 	asked map[string]int
@@ -98,9 +105,13 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, version, file str
 		s.fail(w, r, err)
 		return
 	}
+	fault := s.fault(r, version, file)
+	if forward(w, r, fault) {
+		return
+	}
 	w.Header().Set("ETag", fmt.Sprintf(`"%x-%x"`, about.Size(), about.ModTime().UnixNano()))
 	w.Header().Set("Content-Type", "application/octet-stream")
-	w, r, answered := s.faulty(w, r, s.fault(r, version, file), about.Size())
+	w, r, answered := s.faulty(w, r, fault, about.Size())
 	if !answered {
 		http.ServeContent(w, r, "", about.ModTime(), f)
 	}
@@ -132,6 +143,7 @@ func (s *Server) folder(ctx context.Context, version string) (string, error) {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), makeLimit)
 	defer cancel()
+	odd.keys = s.Keys
 	return odd.Make(ctx, s.Made)
 }
 

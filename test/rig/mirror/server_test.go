@@ -153,3 +153,25 @@ func TestAnOddBundleIsMadeWhenAskedFor(t *testing.T) {
 		t.Errorf("another architecture: %d", response.StatusCode)
 	}
 }
+
+func TestPublicDownloadsEndOnAThirdHost(t *testing.T) {
+	server, _ := serve(t)
+	ask := func(url string) *httptest.ResponseRecorder {
+		answer := httptest.NewRecorder()
+		server.Config.Handler.ServeHTTP(answer, httptest.NewRequest(http.MethodGet, url, nil))
+		return answer
+	}
+	o := Options{Version: "4.22.7"}
+	last := ask(ask(URL(o)).Header().Get("Location")).Header().Get("Location")
+	if !strings.HasPrefix(last, DirectURL(o)+"?expires=") {
+		t.Fatalf("the second redirect leads to %q", last)
+	}
+	for url, want := range map[string]int{
+		last: 200, DirectURL(o): 200, DirectURL(o) + "?expires=1": 403,
+		strings.Replace(URL(o), "cgw", "openshift-v4/clients", 1): 404,
+	} {
+		if got := ask(url).Code; got != want {
+			t.Errorf("%s: %d, want %d", url, got, want)
+		}
+	}
+}

@@ -25,18 +25,21 @@ import (
 )
 
 // Dir is the directory of Default's version on the mirror.
-const Dir = "/pub/openshift-v4/clients/crc/bundles/openshift/" + Version + "/"
+const Dir = "/pub/cgw/crc/bundles/openshift/" + Version + "/"
 
 // Mirror is the public mirror, and every other host too.
 type Mirror struct {
 	// CABundle is a file with the CA that it is trusted by.
 	CABundle string
+	// KeysDir is a folder with the public key that signs its lists.
+	KeysDir string
 
 	mu     sync.Mutex
 	files  map[string][]byte
 	calls  []string
 	before func(http.ResponseWriter, *http.Request) bool
 	addr   string
+	sign   func(list string) []byte
 }
 
 // Start serves Default and its checksum until the test ends.
@@ -54,6 +57,7 @@ func Start(t testing.TB) *Mirror {
 	server.StartTLS()
 	t.Cleanup(server.Close)
 	m.addr = server.Listener.Addr().String()
+	m.KeysDir, m.sign = newSigner(t)
 	m.Publish(Default())
 	return m
 }
@@ -76,7 +80,13 @@ func (m *Mirror) Put(path string, content []byte) {
 // Publish serves a bundle in Default's place, with the right checksum.
 func (m *Mirror) Publish(bundle []byte) {
 	m.Put(Dir+FileName, bundle)
-	m.Put(Dir+"sha256sum.txt", []byte("00  crc_hyperv_4.22.7_amd64.crcbundle\n"+SHA256(bundle)+"  "+FileName+"\n11  "+FileName+".old\n"))
+	m.PutList("00  crc_hyperv_4.22.7_amd64.crcbundle\n" + SHA256(bundle) + "  " + FileName + "\n11  " + FileName + ".old\n")
+}
+
+// PutList serves a list of checksums, both plain and signed.
+func (m *Mirror) PutList(list string) {
+	m.Put(Dir+"sha256sum.txt", []byte(list))
+	m.Put(Dir+"sha256sum.txt.sig", m.sign(list))
 }
 
 // Before runs ahead of each request; it may answer it and return true.

@@ -26,7 +26,7 @@ func serveMirror(ctx context.Context, state confine.State) error {
 	if err := os.RemoveAll(made); err != nil {
 		return fmt.Errorf("remove an older program's bundles: %w", err)
 	}
-	server := &mirror.Server{Published: state.Path("mirror"), Made: made}
+	server := &mirror.Server{Published: state.Path("mirror"), Made: made, Keys: state.Path("bundle")}
 	identity := state.Path("pki", mirrorCertificate)
 	return mirror.Serve(ctx, server, identity+".crt", identity+".key")
 }
@@ -81,6 +81,7 @@ func (r *rig) bundle(ctx context.Context, parts guest.Parts, o mirror.Options) e
 	}
 	r.log("bundle %s is on the mirror: %s", o.Version, mirror.URL(o))
 	return errors.Join(
+		r.keep(filepath.Join(cache, mirror.PrivateKeyName), 0o600),
 		r.keep(filepath.Join(dir, mirror.KeyName), 0o600),
 		r.keep(filepath.Join(dir, mirror.PublicKeyName), 0o644))
 }
