@@ -41,6 +41,33 @@ subjects:
   name: default
   namespace: guestcluster-bundles
 ---
+# To find the default class for virtualization.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRole
+metadata:
+  name: guestcluster-prepare-bundle
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+rules:
+- apiGroups: [storage.k8s.io]
+  resources: [storageclasses]
+  verbs: [list]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: ClusterRoleBinding
+metadata:
+  name: guestcluster-prepare-bundle
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: guestcluster-prepare-bundle
+subjects:
+- kind: ServiceAccount
+  name: default
+  namespace: guestcluster-bundles
+---
 # CAs to trust for downloads, key ca-bundle.crt. OpenShift fills it in with the
 # cluster's own; elsewhere it may stay empty. No data here: an upgrade must not
 # take away what was filled in.

@@ -26,7 +26,7 @@ spec:
       description: Checksum of the bundle; wins over the list.
       default: ""
     - name: storage-class
-      description: StorageClass of the golden volume; empty for the cluster's default.
+      description: StorageClass of the golden volume; empty for the default for virtualization, else the cluster's default.
       default: ""
     - name: golden-volume-size
       description: Size of the golden volume, such as 35Gi; empty for what the disk needs.
@@ -34,6 +34,9 @@ spec:
     - name: bundle-uid
       description: UID of the CRCBundle that is to own what is made; the controller fills it.
       default: ""
+    - name: allow-expired-bundle
+      description: Set to true to prepare a bundle that is not expected to renew its certificates.
+      default: "false"
   results:
     - name: golden-volume
       description: Name of the golden volume, a PersistentVolumeClaim.
@@ -73,6 +76,8 @@ spec:
           value: $(params.golden-volume-size)
         - name: bundle-uid
           value: $(params.bundle-uid)
+        - name: allow-expired-bundle
+          value: $(params.allow-expired-bundle)
         - name: run-name
           value: $(context.pipelineRun.name)
         - name: run-uid

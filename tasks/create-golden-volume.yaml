@@ -22,7 +22,7 @@ spec:
     - name: sha256
       description: Checksum of the bundle, if it is known.
     - name: storage-class
-      description: StorageClass of the golden volume; empty for the cluster's default.
+      description: StorageClass of the golden volume; empty for the default for virtualization, else the cluster's default.
     - name: golden-volume-size
       description: Size of the golden volume, such as 35Gi; empty for what the disk needs.
     - name: bundle-uid
@@ -35,6 +35,9 @@ spec:
       description: Largest download that is accepted, such as 20Gi.
     - name: timeout
       description: How long the step may take; shorter than the timeout of the pipeline task.
+    - name: allow-expired-bundle
+      description: Set to true to prepare a bundle that is not expected to renew its certificates.
+      default: "false"
   results:
     - name: golden-volume
       description: Name of the golden volume.
@@ -66,6 +69,7 @@ spec:
         - --namespace=$(context.taskRun.namespace)
         - --storage-class=$(params.storage-class)
         - --golden-volume-size=$(params.golden-volume-size)
+        - --allow-expired-bundle=$(params.allow-expired-bundle)
         - --bundle-uid=$(params.bundle-uid)
         - --run-name=$(params.run-name)
         - --run-uid=$(params.run-uid)

@@ -11,6 +11,7 @@ import (
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
+	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -27,6 +28,7 @@ type Base struct {
 	Kube       kubernetes.Interface
 	Bundles    listers.CRCBundleLister
 	Namespaces corelisters.NamespaceLister
+	Clock      clock.PassiveClock
 	// Hosts is nil in a reconciler that was built without injection.
 	Hosts *hostclient.Client
 

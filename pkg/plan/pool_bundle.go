@@ -3,7 +3,9 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"time"
 
+	"opdev.io/guestcluster/internal/crcbundle"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -21,6 +23,10 @@ func BundleUsable(template *v1alpha1.ClusterTemplate, bundle *v1alpha1.CRCBundle
 		return not(v1alpha1.ReasonBundleNotReady, " is being deleted and will be made anew: %s", bundle.ReadyMessage())
 	case bundle.ReadyReason() == v1alpha1.ReasonBundleLost: // it says what to do
 		return not(v1alpha1.ReasonBundleFailed, ": %s", bundle.ReadyMessage())
+	case bundle.ReadyReason() == v1alpha1.ReasonBundleExpired && template.AllowExpiredBundle:
+		return not(v1alpha1.ReasonBundleNotReady, " waits for spec.allowExpiredBundle: a pool sets it, for a standalone instance set it yourself")
+	case bundle.ReadyReason() == v1alpha1.ReasonBundleExpired:
+		return not(v1alpha1.ReasonBundleExpired, ": %s", bundle.ReadyMessage())
 	case bundle.IsFailed():
 		return not(v1alpha1.ReasonBundleFailed, " failed: %s; correct template.crcVersion, or when the cause is gone: kubectl delete crcbundle %s", bundle.ReadyMessage(), name)
 	case !bundle.IsReady():
@@ -31,4 +37,40 @@ func BundleUsable(template *v1alpha1.ClusterTemplate, bundle *v1alpha1.CRCBundle
 			cmp.Or(bundle.Spec.StorageClassName, "the default"), template.StorageClassName)}
 	}
 	return v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonNamespaceEnabled}
+}
+
+// WithBundleAge adds the state of the bundle's certificates to the verdict of
+// BundleUsable or CloneSource. It only ever prevents new instances.
+func WithBundleAge(verdict v1alpha1.Verdict, template *v1alpha1.ClusterTemplate, bundle *v1alpha1.CRCBundle, now time.Time) v1alpha1.Verdict {
+	var built time.Time
+	if bundle != nil && bundle.IsReady() && bundle.Status.BuildTime != nil {
+		built = bundle.Status.BuildTime.Time
+	}
+	warning, expired := crcbundle.Check(template.CRCVersion, built, now)
+	switch {
+	case expired && !template.AllowExpiredBundle:
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonBundleExpired,
+			Message: warning + ": use a newer template.crcVersion, or set template.allowExpiredBundle to try it anyway"}
+	case warning == "" || !verdict.OK:
+		return verdict
+	case verdict.Message != "":
+		warning += "; " + verdict.Message
+	}
+	return v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonBundleOld, Message: warning}
+}
+
+func crcVersionProblem(template *v1alpha1.ClusterTemplate) string {
+	if problem := crcbundle.VersionProblem(template.CRCVersion); problem != "" {
+		return "template.crcVersion " + problem
+	}
+	return ""
+}
+
+// withoutBundleOverride clears allowExpiredBundle beside crcVersion, where it
+// only permits new instances: setting it must not replace the spares that work.
+func withoutBundleOverride(template v1alpha1.ClusterTemplate) v1alpha1.ClusterTemplate {
+	if template.CRCVersion != "" {
+		template.AllowExpiredBundle = false
+	}
+	return template
 }

@@ -25,7 +25,7 @@ func TemplateHash(pool *v1alpha1.ClusterPool) (string, error) {
 		Pipeline string                   `json:"pipeline"`
 		Template v1alpha1.ClusterTemplate `json:"template"`
 		Inputs   string                   `json:"inputs,omitempty"`
-	}{spec.Type, v1alpha1.PipelineName(spec.Type, spec.Provisioning), spec.Template, pool.Status.InputsHash})
+	}{spec.Type, v1alpha1.PipelineName(spec.Type, spec.Provisioning), withoutBundleOverride(spec.Template), pool.Status.InputsHash})
 	if err != nil {
 		return "", fmt.Errorf("encode template: %w", err)
 	}
@@ -89,7 +89,7 @@ func Outdated(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, hash stri
 }
 
 func sameTemplate(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance) bool {
-	return pool.Spec.Type == i.Spec.Type && equality.Semantic.DeepEqual(pool.Spec.Template, i.Spec.Template) &&
+	return pool.Spec.Type == i.Spec.Type && equality.Semantic.DeepEqual(withoutBundleOverride(pool.Spec.Template), withoutBundleOverride(i.Spec.Template)) &&
 		v1alpha1.PipelineName(pool.Spec.Type, pool.Spec.Provisioning) == v1alpha1.PipelineName(i.Spec.Type, i.Spec.Provisioning)
 }
 

@@ -16,6 +16,7 @@ import (
 // created from a template, or "". The text starts with the field's path.
 func TemplateProblem(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) string {
 	return cmp.Or(
+		crcVersionProblem(t),
 		unusedFieldProblem(kind, t),
 		sourceRangesProblem(t.AllowedSourceRanges),
 		vmProblem(topology.Of(kind).MinimumVM, t),

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -20,6 +21,8 @@ const BundleTimeout = 4 * time.Hour
 
 // bundleServiceAccount is what a person's run takes when it names none, too.
 const bundleServiceAccount = "default"
+
+const paramAllowExpired = "allow-expired-bundle"
 
 const pipelineLabel = "tekton.dev/pipeline"
 
@@ -99,6 +102,7 @@ func bundleValues(b *v1alpha1.CRCBundle) map[string]string {
 		ParamSHA256:           b.Spec.SHA256,
 		ParamStorageClass:     b.Spec.StorageClassName,
 		ParamGoldenVolumeSize: size,
+		paramAllowExpired:     strconv.FormatBool(b.Spec.AllowExpiredBundle),
 		ParamBundleUID:        string(b.UID),
 	}
 }
@@ -126,6 +130,7 @@ func BundleSpec(run *pipelinev1.PipelineRun) (v1alpha1.CRCBundleSpec, bool) {
 	if size, err := resource.ParseQuantity(given[ParamGoldenVolumeSize]); err == nil {
 		spec.GoldenVolumeSize = &size
 	}
+	spec.AllowExpiredBundle, _ = strconv.ParseBool(given[paramAllowExpired]) // the step reports a wrong value
 	return spec, spec.Version != ""
 }
 

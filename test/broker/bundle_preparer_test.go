@@ -27,9 +27,9 @@ import (
 
 var (
 	checksum  = strings.Repeat("0a", 32)
-	buildTime = "2026-01-02T03:04:05Z"
+	buildTime = time.Now().UTC().AddDate(0, 0, -60).Format(time.RFC3339)
 	// certificatesEnd is before the kubelet's certificate ends.
-	certificatesEnd = "2026-01-12T03:04:05Z"
+	certificatesEnd = time.Now().UTC().AddDate(0, 0, -50).Format(time.RFC3339)
 	signer          = strings.Repeat("AB", 20)
 )
 

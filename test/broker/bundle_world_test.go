@@ -33,6 +33,7 @@ spec:
   - {name: arch, type: string, default: amd64}
   - {name: sha256, type: string, default: ""}
   - {name: storage-class, type: string, default: ""}
+  - {name: allow-expired-bundle, type: string, default: "false"}
   - {name: bundle-uid, type: string, default: ""}
   results:
   - {name: golden-volume, value: $(tasks.fetch.results.golden-volume)}
@@ -95,7 +96,7 @@ type prepareScript func(attempt string) prepareAct
 func newBundleWorld(t testing.TB, acts prepareScript) *bundleWorld {
 	t.Helper()
 	installBundles(t)
-	w := &bundleWorld{t: t, version: "4." + strings.TrimPrefix(shared.Name("v"), "v-") + ".1", bundles: shared.Guest.GuestclusterV1alpha1().CRCBundles()}
+	w := &bundleWorld{t: t, version: "4." + strings.TrimPrefix(shared.Name("v"), "v-") + ".20", bundles: shared.Guest.GuestclusterV1alpha1().CRCBundles()}
 	w.name = v1alpha1.BundleName(w.version, "")
 	broker.HistoryOf(shared)
 	startPreparer(t, w.name, w.version, acts)

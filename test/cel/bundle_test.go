@@ -15,6 +15,8 @@ func TestBundle(t *testing.T) {
 		{name: "another arch in the name", with: "{metadata: {name: crc-4.18.4-arm64}, spec: {version: 4.18.4}}", refused: "the name must be crc-<version>-<arch>"},
 		{name: "an unknown arch", with: "spec: {arch: s390x}", refused: "spec.arch: Unsupported value"},
 		{name: "a version that is none", with: "{metadata: {name: crc-latest-amd64}, spec: {version: latest}}", refused: "spec.version"},
+		{name: "a version with v", with: "spec: {version: v4.22.7}", refused: "without a leading v, such as 4.22.7"},
+		{name: "a version of two numbers", with: "spec: {version: '4.22'}", refused: "as three numbers"},
 		{name: "a release candidate", with: "spec: {version: 4.18.5-rc.1}"},
 		{name: "http", with: "spec: {bundleURL: 'http://x/y.crcbundle'}", refused: "spec.bundleURL"},
 		{name: "an image", with: "spec: {bundleURL: 'oci://quay.io/crcont/openshift-bundle:4.19.3'}"},

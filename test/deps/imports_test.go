@@ -91,7 +91,7 @@ var mayImport = []struct {
 	{"pkg/apis", []string{"pkg/apis/guestcluster"}},
 	{"pkg/client", []string{"pkg/apis", "pkg/client"}},
 	{"pkg/lessee", []string{"pkg/apis", "internal/childmeta"}},
-	{"pkg/plan", []string{"pkg/apis", "pkg/lessee", "internal/childmeta", "internal/savedtext", "internal/topology", "internal/hostjob"}},
+	{"pkg/plan", []string{"internal/crcbundle", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/savedtext", "internal/topology", "internal/hostjob"}},
 	{"pkg/redact", nil},
 	{"pkg/runs", []string{"internal/denial", "internal/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
 	{"pkg/reconciler", append([]string{"pkg/apis", "pkg/lessee", "pkg/plan", "pkg/runs", "pkg/client", "internal"}, sharedReconcilers...)},

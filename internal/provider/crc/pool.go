@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/denial"
@@ -32,7 +33,8 @@ func (p *Provider) CheckPool(_ context.Context, pool *v1alpha1.ClusterPool) (v1a
 	if err != nil {
 		found = nil
 	}
-	return plan.BundleUsable(&pool.Spec.Template, found), nil
+	template := &pool.Spec.Template
+	return plan.WithBundleAge(plan.BundleUsable(template, found), template, found, p.Clock.Now()), nil
 }
 
 // PreparePool makes the bundle that the pool waits for. Whoever comes first
@@ -42,7 +44,9 @@ func (p *Provider) PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, 
 	if allowed.OK || allowed.Reason != v1alpha1.ReasonBundleNotReady || name == "" {
 		return 0, nil
 	}
-	if _, err := p.Bundles.Get(name); !apierrors.IsNotFound(err) {
+	if found, err := p.Bundles.Get(name); err == nil {
+		return 0, p.passOverride(ctx, pool, found)
+	} else if !apierrors.IsNotFound(err) {
 		return 0, err
 	}
 	_, err := p.Client.GuestclusterV1alpha1().CRCBundles().Create(ctx, poolresources.Bundle(pool), metav1.CreateOptions{})
@@ -58,6 +62,19 @@ func (p *Provider) PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, 
 	}
 	controller.GetEventRecorder(ctx).Eventf(pool, corev1.EventTypeNormal, "BundleCreated", "created CRCBundle %s", name)
 	return plan.UnseenPause, nil
+}
+
+// passOverride lets a bundle that was refused as expired be prepared for a pool that accepts it.
+func (p *Provider) passOverride(ctx context.Context, pool *v1alpha1.ClusterPool, b *v1alpha1.CRCBundle) error {
+	if !pool.Spec.Template.AllowExpiredBundle || b.Spec.AllowExpiredBundle || b.ReadyReason() != v1alpha1.ReasonBundleExpired {
+		return nil
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q},"spec":{"allowExpiredBundle":true}}`, b.ResourceVersion)
+	_, err := p.Client.GuestclusterV1alpha1().CRCBundles().Patch(ctx, b.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+	if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
+		return fmt.Errorf("set allowExpiredBundle on CRCBundle %s: %w", b.Name, err)
+	}
+	return nil
 }
 
 // PoolInputs reads the pull secret and identifies the disk.

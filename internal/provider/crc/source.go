@@ -32,6 +32,10 @@ func (p *Provider) chooseBundle(ctx context.Context, i *v1alpha1.ClusterInstance
 		bundle = nil
 	}
 	chosen, verdict := plan.CloneSource(i, bundle)
+	verdict = plan.WithBundleAge(verdict, &i.Spec.Template, bundle, p.Clock.Now())
+	if verdict.Reason == v1alpha1.ReasonBundleExpired { // waiting cannot help: the template is immutable
+		return &provider.RefusedError{Reason: verdict.Reason, Message: verdict.Message}
+	}
 	if !verdict.OK {
 		return &provider.WaitError{Reason: verdict.Reason, Message: verdict.Message}
 	}

@@ -79,6 +79,9 @@ func (r *Reconciler) advance(ctx context.Context, b *v1alpha1.CRCBundle) (time.D
 		return r.guard(ctx, b)
 	case b.Status.Run == nil:
 		return 0, r.begin(ctx, b)
+	case b.ReadyReason() == v1alpha1.ReasonBundleExpired:
+		resume(b)
+		return 0, nil
 	case b.Status.Run.UID == "":
 		return 0, r.start(ctx, b)
 	default:

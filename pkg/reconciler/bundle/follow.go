@@ -2,11 +2,13 @@ package bundle
 
 import (
 	"context"
+	"strings"
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/crcbundle"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -100,7 +102,21 @@ func (r *Reconciler) failRun(b *v1alpha1.CRCBundle, run *pipelinev1.PipelineRun,
 	if run != nil && next.Message == "" {
 		failure = runs.BundleFailure(run, taskRuns)
 	}
+	if failure.ExitCode == runs.ExitUser && strings.Contains(failure.Message, crcbundle.Override) && !b.Spec.AllowExpiredBundle {
+		b.MarkExpired(failure.Message)
+		return
+	}
 	r.fail(b, next.Reason, failure)
+}
+
+// resume starts another run, with a new time limit, once the spec of an expired bundle has changed.
+func resume(b *v1alpha1.CRCBundle) {
+	if b.Generation == b.Status.ObservedGeneration {
+		return
+	}
+	attempt := b.Status.Run.Attempt + 1
+	b.MarkRun(v1alpha1.RunStatus{Name: b.RunName(attempt), Attempt: attempt})
+	b.MarkWaiting(v1alpha1.ReasonBundlePreparing, "starting PipelineRun "+b.RunName(attempt))
 }
 
 func (r *Reconciler) fail(b *v1alpha1.CRCBundle, reason v1alpha1.Reason, failure v1alpha1.FailureStatus) {

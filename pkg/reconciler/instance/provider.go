@@ -16,6 +16,7 @@ import (
 // useProviders builds the providers from the reconciler's clients and the listers in base.
 func (r *Reconciler) useProviders(base provider.Base) {
 	base.Client, base.Kube, base.Tekton, base.Dynamic, base.Namespaces = r.client, r.kube, r.tekton, r.dynamic, r.namespaces
+	base.Clock = r.clock
 	base.Cached = func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured {
 		return r.kinds.get(gvr, namespace, name) // r.kinds is set later
 	}

@@ -5,10 +5,13 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/crcbundle"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/bundle"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -16,6 +19,9 @@ import (
 
 // peek reads the head of the bundle and returns the size of its disk.
 func (c *Creator) peek(ctx context.Context) (int64, error) {
+	if _, err := c.checkAge(time.Time{}); err != nil {
+		return 0, err
+	}
 	mirror, err := bundle.NewMirror(c.Source, c.Progress, c.Pause, c.Now, c.Dial)
 	if err != nil {
 		return 0, err
@@ -37,7 +43,35 @@ func (c *Creator) peek(ctx context.Context) (int64, error) {
 		return 0, mirror.Refuse(err)
 	}
 	fmt.Fprintf(c.Progress, "bundle of OpenShift %s, built %s, with a disk of %d bytes\n", members.Info.OCPVersion, members.Info.BuildTime, members.Disk.VirtualSize)
-	return members.Disk.VirtualSize, nil
+	built, _ := time.Parse(time.RFC3339, members.Info.BuildTime) // zero if unknown
+	warning, err := c.checkAge(built)
+	if warning != "" {
+		fmt.Fprintln(c.Progress, "warning:", warning)
+	}
+	return members.Disk.VirtualSize, err
+}
+
+func (c *Creator) checkAge(built time.Time) (warning string, err error) {
+	warning, expired := crcbundle.Check(c.Version, built, c.Now())
+	if expired && !c.AllowExpiredBundle {
+		return "", step.UserError("%s: use a newer version, or set %s to try it anyway", warning, crcbundle.Override)
+	}
+	return warning, nil
+}
+
+// create creates the volume, by default in the class that CDI uses for VM disks.
+func (c *Creator) create(ctx context.Context, claim *corev1.PersistentVolumeClaim) (*corev1.PersistentVolumeClaim, error) {
+	if claim.Spec.StorageClassName == nil {
+		switch class, err := c.Volumes.VirtualizationClass(ctx); {
+		case apierrors.IsForbidden(err):
+			fmt.Fprintf(c.Progress, "warning: using the cluster's default StorageClass: %v\n", err)
+		case err != nil:
+			return nil, fmt.Errorf("list StorageClasses: %w", err)
+		case class != "":
+			claim.Spec.StorageClassName = &class
+		}
+	}
+	return c.Volumes.Claims.Create(ctx, claim)
 }
 
 func look(source io.Reader, wanted *bundle.Source) (*bundle.Members, error) {

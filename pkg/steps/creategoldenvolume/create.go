@@ -139,7 +139,7 @@ func (c *Creator) prepare(ctx context.Context) (claim *corev1.PersistentVolumeCl
 			return err
 		}
 		if claim == nil {
-			claim, err = c.Volumes.Claims.Create(ctx, wanted)
+			claim, err = c.create(ctx, wanted)
 		} else {
 			claim, err = c.adopt(ctx, claim, wanted, virtual)
 		}

@@ -51,7 +51,7 @@ func newBench(t *testing.T) *bench {
 			GoldenVolumePath: filepath.Join(dir, "golden-volume"), GoldenVolumeUIDPath: filepath.Join(dir, "golden-volume-uid"),
 		},
 		Volumes: volumes, Progress: &b.out, Pause: wait.Backoff{Duration: time.Millisecond, Steps: 1}, DeletionWait: 200 * time.Millisecond,
-		Now: time.Now, Dial: b.mirror.Dial,
+		Now: func() time.Time { return built }, Dial: b.mirror.Dial,
 	}
 	return b
 }

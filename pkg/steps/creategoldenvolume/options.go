@@ -1,7 +1,9 @@
 package creategoldenvolume
 
 import (
+	"errors"
 	"flag"
+	"strconv"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -20,6 +22,8 @@ type Options struct {
 	// StorageClass and GoldenVolumeSize of the volume; empty for the cluster's
 	// default, and for what the disk needs.
 	StorageClass, GoldenVolumeSize string
+	// AllowExpiredBundle accepts a bundle that is not expected to renew its certificates.
+	AllowExpiredBundle bool
 	// BundleUID is the UID of the CRCBundle that owns the volume, if one does.
 	BundleUID string
 	// RunName and RunUID tell the PipelineRun, which locks the volume.
@@ -46,6 +50,12 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.GoldenVolumePath, "golden-volume-path", "", "result file")
 	flags.StringVar(&o.GoldenVolumeUIDPath, "golden-volume-uid-path", "", "result file")
 	kube.BindTemplate(flags, &o.Template)
+	step.OptionalFunc(flags, "allow-expired-bundle", "true to accept an expired bundle", func(value string) (err error) {
+		if o.AllowExpiredBundle, err = strconv.ParseBool(value); err != nil {
+			return errors.New("write true or false")
+		}
+		return nil
+	})
 	step.BindFailure(flags)
 }
 

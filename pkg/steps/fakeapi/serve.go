@@ -65,7 +65,7 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusOK, object)
 		return
 	}
-	if fields := r.URL.Query().Get("fieldSelector"); fields != "" {
+	if fields := r.URL.Query().Get("fieldSelector"); r.URL.Query().Has("fieldSelector") {
 		answer(w, http.StatusOK, Object{"kind": "List", "apiVersion": "v1", "items": s.list(path, fields)})
 		return
 	}
@@ -76,7 +76,7 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request) {
 func (s *Server) list(parent, fields string) []Object {
 	found := []Object{}
 	for path, object := range s.objects {
-		if path[:strings.LastIndex(path, "/")] == parent && selected(object, fields) {
+		if path[:strings.LastIndex(path, "/")] == parent && (fields == "" || selected(object, fields)) {
 			found = append(found, object)
 		}
 	}

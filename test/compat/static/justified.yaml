@@ -1,6 +1,12 @@
 # Reported changes that break no user of the release, by check. Each entry has
 # the change as the test prints it, and the reason why it is compatible.
 crds:
+  - change: 'CRCBundle v1alpha1: .spec.version: schema changed from {"type":"string","pattern":"^[0-9]+\\.[0-9]+\\.[0-9]+([-.+][0-9a-z.-]+)?$"} to {"type":"string"}'
+    reason: A CEL rule has the same pattern.
+  - change: 'ClusterInstance v1alpha1: .spec.template.crcVersion: schema changed from {"type":"string","pattern":"^[0-9]+\\.[0-9]+\\.[0-9]+([-.+][0-9A-Za-z.-]+)?$"} to {"type":"string"}'
+    reason: A CEL rule has the same pattern.
+  - change: 'ClusterPool v1alpha1: .spec.template.crcVersion: schema changed from {"type":"string","pattern":"^[0-9]+\\.[0-9]+\\.[0-9]+([-.+][0-9A-Za-z.-]+)?$"} to {"type":"string"}'
+    reason: A CEL rule has the same pattern.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule removed: has(self.poolRef) == has(self.slot)"
     reason: Its replacement accepts the same objects, and also a poolRef with neither uid nor slot.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: (has(self.poolRef) && has(self.poolRef.uid)) == has(self.slot)"

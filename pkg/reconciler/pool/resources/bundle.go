@@ -20,7 +20,7 @@ func Bundle(pool *v1alpha1.ClusterPool) *v1alpha1.CRCBundle {
 		}),
 		Spec: v1alpha1.CRCBundleSpec{
 			Version: template.CRCVersion, Arch: cmp.Or(template.CRCArch, v1alpha1.DefaultArch),
-			StorageClassName: template.StorageClassName, Template: template.Children().DeepCopy(),
+			StorageClassName: template.StorageClassName, AllowExpiredBundle: template.AllowExpiredBundle, Template: template.Children().DeepCopy(),
 		},
 	}
 }
