@@ -10,9 +10,9 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"opdev.io/guestcluster/internal/provider/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
@@ -69,29 +69,18 @@ func ConditionText(object *unstructured.Unstructured, kind string, status metav1
 // PullSecret reads and validates the pull secret that the template names.
 func (b *Base) PullSecret(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
 	name := i.Spec.Template.PullSecretName()
-	secret, err := index.FindSecret(ctx, b.Kube, i.Namespace, name)
-	if err != nil {
-		return nil, err
-	}
-	problem := "it does not exist"
-	if secret != nil {
-		raw := secret.Data[guestcluster.DockerConfigKey]
-		if problem = plan.PullSecretProblem(raw); problem == "" {
-			return raw, nil
-		}
-		problem = "key " + guestcluster.DockerConfigKey + ": " + problem
+	in, err := b.ReadSecret(ctx, i.Namespace, name, secrets.PullSecret)
+	if err != nil || in.Problem == "" {
+		return in.Value, err
 	}
 	return nil, &RefusedError{Reason: v1alpha1.ReasonInvalidPullSecret, Message: fmt.Sprintf(
-		"Secret %s/%s is no pull secret: %s. Download one from console.redhat.com/openshift/install/pull-secret, delete the Secret if it exists, and: "+
+		"Secret %s/%s %s. Download one from console.redhat.com/openshift/install/pull-secret, delete the Secret if it exists, and: "+
 			"kubectl -n %s create secret generic %s --from-file=%s=./pull-secret.json --type=%s",
-		i.Namespace, name, problem, i.Namespace, name, guestcluster.DockerConfigKey, corev1.SecretTypeDockerConfigJson)}
+		i.Namespace, name, in.Problem, i.Namespace, name, guestcluster.DockerConfigKey, corev1.SecretTypeDockerConfigJson)}
 }
 
-// SecretKey is a value of a Secret; nil when there is none.
-func (b *Base) SecretKey(ctx context.Context, namespace, name, key string) ([]byte, error) {
+// ReadSecret reads a Secret with one of the parsers of package secrets.
+func (b *Base) ReadSecret(ctx context.Context, namespace, name string, parse func(*corev1.Secret) secrets.Input) (secrets.Input, error) {
 	secret, err := index.FindSecret(ctx, b.Kube, namespace, name)
-	if secret == nil {
-		return nil, err
-	}
-	return secret.Data[key], nil
+	return parse(secret), err
 }

@@ -2,7 +2,6 @@
 package sshcreds
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -11,6 +10,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"opdev.io/guestcluster/internal/savedtext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -73,9 +73,6 @@ func Parse(secretName string, data map[string][]byte) (*Credentials, *v1alpha1.H
 	return c, nil
 }
 
-// text removes the byte order mark and the carriage returns that editors add.
-func text(value []byte) string {
-	return strings.ReplaceAll(string(bytes.TrimPrefix(value, []byte("\ufeff"))), "\r\n", "\n")
-}
+func text(value []byte) string { return string(savedtext.Normalize(value)) }
 
 func trimmed(value []byte) string { return strings.TrimSpace(text(value)) }

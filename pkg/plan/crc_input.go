@@ -45,7 +45,7 @@ func authProblem(entry map[string]any) string {
 	}
 	text, ok := entry["auth"].(string)
 	if !ok || text == "" {
-		return "has neither auth nor credsStore"
+		return "has neither auth nor credsStore, nor username and password"
 	}
 	plain, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {

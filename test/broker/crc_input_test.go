@@ -24,15 +24,15 @@ func TestBadInputs(t *testing.T) {
 		reason                   v1alpha1.Reason
 		text                     string
 	}{
-		{"no pull secret", guestcluster.DefaultPullSecret, "", "", v1alpha1.ReasonInvalidPullSecret, "it does not exist"},
+		{"no pull secret", guestcluster.DefaultPullSecret, "", "", v1alpha1.ReasonInvalidPullSecret, "does not exist"},
 		{"an empty pull secret", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, "", v1alpha1.ReasonInvalidPullSecret, "it is empty"},
-		{"another key", guestcluster.DefaultPullSecret, "config.json", goodPullSecret, v1alpha1.ReasonInvalidPullSecret, "it is empty"},
+		{"another key", guestcluster.DefaultPullSecret, "config.json", canary, v1alpha1.ReasonInvalidPullSecret, "key config.json: it is not JSON"},
 		{"no JSON", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, canary, v1alpha1.ReasonInvalidPullSecret, "not JSON"},
 		{"no auths", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, "{}", v1alpha1.ReasonInvalidPullSecret, "no auths"},
 		{"an entry without auth", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, `{"auths": {"` + canary + `": {}}}`, v1alpha1.ReasonInvalidPullSecret, "neither auth nor credsStore"},
 		{"no base64", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, `{"auths": {"quay.io": {"auth": "` + canary + `!"}}}`, v1alpha1.ReasonInvalidPullSecret, "no base64"},
 		{"no boot key", bootKeySecret, "", "", v1alpha1.ReasonMissingBundleSSHKey, "does not exist"},
-		{"another boot key's name", bootKeySecret, "ssh-privatekey", canary, v1alpha1.ReasonMissingBundleSSHKey, "is empty or missing"},
+		{"another boot key's name", bootKeySecret, "ssh-privatekey", canary, v1alpha1.ReasonMissingBundleSSHKey, "key ssh-privatekey: it is no private key"},
 		{"a malformed boot key", bootKeySecret, guestcluster.BootKeyKey, canary, v1alpha1.ReasonMissingBundleSSHKey, "is no private key"},
 		{"an encrypted boot key", bootKeySecret, guestcluster.BootKeyKey, "-----BEGIN ENCRYPTED PRIVATE KEY-----\n" + canary + "\n-----END ENCRYPTED PRIVATE KEY-----\n", v1alpha1.ReasonMissingBundleSSHKey, "is encrypted: remove the passphrase"},
 		{"a public boot key", bootKeySecret, guestcluster.BootKeyKey, "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJtT5hiNnC1W6gGbc8G1bOyOZ8jgvB1q7Cbd4tTfA2oH x", v1alpha1.ReasonMissingBundleSSHKey, "is a public key"},

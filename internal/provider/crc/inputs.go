@@ -7,9 +7,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/provider/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	"opdev.io/guestcluster/pkg/reconciler/bootkey"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
@@ -58,12 +58,6 @@ func (p *Provider) bootKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 
 // keyIn returns the boot key of a Secret, nil for none, or why there is none.
 func keyIn(secret *corev1.Secret) (key []byte, problem string) {
-	if secret == nil {
-		return nil, "does not exist"
-	}
-	key = secret.Data[guestcluster.BootKeyKey]
-	if problem := bootkey.Problem(key); problem != "" {
-		return nil, "has no usable key " + guestcluster.BootKeyKey + ": it " + problem
-	}
-	return key, ""
+	in := secrets.BootKey(secret)
+	return in.Value, in.Problem
 }

@@ -13,10 +13,9 @@ import (
 
 	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/internal/provider"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/internal/provider/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/bootkey"
 	poolresources "opdev.io/guestcluster/pkg/reconciler/pool/resources"
 )
 
@@ -79,11 +78,11 @@ func (p *Provider) passOverride(ctx context.Context, pool *v1alpha1.ClusterPool,
 
 // PoolInputs reads the pull secret and identifies the disk.
 func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
-	pullSecret, err := p.SecretKey(ctx, pool.Namespace, pool.Spec.Template.PullSecretName(), guestcluster.DockerConfigKey)
+	pullSecret, err := p.ReadSecret(ctx, pool.Namespace, pool.Spec.Template.PullSecretName(), secrets.PullSecret)
 	if err != nil {
 		return nil, err
 	}
-	in := &plan.PoolInputs{PullSecret: pullSecret}
+	in := &plan.PoolInputs{PullSecret: pullSecret.Value}
 	return in, p.readDiskInputs(ctx, pool, in)
 }
 
@@ -97,9 +96,7 @@ func (p *Provider) readDiskInputs(ctx context.Context, pool *v1alpha1.ClusterPoo
 		in.Bundle = bundle.Status.SHA256
 		return nil
 	}
-	key, err := p.SecretKey(ctx, pool.Namespace, pool.Spec.Template.BundleSSHKeyRef.Name, guestcluster.BootKeyKey)
-	if err == nil && bootkey.Problem(key) == "" {
-		in.BootKey = key
-	}
+	key, err := p.ReadSecret(ctx, pool.Namespace, pool.Spec.Template.BundleSSHKeyRef.Name, secrets.BootKey)
+	in.BootKey = key.Stored
 	return err
 }

@@ -14,8 +14,8 @@ import (
 
 	"opdev.io/guestcluster/internal/hostedcluster"
 	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/provider/secrets"
 	"opdev.io/guestcluster/internal/topology"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	"opdev.io/guestcluster/pkg/plan"
@@ -53,15 +53,19 @@ func (*Provider) CheckNamespace(name string) v1alpha1.Verdict {
 
 // PoolInputs reads the pull secret and the nodes' SSH key.
 func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
-	pullSecret, err := p.SecretKey(ctx, pool.Namespace, pool.Spec.Template.PullSecretName(), guestcluster.DockerConfigKey)
+	pullSecret, err := p.ReadSecret(ctx, pool.Namespace, pool.Spec.Template.PullSecretName(), secrets.PullSecret)
 	if err != nil {
 		return nil, err
 	}
-	in := &plan.PoolInputs{Hosted: true, PullSecret: pullSecret}
+	in := &plan.PoolInputs{Hosted: true, PullSecret: pullSecret.Value}
 	if ref := pool.Spec.Template.HCPWorkerSSHKeyRef; ref != nil {
-		in.NodeSSHKey, err = p.SecretKey(ctx, pool.Namespace, ref.Name, guestcluster.NodeSSHKeyKey)
+		key, err := p.ReadSecret(ctx, pool.Namespace, ref.Name, secrets.AuthorizedKeys)
+		if err != nil || key.Problem != "" {
+			return &plan.PoolInputs{Hosted: true}, err // incomplete inputs keep the last hash
+		}
+		in.NodeSSHKey = key.Stored
 	}
-	return in, err
+	return in, nil
 }
 
 // Prepare reads the inputs and adds the serving certificate and the trusted CA.

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"golang.org/x/crypto/ssh"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,6 +14,7 @@ import (
 	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/provider/secrets"
 	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -80,21 +80,13 @@ func (p *Provider) nodeSSHKey(ctx context.Context, i *v1alpha1.ClusterInstance) 
 	if ref == nil {
 		return nil, nil
 	}
-	secret, err := index.FindSecret(ctx, p.Kube, i.Namespace, ref.Name)
-	if err != nil {
-		return nil, err
-	}
-	problem := "does not exist"
-	if secret != nil {
-		key := secret.Data[guestcluster.NodeSSHKeyKey]
-		if _, _, _, _, err := ssh.ParseAuthorizedKey(key); err == nil {
-			return key, nil
-		}
-		problem = "has no SSH public key under key " + guestcluster.NodeSSHKeyKey
+	in, err := p.ReadSecret(ctx, i.Namespace, ref.Name, secrets.AuthorizedKeys)
+	if err != nil || in.Problem == "" {
+		return in.Value, err
 	}
 	return nil, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidSSHKey, Message: fmt.Sprintf(
 		"Secret %s/%s %s. Delete the Secret if it exists, and: kubectl -n %s create secret generic %s --from-file=%s=$HOME/.ssh/id_rsa.pub",
-		i.Namespace, ref.Name, problem, i.Namespace, ref.Name, guestcluster.NodeSSHKeyKey)}
+		i.Namespace, ref.Name, in.Problem, i.Namespace, ref.Name, guestcluster.NodeSSHKeyKey)}
 }
 
 // referencedMirrors reads what template.idmsRef names: an object of either kind, or one of each.
