@@ -21,6 +21,8 @@ const (
 	ParamPriority       = "priority"
 	ParamRequestedBy    = "requested-by"
 	ParamSlot           = "slot"
+	ParamLabels         = "labels"
+	ParamAnnotations    = "annotations"
 )
 
 // AcquireParams and ReleaseParams are the params with their defaults. Without a
@@ -28,7 +30,7 @@ const (
 func AcquireParams() map[string]string {
 	return map[string]string{
 		ParamPool: "", ParamPoolNamespace: "", ParamTTL: "", ParamAcquireTimeout: "50m",
-		ParamPriority: "0", ParamRequestedBy: "", ParamSlot: "",
+		ParamPriority: "0", ParamRequestedBy: "", ParamSlot: "", ParamLabels: "", ParamAnnotations: "",
 	}
 }
 
@@ -49,6 +51,8 @@ type Order struct {
 	Priority int
 	// RequestedBy says who asks, for people.
 	RequestedBy string
+	// Labels and Annotations of the lease have one key=value on each line. Commas also separate labels.
+	Labels, Annotations string
 }
 
 // NewOrder reads an order from params, all of AcquireParams.
@@ -57,6 +61,7 @@ func NewOrder(holder Holder, params map[string]string) (Order, *Problem) {
 	o := Order{
 		Holder: holder, Pool: params[ParamPool], PoolNamespace: params[ParamPoolNamespace],
 		TTL: params[ParamTTL], RequestedBy: params[ParamRequestedBy],
+		Labels: params[ParamLabels], Annotations: params[ParamAnnotations],
 	}
 	var err error
 	if o.AcquireTimeout, err = time.ParseDuration(params[ParamAcquireTimeout]); err != nil {
@@ -71,6 +76,9 @@ func NewOrder(holder Holder, params map[string]string) (Order, *Problem) {
 // Validate says what the user got wrong before anything is made.
 func (o *Order) Validate() *Problem {
 	if p := o.Holder.Validate(); p != nil {
+		return p
+	}
+	if _, _, p := o.metadata(); p != nil {
 		return p
 	}
 	ttl, p := o.ttl()
@@ -102,8 +110,12 @@ func (o *Order) ttl() (*v1alpha1.Duration, *Problem) {
 // start, so that it can be served at once and not after a write of its own.
 func (o *Order) Lease() *v1alpha1.ClusterLease {
 	ttl, _ := o.ttl() // Validate has seen it
+	labels, annotations, _ := o.metadata()
 	return &v1alpha1.ClusterLease{
-		ObjectMeta: metav1.ObjectMeta{Name: o.Holder.LeaseName(), Namespace: o.Holder.Namespace, Finalizers: []string{guestcluster.LeaseFinalizer}},
+		ObjectMeta: metav1.ObjectMeta{
+			Name: o.Holder.LeaseName(), Namespace: o.Holder.Namespace, Finalizers: []string{guestcluster.LeaseFinalizer},
+			Labels: labels, Annotations: annotations,
+		},
 		Spec: v1alpha1.ClusterLeaseSpec{
 			PoolRef:        v1alpha1.PoolReference{Name: o.Pool, Namespace: o.PoolNamespace},
 			TTL:            ttl,

@@ -85,7 +85,9 @@ func syncedHost(inventory *v1alpha1.HostInventory, entry v1alpha1.HostEntry, h *
 		return h
 	}
 	h.Spec.KubernetesVersion = entry.KubernetesVersion
-	maps.DeleteFunc(h.Labels, func(key, _ string) bool { return !reservedLabel(key) })
+	if childTemplateProblem(inventory.Spec.Template) == "" {
+		maps.DeleteFunc(h.Labels, func(key, _ string) bool { return !reservedLabel(key) })
+	}
 	for key, value := range entry.Labels {
 		h.Labels[key] = string(value)
 	}

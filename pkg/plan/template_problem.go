@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 
-	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"opdev.io/guestcluster/internal/childmeta"
@@ -118,13 +117,13 @@ func childTemplateProblem(t *v1alpha1.ChildTemplate) string {
 // (kubernetes, pkg/apis/core/validation/validation.go, ValidateTolerations).
 func tolerationsProblem(field string, tolerations []v1alpha1.Toleration) string {
 	for n, t := range tolerations {
-		entry, exists := fmt.Sprintf("%s[%d]", field, n), t.Operator == corev1.TolerationOpExists
+		entry, exists := fmt.Sprintf("%s[%d]", field, n), t.Operator == "Exists"
 		switch {
 		case t.Key == "" && !exists:
 			return entry + " has no key: name the taint, or set operator Exists to tolerate all taints"
 		case exists && t.Value != "":
 			return entry + " has a value and operator Exists: remove one of them"
-		case t.TolerationSeconds != nil && t.Effect != corev1.TaintEffectNoExecute:
+		case t.TolerationSeconds != nil && t.Effect != "NoExecute":
 			return entry + " has tolerationSeconds: remove it, or set effect NoExecute"
 		case t.Key != "":
 			if problem := childmeta.SyntaxProblem(entry, map[string]string{t.Key: t.Value}); problem != "" {

@@ -37,6 +37,12 @@ spec:
     - name: slot
       description: Tells the clusters of one run apart; give the same to release-cluster. At most 20 lower case letters, digits and dashes.
       default: ""
+    - name: labels
+      description: Labels of the lease and its Secret, as key=value, separated by commas or lines.
+      default: ""
+    - name: annotations
+      description: Annotations of the lease and its Secret, one key=value on each line.
+      default: ""
   workspaces:
     - name: kubeconfig
       description: >-
@@ -73,6 +79,8 @@ spec:
         - --priority=$(params.priority)
         - --requested-by=$(params.requested-by)
         - --slot=$(params.slot)
+        - --labels=$(params.labels)
+        - --annotations=$(params.annotations)
         - --namespace=$(POD_NAMESPACE)
         - --pipeline-run=$(PIPELINE_RUN)
         - --pipeline-run-uid=$(PIPELINE_RUN_UID)

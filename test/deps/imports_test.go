@@ -109,7 +109,7 @@ func allowed(name string) []string {
 	}
 	switch parts := strings.Split(name, "/"); {
 	case strings.HasSuffix(name, "/resources"):
-		return []string{"pkg/apis", "internal/childmeta", "internal/topology"}
+		return []string{"pkg/apis", "internal/topology"}
 	case within(name, "pkg/reconciler") && len(parts) == 3 && !slices.Contains(sharedReconcilers, name):
 		return append(slices.Clone(allow), name)
 	case within(name, "pkg/steps") && len(parts) > 2 && name != "pkg/steps/kube":

@@ -88,7 +88,7 @@ func (r *Reconciler) reportDenial(ctx context.Context, run *v1beta1.CustomRun, s
 
 func (r *Reconciler) create(ctx context.Context, run *v1beta1.CustomRun, seen plan.CustomRunFacts) (*v1beta1.CustomRun, error) {
 	lease := seen.Order.Lease()
-	lease.Annotations = map[string]string{guestcluster.CustomRunAnnotation: string(run.UID)}
+	metav1.SetMetaDataAnnotation(&lease.ObjectMeta, guestcluster.CustomRunAnnotation, string(run.UID))
 	_, err := r.client.GuestclusterV1alpha1().ClusterLeases(run.Namespace).Create(ctx, lease, metav1.CreateOptions{})
 	switch {
 	case err == nil:

@@ -30,7 +30,7 @@ import (
 func (r *Reconciler) handOver(ctx context.Context, lease *v1alpha1.ClusterLease, instance *v1alpha1.ClusterInstance, ttl *v1alpha1.Duration) error {
 	source, obstacle, err := r.kubeconfig(ctx, instance)
 	if err == nil && obstacle == nil {
-		obstacle, err = r.ensureSecret(ctx, lease, resources.AccessSecret(lease, source))
+		obstacle, err = r.ensureSecret(ctx, lease, accessSecret(lease, instance, source))
 	}
 	if err != nil {
 		return err
@@ -94,7 +94,7 @@ func (r *Reconciler) restoreSecret(ctx context.Context, lease *v1alpha1.ClusterL
 	if err != nil || obstacle != nil {
 		return obstacle, err
 	}
-	obstacle, err = r.ensureSecret(ctx, lease, resources.AccessSecret(lease, source))
+	obstacle, err = r.ensureSecret(ctx, lease, accessSecret(lease, instance, source))
 	return obstacle, errors.Join(err, r.takeBack(ctx, lease))
 }
 

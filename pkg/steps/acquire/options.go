@@ -32,6 +32,8 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.DurationVar(&o.AcquireTimeout, "acquire-timeout", 0, "how long to wait for a cluster")
 	flags.IntVar(&o.Priority, "priority", 0, "a higher one is served first")
 	flags.StringVar(&o.RequestedBy, "requested-by", "", "who asks, for people")
+	step.OptionalFunc(flags, "labels", "labels of the lease", func(value string) error { o.Labels = value; return nil })
+	step.OptionalFunc(flags, "annotations", "annotations of the lease", func(value string) error { o.Annotations = value; return nil })
 	flags.BoolVar(&o.WriteKubeconfig, "write-kubeconfig", false, "write the kubeconfig to --kubeconfig-dir")
 	flags.StringVar(&o.KubeconfigDir, "kubeconfig-dir", "", "directory for file kubeconfig")
 	flags.StringVar(&o.Paths.Lease, "lease-path", "", "result file")

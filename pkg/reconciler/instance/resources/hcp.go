@@ -2,6 +2,7 @@ package resources
 
 import (
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -60,7 +61,9 @@ func HostedRoute(i *v1alpha1.ClusterInstance, host string) *unstructured.Unstruc
 	route.SetGroupVersionKind(RouteGVK)
 	route.SetNamespace(i.ControlPlaneNamespace())
 	route.SetName(i.DerivedName())
-	route.SetLabels(i.ChildMeta("").Labels)
-	route.SetAnnotations(map[string]string{guestcluster.OwnerInstanceAnnotation: ownerOf(i)})
+	meta := i.ChildMeta("")
+	metav1.SetMetaDataAnnotation(&meta, guestcluster.OwnerInstanceAnnotation, ownerOf(i))
+	route.SetLabels(meta.Labels)
+	route.SetAnnotations(meta.Annotations)
 	return route
 }

@@ -6,6 +6,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/utils/ptr"
 )
 
@@ -56,13 +57,15 @@ func buildClaim(v *DataVolume, source *corev1.PersistentVolumeClaim, populator b
 	return &corev1.PersistentVolumeClaim{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: v.Name, Namespace: v.Namespace,
-			Labels: map[string]string{
+			// kubevirt/containerized-data-importer, pkg/controller/datavolume/controller-base.go,
+			// newPersistentVolumeClaim: the claim gets the DataVolume's labels and annotations.
+			Labels: labels.Merge(v.Labels, map[string]string{
 				"app": "containerized-data-importer", "app.kubernetes.io/managed-by": "cdi-controller",
 				"app.kubernetes.io/component": "storage",
-			},
-			Annotations: map[string]string{
+			}),
+			Annotations: labels.Merge(v.Annotations, map[string]string{
 				annotationContent: "kubevirt", "cdi.kubevirt.io/createdForDataVolume": string(v.UID),
-			},
+			}),
 			OwnerReferences: []metav1.OwnerReference{*metav1.NewControllerRef(v, kind)},
 		},
 		Spec: *spec,

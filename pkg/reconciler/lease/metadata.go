@@ -1,0 +1,28 @@
+package lease
+
+import (
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/childmeta"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/lease/resources"
+)
+
+// accessSecret has the labels and annotations of the template and of the lease.
+// The lease's win, since the Secret must pass the policies of its namespace.
+func accessSecret(lease *v1alpha1.ClusterLease, instance *v1alpha1.ClusterInstance, source *corev1.Secret) *corev1.Secret {
+	secret := resources.AccessSecret(lease, source)
+	for key, value := range lease.Labels {
+		if !childmeta.Reserved(key) {
+			metav1.SetMetaDataLabel(&secret.ObjectMeta, key, value)
+		}
+	}
+	for key, value := range lease.Annotations {
+		if !childmeta.Reserved(key) {
+			metav1.SetMetaDataAnnotation(&secret.ObjectMeta, key, value)
+		}
+	}
+	secret.ObjectMeta = instance.Spec.Template.Children().Meta(secret.ObjectMeta)
+	return secret
+}
