@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/dynamic"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
@@ -40,6 +41,7 @@ func (b *Base) EnsureService(ctx context.Context, i *v1alpha1.ClusterInstance, w
 		if _, err := services.Update(ctx, fixed, metav1.UpdateOptions{}); err != nil {
 			return fmt.Errorf("repair Service %s: %w", want.Name, err)
 		}
+		decision.Log(ctx, i, "ChildRepaired", "updated Service "+want.Name)
 	}
 	return nil
 }
@@ -73,11 +75,12 @@ func (b *Base) EnsureRoute(ctx context.Context, i *v1alpha1.ClusterInstance, wan
 	case err != nil:
 		return err
 	case resources.RouteDiffers(live, want):
-		return recreateRoute(ctx, c, live, want)
+		return recreateRoute(ctx, i, c, live, want)
 	case metadata.apply(live):
 		if _, err := c.Update(ctx, live, metav1.UpdateOptions{}); err != nil {
 			return fmt.Errorf("update Route %s: %w", want.GetName(), err)
 		}
+		decision.Log(ctx, i, "ChildRepaired", "updated Route "+want.GetName())
 	}
 	return checkAdmitted(live)
 }
@@ -102,10 +105,11 @@ func (b *Base) DeleteRoute(ctx context.Context, i *v1alpha1.ClusterInstance) err
 	if err := c.Delete(ctx, name, claim.OnlyThis(live.GetUID())); err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete Route %s: %w", name, err)
 	}
+	decision.Deleted(ctx, i, "Route", name)
 	return nil
 }
 
-func recreateRoute(ctx context.Context, c plain, live, want *unstructured.Unstructured) error {
+func recreateRoute(ctx context.Context, i *v1alpha1.ClusterInstance, c plain, live, want *unstructured.Unstructured) error {
 	// A Route's host cannot be changed without a right of its own: make it anew.
 	if err := c.Delete(ctx, want.GetName(), claim.OnlyThis(live.GetUID())); err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete changed Route %s: %w", want.GetName(), err)
@@ -113,6 +117,7 @@ func recreateRoute(ctx context.Context, c plain, live, want *unstructured.Unstru
 	if _, err := c.Create(ctx, want, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
 		return fmt.Errorf("make Route %s: %w", want.GetName(), err)
 	}
+	decision.Log(ctx, i, "ChildRepaired", "recreated Route "+want.GetName())
 	return nil
 }
 

@@ -1,9 +1,11 @@
 package faults_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"os"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -303,6 +305,7 @@ func TestRealController(t *testing.T) {
 	p := newPlant(t)
 	t.Run("leader stops and goes on", p.leaderStops)
 	t.Run("killed and started again", p.killed)
+	t.Run("started without Tekton", p.startedWithoutTekton)
 	for _, fault := range processFaults {
 		t.Run(fault.name, func(t *testing.T) {
 			f := p.open(t)
@@ -364,4 +367,32 @@ func (p *plant) killed(t *testing.T) {
 		c.goesOn("after a restart")
 	}
 	c.leave()
+}
+
+// startedWithoutTekton: one process ends a lease while Tekton's CRDs are absent, and provisions once they exist.
+func (p *plant) startedWithoutTekton(t *testing.T) {
+	f := p.open(t)
+	controller := f.run("only")
+	f.pool(users+1, 0)
+	f.lease(job, nil)
+	f.bound(job)
+	controller.Kill()
+	f.remove(f.tekton(), func() {
+		controller = f.run("only")
+		f.release(job)
+		f.eventually("the end without Tekton", func(ctx context.Context) string { return f.lacksEnd(ctx, v1alpha1.ReasonReleased) })
+	})
+	f.deleteLease(job)
+	c := f.crowd()
+	c.goesOn("with Tekton")
+	c.leave()
+
+	log, err := os.ReadFile(controller.Log())
+	f.must(err)
+	if !bytes.Contains(log, []byte(`"reason":"InstanceBound"`)) || bytes.Contains(log, []byte("Reconcile succeeded")) {
+		t.Error("the log lacks decisions, or has a line for each reconcile")
+	}
+	if n, err := controller.Reconciles(); n == 0 {
+		t.Errorf("the metrics count no reconcile: %v", err)
+	}
 }

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -88,5 +89,6 @@ func (p *Provider) ensurePolicy(ctx context.Context, i *v1alpha1.ClusterInstance
 	if _, err := client.Update(ctx, live, metav1.UpdateOptions{}); err != nil {
 		return fmt.Errorf("update NetworkPolicy %s: %w", want.Name, err)
 	}
+	decision.Log(ctx, i, "ChildRepaired", "updated NetworkPolicy "+live.Name)
 	return nil
 }

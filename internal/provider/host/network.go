@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -76,5 +77,6 @@ func (p *Provider) ensureEndpoints(ctx context.Context, i *v1alpha1.ClusterInsta
 	if _, err := client.Update(ctx, fixed, metav1.UpdateOptions{}); err != nil {
 		return fmt.Errorf("repair EndpointSlice %s: %w", want.Name, err)
 	}
+	decision.Log(ctx, i, "ChildRepaired", "updated EndpointSlice "+want.Name)
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -63,6 +64,9 @@ func (r *Reconciler) writeStatus(ctx context.Context, original, b *v1alpha1.CRCB
 		return fmt.Errorf("write status of CRCBundle %s: %w", b.Name, err)
 	}
 	b.ResourceVersion = updated.ResourceVersion
+	if was, is := original.Status.Run, b.Status.Run; was != nil && is != nil && is.Attempt > was.Attempt {
+		decision.Log(ctx, b, string(v1alpha1.ReasonRunLost), fmt.Sprintf("retrying PipelineRun %s as %s", was.Name, is.Name))
+	}
 	r.metrics.Bundle(ctx, original, b, runs.PrepareBundle)
 	event.Transition(ctx, b, original.Status.Conditions, b.Status.Conditions)
 	return nil
