@@ -17,11 +17,11 @@ func digest(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) 
 func (e *engine) checkConflicts(ctx context.Context) error {
 	for _, name := range slices.Sorted(maps.Keys(e.StaticPods)) {
 		file := path.Join(e.PodManifestPath, name)
-		switch _, err := e.Files.Read(ctx, file); {
+		switch data, err := e.Files.Read(ctx, file); {
 		case errors.Is(err, fs.ErrNotExist):
 		case err != nil:
 			return err
-		case e.state.Owned[file] == "":
+		case e.state.Owned[file] != digest(data):
 			return conflict(file)
 		}
 	}

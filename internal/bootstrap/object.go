@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -10,6 +11,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
@@ -28,6 +30,10 @@ func (d discovery) collection(ctx context.Context, client rest.Interface, o mani
 	prefix := "/api/" + o.APIVersion
 	if strings.Contains(o.APIVersion, "/") {
 		prefix = "/apis/" + o.APIVersion
+	}
+	// OpenShift serves this kind from a CRD, but its discovery from an API server that starts much later.
+	if o.APIVersion == "security.openshift.io/v1" && o.Kind == "SecurityContextConstraints" {
+		return prefix + "/securitycontextconstraints", nil
 	}
 	served, ok := d[prefix]
 	if !ok {
@@ -55,7 +61,7 @@ func (m *Manifests) write(ctx context.Context, client rest.Interface, collection
 		_, err := send(ctx, client.Patch(types.ApplyPatchType).AbsPath(self).Param("fieldManager", "guestcluster").Param("force", "true").Body(o.JSON))
 		return err
 	}
-	live, err := sendJSON(ctx, client.Post().AbsPath(collection), o.JSON)
+	live, err := sendJSON(ctx, client.Post().AbsPath(collection), withoutResourceVersion(o.JSON))
 	if err != nil {
 		// An existing object can also fail on a quota, a webhook or its own allocated address.
 		var getErr error
@@ -64,6 +70,19 @@ func (m *Manifests) write(ctx context.Context, client rest.Interface, collection
 		}
 	}
 	return initializeStatus(ctx, client, self, o.JSON, live)
+}
+
+// withoutResourceVersion lets the output of kubectl get be created.
+func withoutResourceVersion(object []byte) []byte {
+	var u unstructured.Unstructured
+	if !bytes.Contains(object, []byte(`"resourceVersion"`)) || u.UnmarshalJSON(object) != nil {
+		return object
+	}
+	u.SetResourceVersion("")
+	if changed, err := u.MarshalJSON(); err == nil {
+		return changed
+	}
+	return object
 }
 
 // initializeStatus writes a manifest's status, which creation drops, unless the object already has one.
