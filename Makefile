@@ -82,6 +82,13 @@ bench-bundle: ## print what preparing a bundle costs, beside curl, sha256sum, ta
 	@hack/need.sh curl zstd qemu-img:qemu-utils
 	@set -o pipefail; SIZES="$(SIZES)" go test -run '^$$' -bench Bundle -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle | $(FIGURES)
 
+.PHONY: cluster-bootstrap bench-bootstrap
+cluster-bootstrap: ## build bin/cluster-bootstrap, for an OpenShift bootstrap node
+	GOOS=linux go build -ldflags "-s -w -X main.buildVersion=$$(git describe --always --dirty 2>/dev/null)" -o bin/ ./cmd/cluster-bootstrap
+
+bench-bootstrap: ## print how fast cluster-bootstrap creates 500 manifests, beside kubectl create
+	@set -o pipefail; go test -run '^$$' -bench Manifests -benchtime 1x -timeout 60m ./test/bootstrap | $(FIGURES)
+
 .PHONY: bench-fixup
 bench-fixup: ## print the time and API roll-outs of a crc guest's fix-up, beside the serial order; CASE=plain or egress selects one
 	@set -o pipefail; go test -run '^$$' -bench 'FixUp/$(CASE)' -benchtime 1x -timeout 60m ./pkg/steps/fixupguest | $(FIGURES)

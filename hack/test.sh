@@ -41,14 +41,14 @@ stage_fuzz() { TIME=5s hack/fuzz.sh; }
 stage_promql() { (cd test/promql && go_test ./...); } # a module of its own
 stage_compat() { go_test -count=1 ./test/compat/static; }
 stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/...; }
-stage_apiserver() { except slow_apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/broker/...; }
+stage_apiserver() { except slow_apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/broker/... ./test/bootstrap; }
 stage_faults() { except slow_faults -count=1 -parallel 6 ./test/faults/...; }
 stage_race() {
   hack/need.sh gcc /usr/include/stdlib.h:libc6-dev &&
     CGO_ENABLED=1 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
 }
 stage_guests() { go_test -count=1 ./test/crc/...; }
-stage_hosts() { go_test -count=1 -p 1 -tags e2e ./test/rig/hosts ./test/hosts; }
+stage_hosts() { go_test -count=1 -p 1 -tags e2e ./test/rig/hosts ./test/hosts ./test/bootstrap; }
 stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e2e ./test/conformance; }
 stage_e2e() { hack/rig-deploy.sh && only default_e2e -count=1 -p 1 -parallel 6 -tags e2e ./test/e2e/...; }
 stage_upgrade() { go_test -count=1 -tags e2e ./test/compat/upgrade; }

@@ -1,0 +1,71 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"net/url"
+	"path/filepath"
+
+	"k8s.io/client-go/rest"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"opdev.io/guestcluster/internal/bootstrap"
+)
+
+func (o *options) loadClients() error {
+	config, server, err := o.readKubeconfig(loopbackKubeconfig)
+	if err == nil {
+		// The certificate is verified against the kubeconfig's host name, which need not be localhost.
+		config.Host, config.ServerName = "https://"+o.temporaryAPI, cmp.Or(config.ServerName, server.Hostname())
+		o.Temporary, err = bootstrap.NewClient(config)
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", loopbackKubeconfig, err)
+	}
+	if !o.TearDownEarly {
+		return nil
+	}
+	// The installer's loopback kubeconfig names the temporary API server, and its other one the load balancer.
+	for _, file := range []string{loopbackKubeconfig, endpointKubeconfig} {
+		config, server, err := o.readKubeconfig(file)
+		if errors.Is(err, fs.ErrNotExist) || err == nil && o.isTemporary(server) {
+			continue
+		}
+		if err == nil {
+			o.Endpoint, err = bootstrap.NewClient(config)
+		}
+		if err != nil {
+			return fmt.Errorf("%s: %w", file, err)
+		}
+		break
+	}
+	return nil
+}
+
+func (o *options) isTemporary(server *url.URL) bool {
+	host, port, _ := net.SplitHostPort(o.temporaryAPI)
+	name := server.Hostname()
+	return server.Port() == port && (name == host || name == "localhost" || net.ParseIP(name).IsLoopback())
+}
+
+// readKubeconfig never falls back to the environment or to a pod's service account.
+func (o *options) readKubeconfig(file string) (*rest.Config, *url.URL, error) {
+	loaded, err := clientcmd.LoadFromFile(filepath.Join(o.assetDir, file))
+	if err == nil {
+		err = clientcmd.ResolveLocalPaths(loaded)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	config, err := clientcmd.NewDefaultClientConfig(*loaded, &clientcmd.ConfigOverrides{}).ClientConfig()
+	if clientcmd.IsEmptyConfig(err) {
+		return nil, nil, errors.New("no cluster is selected; set current-context")
+	} else if err != nil {
+		return nil, nil, err
+	}
+	server, _, err := rest.DefaultServerUrlFor(config)
+	return config, server, err
+}

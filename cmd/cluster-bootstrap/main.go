@@ -1,0 +1,64 @@
+// Command cluster-bootstrap replaces OpenShift's program of that name on a bootstrap node. See docs/bootstrap.md.
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/signal"
+	"runtime/debug"
+	"syscall"
+
+	"github.com/spf13/pflag"
+)
+
+const usage = `Usage: cluster-bootstrap COMMAND
+
+  start     run a temporary control plane until the permanent one is available
+  version   print the version
+
+Run "cluster-bootstrap start --help" for the flags.
+`
+
+// buildVersion is set by the linker.
+var buildVersion string
+
+func main() {
+	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
+	status := run(ctx, os.Args[1:], os.Stdout, os.Stderr)
+	stop()
+	os.Exit(status)
+}
+
+func run(ctx context.Context, args []string, stdout, stderr io.Writer) (status int) {
+	if len(args) == 0 {
+		args = []string{"help"}
+	}
+	var err error
+	switch args[0] {
+	case "start":
+		err = start(ctx, args[1:], stdout, stderr)
+	case "version":
+		fmt.Fprintf(stdout, "Version: %s\n", version())
+	case "help", "-h", "--help":
+		fmt.Fprint(stdout, usage)
+	case "bootstrap-in-place":
+		err = errors.New("this program does not render Ignition files; run bootstrap-in-place from OpenShift's cluster-bootstrap image")
+	default:
+		err = fmt.Errorf("unknown command %q; use start or version", args[0])
+	}
+	if err != nil && !errors.Is(err, pflag.ErrHelp) {
+		fmt.Fprintf(stderr, "Error: %v\n", err)
+		return 1
+	}
+	return 0
+}
+
+func version() string {
+	if info, ok := debug.ReadBuildInfo(); ok && buildVersion == "" {
+		return info.Main.Version
+	}
+	return buildVersion
+}

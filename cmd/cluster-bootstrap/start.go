@@ -1,0 +1,41 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"opdev.io/guestcluster/internal/bootstrap"
+)
+
+func start(ctx context.Context, args []string, stdout, stderr io.Writer) error {
+	o, err := parseFlags(args, stdout)
+	if err != nil {
+		return err
+	}
+	o.Files, o.Available, o.Log = localFiles{}, bootstrap.OperatorsAvailable, stderr
+	o.OnStage = func(stage bootstrap.Stage, began time.Time) {
+		fmt.Fprintln(stdout, began.UTC().Format(time.RFC3339), stage)
+	}
+	if err := o.loadAssets(); err != nil {
+		return fmt.Errorf("asset directory %s: %w", o.assetDir, err)
+	}
+	lock, err := lockDirectory(o.kubernetesDir)
+	if err != nil {
+		return err
+	}
+	defer lock.Close()
+	fmt.Fprintf(stdout, "cluster-bootstrap %s: assets %.12s, static pods: %d, manifests: %d, control-plane replicas: %d\n",
+		version(), o.ID, len(o.StaticPods), len(o.Manifests.Pending), o.Replicas)
+	err = bootstrap.Run(ctx, o.Config)
+	switch {
+	case err != nil && ctx.Err() != nil:
+		return fmt.Errorf("%w; run the command again to resume", context.Cause(ctx))
+	case errors.Is(err, bootstrap.ErrTearDown): // the cluster works, so the installer must continue
+		fmt.Fprintf(stderr, "Warning: %v; run the command again to retry\n", err)
+		return nil
+	}
+	return err
+}
