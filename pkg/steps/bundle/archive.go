@@ -73,10 +73,10 @@ func OpenArchive(source io.Reader) (*Archive, error) {
 
 // A decoder copies its whole window each time that its buffer is full, which
 // has 1 MiB more. It keeps the buffer of an earlier frame: an empty one with a
-// larger window gives it 49 MiB more.
+// larger window gives it 33 MiB more.
 const (
-	room  = maxWindow + 48<<20
-	roomy = "\x28\xb5\x2f\xfd\x00\x8b\x01\x00\x00"
+	room  = maxWindow + 32<<20
+	roomy = "\x28\xb5\x2f\xfd\x00\x8a\x01\x00\x00"
 )
 
 func newDecoder(source *bufio.Reader) (*zstd.Decoder, error) {
