@@ -13,6 +13,7 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/test/internal/broker"
@@ -187,8 +188,8 @@ func TestDeniedSecondAttemptTimesOut(t *testing.T) {
 func TestDeniedBundleWritesAreReported(t *testing.T) {
 	t.Parallel()
 	b := newBundleWorld(t, nil)
-	g := gated(newCRCWorld(t, nil).world, metav1.StatusReasonInvalid, "crcbundles|CREATE pipelineruns|UPDATE (secrets|persistent)")
-	broker.StartSet(t, g.config, broker.SetOptions{Namespace: "guestcluster-bundles", Controllers: broker.Bundles()[:1],
+	g := gated(newCRCWorld(t, nil).world, metav1.StatusReasonInvalid, "crcbundles|CREATE pipelineruns")
+	broker.StartSet(t, g.config, broker.SetOptions{Namespace: guestcluster.BundleNamespace, Controllers: broker.Bundles()[:1],
 		Wrap: func(next http.RoundTripper) http.RoundTripper { return onlyBundle{name: b.name, next: next} }})
 	t.Cleanup(b.giveBack)
 	t.Cleanup(g.giveBack)
@@ -198,6 +199,10 @@ func TestDeniedBundleWritesAreReported(t *testing.T) {
 	})
 	g.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonRequestRefused, "<CREATE crcbundles>")
 	g.lease(job, nil)
-	g.allowUntilBound(job)
+	for _, write := range []string{"<CREATE crcbundles>", "<UPDATE crcbundles metadata>", "<CREATE pipelineruns>"} {
+		g.reason(job, v1alpha1.ReasonPoolNotProvisioning, write)
+		g.set("allow", write)
+	}
 	g.open()
+	b.ready()
 }
