@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -36,6 +37,8 @@ type router struct {
 	routes   cache.GenericLister
 	services corelisters.ServiceLister
 	slices   discoverylisters.EndpointSliceLister
+
+	balancers balancers
 
 	mu       sync.RWMutex
 	admitted map[string]*unstructured.Unstructured
@@ -73,6 +76,7 @@ func (r *router) reconcile(ctx context.Context) error {
 	r.mu.Lock()
 	r.admitted = admitted
 	r.mu.Unlock()
+	r.balancers.retain(func(host string) bool { return admitted[host] != nil })
 	return errors.Join(failures...)
 }
 
@@ -126,12 +130,12 @@ func (r *router) pass(outside net.Conn) {
 	if route == nil || !allows(route.GetAnnotations(), net.ParseIP(client)) {
 		return
 	}
-	address, err := r.backend(route)
+	addresses, err := r.backend(route)
 	if err != nil {
 		fmt.Println(time.Now().Format(time.TimeOnly), name, err)
 		return
 	}
-	inside, err := net.DialTimeout("tcp", address, dialTimeout)
+	inside, err := r.balancers.load(strings.ToLower(name), addresses, time.Now()).dial(client)
 	if err != nil {
 		fmt.Println(time.Now().Format(time.TimeOnly), name, err)
 		return
@@ -143,21 +147,21 @@ func (r *router) pass(outside net.Conn) {
 	confine.Splice(outside, inside)
 }
 
-// backend returns the address of a ready endpoint of the route's Service.
+// backend returns the sorted addresses of the ready endpoints of the route's Service.
 // Unknown readiness counts as ready: openshift/router, ConvertEndpointSlice.
-func (r *router) backend(route *unstructured.Unstructured) (string, error) {
+func (r *router) backend(route *unstructured.Unstructured) (addresses []string, err error) {
 	name, _, _ := unstructured.NestedString(route.Object, "spec", "to", "name")
 	service, err := r.services.Services(route.GetNamespace()).Get(name)
 	if err != nil {
-		return "", fmt.Errorf("find the service: %w", err)
+		return nil, fmt.Errorf("find the service: %w", err)
 	}
 	port, err := servicePort(service, route)
 	if err != nil {
-		return "", err
+		return nil, err
 	}
 	all, err := r.slices.EndpointSlices(route.GetNamespace()).List(labels.SelectorFromSet(labels.Set{discoveryv1.LabelServiceName: name}))
 	if err != nil {
-		return "", fmt.Errorf("list endpoints: %w", err)
+		return nil, fmt.Errorf("list endpoints: %w", err)
 	}
 	for _, slice := range all {
 		for _, p := range slice.Ports {
@@ -166,12 +170,16 @@ func (r *router) backend(route *unstructured.Unstructured) (string, error) {
 			}
 			for _, endpoint := range slice.Endpoints {
 				if endpoint.Conditions.Ready == nil || *endpoint.Conditions.Ready {
-					return net.JoinHostPort(endpoint.Addresses[0], strconv.Itoa(int(*p.Port))), nil
+					addresses = append(addresses, net.JoinHostPort(endpoint.Addresses[0], strconv.Itoa(int(*p.Port))))
 				}
 			}
 		}
 	}
-	return "", fmt.Errorf("service %s has no ready endpoint", name)
+	if len(addresses) == 0 {
+		return nil, fmt.Errorf("service %s has no ready endpoint", name)
+	}
+	slices.Sort(addresses)
+	return addresses, nil
 }
 
 // servicePort is the port of the Service whose name or target the route names,
