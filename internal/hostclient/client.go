@@ -80,19 +80,24 @@ func (a API) Release(ctx context.Context, namespace string, consumer types.UID) 
 	}
 	var errs []error
 	for _, h := range list.Items {
-		if h.Spec.ConsumerRef == nil || h.Spec.ConsumerRef.UID != consumer {
-			continue
-		}
-		released := h.DeepCopy()
-		released.Spec.ConsumerRef = nil
-		if h.Spec.Claim != nil {
-			released.RequestReset(v1alpha1.HostResetNormal)
-		}
-		err := a.Save(ctx, &h, released)
-		if err == nil {
-			decision.Log(ctx, &h, "HostReleased", "released by instance "+h.Spec.ConsumerRef.Name)
-		}
-		errs = append(errs, err)
+		errs = append(errs, a.ReleaseHost(ctx, &h, consumer))
 	}
 	return errors.Join(errs...)
+}
+
+// ReleaseHost releases one host, if the consumer still holds it.
+func (a API) ReleaseHost(ctx context.Context, h *v1alpha1.Host, consumer types.UID) error {
+	if h.Spec.ConsumerRef == nil || h.Spec.ConsumerRef.UID != consumer {
+		return nil
+	}
+	released := h.DeepCopy()
+	released.Spec.ConsumerRef = nil
+	if h.Spec.Claim != nil {
+		released.RequestReset(v1alpha1.HostResetNormal)
+	}
+	err := a.Save(ctx, h, released)
+	if err == nil {
+		decision.Log(ctx, h, "HostReleased", "released by instance "+h.Spec.ConsumerRef.Name)
+	}
+	return err
 }

@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/internal/readyz"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
@@ -36,9 +37,10 @@ type Base struct {
 	RouteLabels       map[string]string
 	RouteSourceRanges []string
 
-	// Tekton, Dynamic and Cached are needed only by the methods that take an instance.
+	// Tekton, Dynamic, Readyz and Cached are needed only by the methods that take an instance.
 	Tekton  tekton.Interface
 	Dynamic dynamic.Interface
+	Readyz  *readyz.Monitor
 	// Cached returns the last watched state of an object of a topology.Kind, or nil.
 	Cached func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured
 }
@@ -76,6 +78,9 @@ func (*Base) Prepare(context.Context, *v1alpha1.ClusterInstance) (Setup, error) 
 func (b *Base) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	return b.Expose(ctx, i, resources.Service(i))
 }
+
+// Follow waits for the end of the run.
+func (*Base) Follow(context.Context, *v1alpha1.ClusterInstance) (time.Duration, error) { return 0, nil }
 
 // Verify adds nothing to the reconciler's checks.
 func (*Base) Verify(context.Context, *v1alpha1.ClusterInstance, *corev1.Secret) (string, error) {

@@ -44,6 +44,8 @@ type Provider interface {
 	Prepare(context.Context, *v1alpha1.ClusterInstance) (Setup, error)
 	// EnsureNetwork creates or repairs the objects that expose the guest API.
 	EnsureNetwork(context.Context, *v1alpha1.ClusterInstance) error
+	// Follow reacts to the progress of a run. A positive duration requeues the instance.
+	Follow(context.Context, *v1alpha1.ClusterInstance) (time.Duration, error)
 	// Verify checks the kubeconfig Secret of a finished run. A problem fails the
 	// instance; an InterruptedError starts another attempt.
 	Verify(context.Context, *v1alpha1.ClusterInstance, *corev1.Secret) (problem string, err error)

@@ -8,15 +8,16 @@ type hostSupply struct {
 	hosts      []*v1alpha1.Host
 	taken      []bool
 	candidates map[string][]int
+	zones      map[string][][]int
 }
 
 func newHostSupply(hosts []*v1alpha1.Host) *hostSupply {
-	return &hostSupply{hosts: hosts, taken: make([]bool, len(hosts)), candidates: map[string][]int{}}
+	return &hostSupply{hosts: hosts, taken: make([]bool, len(hosts)), candidates: map[string][]int{}, zones: map[string][][]int{}}
 }
 
 // candidatesFor returns the indexes of matching hosts. Any but the first may be taken.
 func (s *hostSupply) candidatesFor(need hostNeed) []int {
-	key := need.version + " " + need.selector.String()
+	key := need.key()
 	list, known := s.candidates[key]
 	if !known {
 		for n, h := range s.hosts {
@@ -25,10 +26,15 @@ func (s *hostSupply) candidatesFor(need hostNeed) []int {
 			}
 		}
 	}
+	list = s.skipTaken(list)
+	s.candidates[key] = list
+	return list
+}
+
+func (s *hostSupply) skipTaken(list []int) []int {
 	for len(list) > 0 && s.taken[list[0]] {
 		list = list[1:]
 	}
-	s.candidates[key] = list
 	return list
 }
 
@@ -44,20 +50,26 @@ func (s *hostSupply) withhold(needs []hostNeed) {
 // take removes and returns distinct hosts for all needs, or nil if no such set exists.
 func (s *hostSupply) take(needs []hostNeed) []HostReservation {
 	m := hostMatching{supply: s, needs: needs, chosen: make([][]int, len(needs))}
+	var spread hostNeed
+	var zones [][]int
 	for _, need := range needs {
 		m.untried = append(m.untried, s.candidatesFor(need))
+		if need.spread {
+			spread, zones = need, s.zonesFor(need)
+		}
 	}
 	complete := true
 	for n, need := range needs {
-		for complete && len(m.chosen[n]) < need.count {
+		for complete && !need.spread && len(m.chosen[n]) < need.count {
 			complete = m.augment(n, make([]bool, len(needs)))
 		}
 	}
+	complete = complete && m.spread(spread, zones)
 	var found []HostReservation
 	for n, chosen := range m.chosen {
 		for _, host := range chosen {
 			if s.taken[host] = complete; complete {
-				found = append(found, HostReservation{Host: s.hosts[host], Role: needs[n].role})
+				found = append(found, HostReservation{Host: s.hosts[host], Role: m.needs[n].role})
 			}
 		}
 	}

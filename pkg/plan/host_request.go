@@ -27,11 +27,18 @@ type hostNeed struct {
 	count    int
 	selector labels.Selector
 	version  string
+	// spread is set for several control planes. heldByZone counts those that are already reserved.
+	spread     bool
+	heldByZone map[string]int
+	// zone, if set, restricts the need to one zone.
+	zone *string
 }
+
+func (n hostNeed) key() string { return n.version + " " + n.selector.String() }
 
 func (n hostNeed) matches(h *v1alpha1.Host) bool {
 	pin := h.Spec.KubernetesVersion.Tag()
-	return (pin == "" || pin == n.version) && n.selector.Matches(labels.Set(h.Labels))
+	return (pin == "" || pin == n.version) && (n.zone == nil || *n.zone == hostZone(h)) && n.selector.Matches(labels.Set(h.Labels))
 }
 
 // HostVersion is the Kubernetes version of a template's clusters, with a leading v; empty if there is none.
@@ -59,6 +66,11 @@ func newHostRequest(t *v1alpha1.HostTemplate, inventory *v1alpha1.HostInventory)
 	if err := r.add(v1alpha1.HostRoleWorker, t.Workers, version); err != nil {
 		return r, fmt.Errorf("template.host.workers.hostSelector is invalid: %w", err)
 	}
+	if t.Pivots() {
+		if err := r.add(v1alpha1.HostRoleBootstrap, &v1alpha1.HostGroup{HostSelector: t.Bootstrap.HostSelector}, version); err != nil {
+			return r, fmt.Errorf("template.host.bootstrap.hostSelector is invalid: %w", err)
+		}
+	}
 	return r, nil
 }
 
@@ -69,7 +81,7 @@ func (r *hostRequest) add(role v1alpha1.HostRole, group *v1alpha1.HostGroup, ver
 	given := cmp.Or(group.HostSelector, &v1alpha1.HostSelector{})
 	selector, err := namespaceSelector((*v1alpha1.NamespaceSelector)(given))
 	if count := int(*cmp.Or(group.Replicas, new(int32(1)))); err == nil && count > 0 {
-		r.needs = append(r.needs, hostNeed{role: role, count: count, selector: selector, version: version})
+		r.needs = append(r.needs, hostNeed{role: role, count: count, selector: selector, version: version, spread: role == v1alpha1.HostRoleControlPlane && count > 1})
 		r.priority += 10*len(given.MatchExpressions) + len(given.MatchLabels)
 	}
 	return err
@@ -79,9 +91,11 @@ func (r *hostRequest) add(role v1alpha1.HostRole, group *v1alpha1.HostGroup, ver
 func (r *hostRequest) remaining(held []*v1alpha1.Host) []hostNeed {
 	needs := slices.Clone(r.needs)
 	for n := range needs {
+		needs[n].heldByZone = map[string]int{}
 		for _, h := range held {
 			if h.Spec.ConsumerRef.Role == needs[n].role {
 				needs[n].count--
+				needs[n].heldByZone[hostZone(h)]++
 			}
 		}
 	}
@@ -95,8 +109,8 @@ func WantsHosts(i *v1alpha1.ClusterInstance) bool {
 		i.Status.APIEndpoint != "" && i.Status.Run == nil && slices.Contains(i.Finalizers, guestcluster.InstanceFinalizer)
 }
 
-// HostsOf returns an instance's hosts among those of its inventory, the control
-// plane first. Until all are claimed it returns none, and says what is missing.
+// HostsOf returns an instance's hosts among those of its inventory: the bootstrap host until its release,
+// the control planes, the workers. Until all are claimed it returns none, and says what is missing.
 func HostsOf(i *v1alpha1.ClusterInstance, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) (own []*v1alpha1.Host, waiting string) {
 	request, err := newHostRequest(i.Spec.Template.Host, inventory)
 	if err != nil {
@@ -106,6 +120,10 @@ func HostsOf(i *v1alpha1.ClusterInstance, inventory *v1alpha1.HostInventory, hos
 		if ref := h.Spec.ConsumerRef; ref != nil && ref.UID == i.UID && h.Spec.Claim != nil {
 			own = append(own, h)
 		}
+	}
+	if s := i.Status.Host; s != nil && s.ReleasedHost != nil {
+		request.needs = slices.DeleteFunc(request.needs, func(n hostNeed) bool { return n.role == v1alpha1.HostRoleBootstrap })
+		own = slices.DeleteFunc(own, func(h *v1alpha1.Host) bool { return h.UID == s.ReleasedHost.UID })
 	}
 	if len(request.remaining(own)) == 0 {
 		slices.SortFunc(own, func(a, b *v1alpha1.Host) int {

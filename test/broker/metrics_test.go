@@ -182,6 +182,7 @@ func TestMetricsCountTransitionsOnce(t *testing.T) {
 	}
 	w.wantValues("guestcluster_hosts", map[string]float64{
 		"lab Checking": 0, "lab Available": 0, "lab Unavailable": 1, "lab InUse": 0, "lab Resetting": 0, "lab Quarantined": 0})
+	t.Run("times to the control planes", controlPlaneTimesAreObserved)
 	t.Run("all have the labels that are written down", w.labelsAreWrittenDown)
 }
 

@@ -96,6 +96,45 @@ func TestEveryWriteOfAHostFails(t *testing.T) {
 	}
 }
 
+// hostPivot goes from a new inventory to a leased cluster whose bootstrap host is free again.
+var hostPivot = scenario{
+	name:    "host pivot",
+	prepare: func(*world) {},
+	begin: func(w *world) {
+		w.inventory(3)
+		_, err := w.pools.Create(w.t.Context(), &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: poolName}, Spec: broker.PivotPool(2)}, metav1.CreateOptions{})
+		w.must(err)
+		w.lease(job, nil)
+	},
+	missing: func(ctx context.Context, w *world) string {
+		return cmp.Or(w.lacksPhase(ctx, job, v1alpha1.LeaseBound), w.lacksHosts(ctx, phases{v1alpha1.HostInUse: 2, v1alpha1.HostAvailable: 1}, 3))
+	},
+}
+
+// TestEveryWriteOfAPivotFails has one way for each write in the sample.
+func TestEveryWriteOfAPivotFails(t *testing.T) {
+	t.Parallel()
+	for n, write := range []struct{ name, path, content string }{
+		{"record the release", "/clusterinstances/", `"releasedHost"`},
+		{"release", "/hosts/", `"consumerRef":null`},
+		{"confirm the drain", "/configmaps/", `"drained"`},
+		{"complete", "/clusterinstances/", `"stage":"Complete"`},
+		{"move the endpoint", "/endpointslices/", ""},
+	} {
+		for way, failure := range broker.Ways(1) {
+			if !broker.Whole() && way != n {
+				continue
+			}
+			failure.Only = writeOf(write.path, write.content)
+			t.Run(fmt.Sprint(write.name, " ", failure), func(t *testing.T) {
+				t.Parallel()
+				defer broker.NewTally(t).Crash(failure)
+				hostPivot.play(t, failure)
+			})
+		}
+	}
+}
+
 func specPatch(content string) func(*http.Request) bool {
 	return func(r *http.Request) bool { return r.Method == http.MethodPatch && writeOf("/hosts/", content)(r) }
 }

@@ -29,7 +29,7 @@ func (p *Provider) Watches(ctx context.Context) []provider.Watch {
 		all, _ := instances.ClusterInstances(namespace).List(labels.Everything()) // listing a cache does not fail
 		return slices.DeleteFunc(all, func(i *v1alpha1.ClusterInstance) bool {
 			holds := claim != nil && claim.ConsumerUID == i.UID
-			return !uses(i.Spec.Template.Host, inventory) || (i.Status.Run != nil && !holds)
+			return !uses(i.Spec.Template.Host, inventory) || (i.Status.Run != nil && !holds && !awaitsBootstrapReset(i))
 		})
 	}
 	users := func(namespace, inventory string) []*v1alpha1.ClusterPool {
@@ -61,17 +61,21 @@ func uses(t *v1alpha1.HostTemplate, inventory string) bool {
 	return t != nil && t.InventoryRef.Name == inventory
 }
 
-// Sync fails an instance that lost a Host.
+// Sync fails an instance that lost a Host, reports unready control planes and releases the bootstrap host.
 func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, _ provider.Monitor) (plan.GuestPlan, error) {
-	_, err := p.claimed(ctx, i)
+	hosts, err := p.claimed(ctx, i)
 	if lost, ok := errors.AsType[*provider.RefusedError](err); ok {
 		return plan.GuestPlan{Step: plan.GuestGiveUp, Reason: lost.Reason, Message: lost.Message}, nil
 	}
-	return plan.GuestPlan{}, err
+	if err == nil {
+		p.reportUnready(i, hosts)
+	}
+	next, resetErr := p.resetBootstrapHost(ctx, i)
+	return next, errors.Join(err, resetErr)
 }
 
-// claimed returns the Hosts of an instance whose allocation was complete, the control
-// plane first. It reports a loss only after a live read.
+// claimed returns the Hosts of an instance whose allocation was complete, in the order
+// of plan.HostsOf. It reports a loss only after a live read.
 func (p *Provider) claimed(ctx context.Context, i *v1alpha1.ClusterInstance) ([]*v1alpha1.Host, error) {
 	// Which Hosts an instance holds does not depend on the inventory, which may be gone.
 	inventory := &v1alpha1.HostInventory{}
@@ -97,13 +101,15 @@ func hostLost(i *v1alpha1.ClusterInstance) error {
 		Message: "a Host of this instance was deleted or lost its consumerRef, so the cluster is lost; see kubectl get chost -n " + i.Namespace}
 }
 
-// Teardown adds the EndpointSlice to the common objects.
+// Teardown adds the EndpointSlice and the progress ConfigMap to the common objects.
 func (*Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 	slice := provider.Child{Resource: discoveryv1.SchemeGroupVersion.WithResource("endpointslices"), Kind: "EndpointSlice", Name: i.DerivedName()}
-	return provider.Teardown{Children: append(provider.CommonChildren(i), slice)}
+	progress := provider.Child{Resource: provider.ConfigMaps, Kind: "ConfigMap", Name: progressName(i)}
+	return provider.Teardown{Children: append(provider.CommonChildren(i), slice, progress)}
 }
 
 // Release requests the reset of the instance's Hosts and does not wait for it.
 func (p *Provider) Release(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+	p.Readyz.Forget(i.UID)
 	return p.Hosts.Release(ctx, i.Namespace, i.UID)
 }

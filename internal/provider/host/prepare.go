@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 
+	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/utils/ptr"
 
@@ -26,14 +27,22 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	if err != nil {
 		return provider.Setup{}, err
 	}
+	progress, err := p.syncProgress(ctx, i)
+	if err != nil {
+		return provider.Setup{}, err
+	}
 	var targets []hostjob.Target
-	states := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"get", "patch"}}
+	states := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"configmaps"}, Verbs: []string{"get", "patch"}, ResourceNames: []string{progressName(i)}}
 	for _, node := range job.Nodes {
+		if node.Role == v1alpha1.HostRoleBootstrap && progress.BootstrapReleased() {
+			continue
+		}
 		targets, states.ResourceNames = append(targets, node.Target), append(states.ResourceNames, node.State)
 	}
 	encoded, err := encode(job)
 	return provider.Setup{
 		IdentityData: map[string][]byte{hostjob.ProvisionKey: encoded},
+		ConfigMaps:   []*corev1.ConfigMap{{ObjectMeta: i.ChildMeta(progressName(i))}},
 		Rules:        []rbacv1.PolicyRule{states},
 		Credentials:  hostjob.Secrets(targets...),
 	}, err
@@ -54,6 +63,10 @@ func (p *Provider) newJob(ctx context.Context, i *v1alpha1.ClusterInstance) (*ho
 	job, err := p.resolve(ctx, i.Namespace, &i.Spec.Template)
 	if err != nil {
 		return nil, err
+	}
+	job.Progress = progressName(i)
+	if nodesUseRoute(i.Spec.Template.Host) {
+		job.Template.ControlPlaneEndpoint = provider.EndpointHost(i) + ":443"
 	}
 	for _, h := range hosts {
 		job.Nodes = append(job.Nodes, hostjob.Node{Target: hostjob.NewTarget(inventory, h), Role: h.Spec.ConsumerRef.Role})

@@ -6,6 +6,7 @@ import (
 	pipelineclient "github.com/tektoncd/pipeline/pkg/client/injection/client"
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
@@ -18,6 +19,7 @@ import (
 
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/readyz"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/injection/client"
@@ -51,11 +53,16 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
 		turns: clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
 	}
+	var impl *controller.Impl
 	r.useProviders(provider.Base{
 		Hosts: hostclient.From(ctx), Bundles: bundleinformer.Get(ctx).Lister(),
 		RouteLabels: config.Routes.labels, RouteSourceRanges: config.Routes.sourceRanges,
+		Readyz: readyz.New(ctx, config.Dial, func(i metav1.Object) {
+			r.repaired.forget(i.GetUID())
+			impl.EnqueueKey(types.NamespacedName{Namespace: i.GetNamespace(), Name: i.GetName()})
+		}),
 	})
-	impl := instancereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
+	impl = instancereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.InstanceFinalizer}
 	})
 	index.ReportDenials(event.NewRecorder(ctx, "guestcluster-instance"), impl, instanceinformer.Get(ctx).Informer().GetStore(), r.reportDenial)

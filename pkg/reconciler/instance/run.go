@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -51,6 +52,7 @@ func (r *Reconciler) follow(ctx context.Context, i *v1alpha1.ClusterInstance) (t
 	if err != nil {
 		return 0, err
 	}
+	poll, followErr := r.provider(i).Follow(ctx, i) // its error must not delay the end of the run
 	next := plan.Run(facts, r.clock.Now())
 	if next.Step == plan.RunAccept {
 		var interrupted provider.InterruptedError
@@ -86,7 +88,7 @@ func (r *Reconciler) follow(ctx context.Context, i *v1alpha1.ClusterInstance) (t
 		next.Reason, next.Message = v1alpha1.ReasonRunBlocked, cause
 	}
 	i.MarkProvisioning(next.Reason, next.Message)
-	return min(next.After, follow.PollInterval), r.repairSometimes(ctx, i)
+	return min(next.After, cmp.Or(poll, follow.PollInterval)), cmp.Or(followErr, r.repairSometimes(ctx, i))
 }
 
 func (r *Reconciler) runFacts(ctx context.Context, i *v1alpha1.ClusterInstance, run *pipelinev1.PipelineRun) (plan.RunFacts, []*pipelinev1.TaskRun, error) {

@@ -41,6 +41,8 @@ const (
 type Recorder struct {
 	wait          metric.Float64Histogram
 	provisioning  metric.Float64Histogram
+	temporary     metric.Float64Histogram
+	permanent     metric.Float64Histogram
 	runs          metric.Int64Counter
 	releases      metric.Int64Counter
 	orphanDeleted metric.Int64Counter
@@ -57,7 +59,7 @@ func New(ctx context.Context) *Recorder {
 
 func newRecorder(m metric.Meter) (*Recorder, error) {
 	r := &Recorder{}
-	var errs [5]error
+	var errs [7]error
 	r.wait, errs[0] = m.Float64Histogram("guestcluster.lease.wait", metric.WithUnit("s"),
 		metric.WithDescription("From a lease's creation to Bound; warm: an instance was Ready before it."),
 		metric.WithExplicitBucketBoundaries(0.5, 1, 2, 4, 8, 15, 30, 60, 120, 300, 600, 1200, 1800, 3600))
@@ -70,6 +72,8 @@ func newRecorder(m metric.Meter) (*Recorder, error) {
 		metric.WithDescription("Leases that ended, by reason."))
 	r.orphanDeleted, errs[4] = m.Int64Counter("guestcluster.orphans.deleted",
 		metric.WithDescription("Objects of instances that are gone, deleted by the sweep."))
+	r.temporary, errs[5] = controlPlaneHistogram(m, "temporary")
+	r.permanent, errs[6] = controlPlaneHistogram(m, "permanent")
 	for _, err := range errs {
 		if err != nil {
 			return nil, err
@@ -104,6 +108,7 @@ func (r *Recorder) Instance(ctx context.Context, before, after *v1alpha1.Cluster
 		pipeline := v1alpha1.PipelineName(after.Spec.Type, after.Spec.Provisioning)
 		r.run(ctx, after.Namespace, poolOf(after), pipeline, outcome, 1)
 	}
+	r.controlPlanes(ctx, before, after)
 	if before.Status.ReadyTime == nil && after.Status.ReadyTime != nil {
 		took := after.Status.ReadyTime.Sub(after.CreationTimestamp.Time)
 		r.provisioning.Record(ctx, max(0, took).Seconds(), metric.WithAttributeSet(set(after.Namespace, poolOf(after))))

@@ -49,6 +49,9 @@ func (a *Audit) seeHost(h *v1alpha1.Host, gone bool) {
 		if !known.verified {
 			a.breach("15: Host %s lost its claim without a verified reset", h.Name)
 		}
+		if i := a.activeConsumer(was.Claim.ConsumerUID); i != nil && i.Status.ReadyTime != nil && releasedEarly(i, h) {
+			a.breach("9: instance %s was Ready before its bootstrap Host %s was reset", i.Name, h.Name)
+		}
 		known.resets, known.verified = nil, false
 	case was.Claim == nil && is.Claim != nil && is.ConsumerRef != nil:
 		if i := a.activeConsumer(is.ConsumerRef.UID); i != nil {
@@ -57,10 +60,24 @@ func (a *Audit) seeHost(h *v1alpha1.Host, gone bool) {
 			}
 		}
 	case was.Reset == nil && is.Reset != nil && is.Reset.Mode == v1alpha1.HostResetNormal:
-		if was.ConsumerRef == nil || a.instances[was.ConsumerRef.UID] == nil || a.activeConsumer(was.ConsumerRef.UID) != nil {
+		if !a.released(h, was.ConsumerRef) {
 			a.breach("15: Host %s is reset although no consumer released it", h.Name)
 		}
 	}
+}
+
+// released says whether a consumer has ended, or has recorded the release of its bootstrap host.
+func (a *Audit) released(h *v1alpha1.Host, ref *v1alpha1.HostConsumer) bool {
+	if ref == nil || a.instances[ref.UID] == nil {
+		return false
+	}
+	i := a.activeConsumer(ref.UID)
+	return i == nil || (ref.Role == v1alpha1.HostRoleBootstrap && releasedEarly(i, h))
+}
+
+func releasedEarly(i *v1alpha1.ClusterInstance, h *v1alpha1.Host) bool {
+	s := i.Status.Host
+	return i.IsProvisioned() && s != nil && s.ReleasedHost != nil && s.ReleasedHost.UID == h.UID
 }
 
 func (a *Audit) activeConsumer(uid types.UID) *v1alpha1.ClusterInstance {
@@ -71,10 +88,17 @@ func (a *Audit) activeConsumer(uid types.UID) *v1alpha1.ClusterInstance {
 }
 
 func wantedHosts(i *v1alpha1.ClusterInstance) int32 {
-	if workers := i.Spec.Template.Host.Workers; workers != nil {
-		return 1 + ptr.Deref(workers.Replicas, 1)
+	t, wanted := i.Spec.Template.Host, int32(1)
+	if t.ControlPlane != nil {
+		wanted = ptr.Deref(t.ControlPlane.Replicas, 1)
 	}
-	return 1
+	if t.Workers != nil {
+		wanted += ptr.Deref(t.Workers.Replicas, 1)
+	}
+	if t.Pivots() {
+		wanted++
+	}
+	return wanted
 }
 
 func (a *Audit) hostsOf(i *v1alpha1.ClusterInstance) (reserved, claimed int32) {

@@ -85,6 +85,7 @@ func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
 	switch {
 	case g.silenced(r.Host):
 		w.WriteHeader(http.StatusServiceUnavailable)
+	case r.URL.Path == "/readyz" && r.Header.Get("Authorization") == "": // public, through system:public-info-viewer
 	case r.Header.Get("Authorization") != "Bearer "+token(r.Host):
 		w.WriteHeader(http.StatusUnauthorized)
 	case r.URL.Path == "/version":

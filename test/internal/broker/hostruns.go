@@ -65,13 +65,12 @@ func (p *Provisioner) installHosts(ctx context.Context, run *pipelinev1.Pipeline
 	if lab == nil {
 		return nil
 	}
-	identity, err := p.server.Kube.CoreV1().Secrets(run.Namespace).Get(ctx, param(run, runs.ParamIdentitySecret), metav1.GetOptions{})
+	job, progress, err := p.hostJob(ctx, run)
 	if err != nil {
 		return err
 	}
-	var job hostjob.Provision
-	if err := json.Unmarshal(identity.Data[hostjob.ProvisionKey], &job); err != nil {
-		return err
+	if job.Template.Pivots() && progress.BootstrapReleased() {
+		job.Nodes = job.Nodes[1:]
 	}
 	lab.mu.Lock()
 	defer lab.mu.Unlock()

@@ -40,3 +40,11 @@ func HostPool(maxSize, hosts int32) v1alpha1.ClusterPoolSpec {
 		InventoryRef: v1alpha1.LocalReference{Name: InventoryName}, Workers: &v1alpha1.HostGroup{Replicas: new(hosts - 1)},
 	}}}
 }
+
+// PivotPool is a pool of one cluster without workers, which starts on a bootstrap host.
+func PivotPool(controlPlanes int32) v1alpha1.ClusterPoolSpec {
+	pool := HostPool(1, 1)
+	pool.Template.Host.ControlPlane = &v1alpha1.HostGroup{Replicas: &controlPlanes}
+	pool.Template.Host.Bootstrap = &v1alpha1.HostBootstrap{Mode: v1alpha1.HostBootstrapTemporary}
+	return pool
+}

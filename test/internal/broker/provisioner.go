@@ -19,6 +19,7 @@ import (
 	duckv1 "knative.dev/pkg/apis/duck/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/runs"
 	"opdev.io/guestcluster/test/internal/server"
 )
@@ -49,6 +50,8 @@ type Act struct {
 	VMIUID string
 	// Gathered is the ConfigMap that a failing run names (crc).
 	Gathered string
+	// Stages are reported until the channel is closed; nil reports all (host).
+	Stages <-chan v1alpha1.HostStage
 }
 
 // Password is that of every kubeadmin.
@@ -109,6 +112,9 @@ func (p *Provisioner) start(ctx context.Context, t testing.TB, run *pipelinev1.P
 
 func (p *Provisioner) play(ctx context.Context, run *pipelinev1.PipelineRun, act Act) error {
 	if err := p.installHosts(ctx, run); err != nil {
+		return err
+	}
+	if err := p.reportStages(ctx, run, act); err != nil {
 		return err
 	}
 	if err := p.fixUp(ctx, run, act.FixUp); err != nil {
