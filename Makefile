@@ -108,7 +108,7 @@ test-qcow2: ## compare the conversion of disks with qemu-img's, all kinds of ima
 	@hack/need.sh qemu-img:qemu-utils
 	QCOW2=all go test -count=1 -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
 
-demo: rig-up $(if $(filter host,$(TOPOLOGY)),rig-hosts) rig-deploy ## the main job: a CI pipeline leases a cluster, tests on it, gives it back; TOPOLOGY=host runs a workload, TOPOLOGY=custom is the quick one, KUBEVIRT=real the slow one
+demo: rig-up $(if $(filter host host-ha,$(TOPOLOGY)),rig-hosts) rig-deploy ## the main job: a CI pipeline leases a cluster, tests on it, gives it back; TOPOLOGY=host runs a workload, TOPOLOGY=host-ha pivots and cuts the power, TOPOLOGY=custom is the quick one, KUBEVIRT=real the slow one
 	@go run ./test/demo -started $(STARTED) -topology $(TOPOLOGY)
 
 deploy: ## install on the current cluster

@@ -35,8 +35,10 @@ type demo struct {
 	timeline []string
 	times    []string
 	lease    *v1alpha1.ClusterLease
-	// hosts is nil unless the topology is host.
+	// hosts is nil unless the topology is host or host-ha.
 	hosts *rigtest.HostPool
+	// result, if set, is printed instead of the times.
+	result fmt.Stringer
 }
 
 func (d *demo) setUp(ctx context.Context) error {

@@ -20,7 +20,7 @@ func main() {
 	defer stop()
 	began := time.Now()
 	started := flag.Int64("started", began.Unix(), "when the whole demo began, setting up included (Unix time)")
-	topology := flag.String("topology", "crc", "crc, hcp, host, or custom for the quick one")
+	topology := flag.String("topology", "crc", "crc, hcp, host, host-ha, or custom for the quick one")
 	flag.Parse()
 	total := func() int64 { return time.Now().Unix() - *started }
 	if err := run(ctx, began, *topology); err != nil {
@@ -34,7 +34,7 @@ func main() {
 func run(ctx context.Context, began time.Time, topology string) (err error) {
 	scene, ok := scenes[topology]
 	if !ok {
-		return fmt.Errorf("no topology is named %q: say TOPOLOGY=crc, hcp, host or custom", topology)
+		return fmt.Errorf("no topology is named %q: say TOPOLOGY=crc, hcp, host, host-ha or custom", topology)
 	}
 	rig, err := rigtest.Connect()
 	if err != nil {
@@ -49,7 +49,11 @@ func run(ctx context.Context, began time.Time, topology string) (err error) {
 		}
 	}
 	d.printTimeline()
-	d.printTimes()
+	if d.result != nil {
+		fmt.Println(d.result)
+	} else {
+		d.printTimes()
+	}
 	return nil
 }
 
@@ -59,6 +63,9 @@ type stage struct {
 }
 
 func (d *demo) stages() []stage {
+	if d.scene.setUp == nil {
+		return d.scene.test(d)
+	}
 	stages := []stage{
 		{"set up the pool's and the CI's namespaces", d.setUp},
 		{"wait for a warm cluster", d.waitForSpare},

@@ -14,7 +14,7 @@ type scene struct {
 	pool     string
 	patience time.Duration
 	setUp    func(context.Context, *demo) error
-	// test replaces the stages that run the pipeline and check the replacement.
+	// test replaces the stages that run the pipeline and check the replacement; without setUp, all stages.
 	test func(*demo) []stage
 }
 
@@ -27,10 +27,11 @@ var (
 )
 
 var scenes = map[string]scene{
-	"crc":    {pipeline: ciPipeline, pool: examplePool, patience: 25 * time.Minute, setUp: setUpCRC},
-	"hcp":    {pipeline: ciPipeline, pool: "hcp-pool", patience: 10 * time.Minute, setUp: setUpHCP},
-	"custom": {pipeline: ciPipeline, pool: "demo-pool", patience: 10 * time.Minute, setUp: setUpCustom},
-	"host":   {pipeline: workloadPipeline, pool: "host-pool", patience: 10 * time.Minute, setUp: setUpHosts, test: hostStages},
+	"crc":     {pipeline: ciPipeline, pool: examplePool, patience: 25 * time.Minute, setUp: setUpCRC},
+	"hcp":     {pipeline: ciPipeline, pool: "hcp-pool", patience: 10 * time.Minute, setUp: setUpHCP},
+	"custom":  {pipeline: ciPipeline, pool: "demo-pool", patience: 10 * time.Minute, setUp: setUpCustom},
+	"host":    {pipeline: workloadPipeline, pool: "host-pool", patience: 10 * time.Minute, setUp: setUpHosts, test: hostStages},
+	"host-ha": {test: hostHAStages},
 }
 
 func setUpCustom(ctx context.Context, d *demo) error {

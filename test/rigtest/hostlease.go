@@ -68,14 +68,18 @@ func (p *HostPool) connect(ctx context.Context, lease *v1alpha1.ClusterLease) (*
 		return nil, err
 	}
 	cluster := &HostCluster{Lease: lease, Kubeconfig: secret.Data[guestcluster.KubeconfigKey]}
-	config, err := clientcmd.RESTConfigFromKubeConfig(cluster.Kubeconfig)
+	cluster.Kube, err = p.Client(cluster.Kubeconfig)
+	return cluster, err
+}
+
+// Client reaches a cluster from outside the rig. It has its own connections and no rate limit.
+func (p *HostPool) Client(kubeconfig []byte) (kubernetes.Interface, error) {
+	config, err := clientcmd.RESTConfigFromKubeConfig(kubeconfig)
 	if err != nil {
 		return nil, err
 	}
-	config.Dial = p.Lab.Dial
-	config.Proxy = http.ProxyURL(nil)
-	cluster.Kube, err = kubernetes.NewForConfig(config)
-	return cluster, err
+	config.Dial, config.Proxy, config.QPS = p.Lab.Dial, http.ProxyURL(nil), -1
+	return kubernetes.NewForConfig(config)
 }
 
 // Release releases a lease and does not wait for the reset.

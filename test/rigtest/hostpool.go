@@ -41,31 +41,47 @@ type HostPool struct {
 // HostPool reads the example and substitutes the namespace, the rig's settings and
 // one to three test hosts, which form one cluster. It creates nothing.
 func (r *Rig) HostPool(namespace string, numbers ...int) (*HostPool, error) {
+	p, err := r.examplePool("", namespace, numbers)
+	if err == nil {
+		p.Pool.Spec.Template.Host.Workers.Replicas = new(int32(len(numbers) - 1))
+	}
+	return p, err
+}
+
+// HAHostPool is the highly available example without a spare, on five test hosts from a number on.
+func (r *Rig) HAHostPool(namespace string, first int) (*HostPool, error) {
+	p, err := r.examplePool("ha-", namespace, []int{first, first + 1, first + 2, first + 3, first + 4})
+	if err == nil {
+		p.Pool.Spec.MinSize = 0
+	}
+	return p, err
+}
+
+func (r *Rig) examplePool(filePrefix, namespace string, numbers []int) (*HostPool, error) {
 	lab, err := hosts.Connect()
 	if err != nil {
 		return nil, err
 	}
 	p := &HostPool{Namespace: namespace, Lab: lab, rig: r, api: hostclient.NewAPI(r.Guest)}
-	if err := errors.Join(p.decode("inventory.yaml", &p.Inventory), p.decode("pool.yaml", &p.Pool)); err != nil {
+	if err := errors.Join(p.decode(filePrefix+"inventory.yaml", &p.Inventory), p.decode(filePrefix+"pool.yaml", &p.Pool)); err != nil {
 		return nil, err
 	}
 	// The example has one address of each kind, in this order.
 	addresses := []func(hosts.Host) string{hosts.Host.IPv4, hosts.Host.DNSName, hosts.Host.IPv6}
-	if len(numbers) == 0 || len(numbers) > len(addresses) {
-		return nil, fmt.Errorf("got %d hosts, want 1 to %d", len(numbers), len(addresses))
-	}
 	spec := &p.Inventory.Spec
+	if len(numbers) == 0 || len(numbers) > len(spec.Hosts) {
+		return nil, fmt.Errorf("got %d hosts, want 1 to %d", len(numbers), len(spec.Hosts))
+	}
 	spec.Hosts = spec.Hosts[:len(numbers)]
 	for i, number := range numbers {
 		p.Machines = append(p.Machines, lab.Host(number))
-		spec.Hosts[i].Address = addresses[i](p.Machines[i])
+		spec.Hosts[i].Address = addresses[i%len(addresses)](p.Machines[i])
 	}
 	spec.DownloadMirror, spec.ImageRepository = hosts.MirrorURL, hosts.ImageRepository
 	spec.TrustedCA, spec.ContainerdConfig = string(lab.CA), hosts.ContainerdConfig
 	p.Pool.Spec.MaxConcurrent = 1 // a typed client sends 0, which the API server does not default
 	template := p.Pool.Spec.Template.Host
 	template.KubeadmPatches = strings.Join(hosts.KubeadmPatches, "---\n")
-	template.Workers.Replicas = new(int32(len(numbers) - 1))
 	return p, nil
 }
 

@@ -1,0 +1,30 @@
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterPool
+metadata:
+  name: host-ha-pool
+  namespace: clusters
+spec:
+  type: host
+  minSize: 1
+  # Each cluster keeps four hosts, and needs a fifth while it starts.
+  maxSize: 1
+  allowedNamespaces:
+    matchLabels:
+      kubernetes.io/metadata.name: ci
+  lease:
+    defaultTTL: 2h
+    maxTTL: 8h
+  template:
+    host:
+      inventoryRef:
+        name: ha-lab
+      controlPlane:
+        replicas: 3
+        hostSelector:
+          matchLabels:
+            role: control-plane
+      workers:
+        replicas: 1
+      bootstrap:
+        # InPlace needs no fifth host.
+        mode: Temporary
