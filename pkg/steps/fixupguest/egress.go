@@ -52,7 +52,7 @@ func (f *fixup) setProxy(ctx context.Context) error {
 	}
 	if config.HasProxy() {
 		// The network operator adds the pod, service and machine networks itself.
-		spec.Proxy, f.reboots = config.Proxy, true
+		spec.Proxy = config.Proxy
 		spec.NoProxy = config.NoProxy(".testing", f.address)
 	}
 	if spec == (proxySpec{}) {

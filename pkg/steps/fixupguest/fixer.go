@@ -107,7 +107,6 @@ type fixup struct {
 	approved approvals
 	alive    int    // how often the bundle's key was found alive after a swap
 	said     string // the last trouble of the operators
-	reboots  bool   // a change was written that reboots the node
 }
 
 func (f *Fixer) fixup(id *identity) *fixup {
@@ -137,14 +136,7 @@ func (f *fixup) perform(ctx context.Context, p phase) error {
 	fmt.Fprintf(f.out, "%s: begins\n", p.name)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	err := step.Retry(ctx, f.Pause, f.out, func(ctx context.Context) error {
-		err := p.run(f, ctx)
-		if err != nil && f.reboots {
-			// dnsmasq fails if it starts before its address exists, and the kubelet needs it.
-			_ = f.configureDNSMasq(ctx) // err says what the phase waits for
-		}
-		return err
-	})
+	err := step.Retry(ctx, f.Pause, f.out, func(ctx context.Context) error { return p.run(f, ctx) })
 	took := f.Now().Sub(began).Seconds()
 	if err == nil {
 		fmt.Fprintf(f.out, "%s: done in %.1f s\n", p.name, took)

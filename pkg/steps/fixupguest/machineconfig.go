@@ -39,6 +39,11 @@ func (f *fixup) checkPool(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	for _, kind := range []string{"RenderDegraded", "NodeDegraded"} {
+		if c := meta.FindStatusCondition(pool.Status.Conditions, kind); c != nil && c.Status == metav1.ConditionTrue {
+			return fmt.Errorf("MachineConfigPool master is %s: %.400s", kind, c.Message)
+		}
+	}
 	current, wanted := pool.Status.Configuration.Name, pool.Spec.Configuration.Name
 	if current != wanted || !meta.IsStatusConditionTrue(pool.Status.Conditions, "Updated") {
 		return fmt.Errorf("MachineConfigPool master is updating from %.100s to %.100s", current, wanted)

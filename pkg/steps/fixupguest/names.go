@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"path"
 	"regexp"
 	"strings"
 	"time"
@@ -16,6 +17,7 @@ import (
 
 const (
 	dnsmasqConf = "/etc/dnsmasq.d/crc-dnsmasq.conf"
+	dnsmasqUnit = "/etc/systemd/system/dnsmasq.service.d/guestcluster.conf"
 	nodeIPConf  = "/etc/systemd/system/kubelet.service.d/80-nodeip.conf"
 	// internalIP is the node's address in every bundle, whatever the VM's network.
 	internalIP = "192.168.126.11"
@@ -27,6 +29,9 @@ const (
 func (f *fixup) configureDNSMasq(ctx context.Context) error {
 	nodeIP, err := f.nodeIP(ctx)
 	if err != nil {
+		return err
+	}
+	if err := f.retryDNSMasqAtBoot(ctx); err != nil {
 		return err
 	}
 	wanted := dnsmasqConfig(f.address, f.host, nodeIP)
@@ -42,6 +47,21 @@ func (f *fixup) configureDNSMasq(ctx context.Context) error {
 		return err
 	}
 	return f.restartDNSMasq(ctx)
+}
+
+// retryDNSMasqAtBoot lets the cluster survive a reboot: dnsmasq exits if it starts
+// before its address exists, and the kubelet needs it to resolve the API's name.
+func (f *fixup) retryDNSMasqAtBoot(ctx context.Context) error {
+	const wanted = "[Unit]\nStartLimitIntervalSec=0\n\n[Service]\nRestart=on-failure\nRestartSec=2\n"
+	present, err := f.link.Read(ctx, guest.Root, dnsmasqUnit)
+	if string(present) == wanted || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	dir := path.Dir(dnsmasqUnit)
+	if _, err := f.link.Run(ctx, guest.Command{Doing: "create " + dir, Line: "sudo -n mkdir -p " + dir}); err != nil {
+		return err
+	}
+	return f.link.Write(ctx, guest.Root, dnsmasqUnit, 0o644, []byte(wanted))
 }
 
 func (f *fixup) restartDNSMasq(ctx context.Context) error {

@@ -94,6 +94,7 @@ func TestStateFromBeforeThisBootIsNotReady(t *testing.T) {
 		{"/etc/containers/registries.conf", "wait for the machine config", "mirrors"},
 		{"/etc/pki/ca-trust/source/anchors/openshift-config-user-ca-bundle.crt", "wait for the machine config", "trusted CA"},
 		{"machineconfigpools", "wait for the machine config", "rendered-1"},
+		{"on-disk state", "wait for the machine config", "unexpected on-disk state"},
 		{"machineconfigs", "wait for the machine config", "SSH key"},
 		{"kubeapiservers", "wait for the external name", "revision 8"},
 		{"default-ingress-cert", "wait for the ingress certificate", "ingress operator"},
@@ -126,6 +127,14 @@ func TestEgressSurvivesTheReboot(t *testing.T) {
 		if strings.HasPrefix(line, "PATCH") || strings.HasPrefix(line, "POST") {
 			t.Errorf("the second run did %q", line)
 		}
+	}
+}
+
+func TestNamesResolveAfterALaterReboot(t *testing.T) {
+	b := newBench(t)
+	b.run(0)
+	if !b.guest.Reboot() {
+		t.Error("dnsmasq stays down, so the kubelet cannot resolve api-int.crc.testing")
 	}
 }
 

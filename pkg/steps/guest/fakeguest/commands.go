@@ -64,7 +64,7 @@ var commands = []command{
 		return "inactive\n", "", 3
 	}),
 	does(`systemctl (start|restart|enable|reload) (\S+?)(?:\.service)?`, (*Guest).unit),
-	does(`systemctl daemon-reload`, says("")),
+	does(`systemctl daemon-reload|mkdir -p /etc/systemd/system/\S+`, says("")),
 	does(`nmcli con modify --temporary ovs-if-br-ex (ipv4).dns (\S+) ipv4.dns-search crc.testing`, (*Guest).nmcli),
 	does(`nmcli con modify --temporary ovs-if-br-ex (ipv6).dns (\S+)`, (*Guest).nmcli),
 	does(`host -R 3 (\S+)`, (*Guest).host),

@@ -93,8 +93,28 @@ func (g *Guest) updateProxy() {
 	if seen.Spec.HTTPProxy+seen.Spec.HTTPSProxy == "" || !g.update(proxyEnv, env) {
 		return
 	}
-	// The worst case of a reboot: logins are refused for a while, and dnsmasq starts before its address exists.
+	g.reboot()
+}
+
+// Reboot restarts the guest and reports whether its cluster can resolve its own names afterwards.
+func (g *Guest) Reboot() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.reboot()
+	return strings.Contains(g.units["dnsmasq"], "active")
+}
+
+// reboot is the worst case: logins are refused for a while, and dnsmasq starts before its address exists.
+// Upstream: Fedora's dnsmasq.service waits only for network.target and has no Restart;
+// crc-org/crc, pkg/crc/services/dns/dns.go, setupDnsmasq, starts it after each boot.
+func (g *Guest) reboot() {
 	g.state.rebooting, g.units["dnsmasq"] = 16, "enabled"
+	for path, file := range g.Files {
+		dropIn := strings.HasPrefix(path, "/etc/systemd/system/dnsmasq.service.d/") && strings.HasSuffix(path, ".conf")
+		if dropIn && strings.Contains(string(file.Content), "\nRestart=on-failure\n") {
+			g.units["dnsmasq"] = "enabled active"
+		}
+	}
 	for _, conn := range g.conns {
 		conn.Close()
 	}

@@ -41,6 +41,11 @@ func (g *Guest) status(path string) string {
 	case "/apis/operator.openshift.io/v1/kubeapiservers/cluster":
 		return fmt.Sprintf(`{"status": {"latestAvailableRevision": 9, "nodeStatuses": [{"nodeName": "crc", "currentRevision": %s}]}}`, either("9", "8"))
 	case "/apis/machineconfiguration.openshift.io/v1/machineconfigpools/master":
+		// Upstream: openshift/machine-config-operator, pkg/controller/node/status.go, calculateStatus.
+		if g.Stale == "on-disk state" {
+			return `{"spec": {"configuration": {"name": "rendered-2"}}, "status": {"configuration": {"name": "rendered-1"}, "conditions": [
+				{"type": "Degraded", "status": "True"}, {"type": "NodeDegraded", "status": "True", "message": "Node crc is reporting: unexpected on-disk state"}]}}`
+		}
 		return fmt.Sprintf(`{"spec": {"configuration": {"name": "rendered-2"}},
 			"status": {"configuration": {"name": %q}, "conditions": [{"type": "Updated", "status": "True"}]}}`, either("rendered-2", "rendered-1"))
 	case "/apis/machineconfiguration.openshift.io/v1/machineconfigs/rendered-2":
