@@ -21,7 +21,8 @@ import (
 )
 
 // stuckPod matches the reasons that KubeVirt, CDI and HyperShift copy from pods into their conditions.
-var stuckPod = regexp.MustCompile(`Unschedulable|ErrImagePull|ImagePullBackOff|ImagePullFailed|ErrExceededQuota`)
+// CDI hides the text of a pod's refusal behind ErrStartingPod (HandleFailedPod).
+var stuckPod = regexp.MustCompile(`Unschedulable|ErrImagePull|ImagePullBackOff|ImagePullFailed|ErrExceededQuota|ErrStartingPod|ErrClaimNotValid`)
 
 // operand is what all third-party objects of an instance have in common.
 type operand struct {

@@ -13,6 +13,8 @@ func TestOperandBlockage(t *testing.T) {
 		"a launcher image":        {"VirtualMachineInstance", "Scheduling", "Synchronized", "ErrImagePull", "no such image", "no such image"},
 		"a disk that is filled":   {"DataVolume", "CloneInProgress", "Ready", "TransferRunning", "", ""},
 		"a disk without a PVC":    {"DataVolume", "", "Bound", "NotFound", "No PVC found", "cdi-deployment"},
+		"a denied importer pod":   {"DataVolume", "ImportScheduled", "Running", "ErrStartingPod", "Error starting pod 'importer-a'", "importer-a"},
+		"no storage class":        {"DataVolume", "", "Bound", "ErrClaimNotValid", "no storageClass to choose profile", "no storageClass"},
 		"a worker without a node": {"NodePool", "", "AllMachinesReady", "Unschedulable", "1 of 1 machines", "1 of 1 machines"},
 		"a pod in the guest":      {"HostedCluster", "", "ClusterVersionSucceeding", "Degraded", "router: Unschedulable", ""},
 	} {
