@@ -98,6 +98,7 @@ func selected(object Object, fields string) bool {
 	return true
 }
 
+// Upstream: kubernetes/apiserver, pkg/registry/generic/registry/store.go, create.
 func (s *Server) create(w http.ResponseWriter, r *http.Request) {
 	object := Object{}
 	if err := json.NewDecoder(r.Body).Decode(&object); err != nil {
@@ -129,6 +130,7 @@ func (s *Server) patch(w http.ResponseWriter, r *http.Request) {
 	}
 	object := decode(old)
 	merge(object, change)
+	// Upstream: kubernetes, plugin/pkg/admission/gc/gc_admission.go, Validate.
 	if !reflect.DeepEqual(metadata(old)["ownerReferences"], metadata(object)["ownerReferences"]) {
 		Refuse(w, http.StatusForbidden, "cannot set an ownerRef on a resource you can't delete")
 		return
@@ -159,6 +161,7 @@ func (s *Server) delete(w http.ResponseWriter, r *http.Request) {
 }
 
 // matches refuses a write that was meant for another version of the object.
+// Upstream: kubernetes/apiserver, pkg/registry/generic/registry/store.go, Update; pkg/registry/rest/delete.go, BeforeDelete.
 func (s *Server) matches(w http.ResponseWriter, object, wanted Object) bool {
 	for _, key := range []string{"uid", "resourceVersion"} {
 		if v, ok := wanted[key]; ok && v != metadata(object)[key] {
@@ -208,7 +211,7 @@ func (s *Server) since(parent, name string, from int) ([]event, chan struct{}) {
 	return news, s.changed
 }
 
-// merge applies a JSON merge patch.
+// merge applies a JSON merge patch (RFC 7386).
 func merge(into, change Object) {
 	for key, v := range change {
 		below, isObject := v.(Object)

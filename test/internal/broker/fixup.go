@@ -19,6 +19,7 @@ import (
 const FixUpTask = "personalise"
 
 // fixUp boots the VM and ends the fix-up. After a success it waits for the Route, as publish-kubeconfig does.
+// Upstream: tektoncd/pipeline, pkg/reconciler/pipelinerun/resources/pipelinerunstate.go, GetChildReferences.
 func (p *Provisioner) fixUp(ctx context.Context, run *pipelinev1.PipelineRun, result corev1.ConditionStatus) error {
 	if result == "" {
 		return nil

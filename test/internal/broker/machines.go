@@ -29,6 +29,7 @@ var (
 // StartMachines plays KubeVirt in one namespace: a VirtualMachine whose run
 // strategy is Always gets a running machine whenever it has none; another loses
 // it. It stops with the test.
+// Upstream: kubevirt/kubevirt, pkg/virt-controller/watch/vm/vm.go, syncRunStrategy.
 func StartMachines(t testing.TB, s *server.Server, namespace string) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())

@@ -231,6 +231,7 @@ func (p *Provisioner) set(ctx context.Context, run *pipelinev1.PipelineRun, stat
 }
 
 // SetRun writes condition Succeeded as Tekton does.
+// Upstream: tektoncd/pipeline, pkg/apis/pipeline/v1/pipelinerun_types.go, InitializeConditions and MarkFailed.
 func SetRun(run *pipelinev1.PipelineRun, status corev1.ConditionStatus, reason, message string) {
 	now := metav1.Now()
 	run.Status.StartTime = &now

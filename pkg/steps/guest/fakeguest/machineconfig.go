@@ -20,7 +20,7 @@ func (g *Guest) configureMachine() {
 	if !g.state.ready {
 		return
 	}
-	// Upstream: pkg/daemon/daemon.go, updateSSHKeyLocationIfNeeded.
+	// Upstream: pkg/daemon/daemon.go, updateSSHKeyLocationIfNeeded, up to release-4.22.
 	if !g.state.daemonStarted && g.Files[authorizedKeys].Content != nil && g.Files[ignitionKeys].Content == nil {
 		g.updateKeys(g.state.keys)
 	}

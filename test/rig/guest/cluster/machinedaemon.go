@@ -19,7 +19,7 @@ const (
 )
 
 // startDaemon returns the config that the node runs, and restores its keys if only the legacy file exists.
-// Upstream: openshift/machine-config-operator, pkg/daemon/daemon.go, updateSSHKeyLocationIfNeeded.
+// Upstream: openshift/machine-config-operator, pkg/daemon/daemon.go, updateSSHKeyLocationIfNeeded, up to release-4.22.
 func (c *Cluster) startDaemon(ctx context.Context) (rendered, error) {
 	keys, err := c.coreKeys(ctx, parkedConfig)
 	if err != nil {
@@ -70,7 +70,7 @@ func (c *Cluster) update(ctx context.Context, current, wanted rendered) error {
 }
 
 // updateKeys leaves the ignition file as the only key file.
-// Upstream: openshift/machine-config-operator, pkg/daemon/update.go, cleanSSHKeyPaths and removeNonIgnitionKeyPathFragments.
+// Upstream: openshift/machine-config-operator, pkg/daemon/update.go, cleanSSHKeyPaths and removeNonIgnitionKeyPathFragments, up to release-4.22.
 func (c *Cluster) updateKeys(keys string) error {
 	files, err := filepath.Glob(filepath.Dir(ignitionKeys) + "/*")
 	for _, file := range append(files, legacyKeys) {

@@ -24,6 +24,7 @@ const (
 
 // growpart makes a partition as large as the disk allows. Status 1 with
 // NOCHANGE means that there was nothing to do.
+// Upstream: crc-org/crc, pkg/crc/machine/start.go, growRootFileSystem, relies on that status.
 func growpart(args []string) int {
 	if len(args) != 2 || args[0] != "/dev/vda" || args[1] != "4" {
 		fmt.Printf("FAILED: %s: not found\n", strings.Join(args, " "))

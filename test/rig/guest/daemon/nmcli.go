@@ -100,6 +100,7 @@ func (m *manager) show(flags map[string]string, names []string) reply {
 	return reply{Stdout: text.String()}
 }
 
+// Upstream: crc-org/crc, pkg/crc/network/nameservers.go, updateNetworkManagerConfig, calls it with --temporary.
 func (m *manager) modify(temporary bool, args []string) reply {
 	if len(args) > 0 && args[0] == "id" {
 		args = args[1:]

@@ -101,7 +101,8 @@ func copyRange(target, source *os.File, offset, length int64) (int64, error) {
 
 // settleImage gives an image its final size and owner.
 // Upstream: a clone keeps its size (pkg/uploadserver/uploadserver.go,
-// fileToFileCloneProcessor). Growing it here simulates KubeVirt's disk expansion.
+// fileToFileCloneProcessor). Growing it here simulates kubevirt/kubevirt,
+// pkg/virt-launcher/virtwrap/manager.go, expandDiskImagesOffline.
 func settleImage(dir string, size int64) error {
 	file := filepath.Join(dir, diskName)
 	info, err := os.Stat(file)

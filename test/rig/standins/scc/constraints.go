@@ -38,6 +38,7 @@ var constraints = []constraint{
 	// tektoncd/operator, cmd/openshift/operator/kodata/openshift/00-prereconcile/openshift-pipelines-scc.yaml: priority 10.
 	{name: "pipelines-scc", user: runAsAny, fixedFSGroup: true, allowedCapability: "SETFCAP", requiredDrop: []corev1.Capability{"MKNOD"}},
 	// openshift/cluster-kube-apiserver-operator, bindata/bootkube/scc-manifests: no priority.
+	// restricted-v3 is left out: it admits only pods with hostUsers: false.
 	{name: "restricted-v2", user: mustRunAsRange, fixedFSGroup: true, seccomp: corev1.SeccompProfileTypeRuntimeDefault,
 		allowedCapability: "NET_BIND_SERVICE", requiredDrop: []corev1.Capability{"ALL"}},
 	{name: "nonroot", user: mustRunAsNonRoot, allowEscalation: true, requiredDrop: []corev1.Capability{"KILL", "MKNOD", "SETUID", "SETGID"}},

@@ -58,6 +58,7 @@ func (i *Injector) Run(ctx context.Context) {
 	loop.Run(ctx, i.Changes, i.reconcile)
 }
 
+// Upstream: openshift/cluster-network-operator, pkg/controller/configmap_ca_injector/controller.go, Reconcile.
 func (i *Injector) reconcile(ctx context.Context) error {
 	all, err := i.lister.List(labels.Everything())
 	if err != nil {

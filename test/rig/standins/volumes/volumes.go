@@ -98,6 +98,7 @@ func (p *Provisioner) class(claim *corev1.PersistentVolumeClaim) *storagev1.Stor
 
 // wanted waits for a consumer when the class says so: the scheduler then notes
 // the chosen node on the claim.
+// Upstream: kubernetes, pkg/scheduler/framework/plugins/volumebinding/binder.go, AssumePodVolumes.
 func wanted(claim *corev1.PersistentVolumeClaim, class *storagev1.StorageClass) bool {
 	if claim.Status.Phase != corev1.ClaimPending || claim.Spec.VolumeName != "" || claim.DeletionTimestamp != nil {
 		return false
