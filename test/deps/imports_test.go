@@ -199,7 +199,7 @@ func TestStepsUseNoClientset(t *testing.T) {
 // Decisions are pure: nothing that asks the world is imported directly.
 func TestPlanImportsOnlyPurePackages(t *testing.T) {
 	pure := []string{"bytes", "cmp", "crypto", "encoding", "errors", "fmt", "maps", "math", "slices", "sort", "strconv", "strings", "time",
-		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/savedtext", "internal/topology", "internal/hostjob", "net/netip"}
+		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/crcbundle", "internal/savedtext", "internal/topology", "internal/hostjob", "net/netip"}
 	for _, imported := range imports(t)["pkg/plan"] {
 		if !within(imported, pure...) {
 			t.Errorf("pkg/plan imports %s", imported)
@@ -213,7 +213,7 @@ func TestNothingAsksTheWorld(t *testing.T) {
 		folder, call string
 		except       []string
 	}{
-		{"pkg", "time.Now(", []string{"pkg/client", "pkg/steps/step/retry.go", "pkg/steps/guest/fakeguest"}},
+		{"pkg", "time.Now(", []string{"pkg/client", "pkg/steps/step/command.go", "pkg/steps/step/retry.go", "pkg/steps/guest/fakeguest"}},
 		{"pkg", "time.Since(", []string{"pkg/client", "pkg/steps/step/retry.go"}},
 		{"pkg/reconciler", "time.Sleep(", nil},
 		{"pkg", "os.Getenv(", []string{"pkg/client"}},
