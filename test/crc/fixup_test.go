@@ -162,6 +162,9 @@ func TestGuestsThatDoNotBecomeAClusterSayWhy(t *testing.T) {
 		f := w.fixer(enough)
 		f.Limit = only(row.phase, 8*time.Second)
 		w.run(f, steps.ExitTimeout, row.text)
+		if row.fault == "mco-never" { // the API is down during the roll-out, which overlaps this phase
+			w.in(w.link(guestcluster.SSHPrivateKeyKey), "sudo -n oc --kubeconfig /etc/kubernetes/control-plane.kubeconfig get kubeapiserver cluster -o yaml", "currentRevision: 1")
+		}
 		if gathered := w.gather(); !strings.Contains(gathered[row.file], row.holds) || !strings.Contains(gathered["journal-sshd.txt"], "publickey") {
 			t.Errorf("%s: gathered %q", row.fault, gathered)
 		}
