@@ -8,9 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 	certificatesv1 "k8s.io/api/certificates/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/guest"
@@ -114,5 +116,12 @@ func (i *inside) get(ctx context.Context, path string, into any) error {
 	if err != nil {
 		return err
 	}
-	return api.Get(ctx, path, into)
+	for {
+		// An API server that has just started refuses lists until its caches are filled.
+		err := api.Get(ctx, path, into)
+		starting := apierrors.IsTooManyRequests(err) || apierrors.IsServiceUnavailable(err)
+		if !starting || !step.Pause(ctx, time.Second) {
+			return err
+		}
+	}
 }
