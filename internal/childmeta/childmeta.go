@@ -20,14 +20,17 @@ var (
 	// Keys in these domains instruct controllers. CDI, for example, would import
 	// another disk into a golden volume that all namespaces share.
 	reservedDomains = []string{guestcluster.GroupName, "kubernetes.io", "k8s.io", "x-k8s.io", "tekton.dev",
-		"kubevirt.io", "openshift.io", "cni.cncf.io", "ovn.org"}
+		"kubevirt.io", "openshift.io", "cni.cncf.io", "multus-cni.io", "ovn.org", "crio.io", "open-cluster-management.io"}
 	openDomains = []string{"app.kubernetes.io", "app.openshift.io", "cluster-autoscaler.kubernetes.io"}
 )
 
 // Reserved reports whether a key belongs to Guestcluster or to a controller that it depends on.
 func Reserved(key string) bool {
 	domain, _, prefixed := strings.Cut(strings.ToLower(key), "/")
-	if !prefixed || slices.Contains(openDomains, domain) {
+	if !prefixed { // CRI-O reads keys without a slash
+		return strings.HasPrefix(key, "io.kubernetes.") || strings.HasPrefix(key, "io.openshift.") || strings.HasSuffix(key, ".crio.io")
+	}
+	if slices.Contains(openDomains, domain) {
 		return key == guestcluster.ManagedByLabel
 	}
 	return slices.ContainsFunc(reservedDomains, func(d string) bool { return strings.HasSuffix("."+domain, "."+d) })
