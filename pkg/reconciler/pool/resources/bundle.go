@@ -2,6 +2,8 @@ package resources
 
 import (
 	"cmp"
+	"maps"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -13,14 +15,19 @@ import (
 // owner: pools of all namespaces share it.
 func Bundle(pool *v1alpha1.ClusterPool) *v1alpha1.CRCBundle {
 	template := &pool.Spec.Template
+	children := template.Children().DeepCopy()
+	if children != nil {
+		// A prefixed annotation can tell a webhook to inject any image into pods that write all namespaces' disks.
+		maps.DeleteFunc(children.Annotations, func(key string, _ v1alpha1.AnnotationValue) bool { return strings.Contains(key, "/") })
+	}
 	return &v1alpha1.CRCBundle{
-		ObjectMeta: template.Children().Meta(metav1.ObjectMeta{
+		ObjectMeta: children.Meta(metav1.ObjectMeta{
 			Name:   template.Bundle(pool.Spec.Type),
 			Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
 		}),
 		Spec: v1alpha1.CRCBundleSpec{
 			Version: template.CRCVersion, Arch: cmp.Or(template.CRCArch, v1alpha1.DefaultArch),
-			StorageClassName: template.StorageClassName, AllowExpiredBundle: template.AllowExpiredBundle, Template: template.Children().DeepCopy(),
+			StorageClassName: template.StorageClassName, AllowExpiredBundle: template.AllowExpiredBundle, Template: children,
 		},
 	}
 }
