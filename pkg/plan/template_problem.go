@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"opdev.io/guestcluster/internal/childmeta"
@@ -42,8 +43,11 @@ func InventoryTemplate(inventory *v1alpha1.HostInventory) *v1alpha1.ChildTemplat
 }
 
 // keepsSpares is true while the template is invalid, since no spare could be replaced.
+// Only the condition shows invalid egress settings, which may depend on a ConfigMap.
 func keepsSpares(pool *v1alpha1.ClusterPool) bool {
-	return TemplateProblem(pool.Spec.Type, &pool.Spec.Template) != ""
+	c := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed)
+	reported := c != nil && c.Reason == string(v1alpha1.ReasonInvalidTemplate) && c.ObservedGeneration == pool.Generation
+	return reported || TemplateProblem(pool.Spec.Type, &pool.Spec.Template) != ""
 }
 
 // unusedFieldProblem covers the fields that no CEL rule ties to a type.

@@ -43,6 +43,26 @@ func TestInvalidTemplateHarmsNoSpare(t *testing.T) {
 	w.phase("second", v1alpha1.LeaseBound)
 }
 
+func TestInvalidEgressHarmsNoSpare(t *testing.T) {
+	t.Parallel()
+	w := runningCRC(t, nil)
+	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+		crcPool(1)(s)
+		s.UpdateStrategy = v1alpha1.UpdateRecreate
+	})
+	spare := w.ready("pool-0")
+	patch := []byte(`{"spec":{"template":{"trustedCARef":{"name":"mistyped"}}}}`)
+	if _, err := w.pools.Patch(t.Context(), poolName, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonInvalidTemplate, "mistyped does not exist")
+	if live, err := w.instances.Get(t.Context(), spare.Name, metav1.GetOptions{}); err != nil || live.DeletionTimestamp != nil {
+		t.Fatalf("the spare was deleted (%v)", err)
+	}
+	w.lease("job", nil)
+	w.phase("job", v1alpha1.LeaseBound)
+}
+
 func TestInvalidTemplateStartsNoRun(t *testing.T) {
 	t.Parallel()
 	w, template := runningCRC(t, nil), byHand()
