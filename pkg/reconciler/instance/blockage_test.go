@@ -3,8 +3,16 @@ package instance
 import (
 	"strings"
 	"testing"
+	"time"
 
+	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
+	tektonfake "github.com/tektoncd/pipeline/pkg/client/clientset/versioned/fake"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
+	clienttesting "k8s.io/client-go/testing"
+
+	"opdev.io/guestcluster/internal/provider"
 )
 
 func TestOperandBlockage(t *testing.T) {
@@ -24,5 +32,22 @@ func TestOperandBlockage(t *testing.T) {
 		if got := o.blockage(worldNow); !strings.Contains(got, row.want) || (got == "") != (row.want == "") {
 			t.Errorf("%s: got %q, want %q", name, got, row.want)
 		}
+	}
+}
+
+func TestFailedDiagnosisStillCreatesTheRoute(t *testing.T) {
+	i := provisioning()
+	w := newWorld(t, []runtime.Object{i}, nil)
+	run := &pipelinev1.PipelineRun{ObjectMeta: i.ChildMeta(i.Status.Run.Name)}
+	run.UID, run.CreationTimestamp = i.Status.Run.UID, metav1.NewTime(worldNow.Add(-time.Minute))
+	w.tekton = tektonfake.NewSimpleClientset(run)
+	w.kube.PrependReactor("list", "events", func(clienttesting.Action) (bool, runtime.Object, error) {
+		return true, nil, apierrors.NewTimeoutError("too many Events", 0)
+	})
+	if _, err := w.follow(w.ctx, i); !apierrors.IsTimeout(err) {
+		t.Fatalf("got %v, want the timeout", err)
+	}
+	if _, err := w.dynamic.Resource(provider.Routes).Namespace(i.Namespace).Get(w.ctx, i.DerivedName(), metav1.GetOptions{}); err != nil {
+		t.Error(err)
 	}
 }

@@ -82,7 +82,7 @@ func (r *Reconciler) follow(ctx context.Context, i *v1alpha1.ClusterInstance) (t
 	}
 	cause, err := r.runBlockage(ctx, i, run)
 	if err != nil {
-		return 0, err
+		return 0, errors.Join(err, r.repairSometimes(ctx, i)) // the run may wait for its Route
 	}
 	if cause != "" {
 		next.Reason, next.Message = v1alpha1.ReasonRunBlocked, cause
