@@ -43,7 +43,7 @@ func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m prov
 
 func (p *Provider) guestFacts(ctx context.Context, i *v1alpha1.ClusterInstance, m provider.Monitor) (plan.GuestFacts, *unstructured.Unstructured, error) {
 	facts := plan.GuestFacts{Name: i.DerivedName(), Known: i.VMIUID(), Reason: i.Status.ReachableReason()}
-	facts.Spare = i.Spec.ClaimRef == nil && i.Spec.PoolRef != nil && i.Spec.PoolRef.UID != ""
+	facts.Spare = i.Spec.ClaimRef == nil && !i.Standalone()
 	machine, err := p.Get(ctx, i, topology.VirtualMachines, i.DerivedName(), func(o *unstructured.Unstructured) bool { return provider.Active(i, o) && runsAlways(o) })
 	if err != nil {
 		return facts, nil, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/record"
 	"knative.dev/pkg/controller"
@@ -14,11 +15,11 @@ import (
 
 // ReportDenials calls report when a reconcile ends in a denial, and requeues the key. It also
 // sees the finalizer patches of generated reconcilers. Call it before Persist.
-func ReportDenials[T any](events record.EventRecorder, impl *controller.Impl, objects cache.Store, report func(ctx context.Context, cached T, denied error) error) {
+func ReportDenials[T metav1.Object](events record.EventRecorder, impl *controller.Impl, objects cache.Store, report func(ctx context.Context, cached T, denied error) error) {
 	impl.Reconciler = reporting[T]{impl.Reconciler, impl.Reconciler.(reconciler.LeaderAware), objects, events, report}
 }
 
-type reporting[T any] struct {
+type reporting[T metav1.Object] struct {
 	controller.Reconciler
 	reconciler.LeaderAware
 	objects cache.Store
