@@ -27,6 +27,7 @@ default_e2e=(
 slow_apiserver=(
   TestBundleCrashBetweenAnyTwoWrites
   TestCRCCrashBetweenAnyTwoWrites
+  TestEveryDeniedWriteByType
   TestHCPCrashBetweenAnyTwoWrites
   TestCustomRunCrashes
 )

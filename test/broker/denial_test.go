@@ -19,43 +19,49 @@ import (
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
-// TestEveryDeniedWriteIsReported denies every write from the first finalizer to the
-// teardown. It has no list of kinds, so it also covers those that are added later.
 func TestEveryDeniedWriteIsReported(t *testing.T) {
 	t.Parallel()
-	for name, row := range map[string]struct {
-		reason metav1.StatusReason
-		world  func(*testing.T) *world
-		pool   func(*v1alpha1.ClusterPoolSpec)
-	}{
-		"custom": {metav1.StatusReasonForbidden, func(t *testing.T) *world { return newWorld(t, nil) }, size(1, 0)},
-		"crc":    {metav1.StatusReasonInvalid, func(t *testing.T) *world { return newCRCWorld(t, nil).world }, crcPool(0)},
-		"hcp":    {metav1.StatusReasonRequestEntityTooLarge, func(t *testing.T) *world { return newHCPWorld(t, nil).world }, hcpPool(0, nil)},
-		"host": {metav1.StatusReasonInvalid, func(t *testing.T) *world {
-			w := newHostWorld(t, broker.NewLab(t), nil)
-			w.inventory(hostA)
-			return w.world
-		}, func(s *v1alpha1.ClusterPoolSpec) { *s = broker.HostPool(1, 1) }},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			g := gated(row.world(t), row.reason, ".")
-			t.Cleanup((&hostWorld{world: g.world, inventories: hostclient.NewAPI(shared.Guest).Inventories(g.namespace)}).deleteAll)
-			g.pool(row.pool)
-			g.lease(job, nil)
-			g.allowUntilBound(job)
-			g.release(job)
-			g.lease("next", nil)
-			g.allowUntilBound("next")
-			g.open()
-			g.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
-			t.Log(len(g.allowed), g.allowed)
-			for _, write := range []string{"<CREATE pipelineruns>", "<CREATE secrets-access>", "<UPDATE clusterinstances spec>", "<UPDATE clusterinstances terminating>"} {
-				if !slices.Contains(g.allowed, write) {
-					t.Errorf("%s was never denied", write)
-				}
-			}
-		})
+	newWorld(t, nil).denyEveryWrite(metav1.StatusReasonForbidden, size(1, 0))
+}
+
+func TestEveryDeniedWriteByType(t *testing.T) {
+	t.Parallel()
+	t.Run("crc", func(t *testing.T) {
+		t.Parallel()
+		newCRCWorld(t, nil).denyEveryWrite(metav1.StatusReasonInvalid, crcPool(0), "<CREATE networkpolicies>")
+	})
+	t.Run("hcp", func(t *testing.T) {
+		t.Parallel()
+		w := newHCPWorld(t, nil)
+		ca := &v1alpha1.LocalReference{Name: w.corporateCA().Name}
+		pool := hcpPool(0, func(t *v1alpha1.ClusterTemplate) { t.TrustedCARef = ca })
+		w.denyEveryWrite(metav1.StatusReasonRequestEntityTooLarge, pool, "<CREATE configmaps-ca>")
+	})
+	t.Run("host", func(t *testing.T) {
+		t.Parallel()
+		w := newHostWorld(t, broker.NewLab(t), nil)
+		w.inventory(hostA)
+		w.denyEveryWrite(metav1.StatusReasonInvalid, func(s *v1alpha1.ClusterPoolSpec) { *s = broker.HostPool(1, 1) })
+	})
+}
+
+// denyEveryWrite denies every write from the first finalizer to the teardown, so it
+// also covers kinds that are added later. The expected writes must be among them.
+func (w *world) denyEveryWrite(reason metav1.StatusReason, pool func(*v1alpha1.ClusterPoolSpec), expected ...string) {
+	g := gated(w, reason, ".")
+	w.t.Cleanup((&hostWorld{world: g.world, inventories: hostclient.NewAPI(shared.Guest).Inventories(g.namespace)}).deleteAll)
+	g.pool(pool)
+	g.lease(job, nil)
+	g.allowUntilBound(job)
+	g.release(job)
+	g.lease("next", nil)
+	g.allowUntilBound("next")
+	g.open()
+	g.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
+	for _, write := range append(expected, "<CREATE pipelineruns>", "<CREATE secrets-access>", "<UPDATE clusterinstances spec>", "<UPDATE clusterinstances terminating>") {
+		if !slices.Contains(g.allowed, write) {
+			w.t.Errorf("%s was never denied, only %v", write, g.allowed)
+		}
 	}
 }
 

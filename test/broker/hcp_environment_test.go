@@ -60,24 +60,29 @@ func TestHostedNetworks(t *testing.T) {
 	}
 }
 
+// corporateCA creates a ConfigMap for template.trustedCARef.
+func (w *world) corporateCA() *corev1.ConfigMap {
+	ca, _, err := cert.GenerateSelfSignedCertKey("proxy.test", nil, nil)
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	source := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "corporate"}, Data: map[string]string{"root.pem": string(ca)}}
+	if _, err := shared.Kube.CoreV1().ConfigMaps(w.namespace).Create(w.t.Context(), source, metav1.CreateOptions{}); err != nil {
+		w.t.Fatal(err)
+	}
+	return source
+}
+
 func TestHostedTrustedCA(t *testing.T) {
 	t.Parallel()
 	w := runningHCP(t, nil)
-	ca, _, err := cert.GenerateSelfSignedCertKey("proxy.test", nil, nil)
-	if err != nil {
-		t.Fatal(err)
-	}
-	configMaps := shared.Kube.CoreV1().ConfigMaps(w.namespace)
-	source := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "corporate"}, Data: map[string]string{"root.pem": string(ca)}}
-	if _, err := configMaps.Create(t.Context(), source, metav1.CreateOptions{}); err != nil {
-		t.Fatal(err)
-	}
+	source, configMaps := w.corporateCA(), shared.Kube.CoreV1().ConfigMaps(w.namespace)
 	w.pool(hcpPool(0, func(t *v1alpha1.ClusterTemplate) { t.TrustedCARef = &v1alpha1.LocalReference{Name: source.Name} }))
 	w.lease(job, nil)
 	w.bound(job)
 	i := w.slot(0)
 	name := hostedcluster.TrustedCAName(i.HostedClusterName())
-	if got, err := configMaps.Get(t.Context(), name, metav1.GetOptions{}); err != nil || got.Data["ca-bundle.crt"] != string(ca) {
+	if got, err := configMaps.Get(t.Context(), name, metav1.GetOptions{}); err != nil || got.Data["ca-bundle.crt"] != source.Data["root.pem"] {
 		t.Errorf("the instance's copy is %v, %v", got.Data, err)
 	}
 	(&sweepWorld{world: w.world}).keepGarbage()
