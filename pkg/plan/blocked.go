@@ -32,16 +32,16 @@ func blockage(conditions []metav1.Condition, kind string) string {
 // The leases that name it report a refused claim or deletion. A refused access Secret
 // concerns only the lease's namespace, and is left out.
 func InstanceBlockage(i *v1alpha1.ClusterInstance, leases []*v1alpha1.ClusterLease) string {
+	for _, l := range leases {
+		if cause := blockage(l.Status.Conditions, v1alpha1.ConditionReady); cause != "" && i.DeletionTimestamp == nil && (i.Spec.ClaimRef == nil || !l.Wanted()) {
+			return cause
+		}
+	}
 	if c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionProvisioningAllowed); c != nil && c.Status == metav1.ConditionFalse {
 		return c.Reason + ": " + c.Message
 	}
 	if i.DeletionTimestamp != nil {
 		return ""
-	}
-	for _, l := range leases {
-		if cause := blockage(l.Status.Conditions, v1alpha1.ConditionReady); cause != "" && (i.Spec.ClaimRef == nil || !l.Wanted()) {
-			return cause
-		}
 	}
 	return blockage(i.Status.Conditions, v1alpha1.ConditionReady)
 }
