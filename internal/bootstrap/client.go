@@ -40,7 +40,7 @@ func send(ctx context.Context, request *rest.Request) ([]byte, error) {
 	result := request.MaxRetries(0).Do(ctx)
 	body, err := result.Raw()
 	if err != nil {
-		return body, result.Error() // with the server's message
+		return nil, result.Error() // with the server's message
 	}
 	return body, nil
 }
@@ -58,7 +58,7 @@ func get[T any](ctx context.Context, client rest.Interface, path ...string) (obj
 }
 
 func ready(ctx context.Context, client rest.Interface) error {
-	body, err := send(ctx, client.Get().AbsPath("/readyz"))
+	body, err := client.Get().AbsPath("/readyz").MaxRetries(0).DoRaw(ctx) // Do drops a body of plain text
 	var failed []string
 	for line := range strings.Lines(string(body)) {
 		if check, ok := strings.CutPrefix(line, "[-]"); ok {

@@ -178,6 +178,9 @@ func (w *world) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	response := httptest.NewRecorder()
 	response.Header().Set("Content-Type", "application/json")
+	if r.URL.Path == "/readyz" {
+		response.Header().Set("Content-Type", "text/plain")
+	}
 	response.WriteHeader(status)
 	response.WriteString(body)
 	return response.Result(), nil

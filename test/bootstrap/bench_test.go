@@ -30,13 +30,21 @@ func workload(namespace string) files {
 	return all
 }
 
+func (c *cluster) serverCPU() (seconds float64) {
+	_, value, _ := strings.Cut(output(c.t, c.kubectl("get", "--raw=/metrics")), "\nprocess_cpu_seconds_total ")
+	_, err := fmt.Sscan(value, &seconds)
+	must(c.t, err)
+	return seconds
+}
+
 // BenchmarkManifests times whole processes, which take turns on one API server. The first round only warms caches.
 func BenchmarkManifests(b *testing.B) {
 	c := newCluster(b)
 	programs := []struct {
-		name    string
-		command func(assets string) *exec.Cmd
-		seconds []float64
+		name           string
+		command        func(assets string) *exec.Cmd
+		seconds        []float64
+		cpu, serverCPU float64
 	}{
 		{name: "cluster-bootstrap start", command: func(dir string) *exec.Cmd { return c.start(dir) }},
 		{name: "kubectl create -f", command: func(dir string) *exec.Cmd { return c.kubectl("create", "-f", dir+"/manifests") }},
@@ -48,10 +56,12 @@ func BenchmarkManifests(b *testing.B) {
 		for turn := range programs {
 			p, namespace := &programs[(round+turn)%len(programs)], fmt.Sprintf("bench-%d-%d", round, turn)
 			cmd := p.command(c.assets(workload(namespace)))
-			began := time.Now()
+			serverCPU, began := c.serverCPU(), time.Now()
 			output(b, cmd)
 			if round > 0 {
 				p.seconds = append(p.seconds, time.Since(began).Seconds())
+				p.cpu += (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds() / benchRounds
+				p.serverCPU += (c.serverCPU() - serverCPU) / benchRounds
 			}
 			names := output(b, c.kubectl("get", "cm,secret,sa,role,rolebinding,deploy", "-n", namespace, "-o=name"))
 			if got := len(strings.Fields(names)) + 1; got != benchManifests {
@@ -63,7 +73,8 @@ func BenchmarkManifests(b *testing.B) {
 	fmt.Printf("%d manifests, median of %d rounds (range)\n", benchManifests, benchRounds)
 	for _, p := range programs {
 		slices.Sort(p.seconds)
-		fmt.Printf("%-36s %6.2f s (%.2f to %.2f)\n", p.name, p.seconds[median], p.seconds[0], p.seconds[benchRounds-1])
+		fmt.Printf("%-36s %6.2f s (%.2f to %.2f); mean CPU: client %.2f s, kube-apiserver %.2f s\n",
+			p.name, p.seconds[median], p.seconds[0], p.seconds[benchRounds-1], p.cpu, p.serverCPU)
 	}
 	fmt.Printf("ratio to kubectl create -f: %.2f (aim: at most 0.50)\n", programs[0].seconds[median]/programs[1].seconds[median])
 }

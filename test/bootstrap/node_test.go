@@ -61,16 +61,14 @@ func staticPod(command []string, dir string) string {
 // nodeAssets has real etcd, kube-apiserver and CRDs. The required pods only run pause.
 func nodeAssets(t *testing.T, host hosts.Host) string {
 	dir := t.TempDir()
-	api := controlplane.Plan{Dir: secretsDir, Address: "127.0.0.1", API: 6443, Etcd: 2379, EtcdPeer: 2380}
-	etcd := api
-	etcd.Dir = "/var/lib/etcd"
+	api := controlplane.Plan{Dir: secretsDir, Address: "127.0.0.1", API: 6443, Etcd: 2379}
 	assets := files{
 		"mirror.crt": string(host.Lab.CA),
 		"containerd.toml": hosts.ContainerdConfig + `[plugins."io.containerd.cri.v1.images".pinned_images]
 sandbox = "IMAGE_pause"
 [plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
 SystemdCgroup = true`,
-		"etcd.yaml": staticPod(etcd.EtcdArgs(), etcd.Dir),
+		"etcd.yaml": staticPod([]string{"etcd", "--data-dir=/var/lib/etcd"}, "/var/lib/etcd"),
 		"bootstrap-manifests/kube-apiserver-pod.yaml": staticPod(api.APIServerArgs(), secretsDir),
 		"manifests/cluster-config.yaml":               clusterConfig("kube-system", 1),
 	}
@@ -111,8 +109,8 @@ func newNode(t *testing.T) node {
 // killAt starts the installer's command and kills it once it has printed a text.
 func (n node) killAt(text string) {
 	n.t.Helper()
-	n.t.Log(n.sh(": >/run/log; " + installerCommand + installerPods + ` &>>/run/log &
-		trap 'cat /run/log' EXIT; await "grep '` + text + `' /run/log"; kill -9 $!; wait $! || (($? == 137))`))
+	n.t.Log(n.sh(": >/run/bootstrap.log; " + installerCommand + installerPods + ` &>>/run/bootstrap.log &
+		trap 'cat /run/bootstrap.log' EXIT; await "grep '` + text + `' /run/bootstrap.log"; kill -9 $!; wait $! || (($? == 137))`))
 }
 
 // install reports a revision on a node, as the operators would.
