@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// Exit statuses of systemctl.
+// Exit statuses of systemctl: those of LSB 3.0 (systemctl(1), EXIT STATUS).
 const (
 	notActive   = 3
 	noSuchUnit  = 4

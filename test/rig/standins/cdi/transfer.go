@@ -94,7 +94,8 @@ func (t *transfers) forget(keep map[types.UID]bool) {
 	}
 }
 
-// run tries until it works, as a pod with restart policy OnFailure does.
+// run tries until it works, as a pod with restart policy OnFailure does
+// (containerized-data-importer, pkg/controller/import-controller.go, makeImporterPodSpec).
 func (t *transfers) run(ctx context.Context, uid types.UID, work attempt) {
 	pause := firstPause
 	for {

@@ -27,6 +27,7 @@ func (f finding) condition(generation int64) objects.Condition {
 
 // rise sets conditions that turn True in this order: each waits until those
 // before it are recorded as True. One that was True before does not wait.
+// The order is not a rule of HyperShift: it lets a step observe each intermediate state.
 func rise(recorded []objects.Condition, findings []finding, generation int64, now metav1.Time) []objects.Condition {
 	conditions, reached := slices.Clone(recorded), true
 	for _, f := range findings {
