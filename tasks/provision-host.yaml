@@ -30,7 +30,7 @@ spec:
     - name: timeout
       description: Deadline of the step; shorter than the timeout of the pipeline task.
     - name: ready-timeout
-      description: Deadline of each wait for the API server, the manifests, a Node or cluster DNS.
+      description: Deadline of each wait for the API server, etcd, the manifests, required pods, a Node or cluster DNS.
       default: 10m
     - name: reconnect
       description: How long a host may be unreachable, for example during a reboot.

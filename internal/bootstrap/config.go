@@ -95,6 +95,8 @@ type Config struct {
 	// OnStage is called when a stage begins, and for the stages that a resumed run skips.
 	// began is when the stage first began, in this run or an interrupted one.
 	OnStage func(stage Stage, began time.Time)
+	// Initialize runs once the static pods are copied. No manifest is created before it returns.
+	Initialize func(context.Context) error
 	// Join runs while the required pods are awaited. StagePods ends when both are done.
 	Join func(context.Context) error
 	// HandOver runs before a regular tear-down, and not before the one that follows a failure.

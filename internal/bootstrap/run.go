@@ -122,6 +122,11 @@ func (e *engine) start(ctx context.Context) error {
 	if err := e.copyFiles(ctx); err != nil {
 		return err
 	}
+	if e.Initialize != nil {
+		if err := e.Initialize(ctx); err != nil {
+			return err
+		}
+	}
 	if err := e.poll(ctx, "the temporary API server", e.Timeouts.API, e.Temporary, ready); err != nil {
 		return err
 	}

@@ -32,6 +32,8 @@ type Cluster struct {
 	Bridge bool
 	// DNSDomain is the cluster's domain, which a patch may change.
 	DNSDomain string
+	// APIServers counts the control planes, including a temporary one.
+	APIServers int
 
 	endpoint string
 	patches  map[string][][]byte
@@ -46,6 +48,10 @@ func Validate(t *v1alpha1.HostTemplate) error {
 // New validates a template.
 func New(t *v1alpha1.HostTemplate) (*Cluster, error) {
 	c := &Cluster{Version: t.KubernetesVersion.Tag(), Bridge: t.CNI != v1alpha1.HostCNINone, endpoint: t.ControlPlaneEndpoint}
+	c.APIServers = max(1, replicas(t.ControlPlane))
+	if t.Pivots() {
+		c.APIServers++
+	}
 	if err := cmp.Or(c.checkVersion(), c.checkEndpoint(), c.setNetworks(t)); err != nil {
 		return nil, err
 	}
@@ -84,13 +90,17 @@ func (c *Cluster) setNetworks(t *v1alpha1.HostTemplate) (err error) {
 	if c.PodCIDR.Overlaps(c.ServiceCIDR) {
 		return fmt.Errorf("podCIDR %s overlaps serviceCIDR %s; change one of them", c.PodCIDR, c.ServiceCIDR)
 	}
+	return c.checkSize(c.APIServers + replicas(t.Workers))
+}
+
+func replicas(group *v1alpha1.HostGroup) int {
 	switch {
-	case t.Workers == nil:
-		return nil
-	case t.Workers.Replicas == nil:
-		return c.checkSize(2)
+	case group == nil:
+		return 0
+	case group.Replicas == nil:
+		return 1
 	}
-	return c.checkSize(1 + int(*t.Workers.Replicas))
+	return int(*group.Replicas)
 }
 
 func parseCIDR(field, text string, minBits, maxBits int) (netip.Prefix, error) {

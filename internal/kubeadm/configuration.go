@@ -16,9 +16,10 @@ type configuration struct {
 	NodeRegistration registration `json:"nodeRegistration,omitzero"`
 	SkipPhases       []string     `json:"skipPhases,omitzero"`
 	BootstrapTokens  []token      `json:"bootstrapTokens,omitzero"`
-	LocalAPIEndpoint struct {
-		AdvertiseAddress string `json:"advertiseAddress"`
-	} `json:"localAPIEndpoint,omitzero"`
+	LocalAPIEndpoint apiEndpoint  `json:"localAPIEndpoint,omitzero"`
+	ControlPlane     struct {
+		LocalAPIEndpoint apiEndpoint `json:"localAPIEndpoint"`
+	} `json:"controlPlane,omitzero"`
 	Patches struct {
 		Directory string `json:"directory"`
 	} `json:"patches,omitzero"`
@@ -53,6 +54,10 @@ type registration struct {
 	KubeletExtraArgs      []argument        `json:"kubeletExtraArgs,omitzero"`
 	IgnorePreflightErrors []string          `json:"ignorePreflightErrors,omitzero"`
 	ImagePullSerial       *bool             `json:"imagePullSerial,omitzero"`
+}
+
+type apiEndpoint struct {
+	AdvertiseAddress string `json:"advertiseAddress"`
 }
 
 type token struct {

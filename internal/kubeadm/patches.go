@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strconv"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -56,13 +57,30 @@ func (c *Cluster) setPatches(text string) error {
 		}
 		c.patches[kind] = append(c.patches[kind], document)
 	}
-	patched, err := c.patchedCluster()
+	patched, err := c.patched(clusterKind)
 	if err != nil {
 		return err
 	}
 	c.DNSDomain = cmp.Or(patched.Networking.DNSDomain, "cluster.local")
 	if len(validation.IsDNS1123Subdomain(c.DNSDomain)) > 0 {
 		return fmt.Errorf("networking.dnsDomain %q is not a DNS name", c.DNSDomain)
+	}
+	if c.APIServers > 1 {
+		return c.checkReplicable(patched)
+	}
+	return nil
+}
+
+// checkReplicable refuses the patches that work only with one control plane.
+func (c *Cluster) checkReplicable(cluster configuration) error {
+	const advice = "cannot be used with several control planes or a temporary one; remove it"
+	for _, a := range slices.Concat(cluster.ControllerManager.ExtraArgs, cluster.Scheduler.ExtraArgs) {
+		if on, _ := strconv.ParseBool(a.Value); a.Name == "leader-elect" && !on {
+			return fmt.Errorf("leader-elect=%s %s", a.Value, advice)
+		}
+	}
+	if slices.ContainsFunc(c.patches[clusterKind], func(patch []byte) bool { return hasField(patch, "etcd.external") }) {
+		return fmt.Errorf("etcd.external %s", advice)
 	}
 	return nil
 }

@@ -35,6 +35,8 @@ type Init struct {
 	ImageRepository string
 	// Schedulable leaves out the control-plane taint.
 	Schedulable bool
+	// Temporary sets a taint that CoreDNS does not tolerate.
+	Temporary bool
 }
 
 // Endpoint is the host:port at which nodes reach the API server.
@@ -47,15 +49,13 @@ func (c *Cluster) Endpoint(controlPlane Node) string {
 
 // InitConfig renders the configuration file of kubeadm init. It holds no credentials.
 func (c *Cluster) InitConfig(in Init) ([]byte, error) {
-	defaults := configuration{NodeRegistration: registration{ImagePullSerial: new(false)}}
+	defaults := controlPlaneDefaults(in.Schedulable)
 	defaults.Patches.Directory = PatchesDir
-	// The first call also waits for the API server to start, which can exceed the default minute on a slow host.
-	defaults.Timeouts.KubernetesAPICall.Duration = 4 * time.Minute
-	if in.Schedulable {
-		defaults.NodeRegistration.Taints = []json.RawMessage{}
-	}
 	node := configuration{NodeRegistration: registration{Name: in.Name, CRISocket: criSocket}, BootstrapTokens: []token{{TokenDescription}}}
 	node.LocalAPIEndpoint.AdvertiseAddress = in.Address.Addr().String()
+	if in.Temporary {
+		node.NodeRegistration.Taints = []json.RawMessage{json.RawMessage(temporaryTaint)}
+	}
 	cluster, err := c.clusterConfiguration(in)
 	if err != nil {
 		return nil, err
@@ -75,27 +75,53 @@ func (c *Cluster) JoinConfig(name string) ([]byte, error) {
 	return c.render(document{kind: joinKind, required: node})
 }
 
+// ControlPlaneJoinConfig is JoinConfig for a control plane, whose host must already have the shared keys.
+func (c *Cluster) ControlPlaneJoinConfig(n Node, schedulable bool) ([]byte, error) {
+	node := configuration{NodeRegistration: registration{Name: n.Name, CRISocket: criSocket}}
+	node.Discovery.File.KubeConfigPath = DiscoveryFile
+	node.ControlPlane.LocalAPIEndpoint.AdvertiseAddress = n.Address.Addr().String()
+	return c.render(document{kind: joinKind, defaults: controlPlaneDefaults(schedulable), required: node})
+}
+
+func controlPlaneDefaults(schedulable bool) configuration {
+	defaults := configuration{NodeRegistration: registration{ImagePullSerial: new(false)}}
+	// The first call also waits for the API server to start, which can exceed the default minute on a slow host.
+	defaults.Timeouts.KubernetesAPICall.Duration = 4 * time.Minute
+	if schedulable {
+		defaults.NodeRegistration.Taints = []json.RawMessage{}
+	}
+	return defaults
+}
+
+// SkippedInitPhases returns the skipPhases of the patches, which kubeadm ignores once it gets --skip-phases.
+func (c *Cluster) SkippedInitPhases() ([]string, error) {
+	patched, err := c.patched(initKind)
+	return patched.SkipPhases, err
+}
+
 // clusterConfiguration starts from the patched lists, because a merge patch replaces a list as a whole.
 func (c *Cluster) clusterConfiguration(in Init) (configuration, error) {
-	cluster, err := c.patchedCluster()
+	cluster, err := c.patched(clusterKind)
 	cluster.KubernetesVersion, cluster.ImageRepository, cluster.ControlPlaneEndpoint = c.Version, in.ImageRepository, c.Endpoint(in.Node)
 	cluster.Networking = networking{PodSubnet: c.PodCIDR.String(), ServiceSubnet: c.ServiceCIDR.String()}
 	cluster.APIServer.CertSANs = append(cluster.APIServer.CertSANs, in.APIHost)
 	// With one control plane, an election only delays each start and ends the process when etcd is slow.
-	cluster.ControllerManager.setDefault("leader-elect", "false")
-	cluster.Scheduler.setDefault("leader-elect", "false")
+	if c.APIServers == 1 {
+		cluster.ControllerManager.setDefault("leader-elect", "false")
+		cluster.Scheduler.setDefault("leader-elect", "false")
+	}
 	if c.Bridge { // the hosts are configured with NodeCIDR before their Nodes exist
 		cluster.ControllerManager.setDefault("allocate-node-cidrs", "false")
 	}
 	return cluster, err
 }
 
-func (c *Cluster) patchedCluster() (cluster configuration, err error) {
-	merged, err := c.merge(document{kind: clusterKind})
+func (c *Cluster) patched(kind string) (result configuration, err error) {
+	merged, err := c.merge(document{kind: kind})
 	if err == nil {
-		err = json.Unmarshal(merged, &cluster)
+		err = json.Unmarshal(merged, &result)
 	}
-	return cluster, err
+	return result, err
 }
 
 // document is rendered from its defaults, then the template's patches, then the required values.

@@ -41,6 +41,8 @@ type cluster struct {
 	// dir holds the job and the results.
 	dir string
 	log strings.Builder
+	// balancer is set with several API servers.
+	balancer *balancer
 }
 
 func newCluster(w *world) *cluster {
@@ -74,6 +76,9 @@ func (c *cluster) pullThroughMirror() {
 // route dials as the instance's Route would.
 func (c *cluster) route(ctx context.Context, network, address string) (net.Conn, error) {
 	if address == apiHost+":443" {
+		if c.balancer != nil {
+			return c.balancer.dial(ctx)
+		}
 		address = c.hosts[0].IPv4() + ":6443"
 	}
 	return c.dial(ctx, network, address)

@@ -21,7 +21,7 @@ tool getenforce '[[ -e enforcing ]] && echo Enforcing || echo Permissive'
 tool setenforce 'if (($1)); then touch enforcing; else rm enforcing; fi'
 tool modprobe 'touch "$2"'
 tool rmmod 'rm "$2"'
-tool firewall-cmd 'for a; do case $a in --permanent) p=permanent-;; --zone=*) p+=${a#*=}-;;
+tool firewall-cmd 'for a in "${@//\//_}"; do case $a in --permanent) p=permanent-;; --zone=*) p+=${a#*=}-;;
   --query-*) test -e $p${a#--*-};; --add-*) touch $p${a#--*-};; --remove-*) rm $p${a#--*-};; esac; done'`
 
 func TestResetUndoesSimulatedSettings(t *testing.T) {

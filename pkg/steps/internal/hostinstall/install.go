@@ -25,6 +25,8 @@ var (
 	installScript string
 	//go:embed scripts/pod-network.sh
 	podNetworkScript string
+	//go:embed scripts/remove-peer.sh
+	removePeerScript string
 )
 
 // Node is a host and its place in the cluster.
@@ -32,6 +34,10 @@ type Node struct {
 	*sshhost.Facts
 	ControlPlane         bool
 	PodCIDR, ServiceCIDR netip.Prefix
+	// Joins is true if another node runs the first control plane.
+	Joins bool
+	// Failover is true if the cluster's endpoint has several API servers behind it.
+	Failover bool
 	// Subnet is this node's part of PodCIDR. The zero value installs no pod network.
 	Subnet netip.Prefix
 	Peers  []Peer
@@ -51,6 +57,11 @@ func (s *Software) Install(ctx context.Context, host *sshhost.Host, node Node) e
 	return err
 }
 
+// RemovePeer returns the change that deletes a node's route and firewall rule for a peer that has left.
+func RemovePeer(peer Peer) sshconn.Command {
+	return sshconn.Command{Name: "remove a peer", Script: removePeerScript, Vars: map[string]string{"address": peer.Address.String(), "subnet": peer.Subnet.String()}}
+}
+
 // variables are the input of the scripts.
 func (s *Software) variables(n Node) map[string]string {
 	var peers, routes strings.Builder
@@ -66,6 +77,7 @@ func (s *Software) variables(n Node) map[string]string {
 		"trusted_ca": s.ca, "drop_in": s.dropIn, "resolv_conf": kubeadm.ResolvConf,
 		"node_ip": n.Prefix.Addr().String(), "interface": n.Interface, "provider_id": providerID(n.MachineID),
 		"control_plane": strconv.FormatBool(n.ControlPlane), "api_port": strconv.Itoa(kubeadm.APIPort),
+		"joins": strconv.FormatBool(n.Joins), "failover": strconv.FormatBool(n.Failover),
 		"pod_cidr": n.PodCIDR.String(), "service_cidr": n.ServiceCIDR.String(), "peers": peers.String(), "subnet": "",
 	}
 	registries := slices.Sorted(maps.Keys(n.RegistryHosts))

@@ -4,26 +4,19 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/runtime/serializer"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
+
+	"opdev.io/guestcluster/internal/bootstrap"
 )
 
 // guestAPI reaches the new cluster at its external address, as a lessee will. It needs no SSH port forwarding.
 type guestAPI struct{ *rest.RESTClient }
 
 func newGuestAPI(config *rest.Config) (*guestAPI, error) {
-	scheme := runtime.NewScheme()
-	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"}) // for Status
-	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
-	config.Timeout, config.QPS, config.WarningHandler = 15*time.Second, -1, rest.NoWarnings{}
-	client, err := rest.UnversionedRESTClientFor(config)
+	client, err := bootstrap.NewClient(config)
 	if err != nil {
 		return nil, fmt.Errorf("create a client for the guest API: %w", err)
 	}
@@ -44,7 +37,7 @@ func (a *guestAPI) apply(ctx context.Context, path string, object []byte) error 
 }
 
 func (a *guestAPI) delete(ctx context.Context, path string) error {
-	if err := a.Delete().AbsPath(path).Do(ctx).Error(); !apierrors.IsNotFound(err) {
+	if err := a.Delete().AbsPath(path).Param("gracePeriodSeconds", "0").Do(ctx).Error(); !apierrors.IsNotFound(err) {
 		return err
 	}
 	return nil

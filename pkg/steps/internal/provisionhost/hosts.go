@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,7 @@ import (
 	"opdev.io/guestcluster/internal/kubeadm"
 	"opdev.io/guestcluster/internal/sshconn"
 	"opdev.io/guestcluster/internal/sshhost"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/redact"
 	"opdev.io/guestcluster/pkg/steps/internal/hostinstall"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -21,9 +23,19 @@ import (
 // certificateBackdate is how long before their creation kubeadm's certificates become valid.
 const certificateBackdate = 5 * time.Minute
 
+// shell runs commands on a host. See sshhost.Host.
+type shell interface {
+	Run(context.Context, sshconn.Command) (string, error)
+	Change(context.Context, sshconn.Command) (string, error)
+	Unit(context.Context, string, sshconn.Command) (string, error)
+}
+
 type node struct {
 	hostjob.Target
+	role v1alpha1.HostRole
+	// index is the position in the job.
 	index int
+	shell shell
 	host  *sshhost.Host
 	facts *sshhost.Facts
 	// ahead is the host's clock minus the step's.
@@ -32,10 +44,23 @@ type node struct {
 
 func (n *node) layout() kubeadm.Node { return kubeadm.Node{Name: n.Name, Address: n.facts.Prefix} }
 
+func (n *node) isWorker() bool { return n.role == v1alpha1.HostRoleWorker }
+
+func (n *node) isBootstrap() bool { return n.role == v1alpha1.HostRoleBootstrap }
+
+func (p *provisioner) withRole(role v1alpha1.HostRole) []*node {
+	return slices.DeleteFunc(slices.Clone(p.nodes), func(n *node) bool { return n.role != role })
+}
+
+// controlPlanes returns the permanent ones. They and the bootstrap host stay connected.
+func (p *provisioner) controlPlanes() []*node { return p.withRole(v1alpha1.HostRoleControlPlane) }
+
+func (p *provisioner) workers() []*node { return p.withRole(v1alpha1.HostRoleWorker) }
+
 func (n *node) disconnect() {
 	if n.host != nil {
 		n.host.Close()
-		n.host = nil
+		n.host, n.shell = nil, nil
 	}
 }
 
@@ -46,7 +71,7 @@ func (p *provisioner) each(nodes []*node, work func(context.Context, *node) erro
 		group.SetLimit(p.parallel)
 		for _, n := range nodes {
 			group.Go(func() error {
-				if n.index >= p.parallel { // open connections are bounded too
+				if n.isWorker() && n.index >= p.parallel { // open connections are bounded too
 					defer n.disconnect()
 				}
 				err := p.connect(ctx, n)
@@ -61,11 +86,23 @@ func (p *provisioner) each(nodes []*node, work func(context.Context, *node) erro
 }
 
 func (p *provisioner) connect(ctx context.Context, n *node) (err error) {
-	if n.host != nil || ctx.Err() != nil {
+	if n.shell != nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
 	n.host, err = sshhost.New(n.Target, sshconn.Options{Credentials: p.credentialsDir, Dial: p.env.Dial, Reconnect: p.reconnect, Progress: p.progress})
+	if err == nil {
+		n.shell = n.host
+	}
 	return err
+}
+
+// attempt runs a command within a poll. A script that fails can be repeated; a host that stays unreachable ends the poll.
+func (n *node) attempt(ctx context.Context, command sshconn.Command) (string, error) {
+	out, err := n.shell.Change(ctx, command)
+	if _, ran := errors.AsType[*sshconn.ExitError](err); err == nil || ran || ctx.Err() != nil {
+		return out, err
+	}
+	return "", step.InfraError("%w", err)
 }
 
 // hostError logs a failed script's output, whose last line is the cause.
@@ -83,7 +120,11 @@ func (p *provisioner) hostError(n *node, err error) error {
 			code, cause = step.ExitUser, "kubeadm refuses the kubeadmPatches: "+output[last:]
 		}
 	}
-	return &step.Error{Code: code, Err: fmt.Errorf("host %s (%s): %s", n.Name, n.Address, redact.Text(cause))}
+	kind := "host"
+	if n.isBootstrap() {
+		kind = "bootstrap host"
+	}
+	return &step.Error{Code: code, Err: fmt.Errorf("%s %s (%s): %s", kind, n.Name, n.Address, redact.Text(cause))}
 }
 
 func (p *provisioner) inspect(ctx context.Context, n *node) (err error) {
@@ -98,14 +139,12 @@ func (p *provisioner) inspect(ctx context.Context, n *node) (err error) {
 }
 
 func (p *provisioner) checkLayout(context.Context) error {
-	first := p.nodes[0]
-	if first.ahead > certificateBackdate {
-		return clockError(first, "the management cluster", first.ahead)
-	}
 	layout := make([]kubeadm.Node, len(p.nodes))
 	for i, n := range p.nodes {
-		if ahead := first.ahead - n.ahead; ahead > certificateBackdate {
-			return clockError(first, "host "+n.Name, ahead)
+		if !n.isWorker() {
+			if err := p.checkClock(n); err != nil {
+				return err
+			}
 		}
 		layout[i] = n.layout()
 	}
@@ -115,29 +154,41 @@ func (p *provisioner) checkLayout(context.Context) error {
 	return nil
 }
 
+// checkClock compares the clock of a host that issues certificates with those of their readers.
+func (p *provisioner) checkClock(issuer *node) error {
+	if issuer.ahead > certificateBackdate {
+		return clockError(issuer, "the management cluster", issuer.ahead)
+	}
+	for _, n := range p.nodes {
+		if ahead := issuer.ahead - n.ahead; ahead > certificateBackdate {
+			return clockError(issuer, "host "+n.Name, ahead)
+		}
+	}
+	return nil
+}
+
 func clockError(n *node, other string, ahead time.Duration) error {
 	return step.UserError("the clock of host %s is %s ahead of %s, which would reject its certificates; synchronize the clocks", n.Name, ahead.Round(time.Second), other)
 }
 
-func (p *provisioner) claimHosts(ctx context.Context) error {
-	store, err := sshhost.NewStore(p.env.Config, p.namespace)
-	if err != nil {
-		return err
-	}
-	return p.each(p.nodes, func(ctx context.Context, n *node) error {
-		_, err := n.host.Claim(ctx, store)
-		return err
-	})(ctx)
+func (p *provisioner) claim(ctx context.Context, n *node) error {
+	_, err := n.host.Claim(ctx, p.store)
+	return err
+}
+
+func (p *provisioner) peer(n *node) hostinstall.Peer {
+	return hostinstall.Peer{Address: n.facts.Prefix.Addr(), Subnet: p.cluster.NodeCIDR(n.index)}
 }
 
 func (p *provisioner) install(ctx context.Context, n *node) error {
-	spec := hostinstall.Node{Facts: n.facts, ControlPlane: n.index == 0, PodCIDR: p.cluster.PodCIDR, ServiceCIDR: p.cluster.ServiceCIDR, RegistryHosts: p.job.RegistryHosts}
+	spec := hostinstall.Node{Facts: n.facts, ControlPlane: !n.isWorker(), PodCIDR: p.cluster.PodCIDR, ServiceCIDR: p.cluster.ServiceCIDR, RegistryHosts: p.job.RegistryHosts}
+	spec.Joins, spec.Failover = n.index > 0, p.cluster.APIServers > 1
 	if p.cluster.Bridge {
 		spec.Subnet = p.cluster.NodeCIDR(n.index)
 	}
 	for _, peer := range p.nodes {
 		if peer != n {
-			spec.Peers = append(spec.Peers, hostinstall.Peer{Address: peer.facts.Prefix.Addr(), Subnet: p.cluster.NodeCIDR(peer.index)})
+			spec.Peers = append(spec.Peers, p.peer(peer))
 		}
 	}
 	p.report("host " + n.Name + ": installing")

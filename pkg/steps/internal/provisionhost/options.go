@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/internal/kubeadm"
 	"opdev.io/guestcluster/internal/manifest"
@@ -93,7 +94,26 @@ func (p *provisioner) load() (err error) {
 	if !p.cluster.Bridge && len(p.manifests) == 0 {
 		return errors.New("cni is None and there are no manifests, so no node can become Ready; install a pod network through manifestsRef")
 	}
+	if p.job.Template.Pivots() {
+		if p.requiredPods, err = bootstrap.ParseRequiredPods(p.job.Template.Bootstrap.RequiredPods); err != nil {
+			return fmt.Errorf("bootstrap.requiredPods: %w", err)
+		}
+	}
+	if p.cluster.APIServers > 1 && p.job.Template.ControlPlaneEndpoint == "" {
+		return errors.New("the job has several API servers and no controlPlaneEndpoint")
+	}
 	return p.loadNodes()
+}
+
+// roleAt returns the role that the template gives to a position in the job.
+func (p *provisioner) roleAt(index int) v1alpha1.HostRole {
+	switch {
+	case index == 0 && p.job.Template.Pivots():
+		return v1alpha1.HostRoleBootstrap
+	case index < p.cluster.APIServers:
+		return v1alpha1.HostRoleControlPlane
+	}
+	return v1alpha1.HostRoleWorker
 }
 
 func (p *provisioner) loadNodes() error {
@@ -102,14 +122,14 @@ func (p *provisioner) loadNodes() error {
 	}
 	for i, n := range p.job.Nodes {
 		switch {
-		case (i == 0) != (n.Role == v1alpha1.HostRoleControlPlane):
-			return errors.New("the job must list exactly one control plane, as its first host")
+		case n.Role != p.roleAt(i) || len(p.job.Nodes) < p.cluster.APIServers:
+			return errors.New("the job must list the bootstrap host, if any, then one control plane for each replica, then the workers")
 		case n.Claim == nil:
 			return fmt.Errorf("host %s has no claim in the job", n.Name)
 		case len(validation.IsDNS1123Subdomain(n.Name))+len(validation.IsValidLabelValue(n.Name)) > 0:
 			return fmt.Errorf("host name %q is not a valid Node name of at most 63 characters", n.Name)
 		}
-		p.nodes = append(p.nodes, &node{Target: n.Target, index: i})
+		p.nodes = append(p.nodes, &node{Target: n.Target, role: n.Role, index: i})
 	}
 	return nil
 }

@@ -11,10 +11,12 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/internal/kubeadm"
 	"opdev.io/guestcluster/internal/manifest"
 	"opdev.io/guestcluster/internal/sshhost"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/redact"
 	"opdev.io/guestcluster/pkg/steps/internal/hostinstall"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -26,12 +28,16 @@ type provisioner struct {
 	clock    clock.PassiveClock
 	began    time.Time
 	env      sshhost.Env
+	store    *sshhost.Store
+	// status is what this and earlier attempts have reported to the controller.
+	status hostjob.Progress
 
-	job       hostjob.Provision
-	cluster   *kubeadm.Cluster
-	software  *hostinstall.Software
-	manifests []manifest.Object
-	// nodes has the control plane first.
+	job          hostjob.Provision
+	cluster      *kubeadm.Cluster
+	software     *hostinstall.Software
+	manifests    []manifest.Object
+	requiredPods []bootstrap.RequiredPod
+	// nodes are in the order of the job, without a released bootstrap host.
 	nodes []*node
 
 	// admin and api are set once the control plane runs.
@@ -53,24 +59,38 @@ func (p *provisioner) Run(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.timeout)
 	defer cancel()
 	defer p.close()
-	controlPlane, workers := p.nodes[:1], p.nodes[1:]
-	for _, run := range []phase{
+	if err := p.loadStatus(ctx); err != nil {
+		return err
+	}
+	permanent := append(p.controlPlanes(), p.workers()...)
+	return inOrder(
+		p.enter(v1alpha1.HostStageInstalling),
 		p.each(p.nodes, p.inspect),
 		p.checkLayout,
-		p.claimHosts,
-		// The control plane has the download bandwidth to itself; the workers install during its start.
-		p.each(controlPlane, p.install),
-		together(p.each(controlPlane, p.initControlPlane), p.each(workers, p.install)),
-		together(p.joinWorkers, p.applyManifests),
+		p.findEndpoint,
+		p.each(p.nodes, p.claim),
+		p.formCluster(),
+		p.enter(v1alpha1.HostStageWaitingForNodes),
 		p.waitForNodes,
-		together(p.each(p.nodes, p.waitForDNS), p.deleteTokens),
+		together(p.each(permanent, p.waitForDNS), p.waitForDNSReplicas, p.deleteTokens),
 		p.publish,
-	} {
-		if err := run(ctx); err != nil {
-			return err
-		}
+	)(ctx)
+}
+
+// formCluster ends with all permanent nodes joined, the manifests applied and no bootstrap host.
+// The first host has the download bandwidth to itself; the others install during its start.
+func (p *provisioner) formCluster() phase {
+	first, others := p.nodes[:1], p.nodes[1:]
+	prepare := inOrder(p.each(first, p.install), p.enter(v1alpha1.HostStageStartingControlPlane))
+	switch {
+	case !p.job.Template.Pivots():
+		return inOrder(prepare,
+			together(p.each(first, p.initControlPlane), p.each(others, p.install)),
+			together(p.joinNodes, p.applyManifests))
+	case p.status.BootstrapReleased():
+		return p.each(first, p.connectAPI)
 	}
-	return nil
+	return inOrder(prepare, p.watchBootstrapHost(p.pivot), p.removeBootstrapHost)
 }
 
 func (p *provisioner) close() {
@@ -79,6 +99,18 @@ func (p *provisioner) close() {
 	}
 	if p.api != nil {
 		p.api.Client.CloseIdleConnections()
+	}
+}
+
+// inOrder runs phases one after another, up to the first error.
+func inOrder(phases ...phase) phase {
+	return func(ctx context.Context) error {
+		for _, run := range phases {
+			if err := run(ctx); err != nil {
+				return err
+			}
+		}
+		return nil
 	}
 }
 

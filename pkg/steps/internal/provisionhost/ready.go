@@ -11,6 +11,7 @@ import (
 
 	"golang.org/x/net/dns/dnsmessage"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/sshconn"
@@ -71,7 +72,7 @@ func (p *provisioner) waitForDNS(ctx context.Context, n *node) error {
 		if err != nil {
 			return err
 		}
-		reply, err := n.host.Run(ctx, sshconn.Command{Name: "query cluster DNS", Script: dnsScript,
+		reply, err := n.shell.Run(ctx, sshconn.Command{Name: "query cluster DNS", Script: dnsScript,
 			Vars: map[string]string{"server": service.Spec.ClusterIP, "port": "53", "query": query}})
 		if ctx.Err() != nil {
 			return ctx.Err()
@@ -81,6 +82,27 @@ func (p *provisioner) waitForDNS(ctx context.Context, n *node) error {
 		}
 		if err := checkDNSReply(reply, p.cluster.ServiceCIDR.Addr().Next()); err != nil {
 			return fmt.Errorf("query cluster DNS at %s from %s: %w", service.Spec.ClusterIP, n.Name, err)
+		}
+		return nil
+	}))
+}
+
+// waitForDNSReplicas waits until cluster DNS can lose a node. A template may replace CoreDNS or scale it down.
+func (p *provisioner) waitForDNSReplicas(ctx context.Context) error {
+	if len(p.controlPlanes()) == 1 {
+		return nil
+	}
+	type deployment struct {
+		Spec   struct{ Replicas int }
+		Status struct{ ReadyReplicas int }
+	}
+	return p.withPodProblem(ctx, p.poll(ctx, func(ctx context.Context) error {
+		dns, err := read[deployment](ctx, p.api.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns"))
+		if err != nil && !apierrors.IsNotFound(err) {
+			return err
+		}
+		if want := min(2, dns.Spec.Replicas); dns.Status.ReadyReplicas < want {
+			return fmt.Errorf("CoreDNS is ready on %d of %d nodes", dns.Status.ReadyReplicas, want)
 		}
 		return nil
 	}))

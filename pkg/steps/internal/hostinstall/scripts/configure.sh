@@ -14,6 +14,7 @@ configure_system() {
   disable_swap
   selinux_permissive
   systemctl --quiet is-active firewalld.service || return 0
+  # This opens the ports of etcd and kubelet to the other nodes, and to no other host.
   for source in $pod_cidr $peers; do firewalld_add trusted source "$source"; done
   if [[ $control_plane == true ]]; then
     firewalld_add "$(firewall-cmd --get-zone-of-interface="$interface" 2>/dev/null || true)" port "$api_port/tcp"
@@ -82,6 +83,16 @@ WantedBy=multi-user.target
 EOF
 }
 
+kubelet_environment() {
+  environment NODE_IP "$node_ip"
+  environment PROVIDER_ID "$provider_id"
+  [[ $failover == true ]] || return 0
+  # A load balancer may keep connections to a dead API server open. By default
+  # kubelet notices after 45 seconds, too late to renew its Node's lease.
+  environment HTTP2_READ_IDLE_TIMEOUT_SECONDS 10
+  environment HTTP2_PING_TIMEOUT_SECONDS 5
+}
+
 configure_kubelet() {
   # Pods cannot reach the stub of systemd-resolved, which listens on loopback.
   if systemctl --quiet is-active systemd-resolved.service && grep -qsE '^nameserver\s+127\.' /etc/resolv.conf; then
@@ -89,7 +100,7 @@ configure_kubelet() {
   else
     link /etc/resolv.conf "$resolv_conf"
   fi
-  write /etc/guestcluster/kubelet.env <<<"$(environment NODE_IP "$node_ip" && environment PROVIDER_ID "$provider_id")"
+  write /etc/guestcluster/kubelet.env <<<"$(kubelet_environment)"
   write /etc/systemd/system/kubelet.service <<'EOF'
 [Unit]
 Description=kubelet, installed by Guestcluster

@@ -64,10 +64,11 @@ enable_unit kubelet.service "${services[@]}"
 for service in "${services[@]}"; do start "$service"; done
 sync /etc/systemd/system/multi-user.target.wants
 
-# A worker pulls while it waits for the control plane. kubelet repeats a failed pull and reports the cause.
+# A node pulls while it waits for the control plane. kubelet repeats a failed pull and reports the cause.
 # ctr would bypass registry settings in the drop-in.
-if [[ $control_plane == false && $drop_in != *registry* ]]; then
-  for image in $(grep -E '/(pause|kube-proxy):' <<<"$images"); do
+if [[ $joins == true && $drop_in != *registry* ]]; then
+  [[ $control_plane == true ]] || images=$(grep -E '/(pause|kube-proxy):' <<<"$images")
+  for image in $images; do
     timeout 60 ctr --namespace k8s.io images pull --hosts-dir /etc/containerd/certs.d "$image" &>/dev/null || true
   done
 fi

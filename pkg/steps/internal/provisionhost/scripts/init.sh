@@ -1,11 +1,46 @@
+# Runs kubeadm init, whole or in two parts. Between the parts the bootstrap engine copies the static pods.
 [[ ! -e $work_dir/kubeadm.finished ]] || exit 0
-begin
-# CoreDNS often misses its first readiness probe, and by default the next comes 10 seconds later.
-put_file "$patches_dir/corednsdeployment.json" 644 <<'EOF'
+
+patch_dns() {
+  # CoreDNS often misses its first readiness probe, and by default the next comes 10 seconds later.
+  put_file "$patches_dir/corednsdeployment.json" 644 <<'EOF'
 {"spec": {"template": {"spec": {"containers": [{"name": "coredns", "readinessProbe": {"periodSeconds": 1, "failureThreshold": 30}}]}}}}
 EOF
-flags=(--skip-token-print)
-# kubeadm takes an empty ext4 volume for the data of another etcd.
-[[ $(echo /var/lib/etcd/*) != /var/lib/etcd/lost+found ]] || flags+=(--ignore-preflight-errors=DirAvailable--var-lib-etcd)
-kubeadm init --config "$config_file" "${flags[@]}" &>"$log" || fail
-finish
+  [[ $spread_dns == true ]] || return 0
+  # kubeadm's anti-affinity is a preference, so both replicas would start on the first node.
+  put_file "$patches_dir/corednsdeployment1.json" 644 <<'EOF'
+{"spec": {"template": {"spec": {"affinity": {"podAntiAffinity": {"requiredDuringSchedulingIgnoredDuringExecution": [
+  {"topologyKey": "kubernetes.io/hostname", "labelSelector": {"matchLabels": {"k8s-app": "kube-dns"}}}]}}}}}}
+EOF
+}
+
+# init_without PHASE...
+init_without() {
+  run_kubeadm init --skip-token-print "${@/#/--skip-phases=}"
+}
+
+# The arguments are the phases that the template skips.
+case $part in
+init)
+  begin
+  patch_dns
+  init_without "$@"
+  finish
+  ;;
+render)
+  [[ ! -e $work_dir/kubeadm.rendered ]] || exit 0
+  begin
+  patch_dns
+  init_without "$@" kubelet-start wait-control-plane upload-config upload-certs mark-control-plane \
+    bootstrap-token kubelet-finalize addon show-join-command
+  mkdir -p "$assets_dir"
+  mv /etc/kubernetes/manifests/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler}.yaml "$assets_dir"
+  sync_files "$config_file" "$assets_dir"/* "$patches_dir"/* /etc/kubernetes/manifests
+  mark rendered
+  ;;
+start) # these phases can be repeated
+  systemctl start containerd.service
+  init_without "$@" preflight certs kubeconfig etcd control-plane
+  finish
+  ;;
+esac

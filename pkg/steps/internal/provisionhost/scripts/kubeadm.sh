@@ -40,7 +40,18 @@ begin() {
   mark started
 }
 
+# run_kubeadm COMMAND FLAG...
+run_kubeadm() {
+  # kubeadm takes an empty ext4 volume for the data of another etcd.
+  [[ $(echo /var/lib/etcd/*) != /var/lib/etcd/lost+found ]] || set -- "$@" --ignore-preflight-errors=DirAvailable--var-lib-etcd
+  kubeadm "$@" --config "$config_file" &>"$log" || fail
+}
+
+sync_files() {
+  sync /etc/kubernetes/{*.conf,manifests/*,pki/*,pki/etcd/*} /var/lib/kubelet/{*.yaml,*.env,pki/*} "$@"
+}
+
 finish() {
-  sync /etc/kubernetes/{*.conf,manifests/*,pki/*,pki/etcd/*} /var/lib/kubelet/{*.yaml,*.env,pki/*}
+  sync_files
   mark finished
 }
