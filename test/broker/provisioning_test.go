@@ -248,6 +248,10 @@ func TestGuestThatNeverAnswers(t *testing.T) {
 		size(2, 2)(s)
 		s.Provisioning.RetryLimit = 2
 	})
+	// On a slow machine, the patches below would conflict with every attempt to start a run.
+	for _, name := range []string{"pool-0", "pool-1"} {
+		w.instanceCondition(name, v1alpha1.ConditionProvisioned, v1alpha1.ReasonProvisioned)
+	}
 	w.eventually("both to be silent", func(ctx context.Context) string {
 		clock.Step(6 * time.Second)
 		if err := w.wakeAll(ctx); err != nil {

@@ -82,6 +82,9 @@ func killPods(t *testing.T, ns, selector string, grace int64, kills []kill) {
 		if k.after != "" {
 			awaitLine(t, p, k.after)
 		}
+		if grace > 0 {
+			defer holdPod(t, p)()
+		}
 		err := rig.Kube.CoreV1().Pods(ns).Delete(t.Context(), p.Name, metav1.DeleteOptions{
 			GracePeriodSeconds: &grace, Preconditions: &metav1.Preconditions{UID: &p.UID}})
 		if err != nil {
@@ -90,6 +93,18 @@ func killPods(t *testing.T, ns, selector string, grace int64, kills []kill) {
 		dead[p.UID] = true
 		awaitPod(t, ns, selector, k.task, dead)
 	}
+}
+
+// holdPod keeps a deleted pod readable. Tekton recreates a pod that is gone before it has seen the exit code.
+func holdPod(t *testing.T, p *corev1.Pod) (release func()) {
+	setFinalizers := func(list string) {
+		patch := []byte(`{"metadata":{"finalizers":` + list + `}}`)
+		if _, err := rig.Kube.CoreV1().Pods(p.Namespace).Patch(t.Context(), p.Name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+			t.Errorf("set the finalizers of pod %s: %v", p.Name, err)
+		}
+	}
+	setFinalizers(`["example.com/hold"]`)
+	return func() { setFinalizers("null") }
 }
 
 // awaitPod waits for a pod of the task that has neither ended nor was killed.
