@@ -42,16 +42,16 @@ spec:
       name: Endpoint
       priority: 1
       type: string
-    - jsonPath: .status.host.stage
-      name: Stage
-      priority: 1
-      type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
     - jsonPath: .metadata.creationTimestamp
       name: Age
       type: date
+    - jsonPath: .status.host.stage
+      name: Stage
+      priority: 1
+      type: string
     name: v1alpha1
     schema:
       openAPIV3Schema:

@@ -20,9 +20,9 @@ import (
 // +kubebuilder:printcolumn:name="Lease",type=string,JSONPath=`.spec.claimRef.leaseName`
 // +kubebuilder:printcolumn:name="Lease-Namespace",type=string,priority=1,JSONPath=`.spec.claimRef.leaseNamespace`
 // +kubebuilder:printcolumn:name="Endpoint",type=string,priority=1,JSONPath=`.status.apiEndpoint`
-// +kubebuilder:printcolumn:name="Stage",type=string,priority=1,JSONPath=`.status.host.stage`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:printcolumn:name="Stage",type=string,priority=1,JSONPath=`.status.host.stage`
 type ClusterInstance struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
