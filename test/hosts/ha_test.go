@@ -133,13 +133,18 @@ func TestThreeControlPlanesSurviveAPowerCut(t *testing.T) {
 	}
 	c.checkControlPlanes("h65 h66 h67")
 	c.checkNodes(1, 1, 1, 0)
+	dns, err := c.client().Pods("kube-system").List(c.ctx, metav1.ListOptions{LabelSelector: "k8s-app=kube-dns"})
+	c.must(err)
+	if len(dns.Items) != 2 || dns.Items[0].Spec.NodeName == dns.Items[1].Spec.NodeName {
+		t.Error("CoreDNS does not run on two nodes")
+	}
 	c.checkNoCredentialsRemain(token)
 
 	c.balancer.closed.Store(true)
 	c.wantExit(c.start(c.ctx, "--ready-timeout=5s"), step.ExitUser, "cannot reach the control-plane endpoint "+c.balancer.address, "curl")
 	c.balancer.closed.Store(false)
 
-	t.Log("power cut of the host that has the worker's connections and a CoreDNS pod")
+	t.Log("power cut of the host that has the worker's connections")
 	c.checkFailover()
 }
 

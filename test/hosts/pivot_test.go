@@ -49,6 +49,7 @@ func TestPivotResumesAndLosesNoWrite(t *testing.T) {
 	c.api.Merge(progressPath, `{"data": {"drained": "h60"}}`)
 	c.runUntil("the API server drains", c.holds(0, "[[ ! -e /etc/kubernetes/manifests/kube-apiserver.yaml ]]"))
 	c.runUntil("the member has left", c.holds(0, "[[ ! -e /etc/kubernetes/manifests/etcd.yaml ]]"))
+	c.sh(1, "rm /root/on/permanent-trusted-source=10.88.0.60") // as after a kill between the two removals
 	c.must(<-c.start(c.ctx))
 	checkWrites()
 	c.checkControlPlanes("h61 h62 h63")

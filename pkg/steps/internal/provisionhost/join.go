@@ -107,12 +107,12 @@ func (p *provisioner) undoJoin(ctx context.Context, n *node) error {
 			return err
 		}
 	}
-	return p.removeNode(ctx, n)
+	// kubeadm reads etcd's endpoints from the annotations of these pods. The manifests' pods stay for the new Node.
+	return p.removeNode(ctx, n, "tier=control-plane,component=etcd")
 }
 
-// removeNode also deletes the Node's pods. The garbage collector would take a
-// minute, during which kubeadm reads etcd's endpoints from their annotations.
-func (p *provisioner) removeNode(ctx context.Context, n *node) error {
+// removeNode also deletes the Node's pods that match a label selector. The garbage collector would take a minute.
+func (p *provisioner) removeNode(ctx context.Context, n *node, selector string) error {
 	if _, err := n.shell.Change(ctx, sshconn.Command{Name: "stop kubelet", Script: stopNodeScript}); err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (p *provisioner) removeNode(ctx context.Context, n *node) error {
 		if err := p.api.delete(ctx, nodesPath+"/"+n.Name); err != nil {
 			return err
 		}
-		pods, err := read[corev1.PodList](ctx, p.api.get("/api/v1/pods").Param("fieldSelector", "spec.nodeName="+n.Name))
+		pods, err := read[corev1.PodList](ctx, p.api.get("/api/v1/pods").Param("fieldSelector", "spec.nodeName="+n.Name).Param("labelSelector", selector))
 		for _, pod := range pods.Items {
 			if err == nil {
 				err = p.api.delete(ctx, path.Join("/api/v1/namespaces", pod.Namespace, "pods", pod.Name))

@@ -103,7 +103,7 @@ func (p *provisioner) handOver(ctx context.Context) error {
 func (p *provisioner) removeBootstrapHost(ctx context.Context) error {
 	temporary := p.nodes[0]
 	err := inOrder(
-		p.each(p.nodes[:1], p.removeNode),
+		p.each(p.nodes[:1], func(ctx context.Context, n *node) error { return p.removeNode(ctx, n, "") }),
 		p.each(p.nodes[1:], change(hostinstall.RemovePeer(p.peer(temporary)))),
 		p.each(p.nodes[1:2], p.connectAPI), // the lessee's key was never on the bootstrap host
 	)(ctx)

@@ -180,6 +180,9 @@ func TestHalfJoinedMemberLeavesBeforeItStops(t *testing.T) {
 			if r.Method == http.MethodDelete {
 				l.record(r.URL.Path)
 			}
+			if r.Method == http.MethodGet && !strings.Contains(r.FormValue("labelSelector"), "component=etcd") {
+				t.Error("the manifests' pods would be deleted too")
+			}
 			fmt.Fprint(w, `{"items": [{"metadata": {"namespace": "kube-system", "name": "etcd-h2"}}]}`)
 		})
 		l = newLab(t, p)

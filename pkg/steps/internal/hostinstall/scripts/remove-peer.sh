@@ -10,6 +10,7 @@ fi
 # The journal has only the rules that the host's owner did not have already.
 for file in "$journal_dir"/*.entry; do
   if read_entry "$file" && [[ ${entry[0]} == command && ${entry[-1]} == "--remove-source=$address" ]]; then
-    "${entry[@]:1}"
+    remove=("${entry[@]:1}")
+    if "${remove[@]/#--remove-/--query-}"; then "${remove[@]}"; fi
   fi
 done
