@@ -27,3 +27,12 @@ crds:
     reason: The release has neither type host nor template.host, so both sides are false. The template itself is required.
   - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))"
     reason: It restricts only type host, which the release rejects.
+go:
+  - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: Dir: value changed from \"/pub/openshift-v4/clients/crc/bundles/openshift/4.19.3/\" to \"/pub/cgw/crc/bundles/openshift/4.22.7/\""
+    reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
+  - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: FileName: value changed from \"crc_libvirt_4.19.3_amd64.crcbundle\" to \"crc_libvirt_4.22.7_amd64.crcbundle\""
+    reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
+  - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: Top: value changed from \"crc_libvirt_4.19.3_amd64\" to \"crc_libvirt_4.22.7_amd64\""
+    reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
+  - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: Version: value changed from \"4.19.3\" to \"4.22.7\""
+    reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
