@@ -3,7 +3,8 @@ if [[ -e $work_dir/kubeadm.started && ! -e $work_dir/kubeadm.finished && $node_d
   # The step undoes the join and calls again. Nothing may stop yet: etcd's quorum can depend on this host.
   exit "$stale_node"
 fi
-trap 'rm -f "$discovery_file" /etc/kubernetes/bootstrap-kubelet.conf' EXIT
+# A shutdown runs the trap too. Until the join is finished, kubelet may need its bootstrap file to start etcd again.
+trap 'rm -f "$discovery_file"; [[ ! -e $work_dir/kubeadm.finished ]] || rm -f /etc/kubernetes/bootstrap-kubelet.conf' EXIT
 [[ ! -e $work_dir/kubeadm.finished ]] || exit 0
 printf %s "$discovery" | put_file "$discovery_file" 600
 begin
