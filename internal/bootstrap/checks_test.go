@@ -23,7 +23,7 @@ func TestRequiredPodsAcceptAnyReadyMatch(t *testing.T) {
 			w.intercept = func(*http.Request) (int, string) { return http.StatusOK, `{"items":[` + strings.Join(pods, ",") + `]}` }
 			for range pods {
 				pods = append(pods[1:], pods[0])
-				if err := podsReady(required)(w.t.Context(), w.Temporary); !strings.Contains(fmt.Sprint(err), want) {
+				if err := podsReady(required, "")(w.t.Context(), w.Temporary); !strings.Contains(fmt.Sprint(err), want) {
 					w.t.Errorf("got %v, want %s", err, want)
 				}
 			}

@@ -77,6 +77,8 @@ type Config struct {
 	Endpoint rest.Interface
 
 	RequiredPods []RequiredPod
+	// TemporaryNode is the bootstrap machine's Node, if it registers one. Its pods satisfy no required pod.
+	TemporaryNode string
 	// Replicas is the size of the permanent control plane. From three on,
 	// Available must hold and TearDownDelay is at least 30 seconds.
 	Replicas      int
@@ -97,7 +99,7 @@ type Config struct {
 	OnStage func(stage Stage, began time.Time)
 	// Initialize runs once the static pods are copied. No manifest is created before it returns.
 	Initialize func(context.Context) error
-	// Join runs while the required pods are awaited. StagePods ends when both are done.
+	// Join runs in StagePods, before the required pods are awaited, while manifests are created.
 	Join func(context.Context) error
 	// HandOver runs before a regular tear-down, and not before the one that follows a failure.
 	// The temporary API server need not work once it has begun.

@@ -45,7 +45,7 @@ func ParseRequiredPods(clauses []string) ([]RequiredPod, error) {
 	return required, nil
 }
 
-func podsReady(required []RequiredPod) Check {
+func podsReady(required []RequiredPod, temporaryNode string) Check {
 	var namespaces []string
 	for _, r := range required {
 		for _, prefix := range r.prefixes {
@@ -63,6 +63,7 @@ func podsReady(required []RequiredPod) Check {
 			}
 			pods = append(pods, list.Items...)
 		}
+		pods = slices.DeleteFunc(pods, func(pod corev1.Pod) bool { return temporaryNode != "" && pod.Spec.NodeName == temporaryNode })
 		var problems []string
 		for _, r := range required {
 			if problem := r.problem(pods); problem != "" {

@@ -5,8 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 )
 
 const (
@@ -139,14 +137,12 @@ func (e *engine) start(ctx context.Context) error {
 }
 
 func (e *engine) waitForPods(ctx context.Context) error {
-	group, ctx := errgroup.WithContext(ctx)
 	if e.Join != nil {
-		group.Go(func() error { return e.Join(ctx) })
+		if err := e.Join(ctx); err != nil {
+			return err
+		}
 	}
-	group.Go(func() error {
-		return e.poll(ctx, "the required pods", e.Timeouts.Pods, e.Temporary, podsReady(e.RequiredPods))
-	})
-	return e.withPendingManifests(group.Wait())
+	return e.withPendingManifests(e.poll(ctx, "the required pods", e.Timeouts.Pods, e.Temporary, podsReady(e.RequiredPods, e.TemporaryNode)))
 }
 
 func (e *engine) waitForControlPlane(ctx context.Context) error {

@@ -138,6 +138,22 @@ func TestFailureNamesItsCauseAndTearsDown(t *testing.T) {
 }
 
 func TestWaits(t *testing.T) {
+	simulate(t, "the limit for pods starts after the joins", func(w *world) {
+		w.podsAt, w.Timeouts.Pods = 150*time.Second, time.Minute
+		w.Join = func(ctx context.Context) error { return sleep(ctx, 2*time.Minute) }
+		w.must(w.run())
+	})
+	simulate(t, "a pod on the temporary node is not a required pod", func(w *world) {
+		w.TemporaryNode, w.Timeouts.Pods = "temporary", time.Minute
+		w.intercept = func(r *http.Request) (int, string) {
+			if !strings.HasSuffix(r.URL.Path, "/pods") {
+				return 0, ""
+			}
+			return http.StatusOK, `{"items":[{"metadata":{"namespace":"ns","name":"api-0"},"spec":{"nodeName":"temporary"},
+				"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}]}`
+		}
+		w.wantError(w.run(), ErrTimeout, "does not exist")
+	})
 	simulate(t, "the first round outlasts the limit for pods", func(w *world) {
 		w.slowAt, w.availableAt = 21*time.Minute, 22*time.Minute
 		w.must(w.run())

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"opdev.io/guestcluster/internal/kubeadm"
+	"opdev.io/guestcluster/internal/sshhost"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -40,6 +41,7 @@ func TestPivotResumesAndLosesNoWrite(t *testing.T) {
 	token := c.sh(1, "grep token: "+kubeadm.DiscoveryFile)
 	checkWrites := c.startWriter()
 	c.job.Template.Bootstrap.RequiredPods = []string{"default/stuck"}
+	c.runUntil("all have joined", c.holds(3, "[[ -e "+sshhost.WorkDir+"/kubeadm.finished ]]"))
 	c.wantExit(c.start(c.ctx, "--ready-timeout=15s"), step.ExitTimeout, "required pod default/stuck is not ready", "Pending")
 	c.job.Template.Bootstrap.RequiredPods = []string{"default/web"}
 

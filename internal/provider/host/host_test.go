@@ -77,6 +77,13 @@ func TestUnusableTemplates(t *testing.T) {
 		"InvalidHostTemplate: .*no objects":          func(f *fixture) { f.template.CNI, f.manifests.Data = v1alpha1.HostCNINone, nil },
 		"InvalidHostTemplate: .*lab: spec.trustedCA": func(f *fixture) { f.inventory.Spec.TrustedCA = "ca.pem" },
 		"InvalidHostTemplate: .*shorten":             func(f *fixture) { f.manifests.Data["a.yaml"] += strings.Repeat("\n", maxJobSize/2) },
+		"InvalidHostTemplate: .*requiredPods": func(f *fixture) {
+			f.template.Bootstrap = &v1alpha1.HostBootstrap{Mode: "Temporary", RequiredPods: []string{"ns/a..b"}}
+		},
+		"InvalidHostTemplate: .*a.yaml and b.yaml": func(f *fixture) {
+			f.template.Bootstrap = &v1alpha1.HostBootstrap{Mode: "Temporary"}
+			f.manifests.Data["b.yaml"] = strings.Replace(manifestText, "name: a", "name: a, labels: {b: c}", 1)
+		},
 	} {
 		p, pool := setUp(t, change)
 		got, err := p.CheckPool(t.Context(), pool)

@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/internal/hostsoftware"
 	"opdev.io/guestcluster/internal/kubeadm"
@@ -123,8 +124,29 @@ func (p *Provider) resolve(ctx context.Context, namespace string, template *v1al
 	if t.CNI == v1alpha1.HostCNINone && len(objects) == 0 {
 		return nil, invalid("template.host.cni is None and the manifests hold no objects: add a pod network to the ConfigMap of manifestsRef")
 	}
+	if err := checkPivot(t.Bootstrap, objects); err != nil {
+		return nil, err
+	}
 	_, err = encode(job)
 	return job, err
+}
+
+// checkPivot validates the input of mode Temporary. In the other mode, the later of two definitions wins.
+func checkPivot(b *v1alpha1.HostBootstrap, objects []manifest.Object) error {
+	if b == nil || b.Mode != v1alpha1.HostBootstrapTemporary {
+		return nil
+	}
+	if _, err := bootstrap.ParseRequiredPods(b.RequiredPods); err != nil {
+		return invalid("template.host.bootstrap.requiredPods: %v", err)
+	}
+	seen := map[string]manifest.Object{}
+	for _, o := range objects {
+		if first, ok := seen[o.Key()]; ok && !slices.Equal(first.JSON, o.JSON) {
+			return invalid("template.host.manifestsRef: %s and %s define %s %s differently: remove one definition", first.File, o.File, o.Kind, o.Name)
+		}
+		seen[o.Key()] = o
+	}
+	return nil
 }
 
 // addEgress applies the template's proxy, trusted CA and mirrors on top of the inventory's settings.

@@ -42,7 +42,8 @@ func (p *provisioner) pivot(ctx context.Context) error {
 		StaticPods: pods, PodManifestPath: "/etc/kubernetes/manifests", Manifests: p.pendingManifests(),
 		// Only the Route is sure to be reachable. The temporary server's outage and termination are observed over SSH.
 		Temporary: p.api, Endpoint: p.api,
-		RequiredPods: p.requiredPods, Replicas: len(p.controlPlanes()), Available: bootstrap.PodsAvailable(temporary.Name),
+		RequiredPods: p.requiredPods, TemporaryNode: temporary.Name,
+		Replicas: len(p.controlPlanes()), Available: bootstrap.PodsAvailable(temporary.Name),
 		TearDownDelay: time.Duration(p.job.Template.Bootstrap.TearDownDelaySeconds) * time.Second,
 		Timeouts:      bootstrap.Timeouts{API: p.readyTimeout, Pods: p.readyTimeout, ControlPlane: p.readyTimeout, Manifests: p.readyTimeout},
 		Log:           p.progress,
