@@ -75,8 +75,8 @@ func (b *Base) PullSecret(ctx context.Context, i *v1alpha1.ClusterInstance) ([]b
 	}
 	return nil, &RefusedError{Reason: v1alpha1.ReasonInvalidPullSecret, Message: fmt.Sprintf(
 		"Secret %s/%s %s. Download one from console.redhat.com/openshift/install/pull-secret, delete the Secret if it exists, and: "+
-			"kubectl -n %s create secret generic %s --from-file=%s=./pull-secret.json --type=%s",
-		i.Namespace, name, in.Problem, i.Namespace, name, guestcluster.DockerConfigKey, corev1.SecretTypeDockerConfigJson)}
+			"kubectl -n %s create secret generic %s --from-file=%s=./pull-secret.json",
+		i.Namespace, name, in.Problem, i.Namespace, name, guestcluster.DockerConfigKey)}
 }
 
 // ReadSecret reads a Secret with one of the parsers of package secrets.
