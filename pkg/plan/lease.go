@@ -186,12 +186,15 @@ func endOf(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) (v1alpha1.Reason
 		return v1alpha1.ReasonExpired, fmt.Sprintf("the ttl of %s is over: ask for a longer one, up to the pool's maxTTL", ttl.Duration.Duration)
 	}
 	if l.Status.BoundTime == nil && WaitedTooLong(l, f.Policy, now) {
-		return v1alpha1.ReasonAcquireTimeout, fmt.Sprintf("not bound within %s; it waited because: %s", PendingLimit(l, f.Policy), waited(l))
+		return v1alpha1.ReasonAcquireTimeout, fmt.Sprintf("not bound within %s; it waited because: %s", PendingLimit(l, f.Policy), waited(l, f.Policy))
 	}
 	return "", ""
 }
 
-func waited(l *v1alpha1.ClusterLease) string {
+func waited(l *v1alpha1.ClusterLease, policy *v1alpha1.LeasePolicy) string {
+	if policy != nil && l.Status.BoundReason() == v1alpha1.ReasonPoolNotFound {
+		return string(v1alpha1.ReasonPoolNotFound) + ": the pool exists now, but the limit counts from the lease's creation"
+	}
 	if text := l.Status.BoundMessage(); text != "" {
 		return fmt.Sprintf("%s: %s", l.Status.BoundReason(), text)
 	}

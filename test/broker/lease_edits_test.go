@@ -29,7 +29,7 @@ func TestLeaseBeforeItsPoolTimesOut(t *testing.T) {
 	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
 		s.WarmSpares, s.Lease = 0, &v1alpha1.LeasePolicy{MaxPending: duration(time.Second)}
 	})
-	w.reason("job", v1alpha1.ReasonAcquireTimeout, "not bound within 1s", "PoolNotFound")
+	w.reason("job", v1alpha1.ReasonAcquireTimeout, "not bound within 1s", "PoolNotFound: the pool exists now")
 }
 
 func TestAddedTTLNeverShortensALease(t *testing.T) {
