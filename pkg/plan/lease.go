@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -192,7 +193,8 @@ func endOf(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) (v1alpha1.Reason
 }
 
 func waited(l *v1alpha1.ClusterLease, policy *v1alpha1.LeasePolicy) string {
-	if policy != nil && l.Status.BoundReason() == v1alpha1.ReasonPoolNotFound {
+	// A terminating pool has the same reason, and its message stays true.
+	if policy != nil && l.Status.BoundReason() == v1alpha1.ReasonPoolNotFound && !strings.Contains(l.Status.BoundMessage(), "is being deleted") {
 		return string(v1alpha1.ReasonPoolNotFound) + ": the pool exists now, but the limit counts from the lease's creation"
 	}
 	if text := l.Status.BoundMessage(); text != "" {
