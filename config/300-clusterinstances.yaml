@@ -126,6 +126,13 @@ spec:
                 description: Provisioning says how the instance is made; its retryLimit
                   is not used.
                 properties:
+                  deprovisionPipeline:
+                    description: |-
+                      DeprovisionPipeline names a Pipeline in the controller's namespace that deletes what pipeline created outside
+                      this cluster. An instance keeps its slot until it has succeeded (custom).
+                    maxLength: 63
+                    minLength: 1
+                    type: string
                   pipeline:
                     description: Pipeline in the controller's namespace; default provision-<type>,
                       required for custom.
@@ -182,6 +189,13 @@ spec:
                       objects that are created for it.
                     maxProperties: 16
                     type: object
+                  appsRoutes:
+                    description: AppsRoutes exposes the cluster's own Routes; default
+                      none (crc).
+                    enum:
+                    - All
+                    - Console
+                    type: string
                   bundleSSHKeyRef:
                     description: BundleSSHKeyRef names a Secret with key id_ecdsa
                       in the pool's namespace; ignored beside crcVersion (crc).
@@ -226,6 +240,31 @@ spec:
                     - message: write the bundle's OpenShift version as three numbers
                         without a leading v, such as 4.22.7
                       rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')
+                  exposure:
+                    description: Exposure says how clients reach the cluster's API;
+                      default Route, or ClusterIP where Routes are not served.
+                    properties:
+                      address:
+                        description: Address is the DNS name or IP address at which
+                          clients reach node ports; default is that of a Ready node.
+                        maxLength: 253
+                        type: string
+                      type:
+                        description: Type of the endpoint. With External, the provisioning
+                          Pipeline reports the cluster's own address.
+                        enum:
+                        - Route
+                        - NodePort
+                        - LoadBalancer
+                        - ClusterIP
+                        - External
+                        type: string
+                    required:
+                    - type
+                    type: object
+                    x-kubernetes-validations:
+                    - message: address is for type NodePort only
+                      rule: self.type == 'NodePort' || !has(self.address)
                   hcpWorkerSSHKeyRef:
                     description: 'HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub
                       in the pool''s namespace: who may log in to nodes (hcp).'
@@ -673,6 +712,36 @@ spec:
                       rule: 'type(self) == string ? (self.size() <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
                         && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
                         : int(self) > 0'
+                  setup:
+                    description: Setup is a Pipeline that runs against each new cluster
+                      before it is Ready.
+                    properties:
+                      params:
+                        additionalProperties:
+                          description: ParamValue is the value of a Pipeline param
+                            of type string.
+                          maxLength: 4096
+                          type: string
+                        description: Params are passed to the Pipeline.
+                        maxProperties: 32
+                        type: object
+                      pipeline:
+                        description: Pipeline names a Pipeline in the pool's namespace.
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                      timeout:
+                        description: Timeout of the setup, over all attempts; default
+                          30m.
+                        maxLength: 32
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a positive duration such as 90m or 48h
+                          rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                            && duration(self) > duration('0s')
+                    required:
+                    - pipeline
+                    type: object
                   stepPlacement:
                     description: StepPlacement selects the nodes for the pods of the
                       provisioning run.
@@ -850,6 +919,16 @@ spec:
                 || has(self.template.cores) || has(self.template.rootVolumeSize) ||
                 has(self.template.storageClassName) || has(self.template.vmNodeSelector)
                 || has(self.template.pullSecretRef))
+            - message: provisioning.deprovisionPipeline is for type custom only
+              rule: self.type == 'custom' || !has(self.provisioning) || !has(self.provisioning.deprovisionPipeline)
+            - message: template.exposure.type External is for type custom only
+              rule: self.type == 'custom' || !has(self.template.exposure) || self.template.exposure.type
+                != 'External'
+            - message: type hcp supports only template.exposure.type Route
+              rule: self.type != 'hcp' || !has(self.template.exposure) || self.template.exposure.type
+                == 'Route'
+            - message: template.appsRoutes is for type crc only
+              rule: self.type == 'crc' || !has(self.template.appsRoutes)
           status:
             description: ClusterInstanceStatus is the observed cluster.
             properties:
@@ -921,6 +1000,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              consoleURL:
+                description: ConsoleURL is the address of the OpenShift web console,
+                  if it is exposed.
+                maxLength: 512
+                type: string
               crc:
                 description: CRC is what the instance is made of (crc).
                 properties:
@@ -964,6 +1048,95 @@ spec:
                     maxLength: 64
                     type: string
                 type: object
+              deprovision:
+                description: Deprovision is the progress of provisioning.deprovisionPipeline.
+                properties:
+                  completionTime:
+                    description: CompletionTime is when a run succeeded.
+                    format: date-time
+                    type: string
+                  lastFailure:
+                    description: LastFailure says why the last attempt failed.
+                    properties:
+                      exitCode:
+                        description: 'ExitCode of the failed step: 10 user error,
+                          11 infrastructure error, 12 timeout, 13 interrupted.'
+                        format: int32
+                        type: integer
+                      instance:
+                        description: Instance is the name of the failed instance.
+                        maxLength: 253
+                        type: string
+                      instanceUID:
+                        description: InstanceUID is the UID of the failed instance.
+                        maxLength: 64
+                        type: string
+                      message:
+                        description: Message is what went wrong.
+                        maxLength: 2048
+                        type: string
+                      reason:
+                        description: Reason is the reason of the instance's Ready
+                          condition.
+                        maxLength: 128
+                        type: string
+                      run:
+                        description: Run is the name of the PipelineRun.
+                        maxLength: 253
+                        type: string
+                      step:
+                        description: Step is the name of the step that failed.
+                        maxLength: 253
+                        type: string
+                      task:
+                        description: Task is the name of the pipeline task that failed.
+                        maxLength: 253
+                        type: string
+                      time:
+                        description: Time of the failure.
+                        format: date-time
+                        type: string
+                    required:
+                    - reason
+                    type: object
+                  nextAttemptTime:
+                    description: NextAttemptTime is when the next attempt starts.
+                    format: date-time
+                    type: string
+                  run:
+                    description: Run is the current or last run.
+                    properties:
+                      attempt:
+                        description: Attempt counts from 0; it grows when a run vanished,
+                          was cancelled by others or lost a pod.
+                        format: int32
+                        type: integer
+                      name:
+                        description: Name of the PipelineRun.
+                        maxLength: 253
+                        type: string
+                      startedAt:
+                        description: StartedAt is when the first attempt was created.
+                        format: date-time
+                        type: string
+                      uid:
+                        description: UID of the PipelineRun; empty until it was created.
+                        maxLength: 64
+                        type: string
+                    required:
+                    - name
+                    type: object
+                type: object
+              exposure:
+                description: Exposure is how apiEndpoint is served, fixed for the
+                  instance's life. With an endpoint, empty means Route.
+                enum:
+                - Route
+                - NodePort
+                - LoadBalancer
+                - ClusterIP
+                - External
+                type: string
               failure:
                 description: Failure says why the instance is Failed.
                 properties:
@@ -1108,6 +1281,29 @@ spec:
                 type: string
               run:
                 description: Run is the current provisioning run.
+                properties:
+                  attempt:
+                    description: Attempt counts from 0; it grows when a run vanished,
+                      was cancelled by others or lost a pod.
+                    format: int32
+                    type: integer
+                  name:
+                    description: Name of the PipelineRun.
+                    maxLength: 253
+                    type: string
+                  startedAt:
+                    description: StartedAt is when the first attempt was created.
+                    format: date-time
+                    type: string
+                  uid:
+                    description: UID of the PipelineRun; empty until it was created.
+                    maxLength: 64
+                    type: string
+                required:
+                - name
+                type: object
+              setupRun:
+                description: SetupRun is the current run of template.setup.
                 properties:
                   attempt:
                     description: Attempt counts from 0; it grows when a run vanished,

@@ -76,8 +76,8 @@ spec:
           metadata:
             type: object
           spec:
-            description: ClusterLeaseSpec is immutable but for ttl (added or raised)
-              and release (set once).
+            description: ClusterLeaseSpec is immutable except for ttl (added or raised),
+              renewTime, and release and holderFailed (set once).
             properties:
               acquireTimeout:
                 description: AcquireTimeout ends the lease when it was not bound in
@@ -88,6 +88,29 @@ spec:
                 - message: must be a positive duration such as 90m or 48h
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
                     && duration(self) > duration('0s')
+              heartbeatTimeout:
+                description: HeartbeatTimeout ends the lease when renewTime has not
+                  changed for this long. A held lease needs no heartbeat.
+                maxLength: 32
+                type: string
+                x-kubernetes-validations:
+                - message: must be a positive duration such as 90m or 48h
+                  rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    && duration(self) > duration('0s')
+              holdOnFailure:
+                description: HoldOnFailure keeps the cluster this long after the holder
+                  has failed, within the pool's maxHold and maxHeld.
+                maxLength: 32
+                type: string
+                x-kubernetes-validations:
+                - message: must be a positive duration such as 90m or 48h
+                  rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                    && duration(self) > duration('0s')
+              holderFailed:
+                description: |-
+                  HolderFailed reports the failure of a holder that is not a PipelineRun.
+                  The lease is then held if holdOnFailure and the pool allow it, and ends otherwise.
+                type: boolean
               holderRef:
                 description: HolderRef is the PipelineRun the lease serves; the lease
                   ends with it.
@@ -147,6 +170,11 @@ spec:
               release:
                 description: Release gives the cluster back. It cannot be taken back.
                 type: boolean
+              renewTime:
+                description: RenewTime is the holder's last heartbeat. Only its changes
+                  count, so the holder's clock may be wrong.
+                format: date-time
+                type: string
               requestedBy:
                 description: RequestedBy says who asked, for people.
                 maxLength: 253
@@ -184,6 +212,15 @@ spec:
             - message: release cannot be taken back
               rule: '!has(oldSelf.release) || !oldSelf.release || (has(self.release)
                 && self.release)'
+            - message: holdOnFailure is immutable
+              rule: has(self.holdOnFailure) == has(oldSelf.holdOnFailure) && (!has(self.holdOnFailure)
+                || self.holdOnFailure == oldSelf.holdOnFailure)
+            - message: heartbeatTimeout is immutable
+              rule: has(self.heartbeatTimeout) == has(oldSelf.heartbeatTimeout) &&
+                (!has(self.heartbeatTimeout) || self.heartbeatTimeout == oldSelf.heartbeatTimeout)
+            - message: holderFailed cannot be unset
+              rule: '!has(oldSelf.holderFailed) || !oldSelf.holderFailed || (has(self.holderFailed)
+                && self.holderFailed)'
           status:
             description: ClusterLeaseStatus is the observed lease.
             properties:
@@ -262,6 +299,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              consoleURL:
+                description: ConsoleURL is the address of the OpenShift web console,
+                  if it is exposed.
+                maxLength: 512
+                type: string
               effectiveAcquireTimeout:
                 description: EffectiveAcquireTimeout is spec.acquireTimeout or the
                   pool's maxPending, whichever is shorter.
@@ -292,6 +334,11 @@ spec:
                 type: string
               expiresAt:
                 description: ExpiresAt is boundTime plus the effective ttl.
+                format: date-time
+                type: string
+              heldUntil:
+                description: HeldUntil is when the hold after the holder's failure
+                  ends. The phase stays Bound until then.
                 format: date-time
                 type: string
               instanceRef:

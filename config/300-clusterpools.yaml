@@ -144,6 +144,21 @@ spec:
                     - message: must be a positive duration such as 90m or 48h
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
                         && duration(self) > duration('0s')
+                  maxHeld:
+                    description: MaxHeld is how many clusters may be held after a
+                      failure at one time; default 1. Zero disables holds.
+                    format: int32
+                    maximum: 500
+                    minimum: 0
+                    type: integer
+                  maxHold:
+                    description: MaxHold caps every holdOnFailure; default 4h.
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a positive duration such as 90m or 48h
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        && duration(self) > duration('0s')
                   maxPending:
                     description: MaxPending is how long a lease may wait at most.
                     maxLength: 32
@@ -210,6 +225,13 @@ spec:
               provisioning:
                 description: Provisioning says how instances are made.
                 properties:
+                  deprovisionPipeline:
+                    description: |-
+                      DeprovisionPipeline names a Pipeline in the controller's namespace that deletes what pipeline created outside
+                      this cluster. An instance keeps its slot until it has succeeded (custom).
+                    maxLength: 63
+                    minLength: 1
+                    type: string
                   pipeline:
                     description: Pipeline in the controller's namespace; default provision-<type>,
                       required for custom.
@@ -269,6 +291,13 @@ spec:
                       objects that are created for it.
                     maxProperties: 16
                     type: object
+                  appsRoutes:
+                    description: AppsRoutes exposes the cluster's own Routes; default
+                      none (crc).
+                    enum:
+                    - All
+                    - Console
+                    type: string
                   bundleSSHKeyRef:
                     description: BundleSSHKeyRef names a Secret with key id_ecdsa
                       in the pool's namespace; ignored beside crcVersion (crc).
@@ -313,6 +342,31 @@ spec:
                     - message: write the bundle's OpenShift version as three numbers
                         without a leading v, such as 4.22.7
                       rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')
+                  exposure:
+                    description: Exposure says how clients reach the cluster's API;
+                      default Route, or ClusterIP where Routes are not served.
+                    properties:
+                      address:
+                        description: Address is the DNS name or IP address at which
+                          clients reach node ports; default is that of a Ready node.
+                        maxLength: 253
+                        type: string
+                      type:
+                        description: Type of the endpoint. With External, the provisioning
+                          Pipeline reports the cluster's own address.
+                        enum:
+                        - Route
+                        - NodePort
+                        - LoadBalancer
+                        - ClusterIP
+                        - External
+                        type: string
+                    required:
+                    - type
+                    type: object
+                    x-kubernetes-validations:
+                    - message: address is for type NodePort only
+                      rule: self.type == 'NodePort' || !has(self.address)
                   hcpWorkerSSHKeyRef:
                     description: 'HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub
                       in the pool''s namespace: who may log in to nodes (hcp).'
@@ -760,6 +814,36 @@ spec:
                       rule: 'type(self) == string ? (self.size() <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
                         && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
                         : int(self) > 0'
+                  setup:
+                    description: Setup is a Pipeline that runs against each new cluster
+                      before it is Ready.
+                    properties:
+                      params:
+                        additionalProperties:
+                          description: ParamValue is the value of a Pipeline param
+                            of type string.
+                          maxLength: 4096
+                          type: string
+                        description: Params are passed to the Pipeline.
+                        maxProperties: 32
+                        type: object
+                      pipeline:
+                        description: Pipeline names a Pipeline in the pool's namespace.
+                        maxLength: 63
+                        minLength: 1
+                        type: string
+                      timeout:
+                        description: Timeout of the setup, over all attempts; default
+                          30m.
+                        maxLength: 32
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be a positive duration such as 90m or 48h
+                          rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                            && duration(self) > duration('0s')
+                    required:
+                    - pipeline
+                    type: object
                   stepPlacement:
                     description: StepPlacement selects the nodes for the pods of the
                       provisioning run.
@@ -948,6 +1032,16 @@ spec:
                 || has(self.template.cores) || has(self.template.rootVolumeSize) ||
                 has(self.template.storageClassName) || has(self.template.vmNodeSelector)
                 || has(self.template.pullSecretRef))
+            - message: provisioning.deprovisionPipeline is for type custom only
+              rule: self.type == 'custom' || !has(self.provisioning) || !has(self.provisioning.deprovisionPipeline)
+            - message: template.exposure.type External is for type custom only
+              rule: self.type == 'custom' || !has(self.template.exposure) || self.template.exposure.type
+                != 'External'
+            - message: type hcp supports only template.exposure.type Route
+              rule: self.type != 'hcp' || !has(self.template.exposure) || self.template.exposure.type
+                == 'Route'
+            - message: template.appsRoutes is for type crc only
+              rule: self.type == 'crc' || !has(self.template.appsRoutes)
           status:
             description: ClusterPoolStatus is the observed supply.
             properties:

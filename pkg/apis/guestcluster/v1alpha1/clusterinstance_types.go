@@ -47,6 +47,10 @@ type ClusterInstance struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.template.params)",message="template.params is for type custom only"
 // +kubebuilder:validation:XValidation:rule="(self.type == 'host') == has(self.template.host)",message="type host needs template.host, which is for that type only"
 // +kubebuilder:validation:XValidation:rule="self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))",message="type host takes no releaseImage, memory, cores, rootVolumeSize, storageClassName, vmNodeSelector or pullSecretRef: choose hosts with hostSelector"
+// +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.provisioning) || !has(self.provisioning.deprovisionPipeline)",message="provisioning.deprovisionPipeline is for type custom only"
+// +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.template.exposure) || self.template.exposure.type != 'External'",message="template.exposure.type External is for type custom only"
+// +kubebuilder:validation:XValidation:rule="self.type != 'hcp' || !has(self.template.exposure) || self.template.exposure.type == 'Route'",message="type hcp supports only template.exposure.type Route"
+// +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.template.appsRoutes)",message="template.appsRoutes is for type crc only"
 type ClusterInstanceSpec struct {
 	// Type is the topology.
 	Type ClusterType `json:"type"`
@@ -120,6 +124,13 @@ type ClusterInstanceStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	APIEndpoint string `json:"apiEndpoint,omitempty"`
+	// Exposure is how apiEndpoint is served, fixed for the instance's life. With an endpoint, empty means Route.
+	// +optional
+	Exposure ExposureType `json:"exposure,omitempty"`
+	// ConsoleURL is the address of the OpenShift web console, if it is exposed.
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	ConsoleURL string `json:"consoleURL,omitempty"`
 	// KubeconfigSecretRef names the Secret with the kubeconfig, in the instance's namespace.
 	// +optional
 	KubeconfigSecretRef *LocalReference `json:"kubeconfigSecretRef,omitempty"`
@@ -129,6 +140,12 @@ type ClusterInstanceStatus struct {
 	// Run is the current provisioning run.
 	// +optional
 	Run *RunStatus `json:"run,omitempty"`
+	// SetupRun is the current run of template.setup.
+	// +optional
+	SetupRun *RunStatus `json:"setupRun,omitempty"`
+	// Deprovision is the progress of provisioning.deprovisionPipeline.
+	// +optional
+	Deprovision *DeprovisionStatus `json:"deprovision,omitempty"`
 	// Failure says why the instance is Failed.
 	// +optional
 	Failure *FailureStatus `json:"failure,omitempty"`

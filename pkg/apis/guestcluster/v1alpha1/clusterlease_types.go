@@ -33,7 +33,7 @@ type ClusterLease struct {
 	Status ClusterLeaseStatus `json:"status,omitempty"`
 }
 
-// ClusterLeaseSpec is immutable but for ttl (added or raised) and release (set once).
+// ClusterLeaseSpec is immutable except for ttl (added or raised), renewTime, and release and holderFailed (set once).
 //
 // +kubebuilder:validation:XValidation:rule="self.poolRef == oldSelf.poolRef",message="poolRef is immutable: make another lease"
 // +kubebuilder:validation:XValidation:rule="has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy)",message="requestedBy is immutable"
@@ -42,6 +42,9 @@ type ClusterLease struct {
 // +kubebuilder:validation:XValidation:rule="has(self.holderRef) == has(oldSelf.holderRef) && (!has(self.holderRef) || self.holderRef == oldSelf.holderRef)",message="holderRef is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.ttl) || (has(self.ttl) && (!self.ttl.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.ttl) >= duration(oldSelf.ttl)))",message="ttl may be added or raised, never lowered or removed"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.release) || !oldSelf.release || (has(self.release) && self.release)",message="release cannot be taken back"
+// +kubebuilder:validation:XValidation:rule="has(self.holdOnFailure) == has(oldSelf.holdOnFailure) && (!has(self.holdOnFailure) || self.holdOnFailure == oldSelf.holdOnFailure)",message="holdOnFailure is immutable"
+// +kubebuilder:validation:XValidation:rule="has(self.heartbeatTimeout) == has(oldSelf.heartbeatTimeout) && (!has(self.heartbeatTimeout) || self.heartbeatTimeout == oldSelf.heartbeatTimeout)",message="heartbeatTimeout is immutable"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.holderFailed) || !oldSelf.holderFailed || (has(self.holderFailed) && self.holderFailed)",message="holderFailed cannot be unset"
 type ClusterLeaseSpec struct {
 	// PoolRef names the pool. Immutable.
 	PoolRef PoolReference `json:"poolRef"`
@@ -67,6 +70,19 @@ type ClusterLeaseSpec struct {
 	// Release gives the cluster back. It cannot be taken back.
 	// +optional
 	Release bool `json:"release,omitempty"`
+	// HoldOnFailure keeps the cluster this long after the holder has failed, within the pool's maxHold and maxHeld.
+	// +optional
+	HoldOnFailure *Duration `json:"holdOnFailure,omitempty"`
+	// HolderFailed reports the failure of a holder that is not a PipelineRun.
+	// The lease is then held if holdOnFailure and the pool allow it, and ends otherwise.
+	// +optional
+	HolderFailed bool `json:"holderFailed,omitempty"`
+	// HeartbeatTimeout ends the lease when renewTime has not changed for this long. A held lease needs no heartbeat.
+	// +optional
+	HeartbeatTimeout *Duration `json:"heartbeatTimeout,omitempty"`
+	// RenewTime is the holder's last heartbeat. Only its changes count, so the holder's clock may be wrong.
+	// +optional
+	RenewTime *metav1.Time `json:"renewTime,omitempty"`
 }
 
 // HolderReference names the PipelineRun, in the lease's namespace, that a lease serves.
@@ -137,6 +153,10 @@ type ClusterLeaseStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	APIEndpoint string `json:"apiEndpoint,omitempty"`
+	// ConsoleURL is the address of the OpenShift web console, if it is exposed.
+	// +optional
+	// +kubebuilder:validation:MaxLength=512
+	ConsoleURL string `json:"consoleURL,omitempty"`
 	// ClaimedTime is when instanceRef was written.
 	// +optional
 	ClaimedTime *metav1.Time `json:"claimedTime,omitempty"`
@@ -146,6 +166,9 @@ type ClusterLeaseStatus struct {
 	// ExpiresAt is boundTime plus the effective ttl.
 	// +optional
 	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
+	// HeldUntil is when the hold after the holder's failure ends. The phase stays Bound until then.
+	// +optional
+	HeldUntil *metav1.Time `json:"heldUntil,omitempty"`
 	// EndedTime is when the lease was Released or Failed; it stays readable for an hour.
 	// +optional
 	EndedTime *metav1.Time `json:"endedTime,omitempty"`

@@ -49,6 +49,10 @@ type ClusterPool struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.template.params)",message="template.params is for type custom only"
 // +kubebuilder:validation:XValidation:rule="(self.type == 'host') == has(self.template.host)",message="type host needs template.host, which is for that type only"
 // +kubebuilder:validation:XValidation:rule="self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))",message="type host takes no releaseImage, memory, cores, rootVolumeSize, storageClassName, vmNodeSelector or pullSecretRef: choose hosts with hostSelector"
+// +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.provisioning) || !has(self.provisioning.deprovisionPipeline)",message="provisioning.deprovisionPipeline is for type custom only"
+// +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.template.exposure) || self.template.exposure.type != 'External'",message="template.exposure.type External is for type custom only"
+// +kubebuilder:validation:XValidation:rule="self.type != 'hcp' || !has(self.template.exposure) || self.template.exposure.type == 'Route'",message="type hcp supports only template.exposure.type Route"
+// +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.template.appsRoutes)",message="template.appsRoutes is for type crc only"
 type ClusterPoolSpec struct {
 	// Type is the topology of the clusters. Immutable.
 	Type ClusterType `json:"type"`
@@ -164,6 +168,14 @@ type LeasePolicy struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=500
 	MaxPerNamespace int32 `json:"maxPerNamespace,omitempty"`
+	// MaxHold caps every holdOnFailure; default 4h.
+	// +optional
+	MaxHold *Duration `json:"maxHold,omitempty"`
+	// MaxHeld is how many clusters may be held after a failure at one time; default 1. Zero disables holds.
+	// +optional
+	// +kubebuilder:validation:Minimum=0
+	// +kubebuilder:validation:Maximum=500
+	MaxHeld *int32 `json:"maxHeld,omitempty"`
 }
 
 // Provisioning says how instances are made.
@@ -183,6 +195,12 @@ type Provisioning struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
 	Pipeline string `json:"pipeline,omitempty"`
+	// DeprovisionPipeline names a Pipeline in the controller's namespace that deletes what pipeline created outside
+	// this cluster. An instance keeps its slot until it has succeeded (custom).
+	// +optional
+	// +kubebuilder:validation:MinLength=1
+	// +kubebuilder:validation:MaxLength=63
+	DeprovisionPipeline string `json:"deprovisionPipeline,omitempty"`
 }
 
 // ClusterPoolStatus is the observed supply.

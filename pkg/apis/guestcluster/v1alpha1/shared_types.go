@@ -152,6 +152,15 @@ type ClusterTemplate struct {
 	// AllowExpiredBundle accepts a bundle that is not expected to renew its certificates (crc).
 	// +optional
 	AllowExpiredBundle bool `json:"allowExpiredBundle,omitempty"`
+	// Setup is a Pipeline that runs against each new cluster before it is Ready.
+	// +optional
+	Setup *SetupPipeline `json:"setup,omitempty"`
+	// Exposure says how clients reach the cluster's API; default Route, or ClusterIP where Routes are not served.
+	// +optional
+	Exposure *Exposure `json:"exposure,omitempty"`
+	// AppsRoutes exposes the cluster's own Routes; default none (crc).
+	// +optional
+	AppsRoutes AppsRoutes `json:"appsRoutes,omitempty"`
 }
 
 // LabelValue is the value of a label.
