@@ -76,10 +76,12 @@ var mayImport = []struct {
 }{
 	{"cmd/cluster-bootstrap", []string{"internal/bootstrap", "internal/manifest", "internal/savedtext"}},
 	{"cmd/controller", []string{"pkg/reconciler"}},
+	{"cmd/kubectl-guestcluster", []string{"internal/cli"}},
 	{"cmd/steps", []string{"pkg/steps"}},
 	{"examples", []string{"pkg/apis", "pkg/steps"}},
 	{"internal", []string{"pkg/apis", "internal/savedtext", "internal/egress"}},
 	{"internal/bootstrap", []string{"internal/manifest"}},
+	{"internal/cli", []string{"pkg/apis", "pkg/client/clientset", "pkg/lessee", "pkg/redact", "internal"}},
 	{"internal/denial", []string{"pkg/apis", "pkg/redact"}},
 	{"internal/decision", []string{"pkg/redact"}},
 	{"internal/hostclient", []string{"internal/decision", "pkg/apis", "pkg/client", "pkg/plan"}},
@@ -149,6 +151,9 @@ func TestBannedDependencies(t *testing.T) {
 			from: []string{"cmd/steps", "pkg/steps", "examples"},
 			banned: []string{"knative.dev/pkg/apis", "knative.dev/pkg/controller", "knative.dev/pkg/injection", "knative.dev/pkg/reconciler", "knative.dev/pkg/logging",
 				"github.com/tektoncd", "k8s.io/client-go/informers", "k8s.io/client-go/listers", "pkg/plan", "pkg/runs", "pkg/reconciler", "internal/provider"}},
+		"the kubectl plugin stays small": {
+			from:   []string{"cmd/kubectl-guestcluster"},
+			banned: []string{"github.com/tektoncd", "knative.dev", "kubevirt.io", "k8s.io/client-go/informers", "pkg/reconciler", "internal/provider"}},
 		"the controller knows no step": {
 			from: []string{"cmd/controller", "pkg/reconciler"}, banned: []string{"pkg/steps"}},
 	}

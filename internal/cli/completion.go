@@ -1,0 +1,91 @@
+package cli
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
+	"k8s.io/client-go/metadata"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const completionTimeout = 5 * time.Second
+
+func completeFlag(command *cobra.Command, flag string, complete cobra.CompletionFunc) {
+	utilruntime.Must(command.RegisterFlagCompletionFunc(flag, complete))
+}
+
+// completeNames completes NAME and NAMESPACE/NAME for resources of our API group, such as clusterpools.
+func (o *options) completeNames(resources ...string) cobra.CompletionFunc {
+	return func(command *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+		c, err := o.clients()
+		if err != nil {
+			return matching(nil, typed)
+		}
+		namespace, prefix := c.namespace, ""
+		if before, _, qualified := strings.Cut(typed, "/"); qualified {
+			namespace, prefix = before, before+"/"
+		}
+		var names []string
+		for _, resource := range resources {
+			for _, name := range c.listNames(command.Context(), v1alpha1.SchemeGroupVersion.WithResource(resource), namespace) {
+				names = append(names, prefix+name)
+			}
+		}
+		return matching(names, typed)
+	}
+}
+
+// firstArgument limits a completion to a command's first argument.
+func firstArgument(complete cobra.CompletionFunc) cobra.CompletionFunc {
+	return func(command *cobra.Command, args []string, typed string) ([]string, cobra.ShellCompDirective) {
+		if len(args) > 0 {
+			return matching(nil, typed)
+		}
+		return complete(command, args, typed)
+	}
+}
+
+func (o *options) completeNamespaces(command *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+	c, err := o.clients()
+	if err != nil {
+		return matching(nil, typed)
+	}
+	return matching(c.listNames(command.Context(), corev1.SchemeGroupVersion.WithResource("namespaces"), ""), typed)
+}
+
+func (o *options) completeContexts(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+	config, _ := o.kube.ToRawKubeConfigLoader().RawConfig() // a broken kubeconfig has no contexts to offer
+	return matching(slices.Sorted(maps.Keys(config.Contexts)), typed)
+}
+
+// listNames returns nothing on an error, because a shell has no place to show it.
+func (c *clients) listNames(ctx context.Context, resource schema.GroupVersionResource, namespace string) []string {
+	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
+	defer cancel()
+	client, err := metadata.NewForConfigAndClient(c.config, c.http)
+	if err != nil {
+		return nil
+	}
+	list, err := client.Resource(resource).Namespace(namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return nil
+	}
+	var names []string
+	for _, item := range list.Items {
+		names = append(names, item.Name)
+	}
+	return names
+}
+
+func matching(names []string, typed string) ([]string, cobra.ShellCompDirective) {
+	return slices.DeleteFunc(names, func(name string) bool { return !strings.HasPrefix(name, typed) }), cobra.ShellCompDirectiveNoFileComp
+}

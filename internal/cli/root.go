@@ -1,0 +1,101 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+	"k8s.io/cli-runtime/pkg/genericiooptions"
+)
+
+const displayName = "kubectl guestcluster"
+
+// options are shared by all commands.
+type options struct {
+	genericiooptions.IOStreams
+	kube *genericclioptions.ConfigFlags
+}
+
+// NewCommand returns the root command.
+func NewCommand(streams genericiooptions.IOStreams) *cobra.Command {
+	o := &options{IOStreams: streams, kube: genericclioptions.NewConfigFlags(true)}
+	o.kube.CacheDir = nil // nothing is cached
+	root := &cobra.Command{
+		Use:           "kubectl-guestcluster",
+		Short:         "Lease disposable Kubernetes and OpenShift clusters",
+		Annotations:   map[string]string{cobra.CommandDisplayNameAnnotation: displayName},
+		SilenceErrors: true,
+		SilenceUsage:  true,
+	}
+	root.SetIn(streams.In)
+	root.SetOut(streams.Out)
+	root.SetErr(streams.ErrOut)
+	root.SetFlagErrorFunc(usageError)
+	o.kube.AddFlags(root.PersistentFlags())
+	completeFlag(root, "namespace", o.completeNamespaces)
+	completeFlag(root, "context", o.completeContexts)
+
+	root.AddCommand(newVersionCommand(o))
+	return root
+}
+
+// addGroup adds commands under a heading of the help text.
+func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
+	root.AddGroup(&cobra.Group{ID: title, Title: title + ":"})
+	for _, command := range commands {
+		command.GroupID = title
+		root.AddCommand(command)
+	}
+}
+
+// Main runs a command line, whose first word is the program's name, and returns the exit status.
+func Main(ctx context.Context, argv []string, streams genericiooptions.IOStreams) int {
+	args := argv[1:]
+	// kubectl completes a plugin's arguments by running kubectl_complete-<plugin>, which can be a link to this program.
+	if strings.HasPrefix(filepath.Base(argv[0]), "kubectl_complete-") {
+		args = append([]string{cobra.ShellCompRequestCmd}, args...)
+	}
+	root := NewCommand(streams)
+	root.SetArgs(args)
+	command, err := root.ExecuteContextC(ctx)
+	if err == nil {
+		return 0
+	}
+	exit := &exitError{code: 1, err: err}
+	if !errors.As(err, &exit) && command.Name() == "run" {
+		exit.code = exitRunFailed
+	}
+	if exit.err != nil {
+		fmt.Fprintln(streams.ErrOut, "error:", exit.err)
+	}
+	return exit.code
+}
+
+// Exit statuses of run, as in env(1) and timeout(1).
+const (
+	exitRunFailed     = 125
+	exitNotExecutable = 126
+	exitNotFound      = 127
+	exitSignalBase    = 128
+)
+
+// exitError sets the exit status. Nothing is printed when err is nil.
+type exitError struct {
+	code int
+	err  error
+}
+
+func (e *exitError) Error() string {
+	if e.err == nil {
+		return fmt.Sprintf("exit status %d", e.code)
+	}
+	return e.err.Error()
+}
+
+func usageError(command *cobra.Command, err error) error {
+	return fmt.Errorf("%w\nSee '%s --help'", err, command.CommandPath())
+}
