@@ -84,6 +84,7 @@ var mayImport = []struct {
 	{"internal/cli", []string{"pkg/apis", "pkg/client/clientset", "pkg/lessee", "pkg/redact", "internal"}},
 	{"internal/denial", []string{"pkg/apis", "pkg/redact"}},
 	{"internal/decision", []string{"pkg/redact"}},
+	{"internal/diagnostics", []string{"pkg/redact"}},
 	{"internal/hostclient", []string{"internal/decision", "pkg/apis", "pkg/client", "pkg/plan"}},
 	{"internal/kubeadm", []string{"pkg/apis", "internal/manifest"}},
 	{"internal/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",

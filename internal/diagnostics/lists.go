@@ -1,0 +1,165 @@
+package diagnostics
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/pkg/redact"
+)
+
+// These bounds keep a collection within the memory limit of the release step.
+const (
+	pageSize     = "100"
+	maxPageBytes = 8 << 20
+	maxListBytes = 8 << 20
+	maxRows      = 20000
+)
+
+// resource is a list that is saved as a table and as YAML.
+type resource struct {
+	group, name string
+	// optional resources are not served by every cluster.
+	optional bool
+	decode   func([]byte) (item, error)
+}
+
+func (c *collector) resources() []resource {
+	return []resource{
+		{group: "api/v1", name: "nodes", decode: decodeObject},
+		{group: "api/v1", name: "events", decode: decodeEvent},
+		{group: "api/v1", name: "pods", decode: c.decodePod},
+		{group: "apis/config.openshift.io/v1", name: "clusteroperators", optional: true, decode: decodeObject},
+	}
+}
+
+// table is a page of a list, with the columns that kubectl get prints.
+type table struct {
+	Metadata metav1.ListMeta                `json:"metadata"`
+	Columns  []metav1.TableColumnDefinition `json:"columnDefinitions"`
+	Rows     []struct {
+		Cells  []json.RawMessage `json:"cells"`
+		Object json.RawMessage   `json:"object"`
+	} `json:"rows"`
+}
+
+// listing accumulates the pages of one resource.
+type listing struct {
+	header    string
+	rows      []row
+	documents []byte
+	// maxBytes bounds the table and the documents, each.
+	maxBytes  int
+	truncated error
+}
+
+type row struct {
+	order int64
+	text  string
+}
+
+func (c *collector) saveList(ctx context.Context, r resource) error {
+	l := &listing{maxBytes: int(min(c.limits.MaxBytes/12, maxListBytes))}
+	err := c.readPages(ctx, r, l)
+	if status, ok := errors.AsType[*statusError](err); ok && r.optional && status.code == http.StatusNotFound {
+		return nil
+	}
+	text := l.table()
+	return cmp.Or(err, c.out.write(r.name+".txt", text), c.out.write(r.name+".yaml", l.documents), l.truncated)
+}
+
+func (c *collector) readPages(ctx context.Context, r resource, l *listing) error {
+	query := url.Values{"limit": {pageSize}, "includeObject": {"Object"}}
+	for len(l.rows) < maxRows {
+		body, err := c.get(ctx, r.group+"/"+r.name, "application/json;as=Table;v=v1;g=meta.k8s.io", query)
+		if err != nil {
+			return err
+		}
+		var page table
+		err = json.NewDecoder(io.LimitReader(body, maxPageBytes)).Decode(&page)
+		body.Close()
+		if err != nil {
+			return fmt.Errorf("read a page of the list: %w", err)
+		}
+		if err := l.add(r, page); err != nil || page.Metadata.Continue == "" {
+			return err
+		}
+		query.Set("continue", page.Metadata.Continue)
+	}
+	return errSizeLimit
+}
+
+func (l *listing) add(r resource, page table) error {
+	for _, entry := range page.Rows {
+		object, err := r.decode(entry.Object)
+		if err != nil {
+			return err
+		}
+		var header, cells []string
+		if object.namespace != "" {
+			header, cells = []string{"NAMESPACE"}, []string{object.namespace}
+		}
+		for i, column := range page.Columns[:min(len(page.Columns), len(entry.Cells))] {
+			header, cells = append(header, strings.ToUpper(column.Name)), append(cells, cellText(entry.Cells[i]))
+		}
+		l.header = cmp.Or(l.header, strings.Join(header, "\t"))
+		l.rows = append(l.rows, row{object.order, strings.Join(cells, "\t")})
+		if err := l.addDocument(object); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (l *listing) addDocument(object item) error {
+	if l.truncated != nil {
+		return nil
+	}
+	document, err := redactedYAML(object.json)
+	if len(l.documents)+len(document) > l.maxBytes {
+		l.truncated = errSizeLimit
+		return nil
+	}
+	l.documents = append(l.documents, document...)
+	return err
+}
+
+// cellText shortens long cells, because the widest one pads every row.
+func cellText(raw json.RawMessage) string {
+	var text string
+	if json.Unmarshal(raw, &text) != nil {
+		text = string(raw)
+	}
+	return fmt.Sprintf("%.200s", strings.Join(strings.Fields(redact.Text(text)), " "))
+}
+
+// table keeps the last rows if not all fit: for events, the newest.
+func (l *listing) table() []byte {
+	slices.SortStableFunc(l.rows, func(a, b row) int { return cmp.Compare(a.order, b.order) })
+	var text bytes.Buffer
+	for rows := l.rows; len(rows) > 0; rows = rows[(len(rows)+1)/2:] {
+		text.Reset()
+		w := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
+		fmt.Fprintln(w, l.header)
+		for _, r := range rows {
+			fmt.Fprintln(w, r.text)
+		}
+		w.Flush()
+		if text.Len() <= l.maxBytes {
+			return text.Bytes()
+		}
+		l.truncated = errSizeLimit
+	}
+	return nil
+}

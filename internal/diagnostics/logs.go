@@ -1,0 +1,136 @@
+package diagnostics
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"net/url"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
+
+	"opdev.io/guestcluster/pkg/redact"
+)
+
+const (
+	logLines    = "2000"
+	maxLogBytes = 256 << 10
+	logWorkers  = 4
+)
+
+// Logs are saved in the order of these ranks, so that a limit omits the least useful.
+const (
+	rankFailing = iota
+	rankWorkload
+	rankSystem
+)
+
+type containerLog struct {
+	namespace, pod, container, node string
+	previous                        bool
+	rank                            int
+}
+
+func (l containerLog) file() string {
+	suffix := ".log"
+	if l.previous {
+		suffix = ".previous.log"
+	}
+	return path.Join("logs", l.namespace, l.pod, l.container+suffix)
+}
+
+// logsOf lists the logs of the containers that have started.
+func logsOf(pod *corev1.Pod) []containerLog {
+	var logs []containerLog
+	for _, status := range slices.Concat(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses) {
+		l := containerLog{namespace: pod.Namespace, pod: pod.Name, container: status.Name, node: pod.Spec.NodeName, rank: rankWorkload}
+		ended := status.State.Terminated
+		switch {
+		case !status.Ready && (ended == nil || ended.ExitCode != 0):
+			l.rank = rankFailing
+		case strings.HasPrefix(pod.Namespace, "kube-"), strings.HasPrefix(pod.Namespace, "openshift-"):
+			l.rank = rankSystem
+		}
+		if status.State.Running != nil || ended != nil {
+			logs = append(logs, l)
+		}
+		if status.LastTerminationState.Terminated != nil {
+			l.previous = true
+			logs = append(logs, l)
+		}
+	}
+	return logs
+}
+
+func (c *collector) saveLogs(ctx context.Context) error {
+	slices.SortStableFunc(c.logs, func(a, b containerLog) int { return cmp.Compare(a.rank, b.rank) })
+	var unresponsive sync.Map
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(logWorkers)
+	for _, l := range c.logs {
+		group.Go(func() error {
+			if _, skip := unresponsive.Load(l.node); skip || ctx.Err() != nil {
+				return context.Cause(ctx)
+			}
+			switch err := c.saveLog(ctx, l); {
+			case err == nil, errors.Is(err, errSizeLimit):
+				return err
+			case ctx.Err() != nil:
+				return context.Cause(ctx)
+			case os.IsTimeout(err):
+				if _, known := unresponsive.Swap(l.node, true); !known {
+					c.out.report("logs of node "+l.node, err)
+				}
+			default:
+				c.out.report(l.file(), err)
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
+
+func (c *collector) saveLog(ctx context.Context, l containerLog) error {
+	body, err := c.get(ctx, path.Join("api/v1/namespaces", l.namespace, "pods", l.pod, "log"), "*/*", url.Values{
+		"container": {l.container}, "previous": {strconv.FormatBool(l.previous)}, "tailLines": {logLines}, "timestamps": {"true"}})
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	// The option limitBytes would keep the start of the log, not its end.
+	end := &tail{limit: int(min(c.limits.MaxBytes/16, maxLogBytes))}
+	_, err = io.Copy(end, body)
+	return cmp.Or(c.out.write(l.file(), []byte(redact.Text(end.String()))), err)
+}
+
+// tail keeps the last whole lines written to it.
+type tail struct {
+	limit int
+	data  []byte
+	cut   bool
+}
+
+func (t *tail) Write(p []byte) (int, error) {
+	t.data = append(t.data, p...)
+	if excess := len(t.data) - t.limit; excess > 0 {
+		t.data, t.cut = t.data[excess:], true
+	}
+	return len(p), nil
+}
+
+func (t *tail) String() string {
+	if !t.cut {
+		return string(t.data)
+	}
+	// A partial line could hold a credential without the name that identifies it.
+	_, lines, _ := bytes.Cut(t.data, []byte("\n"))
+	return "[earlier lines omitted]\n" + string(lines)
+}

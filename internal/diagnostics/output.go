@@ -1,0 +1,85 @@
+package diagnostics
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"opdev.io/guestcluster/pkg/redact"
+)
+
+const (
+	summaryFile = "summary.txt"
+	maxProblems = 100
+)
+
+var errSizeLimit = errors.New("reached the size limit")
+
+// output is a directory with a size limit. File names come from the cluster,
+// so they are resolved through an os.Root.
+type output struct {
+	root     *os.Root
+	maxBytes int64
+
+	mu      sync.Mutex
+	summary Summary
+}
+
+func openOutput(dir string, maxBytes int64) (*output, error) {
+	if entries, _ := os.ReadDir(dir); len(entries) > 0 {
+		dir = filepath.Join(dir, time.Now().UTC().Format("20060102-150405.000000"))
+	}
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	return &output{root: root, maxBytes: maxBytes, summary: Summary{Dir: dir}}, nil
+}
+
+// write creates a file unless data is empty.
+func (o *output) write(name string, data []byte) error {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	switch {
+	case len(data) == 0:
+		return nil
+	case o.summary.Bytes+int64(len(data)) > o.maxBytes:
+		return errSizeLimit
+	}
+	if err := o.root.MkdirAll(filepath.Dir(name), 0o755); err != nil {
+		return err
+	}
+	if err := o.root.WriteFile(name, data, 0o644); err != nil {
+		return err
+	}
+	o.summary.Files++
+	o.summary.Bytes += int64(len(data))
+	return nil
+}
+
+// report records why something is missing. A nil error is ignored.
+func (o *output) report(what string, err error) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	switch count := len(o.summary.Problems); {
+	case err == nil, count > maxProblems:
+	case count == maxProblems:
+		o.summary.Problems = append(o.summary.Problems, "further problems are not listed")
+	default:
+		o.summary.Problems = append(o.summary.Problems, redact.Text(what+": "+err.Error()))
+	}
+}
+
+func (o *output) close() (Summary, error) {
+	text := "complete\n"
+	if len(o.summary.Problems) > 0 {
+		text = "incomplete\n" + strings.Join(o.summary.Problems, "\n") + "\n"
+	}
+	return o.summary, errors.Join(o.root.WriteFile(summaryFile, []byte(text), 0o644), o.root.Close())
+}
