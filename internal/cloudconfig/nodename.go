@@ -1,0 +1,56 @@
+package cloudconfig
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"go.yaml.in/yaml/v3"
+)
+
+// kubeadmFiles are where the kubeadm bootstrap provider writes kubeadm's configuration.
+var kubeadmFiles = []string{"/run/kubeadm/kubeadm.yaml", "/run/kubeadm/kubeadm-join-config.yaml"}
+
+// DefaultNodeName sets nodeRegistration.name in kubeadm's configuration, unless it has one.
+func (c *Config) DefaultNodeName(name string) error {
+	for i, f := range c.Files {
+		if f.Append || !slices.Contains(kubeadmFiles, f.Path) {
+			continue
+		}
+		documents, err := parseYAML(f.Content)
+		if err != nil {
+			return fmt.Errorf("%s: %w", f.Path, err)
+		}
+		var out strings.Builder
+		encoder := yaml.NewEncoder(&out)
+		encoder.SetIndent(2)
+		encoder.CompactSeqIndent()
+		for _, document := range documents {
+			if kind := ensureKey(document, "kind", yaml.ScalarNode).Value; kind == "InitConfiguration" || kind == "JoinConfiguration" {
+				if n := ensureKey(ensureKey(document, "nodeRegistration", yaml.MappingNode), "name", yaml.ScalarNode); n.Value == "" {
+					n.SetString(name)
+				}
+			}
+			if encoder.Encode(document) != nil {
+				return fmt.Errorf("%s: cannot set nodeRegistration.name; set it in the KubeadmConfig", f.Path)
+			}
+		}
+		c.Files[i].Content = out.String()
+	}
+	return nil
+}
+
+// ensureKey returns the value of a key. An absent or null value becomes an empty node of the kind.
+func ensureKey(mapping *yaml.Node, key string, kind yaml.Kind) *yaml.Node {
+	empty := &yaml.Node{Kind: kind}
+	for i := 1; i < len(mapping.Content); i += 2 {
+		if mapping.Content[i-1].Value == key {
+			if isNull(mapping.Content[i]) {
+				mapping.Content[i] = empty
+			}
+			return mapping.Content[i]
+		}
+	}
+	mapping.Content = append(mapping.Content, &yaml.Node{Kind: yaml.ScalarNode, Value: key}, empty)
+	return empty
+}
