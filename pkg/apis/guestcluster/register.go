@@ -51,6 +51,8 @@ const (
 	// CustomRunAnnotation on a lease is the UID of the CustomRun that made it: only
 	// that one takes it back when it is cancelled, fails or is deleted.
 	CustomRunAnnotation = GroupName + "/custom-run"
+	// PipelineTaskAnnotation on a lease is the pipeline task that created it. The runs of a matrix share that name.
+	PipelineTaskAnnotation = GroupName + "/pipeline-task"
 	// CloneRole is the ClusterRole that lets steps clone golden volumes.
 	CloneRole = "guestcluster-clone"
 )

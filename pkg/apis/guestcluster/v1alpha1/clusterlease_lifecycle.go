@@ -12,8 +12,8 @@ import (
 type BoundFacts struct {
 	// Secret is the name of the access Secret.
 	Secret string
-	// OCPVersion, Topology and APIEndpoint are copied from the instance.
-	OCPVersion, Topology, APIEndpoint string
+	// OCPVersion, Topology, APIEndpoint and ConsoleURL are copied from the instance.
+	OCPVersion, Topology, APIEndpoint, ConsoleURL string
 	// TTL is the effective ttl; nil means that only release or the holder ends the lease.
 	TTL *Duration
 }
@@ -138,6 +138,7 @@ func (l *ClusterLease) MarkBound(facts BoundFacts, now metav1.Time) {
 	s.Phase = LeaseBound
 	s.KubeconfigSecretRef = &LocalReference{Name: facts.Secret}
 	s.OCPVersion, s.Topology, s.APIEndpoint = facts.OCPVersion, facts.Topology, facts.APIEndpoint
+	s.ConsoleURL = facts.ConsoleURL
 	s.BoundTime = &now
 	s.QueuePosition, s.QueuePositionTime = 0, nil
 	l.MarkTTL(facts.TTL)

@@ -33,7 +33,7 @@ type ClusterLease struct {
 	Status ClusterLeaseStatus `json:"status,omitempty"`
 }
 
-// ClusterLeaseSpec is immutable except for ttl (added or raised), renewTime, and release and holderFailed (set once).
+// ClusterLeaseSpec is immutable except for ttl and holdOnFailure (added or raised), renewTime, and release and holderFailed (set once).
 //
 // +kubebuilder:validation:XValidation:rule="self.poolRef == oldSelf.poolRef",message="poolRef is immutable: make another lease"
 // +kubebuilder:validation:XValidation:rule="has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy)",message="requestedBy is immutable"
@@ -42,7 +42,7 @@ type ClusterLease struct {
 // +kubebuilder:validation:XValidation:rule="has(self.holderRef) == has(oldSelf.holderRef) && (!has(self.holderRef) || self.holderRef == oldSelf.holderRef)",message="holderRef is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.ttl) || (has(self.ttl) && (!self.ttl.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.ttl) >= duration(oldSelf.ttl)))",message="ttl may be added or raised, never lowered or removed"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.release) || !oldSelf.release || (has(self.release) && self.release)",message="release cannot be taken back"
-// +kubebuilder:validation:XValidation:rule="has(self.holdOnFailure) == has(oldSelf.holdOnFailure) && (!has(self.holdOnFailure) || self.holdOnFailure == oldSelf.holdOnFailure)",message="holdOnFailure is immutable"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.holdOnFailure) || (has(self.holdOnFailure) && (!self.holdOnFailure.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.holdOnFailure) >= duration(oldSelf.holdOnFailure)))",message="holdOnFailure may be added or raised, never lowered or removed"
 // +kubebuilder:validation:XValidation:rule="has(self.heartbeatTimeout) == has(oldSelf.heartbeatTimeout) && (!has(self.heartbeatTimeout) || self.heartbeatTimeout == oldSelf.heartbeatTimeout)",message="heartbeatTimeout is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.holderFailed) || !oldSelf.holderFailed || (has(self.holderFailed) && self.holderFailed)",message="holderFailed cannot be unset"
 type ClusterLeaseSpec struct {
@@ -70,7 +70,8 @@ type ClusterLeaseSpec struct {
 	// Release gives the cluster back. It cannot be taken back.
 	// +optional
 	Release bool `json:"release,omitempty"`
-	// HoldOnFailure keeps the cluster this long after the holder has failed, within the pool's maxHold and maxHeld.
+	// HoldOnFailure keeps the cluster this long after the holder has failed, within the pool's maxHold, maxTTL and maxHeld.
+	// Raising it extends a hold.
 	// +optional
 	HoldOnFailure *Duration `json:"holdOnFailure,omitempty"`
 	// HolderFailed reports the failure of a holder that is not a PipelineRun.
@@ -80,8 +81,11 @@ type ClusterLeaseSpec struct {
 	// HeartbeatTimeout ends the lease when renewTime has not changed for this long. A held lease needs no heartbeat.
 	// +optional
 	HeartbeatTimeout *Duration `json:"heartbeatTimeout,omitempty"`
-	// RenewTime is the holder's last heartbeat. Only its changes count, so the holder's clock may be wrong.
+	// RenewTime is the holder's last heartbeat, in UTC. Only its changes count, so the holder's clock may be wrong.
 	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:Format=date-time
+	// +kubebuilder:validation:Pattern=`^[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z$`
 	RenewTime *metav1.Time `json:"renewTime,omitempty"`
 }
 
@@ -163,9 +167,12 @@ type ClusterLeaseStatus struct {
 	// BoundTime is when the lease became Bound.
 	// +optional
 	BoundTime *metav1.Time `json:"boundTime,omitempty"`
-	// ExpiresAt is boundTime plus the effective ttl.
+	// ExpiresAt is boundTime plus the effective ttl, or heldUntil during a hold.
 	// +optional
 	ExpiresAt *metav1.Time `json:"expiresAt,omitempty"`
+	// HeldTime is when the hold began.
+	// +optional
+	HeldTime *metav1.Time `json:"heldTime,omitempty"`
 	// HeldUntil is when the hold after the holder's failure ends. The phase stays Bound until then.
 	// +optional
 	HeldUntil *metav1.Time `json:"heldUntil,omitempty"`

@@ -253,6 +253,12 @@ type ClusterPoolStatus struct {
 	// +kubebuilder:validation:items:Type=string
 	// +kubebuilder:validation:items:MaxLength=64
 	CountedFailures []types.UID `json:"countedFailures,omitempty"`
+	// HoldGrants are the leases that were granted a hold; the list enforces lease.maxHeld.
+	// Ended leases are removed when it is full.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=500
+	HoldGrants []ClaimReference `json:"holdGrants,omitempty"`
 	// InputsHash stands for the content of the Secrets and of the bundle that
 	// instances are made from: an HMAC, keyed by the pool's UID.
 	// +optional
