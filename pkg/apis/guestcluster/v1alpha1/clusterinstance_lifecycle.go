@@ -93,10 +93,14 @@ func (i *ClusterInstance) markVersion(version string) {
 	}
 }
 
-// MarkReachable says that the guest API answered; a provisioned instance becomes Ready.
+// MarkReachable says that the guest API answered; a provisioned instance becomes Ready, or begins its setup.
 func (i *ClusterInstance) MarkReachable(now metav1.Time) {
 	i.set(ConditionGuestAPIReachable, metav1.ConditionTrue, ReasonGuestAPIReachable, "")
-	if !i.IsProvisioned() || i.IsFailed() {
+	if !i.IsProvisioned() || i.IsFailed() || i.InSetup() {
+		return
+	}
+	if i.needsSetup() {
+		i.MarkSetup(RunStatus{Name: i.SetupRunName(0), StartedAt: &now}, ReasonSetupRunning, "starting setup Pipeline "+i.Spec.Template.Setup.Pipeline)
 		return
 	}
 	if i.Status.ReadyTime == nil {
@@ -121,6 +125,9 @@ func (i *ClusterInstance) MarkFailed(failure FailureStatus) {
 	failure.Instance, failure.InstanceUID = i.Name, i.UID
 	failure.Message = Truncate(failure.Message, maxConditionMessage)
 	i.Status.Failure = &failure
+	if i.InSetup() {
+		i.set(ConditionSetupSucceeded, metav1.ConditionFalse, Reason(failure.Reason), failure.Message)
+	}
 	if !i.IsProvisioned() {
 		i.set(ConditionProvisioned, metav1.ConditionFalse, Reason(failure.Reason), failure.Message)
 	}

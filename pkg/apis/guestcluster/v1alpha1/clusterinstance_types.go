@@ -120,7 +120,7 @@ type ClusterInstanceStatus struct {
 	// +kubebuilder:validation:MaxLength=16
 	Topology string `json:"topology,omitempty"`
 	// APIEndpoint is the external URL of the guest API, https://api-<part of the name>-<16 hex>.<ingress domain>;
-	// assigned before provisioning and kept for life.
+	// assigned before provisioning and kept for life. With exposure External, the server of the provisioned kubeconfig.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	APIEndpoint string `json:"apiEndpoint,omitempty"`
@@ -158,7 +158,7 @@ type ClusterInstanceStatus struct {
 	// Host is the state of a cluster on SSH hosts.
 	// +optional
 	Host *HostClusterStatus `json:"host,omitempty"`
-	// Conditions: Ready, Provisioned, GuestAPIReachable, VersionMismatch, ProvisioningAllowed, Deleting.
+	// Conditions: Ready, Provisioned, GuestAPIReachable, VersionMismatch, ProvisioningAllowed, SetupSucceeded, Deprovisioned, Deleting.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -19,6 +19,10 @@ type SetupPipeline struct {
 
 // DeprovisionStatus is the progress of a deprovision Pipeline.
 type DeprovisionStatus struct {
+	// Pipeline is the name of the Pipeline. It is recorded before the first provisioning run is created.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	Pipeline string `json:"pipeline,omitempty"`
 	// Run is the current or last run.
 	// +optional
 	Run *RunStatus `json:"run,omitempty"`
