@@ -11,6 +11,9 @@ rules:
 - apiGroups: [guestcluster.opdev.io]
   resources: [clusterpools, clusterinstances, clusterleases, crcbundles, hostinventories, hosts]
   verbs: [get, list, watch]
+- apiGroups: [infrastructure.cluster.x-k8s.io]
+  resources: [sshclusters, sshclustertemplates, sshmachines, sshmachinetemplates]
+  verbs: [get, list, watch]
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
@@ -47,6 +50,10 @@ rules:
   verbs: [get, update, patch]
 - apiGroups: [guestcluster.opdev.io]
   resources: [hostinventories]
+  verbs: [create, update, patch, delete, deletecollection]
+# Cluster API's managers need no role from us: theirs cover this whole group.
+- apiGroups: [infrastructure.cluster.x-k8s.io]
+  resources: [sshclusters, sshclustertemplates, sshmachines, sshmachinetemplates]
   verbs: [create, update, patch, delete, deletecollection]
 # Patch is for the annotations that act on a Host.
 - apiGroups: [guestcluster.opdev.io]

@@ -16,7 +16,7 @@ go build -modfile=hack/tools.mod -o "$bin/" sigs.k8s.io/controller-tools/cmd/con
 
 rm -rf pkg/client
 echo "codegen: deep copies, clients, listers, informers, injection"
-"$bin/deepcopy-gen" --go-header-file $header --output-file zz_generated.deepcopy.go $apis
+"$bin/deepcopy-gen" --go-header-file $header --output-file zz_generated.deepcopy.go $apis $mod/pkg/apis/infrastructure/v1alpha1
 "$bin/client-gen" --go-header-file $header --clientset-name versioned --input-base "" --input $apis \
   --output-dir pkg/client/clientset --output-pkg $mod/pkg/client/clientset
 "$bin/lister-gen" --go-header-file $header --output-dir pkg/client/listers --output-pkg $mod/pkg/client/listers $apis
@@ -29,6 +29,6 @@ echo "codegen: deep copies, clients, listers, informers, injection"
   --output-dir pkg/client/injection --output-package $mod/pkg/client/injection
 
 echo "codegen: CRDs"
-"$bin/controller-gen" crd:crdVersions=v1,headerFile=/dev/null paths=./pkg/apis/guestcluster/v1alpha1 output:crd:dir="$bin/crds"
+"$bin/controller-gen" crd:crdVersions=v1,headerFile=/dev/null paths=./pkg/apis/guestcluster/v1alpha1 paths=./pkg/apis/infrastructure/v1alpha1 output:crd:dir="$bin/crds"
 rm -f config/300-*.yaml
 for crd in "$bin"/crds/*.yaml; do mv "$crd" "config/300-${crd##*_}"; done

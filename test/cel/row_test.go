@@ -1,6 +1,7 @@
 package cel_test
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"strings"
@@ -34,6 +35,12 @@ type kind struct {
 	resource string
 	base     string
 	cluster  bool
+	// group is guestcluster.opdev.io if empty.
+	group string
+}
+
+func (k kind) groupVersion() schema.GroupVersion {
+	return schema.GroupVersion{Group: cmp.Or(k.group, v1alpha1.SchemeGroupVersion.Group), Version: "v1alpha1"}
 }
 
 var (
@@ -61,7 +68,7 @@ spec: {arch: amd64}`}
 )
 
 func (k kind) client(namespace string) dynamic.ResourceInterface {
-	all := shared.Dynamic.Resource(v1alpha1.SchemeGroupVersion.WithResource(k.resource))
+	all := shared.Dynamic.Resource(k.groupVersion().WithResource(k.resource))
 	if k.cluster {
 		return all
 	}
@@ -72,7 +79,7 @@ func (k kind) client(namespace string) dynamic.ResourceInterface {
 func (k kind) object(t *testing.T, with string) *unstructured.Unstructured {
 	t.Helper()
 	object := fromYAML(t, k.base)
-	object["apiVersion"] = v1alpha1.SchemeGroupVersion.String()
+	object["apiVersion"] = k.groupVersion().String()
 	merge(object, fromYAML(t, with))
 	u := &unstructured.Unstructured{Object: object}
 	if u.GetName() == "" {

@@ -1,0 +1,46 @@
+package cel_test
+
+import "testing"
+
+const infrastructureGroup = "infrastructure.cluster.x-k8s.io"
+
+func TestSSHClusterSpec(t *testing.T) {
+	const endpoint = "spec: {controlPlaneEndpoint: {host: api.example.com}}"
+	rows := []row{
+		{name: "no spec"},
+		{name: "a later endpoint", update: endpoint},
+		{name: "an IPv6 endpoint", with: "spec: {controlPlaneEndpoint: {host: '2001:db8::1'}}"},
+		{name: "the default port", with: endpoint, update: "spec: {controlPlaneEndpoint: {port: 6443}}"},
+		{name: "another port", with: endpoint, update: "spec: {controlPlaneEndpoint: {port: 443}}", refused: "immutable once set"},
+		{name: "the endpoint removed", with: endpoint, update: "spec: null", refused: "immutable once set"},
+		{name: "a zone twice", with: "spec: {failureDomains: [{name: a}, {name: a}]}", refused: "Duplicate value"},
+		{name: "a zone that is no label value", with: "spec: {failureDomains: [{name: rack 1}]}", refused: "failureDomains[0].name"},
+	}
+	for _, host := range []string{"", "https://api", "api:6443", "[::1]"} {
+		rows = append(rows, row{name: "host " + host, with: "spec: {controlPlaneEndpoint: {host: '" + host + "'}}", refused: "without scheme"})
+	}
+	run(t, kind{group: infrastructureGroup, resource: "sshclusters", base: "kind: SSHCluster"}, rows)
+}
+
+func TestSSHMachineSpec(t *testing.T) {
+	const linked = "spec: {providerID: 'guestcluster://a'}"
+	run(t, kind{group: infrastructureGroup, resource: "sshmachines", base: "kind: SSHMachine"}, []row{
+		{name: "a later providerID", update: linked},
+		{name: "another providerID", with: linked, update: "spec: {providerID: b}", refused: "immutable once set"},
+		{name: "the providerID removed", with: linked, update: "spec: {providerID: null}", refused: "immutable once set"},
+		{name: "ignoreResetError afterwards", with: linked, update: "spec: {ignoreResetError: true}"},
+		{name: "In without values", with: "spec: {hostSelector: {matchExpressions: [{key: a, operator: In}]}}", refused: "need values"},
+	})
+}
+
+// ClusterClass compares templates by a dry-run update, which must not be refused.
+func TestSSHTemplates(t *testing.T) {
+	spec := func(fields string) string { return "spec: {template: {spec: {" + fields + "}}}" }
+	run(t, kind{group: infrastructureGroup, resource: "sshmachinetemplates", base: "kind: SSHMachineTemplate"}, []row{
+		{name: "a providerID", with: spec("providerID: a"), refused: "cannot have a providerID"},
+		{name: "another inventory", with: spec("inventoryRef: {name: a}"), update: spec("inventoryRef: {name: b}")},
+	})
+	run(t, kind{group: infrastructureGroup, resource: "sshclustertemplates", base: "kind: SSHClusterTemplate"}, []row{
+		{name: "another endpoint", with: spec("controlPlaneEndpoint: {host: a}"), update: spec("controlPlaneEndpoint: {host: b}")},
+	})
+}
