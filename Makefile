@@ -10,7 +10,6 @@ include test/rig/rig.mk
 
 # What installs: the current cluster by default, the rig with ON="$(RIG) exec --".
 ON ?=
-STARTED := $(shell date +%s)
 KO ?= ko
 # What make demo shows: crc, hcp, host or custom.
 TOPOLOGY ?= crc
@@ -58,7 +57,7 @@ test-compat: $(TEST_RIG:rig-hosts=rig-up) ## compare the APIs with the last rele
 	STAGES="$(or $(STAGES),compat upgrade)" hack/test.sh all
 
 unit: ## only the tests that need no cluster
-	STAGES=unit hack/test.sh
+	@hack/unit.sh
 
 faults: ## the whole proof that nothing leaks, is booked twice or gets stuck: every call and every event fails once
 	hack/faults.sh
@@ -108,8 +107,8 @@ test-qcow2: ## compare the conversion of disks with qemu-img's, all kinds of ima
 	@hack/need.sh qemu-img:qemu-utils
 	QCOW2=all go test -count=1 -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
 
-demo: rig-up $(if $(filter host host-ha,$(TOPOLOGY)),rig-hosts) rig-deploy ## the main job: a CI pipeline leases a cluster, tests on it, gives it back; TOPOLOGY=host runs a workload, TOPOLOGY=host-ha pivots and cuts the power, TOPOLOGY=custom is the quick one, KUBEVIRT=real the slow one
-	@go run ./test/demo -started $(STARTED) -topology $(TOPOLOGY)
+demo: ## the main job: a pipeline leases a cluster, tests on it and releases it; TOPOLOGY=crc, hcp, host, host-ha or custom (the quickest)
+	@hack/demo.sh $(TOPOLOGY)
 
 deploy: ## install on the current cluster
 	@$(ON) bash -c 'command -v $(KO)' >/dev/null || { echo "deploy: ko is missing: go install github.com/google/ko@v0.19.1; for the rig use make rig-deploy"; exit 2; }

@@ -36,7 +36,7 @@ slow_faults=(TestRealController)
 
 stage_unit() {
   hack/need.sh qemu-img:qemu-utils &&
-    go_test ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat ./test/hostconformance
+    go_test ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat ./test/demo ./test/hostconformance
 }
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
 stage_promql() { (cd test/promql && go_test ./...); } # a module of its own

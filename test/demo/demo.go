@@ -30,11 +30,10 @@ type demo struct {
 	*rigtest.Rig
 	scene scene
 	// slow: machines are emulated. One at a time is made, its successor not waited for.
-	slow     bool
-	began    time.Time
-	timeline []string
-	times    []string
-	lease    *v1alpha1.ClusterLease
+	slow  bool
+	began time.Time
+	times []string
+	lease *v1alpha1.ClusterLease
 	// hosts is nil unless the topology is host or host-ha.
 	hosts *rigtest.HostPool
 	// result, if set, is printed instead of the times.
@@ -207,18 +206,9 @@ func stateOf(c *apis.Condition) string {
 }
 
 func (d *demo) mark(text string) {
-	line := fmt.Sprintf("%6.1f s  %s", time.Since(d.began).Seconds(), text)
-	d.timeline = append(d.timeline, line)
-	fmt.Println(line)
+	d.say(fmt.Sprintf("at %.1f s: %s", time.Since(d.began).Seconds(), text))
 }
 
 func (d *demo) say(text string) {
-	fmt.Printf("%6.1f s  %s\n", time.Since(d.began).Seconds(), text)
-}
-
-func (d *demo) printTimeline() {
-	fmt.Println("--- timeline")
-	for _, line := range d.timeline {
-		fmt.Println(line)
-	}
+	fmt.Println("           " + text)
 }

@@ -46,7 +46,7 @@ func (d *demo) stopHosts(ctx context.Context) error {
 	if d.hosts == nil {
 		return nil
 	}
-	d.say("--- delete the inventory and stop the hosts")
+	d.say("deleting the inventory and stopping the hosts")
 	return d.hosts.Stop(ctx)
 }
 

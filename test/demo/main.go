@@ -28,7 +28,7 @@ func main() {
 		os.Exit(1)
 	}
 	fmt.Printf("demo: main job %.0f s, setting up before it %d s\n", time.Since(began).Seconds(), began.Unix()-*started)
-	fmt.Printf("demo: passed in %d s; make rig-shell looks around, make rig-down ends it\n", total())
+	fmt.Printf("demo: passed in %d s; make rig-shell opens a shell in the cluster, make rig-down stops it\n", total())
 }
 
 func run(ctx context.Context, began time.Time, topology string) (err error) {
@@ -43,12 +43,12 @@ func run(ctx context.Context, began time.Time, topology string) (err error) {
 	d := &demo{Rig: rig, scene: scene, slow: topology == "crc" && rig.Emulates(), began: began}
 	defer func() { err = errors.Join(err, d.stopHosts(ctx)) }()
 	for _, step := range d.stages() {
-		d.say("--- " + step.name)
+		stageBegan := time.Now()
 		if err := step.do(ctx); err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
+		fmt.Printf("%5.0f s  %s\n", time.Since(stageBegan).Seconds(), step.name)
 	}
-	d.printTimeline()
 	if d.result != nil {
 		fmt.Println(d.result)
 	} else {
@@ -75,5 +75,5 @@ func (d *demo) stages() []stage {
 	}
 	return append(stages,
 		stage{"run " + d.scene.file, d.runPipeline},
-		stage{"check that the cluster was given back and replaced", d.checkReplaced})
+		stage{"check that the cluster was released and replaced", d.checkReplaced})
 }

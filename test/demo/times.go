@@ -95,7 +95,7 @@ func (d *demo) note(what string, took time.Duration, remark string) {
 }
 
 func (d *demo) printTimes() {
-	fmt.Println("--- times, as Tekton tells them in whole seconds")
+	fmt.Println("--- task times, as Tekton reports them")
 	for _, line := range d.times {
 		fmt.Println(line)
 	}

@@ -8,6 +8,7 @@ export RIG_CACHE
 .PHONY: rig rig-up rig-hosts rig-down rig-shell rig-status
 
 rig: ## compile the rig's own program
+	@hack/preflight.sh
 	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $(RIG) ./test/rig/cmd/rig
 
 rig-up: rig ## start the rig, building what is missing; KUBEVIRT=real runs real virtual machines, TEKTON=v1.3.1 another Tekton

@@ -1,0 +1,20 @@
+#!/bin/sh
+# Fails, before anything is compiled, on a machine that cannot run the rig.
+if [ "$(uname -sm)" != "Linux x86_64" ]; then
+  problem="needs Linux on x86_64, and this is $(uname -sm)"
+elif ! command -v apt-get >/dev/null; then
+  problem="installs Debian packages, and this system has no apt-get"
+elif [ "$(id -u)" != 0 ]; then
+  problem="needs root, because it runs a kubelet and installs packages"
+else
+  command -v go >/dev/null && exit
+  echo "Go is not on PATH: install it from https://go.dev/dl" >&2
+  exit 2
+fi
+cat >&2 <<EOF
+The test cluster $problem.
+Use a Debian machine or VM as root. These work here:
+  make unit            the tests that need no cluster
+  docs/quickstart.md   a first lease on any cluster with Tekton, such as kind
+EOF
+exit 2

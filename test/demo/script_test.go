@@ -1,0 +1,50 @@
+package main
+
+import (
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"testing"
+)
+
+// shell runs a script in the repository, with programs replaced by one-line scripts.
+func shell(t *testing.T, script string, programs map[string]string) (output string, status int) {
+	t.Helper()
+	dir := t.TempDir()
+	for name, line := range programs {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte("#!/bin/sh\n"+line+"\n"), 0o755); err != nil {
+			t.Fatal(err)
+		}
+	}
+	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", script)
+	cmd.Dir = "../.."
+	cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "RIG_CACHE="+dir, "PROGRESS_SECONDS=1")
+	out, _ := cmd.CombinedOutput()
+	return string(out), cmd.ProcessState.ExitCode()
+}
+
+func TestDemoRefusesBeforeCompiling(t *testing.T) {
+	for _, tt := range []struct{ system, user, topology, want string }{
+		{"Darwin arm64", "0", "crc", `(?s)this is Darwin arm64.*make unit.*quickstart`},
+		{"Linux x86_64", "1000", "crc", `(?s)needs root.*make unit.*quickstart`},
+		{"Linux x86_64", "0", "hosts", `unknown TOPOLOGY 'hosts'`},
+	} {
+		out, status := shell(t, "hack/demo.sh "+tt.topology, map[string]string{
+			"uname": "echo " + tt.system, "id": "echo " + tt.user, "apt-get": "exit 9", "go": "exit 9"})
+		if status != 2 || !regexp.MustCompile(tt.want).MatchString(out) {
+			t.Errorf("%+v: status %d, output:\n%s", tt, status, out)
+		}
+	}
+}
+
+func TestStagesShowProgressAndFailures(t *testing.T) {
+	out, status := shell(t, `source hack/progress.sh; open_log test
+		stage slow sh -c 'echo compiling; sleep 3'
+		stage broken sh -c 'echo the cause; exit 7'
+		echo unreachable`, nil)
+	want := regexp.MustCompile(`(?s)slow, \d+ s so far: compiling\n +\d+ s  slow\n.*the cause\ntest: failed after \d+ s: broken; see \S+\n$`)
+	if status != 7 || !want.MatchString(out) {
+		t.Errorf("status %d, output:\n%s", status, out)
+	}
+}
