@@ -48,6 +48,10 @@ func decide(all []*unstructured.Unstructured, domain string) []admission {
 		switch {
 		case termination != "passthrough":
 			a.reason, a.message = "UnsupportedTermination", "the rig's router knows passthrough only"
+		case a.wildcard() && route.GetLabels()[noWildcardsLabel] == "true":
+			a.reason, a.message = "RouteNotAdmitted", "wildcard routes are not allowed"
+		case a.subdomainClaimed(decisions):
+			a.reason, a.message = "HostAlreadyClaimed", "an older route holds "+wildcardOf(a.host)
 		case !validHost(a.host):
 			a.reason, a.message = "InvalidHost", "host name validation errors: "+a.host
 		case owner != nil && owner.GetNamespace() != route.GetNamespace():
@@ -84,7 +88,7 @@ func (a admission) ingress(domain string, now time.Time) map[string]any {
 		condition["status"], condition["reason"], condition["message"] = "False", a.reason, a.message
 	}
 	return map[string]any{
-		"host": a.host, "routerName": routerName, "wildcardPolicy": "None",
+		"host": a.host, "routerName": routerName, "wildcardPolicy": a.wildcardPolicy(),
 		"routerCanonicalHostname": "router-default." + domain,
 		"conditions":              []any{condition},
 	}

@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
@@ -69,7 +68,7 @@ func (r *router) reconcile(ctx context.Context) error {
 	var failures []error
 	for _, a := range decide(all, r.domain) {
 		if a.admitted() {
-			admitted[a.host] = a.route
+			admitted[a.pattern()] = a.route
 		}
 		failures = append(failures, r.record(ctx, a))
 	}
@@ -123,9 +122,7 @@ func (r *router) pass(outside net.Conn) {
 	if err != nil {
 		return
 	}
-	r.mu.RLock()
-	route := r.admitted[strings.ToLower(name)]
-	r.mu.RUnlock()
+	pattern, route := r.match(name)
 	client, _, _ := net.SplitHostPort(outside.RemoteAddr().String())
 	if route == nil || !allows(route.GetAnnotations(), net.ParseIP(client)) {
 		return
@@ -135,7 +132,7 @@ func (r *router) pass(outside net.Conn) {
 		fmt.Println(time.Now().Format(time.TimeOnly), name, err)
 		return
 	}
-	inside, err := r.balancers.load(strings.ToLower(name), addresses, time.Now()).dial(client)
+	inside, err := r.balancers.load(pattern, addresses, time.Now()).dial(client)
 	if err != nil {
 		fmt.Println(time.Now().Format(time.TimeOnly), name, err)
 		return

@@ -18,6 +18,11 @@ var files embed.FS
 //go:embed guest/clusterversions.yaml
 var ClusterVersion []byte
 
+// Console is a kind of hosted clusters only.
+//
+//go:embed guest/consoles.yaml
+var Console []byte
+
 // DataVolumes is CDI's kind.
 const DataVolumes = "datavolumes"
 

@@ -217,6 +217,9 @@ func (c *Controller) fill(ctx context.Context, f clusterFacts) error {
 	if err != nil {
 		return err
 	}
+	if err := h.publishConsole(ctx, consoleURL(f.cluster)); err != nil {
+		return err
+	}
 	if err := h.fill(ctx, wanted, time.Now()); err != nil {
 		return err
 	}

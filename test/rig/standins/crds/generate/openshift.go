@@ -22,6 +22,7 @@ const (
 var openshiftFiles = map[string]string{
 	"imagedigestmirrorsets.yaml":      "config/v1/zz_generated.crd-manifests/0000_10_config-operator_01_imagedigestmirrorsets.crd.yaml",
 	"imagecontentsourcepolicies.yaml": "operator/v1alpha1/zz_generated.crd-manifests/0000_10_config-operator_01_imagecontentsourcepolicies.crd.yaml",
+	"guest/consoles.yaml":             "config/v1/zz_generated.crd-manifests/0000_10_config-operator_01_consoles.crd.yaml",
 	"guest/clusterversions.yaml":      "config/v1/zz_generated.crd-manifests/0000_00_cluster-version-operator_01_clusterversions-Default.crd.yaml",
 }
 
