@@ -32,3 +32,6 @@ echo "codegen: CRDs"
 "$bin/controller-gen" crd:crdVersions=v1,headerFile=/dev/null paths=./pkg/apis/guestcluster/v1alpha1 paths=./pkg/apis/infrastructure/v1alpha1 output:crd:dir="$bin/crds"
 rm -f config/300-*.yaml
 for crd in "$bin"/crds/*.yaml; do mv "$crd" "config/300-${crd##*_}"; done
+
+echo "codegen: docs/reference"
+go run ./hack/docgen
