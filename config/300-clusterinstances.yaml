@@ -935,12 +935,12 @@ spec:
               apiEndpoint:
                 description: |-
                   APIEndpoint is the external URL of the guest API, https://api-<part of the name>-<16 hex>.<ingress domain>;
-                  assigned before provisioning and kept for life.
+                  assigned before provisioning and kept for life. With exposure External, the server of the provisioned kubeconfig.
                 maxLength: 512
                 type: string
               conditions:
                 description: 'Conditions: Ready, Provisioned, GuestAPIReachable, VersionMismatch,
-                  ProvisioningAllowed, Deleting.'
+                  ProvisioningAllowed, SetupSucceeded, Deprovisioned, Deleting.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -1102,6 +1102,11 @@ spec:
                   nextAttemptTime:
                     description: NextAttemptTime is when the next attempt starts.
                     format: date-time
+                    type: string
+                  pipeline:
+                    description: Pipeline is the name of the Pipeline. It is recorded
+                      before the first provisioning run is created.
+                    maxLength: 63
                     type: string
                   run:
                     description: Run is the current or last run.

@@ -76,8 +76,8 @@ spec:
           metadata:
             type: object
           spec:
-            description: ClusterLeaseSpec is immutable except for ttl (added or raised),
-              renewTime, and release and holderFailed (set once).
+            description: ClusterLeaseSpec is immutable except for ttl and holdOnFailure
+              (added or raised), renewTime, and release and holderFailed (set once).
             properties:
               acquireTimeout:
                 description: AcquireTimeout ends the lease when it was not bound in
@@ -98,8 +98,9 @@ spec:
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
                     && duration(self) > duration('0s')
               holdOnFailure:
-                description: HoldOnFailure keeps the cluster this long after the holder
-                  has failed, within the pool's maxHold and maxHeld.
+                description: |-
+                  HoldOnFailure keeps the cluster this long after the holder has failed, within the pool's maxHold, maxTTL and maxHeld.
+                  Raising it extends a hold.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -171,9 +172,10 @@ spec:
                 description: Release gives the cluster back. It cannot be taken back.
                 type: boolean
               renewTime:
-                description: RenewTime is the holder's last heartbeat. Only its changes
-                  count, so the holder's clock may be wrong.
+                description: RenewTime is the holder's last heartbeat, in UTC. Only
+                  its changes count, so the holder's clock may be wrong.
                 format: date-time
+                pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z$
                 type: string
               requestedBy:
                 description: RequestedBy says who asked, for people.
@@ -212,9 +214,9 @@ spec:
             - message: release cannot be taken back
               rule: '!has(oldSelf.release) || !oldSelf.release || (has(self.release)
                 && self.release)'
-            - message: holdOnFailure is immutable
-              rule: has(self.holdOnFailure) == has(oldSelf.holdOnFailure) && (!has(self.holdOnFailure)
-                || self.holdOnFailure == oldSelf.holdOnFailure)
+            - message: holdOnFailure may be added or raised, never lowered or removed
+              rule: '!has(oldSelf.holdOnFailure) || (has(self.holdOnFailure) && (!self.holdOnFailure.matches(''^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$'')
+                || duration(self.holdOnFailure) >= duration(oldSelf.holdOnFailure)))'
             - message: heartbeatTimeout is immutable
               rule: has(self.heartbeatTimeout) == has(oldSelf.heartbeatTimeout) &&
                 (!has(self.heartbeatTimeout) || self.heartbeatTimeout == oldSelf.heartbeatTimeout)
@@ -333,7 +335,12 @@ spec:
                 format: date-time
                 type: string
               expiresAt:
-                description: ExpiresAt is boundTime plus the effective ttl.
+                description: ExpiresAt is boundTime plus the effective ttl, or heldUntil
+                  during a hold.
+                format: date-time
+                type: string
+              heldTime:
+                description: HeldTime is when the hold began.
                 format: date-time
                 type: string
               heldUntil:

@@ -1133,6 +1133,36 @@ spec:
                 description: FailedInstances counts failed ones.
                 format: int32
                 type: integer
+              holdGrants:
+                description: |-
+                  HoldGrants are the leases that were granted a hold; the list enforces lease.maxHeld.
+                  Ended leases are removed when it is full.
+                items:
+                  description: ClaimReference names the lease that an instance serves.
+                  properties:
+                    leaseName:
+                      description: LeaseName is the lease's name.
+                      maxLength: 253
+                      minLength: 1
+                      type: string
+                    leaseNamespace:
+                      description: LeaseNamespace is the lease's namespace.
+                      maxLength: 63
+                      minLength: 1
+                      type: string
+                    leaseUID:
+                      description: LeaseUID is the lease's UID.
+                      maxLength: 64
+                      minLength: 1
+                      type: string
+                  required:
+                  - leaseName
+                  - leaseNamespace
+                  - leaseUID
+                  type: object
+                maxItems: 500
+                type: array
+                x-kubernetes-list-type: atomic
               inputsHash:
                 description: |-
                   InputsHash stands for the content of the Secrets and of the bundle that

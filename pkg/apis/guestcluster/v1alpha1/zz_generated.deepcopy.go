@@ -579,6 +579,10 @@ func (in *ClusterLeaseStatus) DeepCopyInto(out *ClusterLeaseStatus) {
 		in, out := &in.ExpiresAt, &out.ExpiresAt
 		*out = (*in).DeepCopy()
 	}
+	if in.HeldTime != nil {
+		in, out := &in.HeldTime, &out.HeldTime
+		*out = (*in).DeepCopy()
+	}
 	if in.HeldUntil != nil {
 		in, out := &in.HeldUntil, &out.HeldUntil
 		*out = (*in).DeepCopy()
@@ -743,6 +747,11 @@ func (in *ClusterPoolStatus) DeepCopyInto(out *ClusterPoolStatus) {
 	if in.CountedFailures != nil {
 		in, out := &in.CountedFailures, &out.CountedFailures
 		*out = make([]types.UID, len(*in))
+		copy(*out, *in)
+	}
+	if in.HoldGrants != nil {
+		in, out := &in.HoldGrants, &out.HoldGrants
+		*out = make([]ClaimReference, len(*in))
 		copy(*out, *in)
 	}
 	if in.Conditions != nil {
