@@ -8,6 +8,16 @@ kubectl="${ON:-} kubectl"
 # An error here must stop: without the controller, finalizers stay for ever.
 installed=$($kubectl get crd clusterleases.guestcluster.opdev.io --ignore-not-found -o name)
 echo "undeploy: from $($kubectl config view --minify -o jsonpath='{.clusters[0].cluster.server}')"
+# Clusters of Cluster API are not disposable, and their hosts would block the inventories' deletion.
+for kind in sshclusters sshmachines; do
+  served=$($kubectl get crd "$kind.infrastructure.cluster.x-k8s.io" --ignore-not-found -o name)
+  [ -n "$served" ] || continue
+  left=$($kubectl get "$kind.infrastructure.cluster.x-k8s.io" --all-namespaces --ignore-not-found)
+  if [ -n "$left" ]; then
+    printf 'undeploy: %s exist, so nothing was removed; delete their Clusters first: kubectl delete clusters.cluster.x-k8s.io -n NAMESPACE NAME\n%s\n' "$kind" "$left" >&2
+    exit 1
+  fi
+done
 if [ -n "$installed" ]; then
   # Pools first, without waiting: they would replace what the leases give back.
   $kubectl delete clusterpools.guestcluster.opdev.io --all --all-namespaces --wait=false

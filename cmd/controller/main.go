@@ -80,7 +80,8 @@ func main() {
 	injection.Default.RegisterInformerFactory(catalog.TolerateMissingTekton)
 	sharedmain.MainWithConfig(ctx, component, cfg, prepared(pool.NewController), instance.NewController,
 		timed(lease.NewController, server), timed(binding.NewController, server), customrun.NewController, bundle.NewController, bundle.NewPersonsRunsController, sweep.NewController,
-		timed(host.NewController, server), timed(host.NewInventoryController, server), timed(host.NewAllocationController, server))
+		timed(host.NewController, server), timed(host.NewInventoryController, server), timed(host.NewAllocationController, server),
+		timed(host.NewClusterController, server), timed(host.NewMachineController, server))
 }
 
 // timed gives a controller the API server's clock: the one for leases, whose

@@ -20,6 +20,7 @@ import (
 type Client struct {
 	API
 	HostInformer, InventoryInformer cache.SharedIndexInformer
+	ClusterAPI                      *ClusterAPI
 }
 
 type contextKey struct{}
@@ -32,14 +33,15 @@ func From(ctx context.Context) *Client {
 
 func init() {
 	injection.Default.RegisterFilteredInformers(func(ctx context.Context) (context.Context, []controller.Informer) {
-		c := &Client{API: NewAPI(client.Get(ctx))}
+		capi := newClusterAPI(ctx)
+		c := &Client{API: NewAPI(client.Get(ctx)), ClusterAPI: capi}
 		informer := func(resource string, example runtime.Object, indexers cache.Indexers) cache.SharedIndexInformer {
 			source := cache.NewListWatchFromClient(c.rest, resource, injection.GetNamespaceScope(ctx), fields.Everything())
 			return cache.NewSharedIndexInformer(source, example, controller.GetResyncPeriod(ctx), indexers)
 		}
 		c.HostInformer = informer("hosts", &v1alpha1.Host{}, cache.Indexers{hostIndex: hostKeys})
 		c.InventoryInformer = informer("hostinventories", &v1alpha1.HostInventory{}, cache.Indexers{})
-		return context.WithValue(ctx, contextKey{}, c), []controller.Informer{c.HostInformer, c.InventoryInformer}
+		return context.WithValue(ctx, contextKey{}, c), []controller.Informer{c.HostInformer, c.InventoryInformer, capi.SSHClusters, capi.SSHMachines, capi.Clusters, capi.Machines}
 	})
 }
 

@@ -1,4 +1,4 @@
-// Package hostclient reads and writes Hosts and HostInventories. They are not
+// Package hostclient reads and writes Hosts, HostInventories and the Cluster API kinds. They are not
 // part of the generated clientset, whose released interfaces cannot gain methods.
 package hostclient
 
@@ -97,7 +97,7 @@ func (a API) ReleaseHost(ctx context.Context, h *v1alpha1.Host, consumer types.U
 	}
 	err := a.Save(ctx, h, released)
 	if err == nil {
-		decision.Log(ctx, h, "HostReleased", "released by instance "+h.Spec.ConsumerRef.Name)
+		decision.Log(ctx, h, "HostReleased", "released by "+h.Spec.ConsumerRef.Kind+" "+h.Spec.ConsumerRef.Name)
 	}
 	return err
 }

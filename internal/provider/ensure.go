@@ -21,7 +21,7 @@ type creator[T metav1.Object] interface {
 
 // Ensure returns the child of that name, made if it is absent. An object of
 // another owner is never written.
-func Ensure[T metav1.Object](ctx context.Context, c creator[T], i *v1alpha1.ClusterInstance, kind, name string, build func() (T, error)) (T, error) {
+func Ensure[T metav1.Object](ctx context.Context, c creator[T], i metav1.Object, kind, name string, build func() (T, error)) (T, error) {
 	var none T
 	live, err := c.Get(ctx, name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
@@ -40,10 +40,34 @@ func Ensure[T metav1.Object](ctx context.Context, c creator[T], i *v1alpha1.Clus
 	if err != nil {
 		return none, fmt.Errorf("make %s %s: %w", kind, name, err)
 	}
-	if !resources.Owns(i, live) {
+	if !owns(i, live) {
 		return none, &ForeignError{Kind: kind, Namespace: live.GetNamespace(), Name: name}
 	}
 	return live, nil
+}
+
+// owns allows children in other namespaces to instances only.
+func owns(owner, child metav1.Object) bool {
+	if i, ok := owner.(*v1alpha1.ClusterInstance); ok {
+		return resources.Owns(i, child)
+	}
+	return metav1.IsControlledBy(child, owner)
+}
+
+// Owner is an instance or an SSHCluster whose API is exposed.
+type Owner struct {
+	Object metav1.Object
+	// Fresh returns a conflict if the object changed since it was read.
+	Fresh func() error
+}
+
+// Owner returns an instance as an Owner.
+func (b *Base) Owner(ctx context.Context, i *v1alpha1.ClusterInstance) Owner {
+	return Owner{Object: i, Fresh: func() error { return CheckFresh(ctx, b.Client, i) }}
+}
+
+func ensureOwned[T metav1.Object](ctx context.Context, c creator[T], o Owner, kind string, want T) (T, error) {
+	return Ensure(ctx, c, o.Object, kind, want.GetName(), func() (T, error) { return want, o.Fresh() })
 }
 
 // Always adapts a builder that cannot fail.

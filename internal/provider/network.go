@@ -32,8 +32,12 @@ func (b *Base) Expose(ctx context.Context, i *v1alpha1.ClusterInstance, service 
 
 // EnsureService creates or repairs a Service.
 func (b *Base) EnsureService(ctx context.Context, i *v1alpha1.ClusterInstance, want *corev1.Service) error {
-	services := b.Kube.CoreV1().Services(i.Namespace)
-	live, err := Ensure(ctx, services, i, "Service", want.Name, IfFresh(ctx, b.Client, i, want))
+	return b.ensureService(ctx, b.Owner(ctx, i), want)
+}
+
+func (b *Base) ensureService(ctx context.Context, o Owner, want *corev1.Service) error {
+	services := b.Kube.CoreV1().Services(o.Object.GetNamespace())
+	live, err := ensureOwned(ctx, services, o, "Service", want)
 	if err != nil {
 		return err
 	}
@@ -41,7 +45,7 @@ func (b *Base) EnsureService(ctx context.Context, i *v1alpha1.ClusterInstance, w
 		if _, err := services.Update(ctx, fixed, metav1.UpdateOptions{}); err != nil {
 			return fmt.Errorf("repair Service %s: %w", want.Name, err)
 		}
-		decision.Log(ctx, i, "ChildRepaired", "updated Service "+want.Name)
+		decision.Log(ctx, o.Object, "ChildRepaired", "updated Service "+want.Name)
 	}
 	return nil
 }
@@ -66,21 +70,25 @@ func (b *Base) EnsureRoute(ctx context.Context, i *v1alpha1.ClusterInstance, wan
 	if err != nil {
 		return err
 	}
+	return b.ensureRoute(ctx, b.Owner(ctx, i), want, metadata)
+}
+
+func (b *Base) ensureRoute(ctx context.Context, o Owner, want *unstructured.Unstructured, metadata routeMetadata) error {
 	metadata.apply(want)
 	c := plain{b.Dynamic.Resource(Routes).Namespace(want.GetNamespace())}
-	live, err := Ensure(ctx, creator[*unstructured.Unstructured](c), i, "Route", want.GetName(), IfFresh(ctx, b.Client, i, want))
+	live, err := ensureOwned(ctx, creator[*unstructured.Unstructured](c), o, "Route", want)
 	switch {
 	case catalog.NotServed(err):
 		return errRouteAPIMissing
 	case err != nil:
 		return err
 	case resources.RouteDiffers(live, want):
-		return recreateRoute(ctx, i, c, live, want)
+		return recreateRoute(ctx, o.Object, c, live, want)
 	case metadata.apply(live):
 		if _, err := c.Update(ctx, live, metav1.UpdateOptions{}); err != nil {
 			return fmt.Errorf("update Route %s: %w", want.GetName(), err)
 		}
-		decision.Log(ctx, i, "ChildRepaired", "updated Route "+want.GetName())
+		decision.Log(ctx, o.Object, "ChildRepaired", "updated Route "+want.GetName())
 	}
 	return checkAdmitted(live)
 }
@@ -109,7 +117,7 @@ func (b *Base) DeleteRoute(ctx context.Context, i *v1alpha1.ClusterInstance) err
 	return nil
 }
 
-func recreateRoute(ctx context.Context, i *v1alpha1.ClusterInstance, c plain, live, want *unstructured.Unstructured) error {
+func recreateRoute(ctx context.Context, i metav1.Object, c plain, live, want *unstructured.Unstructured) error {
 	// A Route's host cannot be changed without a right of its own: make it anew.
 	if err := c.Delete(ctx, want.GetName(), claim.OnlyThis(live.GetUID())); err != nil && !apierrors.IsNotFound(err) {
 		return fmt.Errorf("delete changed Route %s: %w", want.GetName(), err)

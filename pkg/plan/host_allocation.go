@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
 
 // starvationAge is how long a request waits before it holds back matching hosts.
@@ -38,10 +39,10 @@ type HostReservation struct {
 	Role v1alpha1.HostRole
 }
 
-// AllocateHosts gives each instance all its hosts or none (invariant 17). A set
+// AllocateHosts gives each instance and SSHMachine all its hosts or none (invariant 17). A set
 // is claimed only when it is observed complete, so a stale cache can cause a
 // surplus reservation but no surplus claim.
-func AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance, now time.Time) HostAllocation {
+func AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance, now time.Time, machines ...*infrav1.SSHMachine) HostAllocation {
 	held := make(map[types.UID][]*v1alpha1.Host)
 	free := make([]*v1alpha1.Host, 0, len(hosts))
 	for _, h := range hosts {
@@ -59,7 +60,7 @@ func AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, in
 
 	var next HostAllocation
 	var waiting []*hostRequest
-	for _, r := range hostRequests(inventory, instances) {
+	for _, r := range hostRequests(inventory, instances, machines) {
 		if own := held[r.consumer.UID]; len(own) == 0 {
 			waiting = append(waiting, r)
 		} else if next.complete(r, own, supply) {
@@ -112,7 +113,7 @@ func unclaimedHosts(hosts []*v1alpha1.Host) []*v1alpha1.Host {
 }
 
 // hostRequests returns the requests by priority, then name.
-func hostRequests(inventory *v1alpha1.HostInventory, instances []*v1alpha1.ClusterInstance) []*hostRequest {
+func hostRequests(inventory *v1alpha1.HostInventory, instances []*v1alpha1.ClusterInstance, machines []*infrav1.SSHMachine) []*hostRequest {
 	var requests []*hostRequest
 	for _, i := range instances {
 		if !WantsHosts(i) {
@@ -123,8 +124,16 @@ func hostRequests(inventory *v1alpha1.HostInventory, instances []*v1alpha1.Clust
 			requests = append(requests, &r)
 		}
 	}
+	for _, m := range machines {
+		if MachineInventory(m) != inventory.Name || !MachineWantsHost(m) {
+			continue
+		}
+		if r, err := machineRequest(m, m.Status.HostRequest); err == nil {
+			requests = append(requests, r)
+		}
+	}
 	slices.SortFunc(requests, func(a, b *hostRequest) int {
-		return cmp.Or(b.priority-a.priority, cmp.Compare(a.consumer.Name, b.consumer.Name))
+		return cmp.Or(b.priority-a.priority, cmp.Compare(a.consumer.Name, b.consumer.Name), cmp.Compare(a.consumer.Kind, b.consumer.Kind))
 	})
 	return requests
 }

@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"cmp"
+	"net/netip"
 	"slices"
 
 	"opdev.io/guestcluster/internal/hostjob"
@@ -64,4 +66,12 @@ func (f HostEndpointFacts) Unready() (names []string) {
 		}
 	}
 	return names
+}
+
+// HostAPIAddress prefers the SSH address, which the management cluster is known to reach.
+func HostAPIAddress(inventory *v1alpha1.HostInventory, h *v1alpha1.Host) string {
+	if ip, err := netip.ParseAddr(h.Spec.Address); err == nil && ip.Is4() && ip.IsGlobalUnicast() && inventory.Spec.Bastion == nil {
+		return h.Spec.Address
+	}
+	return cmp.Or(h.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).InternalIP
 }

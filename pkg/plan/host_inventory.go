@@ -30,7 +30,7 @@ func InventoryStatus(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, 
 	case blocked != nil:
 		v.MarkReady(blocked.Reason, blocked.Message)
 	case v.DeletionTimestamp != nil:
-		v.MarkReady(v1alpha1.ReasonRemovalPending, fmt.Sprintf("%d hosts are in use and %d are being reset: release the leases and delete the pools that use this inventory",
+		v.MarkReady(v1alpha1.ReasonRemovalPending, fmt.Sprintf("%d hosts are in use and %d are being reset: release the leases and delete the pools and Clusters that use this inventory",
 			counts[v1alpha1.HostInUse], counts[v1alpha1.HostResetting]))
 	case v.Spec.Paused:
 		v.MarkReady(v1alpha1.ReasonHostPaused, "the inventory is paused")

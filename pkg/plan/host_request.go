@@ -34,7 +34,14 @@ type hostNeed struct {
 	zone *string
 }
 
-func (n hostNeed) key() string { return n.version + " " + n.selector.String() }
+func (n hostNeed) key() string { return n.version + " " + n.selector.String() + n.inZone() }
+
+func (n hostNeed) inZone() string {
+	if n.zone == nil {
+		return ""
+	}
+	return " in zone " + *n.zone
+}
 
 func (n hostNeed) matches(h *v1alpha1.Host) bool {
 	pin := h.Spec.KubernetesVersion.Tag()
@@ -131,34 +138,39 @@ func HostsOf(i *v1alpha1.ClusterInstance, inventory *v1alpha1.HostInventory, hos
 		})
 		return own, ""
 	}
+	return nil, request.waiting(i.Namespace, inventory, hosts, "template.host")
+}
+
+// waiting says what a request lacks. Field is where its author selects hosts.
+func (r *hostRequest) waiting(namespace string, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, field string) string {
 	if inventory.Spec.Paused {
-		return nil, fmt.Sprintf("HostInventory %s is paused", inventory.Name)
+		return fmt.Sprintf("HostInventory %s is paused", inventory.Name)
 	}
 	var parts []string
-	for _, need := range request.needs {
+	for _, need := range r.needs {
 		parts = append(parts, need.describe(hosts))
 	}
-	waiting = fmt.Sprintf("waiting for hosts of HostInventory %s: %s", inventory.Name, strings.Join(parts, ", "))
-	if cause := request.obstacle(inventory, hosts); cause != "" {
+	waiting := fmt.Sprintf("waiting for hosts of HostInventory %s: %s", inventory.Name, strings.Join(parts, ", "))
+	if cause := r.obstacle(inventory, hosts); cause != "" {
 		waiting += "; " + cause
 	}
-	if newHostSupply(hosts).take(request.needs) == nil {
-		waiting += "; too few hosts match, even if all were Available: add hosts or change template.host"
+	if newHostSupply(hosts).take(r.needs) == nil {
+		waiting += "; too few hosts match, even if all were Available: add hosts or change " + field
 	}
-	return nil, waiting + "; see kubectl get chost --show-labels -n " + i.Namespace
+	return waiting + "; see kubectl get chost --show-labels -n " + namespace
 }
 
 func (n hostNeed) describe(hosts []*v1alpha1.Host) string {
 	counts := CountHosts(slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool { return !n.matches(h) }))
 	if len(counts) == 0 {
-		return fmt.Sprintf("%s needs %d (no host matches selector %q and version %s)", n.role, n.count, n.selector, n.version)
+		return fmt.Sprintf("%s needs %d%s (no host matches selector %q and version %s)", n.role, n.count, n.inZone(), n.selector, n.version)
 	}
 	var parts []string
 	for phase, count := range counts {
 		parts = append(parts, fmt.Sprintf("%d %s", count, phase))
 	}
 	slices.Sort(parts)
-	return fmt.Sprintf("%s needs %d (matching: %s)", n.role, n.count, strings.Join(parts, ", "))
+	return fmt.Sprintf("%s needs %d%s (matching: %s)", n.role, n.count, n.inZone(), strings.Join(parts, ", "))
 }
 
 func byHostName(a, b *v1alpha1.Host) int { return strings.Compare(a.Name, b.Name) }

@@ -85,7 +85,7 @@ var mayImport = []struct {
 	{"internal/denial", []string{"pkg/apis", "pkg/redact"}},
 	{"internal/decision", []string{"pkg/redact"}},
 	{"internal/diagnostics", []string{"pkg/redact"}},
-	{"internal/hostclient", []string{"internal/decision", "pkg/apis", "pkg/client", "pkg/plan"}},
+	{"internal/hostclient", []string{"internal/clusterapi", "internal/decision", "pkg/apis", "pkg/client", "pkg/plan"}},
 	{"internal/kubeadm", []string{"pkg/apis", "internal/manifest"}},
 	{"internal/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
 		"pkg/reconciler/instance/resources", "pkg/reconciler/pool/resources"}, sharedReconcilers...)},
@@ -94,9 +94,9 @@ var mayImport = []struct {
 	{"pkg/apis", []string{"pkg/apis/guestcluster"}},
 	{"pkg/client", []string{"pkg/apis", "pkg/client"}},
 	{"pkg/lessee", []string{"pkg/apis", "internal/childmeta"}},
-	{"pkg/plan", []string{"internal/crcbundle", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/savedtext", "internal/topology", "internal/hostjob"}},
+	{"pkg/plan", []string{"internal/clusterapi", "internal/crcbundle", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/savedtext", "internal/topology", "internal/hostjob"}},
 	{"pkg/redact", nil},
-	{"pkg/runs", []string{"internal/denial", "internal/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
+	{"pkg/runs", []string{"internal/hostjob", "internal/denial", "internal/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
 	{"pkg/reconciler", append([]string{"pkg/apis", "pkg/lessee", "pkg/plan", "pkg/runs", "pkg/client", "internal"}, sharedReconcilers...)},
 	{"pkg/reconciler/probe", nil},
 	{"pkg/steps", []string{"pkg/steps", "pkg/apis"}},
@@ -155,6 +155,8 @@ func TestBannedDependencies(t *testing.T) {
 		"the kubectl plugin stays small": {
 			from:   []string{"cmd/kubectl-guestcluster"},
 			banned: []string{"github.com/tektoncd", "knative.dev", "kubevirt.io", "k8s.io/client-go/informers", "pkg/reconciler", "internal/provider"}},
+		"the product does not link Cluster API": {
+			from: []string{"cmd", "pkg"}, banned: []string{"sigs.k8s.io/cluster-api", "sigs.k8s.io/controller-runtime"}},
 		"the controller knows no step": {
 			from: []string{"cmd/controller", "pkg/reconciler"}, banned: []string{"pkg/steps"}},
 	}
@@ -205,7 +207,7 @@ func TestStepsUseNoClientset(t *testing.T) {
 // Decisions are pure: nothing that asks the world is imported directly.
 func TestPlanImportsOnlyPurePackages(t *testing.T) {
 	pure := []string{"bytes", "cmp", "crypto", "encoding", "errors", "fmt", "maps", "math", "slices", "sort", "strconv", "strings", "time",
-		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/crcbundle", "internal/savedtext", "internal/topology", "internal/hostjob", "net/netip"}
+		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/crcbundle", "internal/savedtext", "internal/topology", "internal/hostjob", "internal/clusterapi", "net/netip"}
 	for _, imported := range imports(t)["pkg/plan"] {
 		if !within(imported, pure...) {
 			t.Errorf("pkg/plan imports %s", imported)

@@ -14,6 +14,7 @@ import (
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 func TestAPIAddress(t *testing.T) {
@@ -32,7 +33,7 @@ func TestAPIAddress(t *testing.T) {
 	} {
 		h := &v1alpha1.Host{Status: v1alpha1.HostStatus{NodeInfo: &v1alpha1.HostNodeInfo{InternalIP: internal}}}
 		h.Spec.Address = row.address
-		if got := apiAddress(&v1alpha1.HostInventory{Spec: v1alpha1.HostInventorySpec{Bastion: row.bastion}}, h); got != row.want {
+		if got := plan.HostAPIAddress(&v1alpha1.HostInventory{Spec: v1alpha1.HostInventorySpec{Bastion: row.bastion}}, h); got != row.want {
 			t.Errorf("%+v: got %s", row, got)
 		}
 	}

@@ -12,6 +12,7 @@ import (
 
 	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 )
@@ -34,7 +35,7 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	hosts := slices.DeleteFunc(r.hosts.HostsOf(namespace, name), func(h *v1alpha1.Host) bool {
 		return r.hosts.Facts(inventory, h).Duplicate() != nil
 	})
-	next := plan.AllocateHosts(inventory, hosts, instances, r.clock.Now())
+	next := plan.AllocateHosts(inventory, hosts, instances, r.clock.Now(), r.capi.SSHMachines.In(namespace)...)
 	var errs []error
 	for _, h := range next.RollBack {
 		free := h.DeepCopy()
@@ -54,8 +55,8 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 // grant reads the consumer live. If it is deleted after that read, its release
 // sees every reservation that is claimed here.
 func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostGrant) error {
-	consumer, err := r.liveConsumer(ctx, namespace, &g.Consumer)
-	if consumer == nil || !plan.WantsHosts(consumer) {
+	consumer := &g.Consumer
+	if _, wantsHosts, err := r.liveConsumer(ctx, namespace, consumer); !wantsHosts {
 		return err
 	}
 	cluster, err := r.namespaces.Get(metav1.NamespaceSystem)
@@ -69,7 +70,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 		if err := r.hosts.Save(ctx, reservation.Host, reserved); err != nil {
 			return err
 		}
-		decision.Log(ctx, reserved, "HostReserved", fmt.Sprintf("reserved for instance %s as %s", consumer.Name, reservation.Role))
+		decision.Log(ctx, reserved, "HostReserved", fmt.Sprintf("reserved for %s %s as %s", consumer.Kind, consumer.Name, reservation.Role))
 	}
 	for _, h := range g.Claim {
 		claimed := h.DeepCopy()
@@ -77,19 +78,24 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 		if err := r.hosts.Save(ctx, h, claimed); err != nil {
 			return err
 		}
-		decision.Log(ctx, h, "HostClaimed", "claimed for instance "+consumer.Name)
+		decision.Log(ctx, h, "HostClaimed", "claimed for "+consumer.Kind+" "+consumer.Name)
 	}
 	return nil
 }
 
-// liveConsumer returns nil if no consumer with that UID exists.
-func (r *dependencies) liveConsumer(ctx context.Context, namespace string, ref *v1alpha1.HostConsumer) (*v1alpha1.ClusterInstance, error) {
+// liveConsumer reads the consumer with the UID of ref.
+func (r *dependencies) liveConsumer(ctx context.Context, namespace string, ref *v1alpha1.HostConsumer) (exists, wantsHosts bool, err error) {
+	if ref.Kind == infrav1.MachineKind {
+		m, err := r.capi.SSHMachines.Live(ctx, namespace, ref.Name)
+		exists = m != nil && m.UID == ref.UID
+		return exists, exists && plan.MachineWantsHost(m), err
+	}
 	i, err := r.client.GuestclusterV1alpha1().ClusterInstances(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 	if catalog.ObjectNotFound(err) || (err == nil && i.UID != ref.UID) {
-		return nil, nil
+		return false, false, nil
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read %s %s: %w", ref.Kind, ref.Name, err)
+		return false, false, fmt.Errorf("read %s %s: %w", ref.Kind, ref.Name, err)
 	}
-	return i, nil
+	return true, plan.WantsHosts(i), nil
 }

@@ -10,6 +10,7 @@ import (
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
 	pipelinelisters "github.com/tektoncd/pipeline/pkg/client/listers/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
@@ -23,10 +24,12 @@ import (
 
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
 	"opdev.io/guestcluster/pkg/client/injection/client"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
@@ -46,12 +49,12 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		enqueue(r.hosts.SameHostname(h))
 	})
 	watch(ctx, r.hosts.InventoryInformer, func(v *v1alpha1.HostInventory) { enqueue(r.hosts.HostsOf(v.Namespace, v.Name)) })
-	watchInstances(ctx, func(inventory types.NamespacedName, i *v1alpha1.ClusterInstance) {
+	r.watchConsumers(ctx, func(inventory types.NamespacedName, consumer types.UID) {
 		enqueue(slices.DeleteFunc(r.hosts.HostsOf(inventory.Namespace, inventory.Name), func(h *v1alpha1.Host) bool {
-			return h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID != i.UID
+			return h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID != consumer
 		}))
 	})
-	watchRuns(ctx, impl, "Host")
+	watchRuns(ctx, impl, v1alpha1.Kind("Host"))
 	watchNamespaces(ctx, impl, r.hosts.HostInformer)
 	return impl
 }
@@ -61,7 +64,7 @@ func NewInventoryController(ctx context.Context, _ configmap.Watcher) *controlle
 	r := newDependencies(ctx)
 	impl := newImpl(ctx, "guestcluster-host-inventory", r.hosts.InventoryInformer, r.reconcileInventory)
 	r.watchInventories(ctx, impl)
-	watchRuns(ctx, impl, "HostInventory")
+	watchRuns(ctx, impl, v1alpha1.Kind("HostInventory"))
 	watchNamespaces(ctx, impl, r.hosts.InventoryInformer)
 	return impl
 }
@@ -71,13 +74,14 @@ func NewAllocationController(ctx context.Context, _ configmap.Watcher) *controll
 	r := newDependencies(ctx)
 	impl := newImpl(ctx, "guestcluster-host-allocation", r.hosts.InventoryInformer, r.allocate)
 	r.watchInventories(ctx, impl)
-	watchInstances(ctx, func(inventory types.NamespacedName, _ *v1alpha1.ClusterInstance) { impl.EnqueueKey(inventory) })
+	r.watchConsumers(ctx, func(inventory types.NamespacedName, _ types.UID) { impl.EnqueueKey(inventory) })
 	return impl
 }
 
-// dependencies are the clients and caches of the three controllers.
+// dependencies are the clients and caches of the controllers.
 type dependencies struct {
 	hosts  *hostclient.Client
+	capi   *hostclient.ClusterAPI
 	client versioned.Interface
 	kube   kubernetes.Interface
 	tekton tekton.Interface
@@ -93,7 +97,7 @@ type dependencies struct {
 
 func newDependencies(ctx context.Context) *dependencies {
 	return &dependencies{
-		hosts: hostclient.From(ctx), client: client.Get(ctx), kube: kubeclient.Get(ctx), tekton: tektonclient.Get(ctx),
+		hosts: hostclient.From(ctx), capi: hostclient.From(ctx).ClusterAPI, client: client.Get(ctx), kube: kubeclient.Get(ctx), tekton: tektonclient.Get(ctx),
 		instances: instanceinformer.Get(ctx).Lister(), namespaces: namespaceinformer.Get(ctx).Lister(), runs: pipelineruninformer.Get(ctx).Lister(),
 		catalog: catalog.FromContext(ctx), access: access.FromContext(ctx), clock: clocks.From(ctx),
 	}
@@ -106,16 +110,21 @@ func (r *dependencies) watchInventories(ctx context.Context, impl *controller.Im
 	})
 }
 
-func watchInstances(ctx context.Context, handle func(inventory types.NamespacedName, i *v1alpha1.ClusterInstance)) {
+func (r *dependencies) watchConsumers(ctx context.Context, handle func(inventory types.NamespacedName, consumer types.UID)) {
+	watch(ctx, r.capi.SSHMachines.Informer, func(m *infrav1.SSHMachine) {
+		if inventory := plan.MachineInventory(m); inventory != "" {
+			handle(types.NamespacedName{Namespace: m.Namespace, Name: inventory}, m.UID)
+		}
+	})
 	watch(ctx, instanceinformer.Get(ctx).Informer(), func(i *v1alpha1.ClusterInstance) {
 		if t := i.Spec.Template.Host; t != nil {
-			handle(types.NamespacedName{Namespace: i.Namespace, Name: t.InventoryRef.Name}, i)
+			handle(types.NamespacedName{Namespace: i.Namespace, Name: t.InventoryRef.Name}, i.UID)
 		}
 	})
 }
 
-func watchRuns(ctx context.Context, impl *controller.Impl, ownerKind string) {
-	owned := controller.FilterControllerGK(v1alpha1.Kind(ownerKind))
+func watchRuns(ctx context.Context, impl *controller.Impl, owner schema.GroupKind) {
+	owned := controller.FilterControllerGK(owner)
 	watch(ctx, pipelineruninformer.Get(ctx).Informer(), func(run *pipelinev1.PipelineRun) {
 		if owned(run) {
 			impl.EnqueueControllerOf(run)

@@ -78,8 +78,11 @@ func (r *dependencies) observe(ctx context.Context, h *v1alpha1.Host) (plan.Host
 	if i, err := r.instances.ClusterInstances(h.Namespace).Get(ref.Name); err == nil && i.UID == ref.UID {
 		return facts, nil
 	}
-	consumer, err := r.liveConsumer(ctx, h.Namespace, ref)
-	facts.ConsumerGone = consumer == nil
+	if m := r.capi.SSHMachines.Cached(h.Namespace, ref.Name); m != nil && m.UID == ref.UID {
+		return facts, nil
+	}
+	exists, _, err := r.liveConsumer(ctx, h.Namespace, ref)
+	facts.ConsumerGone = !exists
 	return facts, err
 }
 

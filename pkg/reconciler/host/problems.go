@@ -12,6 +12,7 @@ import (
 
 	"opdev.io/guestcluster/internal/denial"
 	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/internal/sshcreds"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -26,6 +27,12 @@ const retryInterval = 5 * time.Second
 func asProblem(err error, current []metav1.Condition) *v1alpha1.HostProblem {
 	if problem, ok := errors.AsType[*v1alpha1.HostProblem](err); ok {
 		return problem
+	}
+	if waiting, ok := errors.AsType[*provider.WaitError](err); ok {
+		return &v1alpha1.HostProblem{Reason: waiting.Reason, Message: waiting.Message}
+	}
+	if foreign, ok := errors.AsType[*provider.ForeignError](err); ok {
+		return asProblem(foreignObject(foreign.Kind, foreign.Name), current)
 	}
 	reason := catalog.Reason(err)
 	if denial.Is(err) {

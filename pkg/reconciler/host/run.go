@@ -28,7 +28,7 @@ import (
 // timeoutGrace lets Tekton end a run before the controller treats it as timed out.
 const timeoutGrace = 2 * time.Minute
 
-// runRequest describes a check or reset run.
+// runRequest describes a check, reset or bootstrap run.
 type runRequest struct {
 	name, pipeline string
 	timeout        time.Duration
@@ -47,9 +47,19 @@ func runName(owner metav1.Object, verb, key string) string {
 }
 
 func (r *dependencies) startRun(ctx context.Context, q runRequest) error {
-	pipeline, tasks, err := r.catalog.Lookup(q.pipeline)
+	run, err := r.prepareRun(ctx, q)
 	if err != nil {
 		return err
+	}
+	_, err = ensure(ctx, r.tekton.TektonV1().PipelineRuns(run.Namespace), "PipelineRun", run)
+	return err
+}
+
+// prepareRun builds a run and creates the objects that it needs.
+func (r *dependencies) prepareRun(ctx context.Context, q runRequest) (*pipelinev1.PipelineRun, error) {
+	pipeline, tasks, err := r.catalog.Lookup(q.pipeline)
+	if err != nil {
+		return nil, err
 	}
 	run, err := runs.BuildHostRun(runs.HostInput{
 		Meta: childMeta(q.inventory, q.owner, q.name), Pipeline: pipeline, Tasks: tasks, Job: q.job, Timeout: q.timeout,
@@ -57,18 +67,17 @@ func (r *dependencies) startRun(ctx context.Context, q runRequest) error {
 		Template: plan.InventoryTemplate(q.inventory),
 	})
 	if err != nil {
-		return err
+		return nil, err
 	}
 	for _, h := range q.hosts {
 		if err := r.ensureState(ctx, q.inventory, h); err != nil {
-			return err
+			return nil, err
 		}
 	}
 	if err := r.ensureAccount(ctx, q.inventory); err != nil {
-		return err
+		return nil, err
 	}
-	_, err = ensure(ctx, r.tekton.TektonV1().PipelineRuns(run.Namespace), "PipelineRun", run)
-	return err
+	return run, nil
 }
 
 // ownedRuns returns the cached runs that an inventory or one of its Hosts controls.

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
@@ -38,6 +39,7 @@ type configKey struct{}
 
 // WithConfig hands a Config to NewController.
 func WithConfig(ctx context.Context, c Config) context.Context {
+	ctx = provider.WithExposure(ctx, provider.Exposure{IngressDomain: c.IngressDomain, RouteLabels: c.Routes.labels, Dial: c.Dial})
 	return context.WithValue(ctx, configKey{}, c)
 }
 

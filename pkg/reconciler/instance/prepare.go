@@ -4,11 +4,6 @@ import (
 	"context"
 	"fmt"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/runtime/schema"
-
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -16,8 +11,6 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/runs"
 )
-
-var ingressGVR = schema.GroupVersionResource{Group: "config.openshift.io", Version: "v1", Resource: "ingresses"}
 
 // authorise asks for the namespace's label and the admin's RoleBinding.
 func (r *Reconciler) authorise(ctx context.Context, i *v1alpha1.ClusterInstance) error {
@@ -53,30 +46,13 @@ func (r *Reconciler) assign(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if err := r.provider(i).Admit(ctx, i); err != nil {
 		return err
 	}
-	domain, err := r.ingressDomain(ctx)
+	domain, err := provider.IngressDomain(ctx, r.dynamic, r.domain)
 	if err != nil {
 		return err
 	}
 	i.MarkAssigned("https://"+i.Hostname(domain), i.KubeconfigSecretName())
 	i.MarkProvisioning(v1alpha1.ReasonPreparing, "the endpoint is assigned")
 	return nil
-}
-
-func (r *Reconciler) ingressDomain(ctx context.Context) (string, error) {
-	if r.domain != "" {
-		return r.domain, nil
-	}
-	config, err := r.dynamic.Resource(ingressGVR).Get(ctx, "cluster", metav1.GetOptions{})
-	if err != nil && !apierrors.IsNotFound(err) {
-		return "", fmt.Errorf("read ingress configuration: %w", err)
-	}
-	if err == nil {
-		if domain, _, _ := unstructured.NestedString(config.Object, "spec", "domain"); domain != "" {
-			return domain, nil
-		}
-	}
-	return "", &provider.WaitError{Reason: v1alpha1.ReasonIngressDomainMissing, After: provider.RetryInterval,
-		Message: "ingresses.config.openshift.io/cluster names no spec.domain: set it, or start the controller with --ingress-domain"}
 }
 
 // prepare makes the children and starts the run of the current attempt.

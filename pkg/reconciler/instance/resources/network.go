@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -23,10 +24,16 @@ var RouteGVK = schema.GroupVersionKind{Group: "route.openshift.io", Version: "v1
 
 // Service leads to the one pod that serves the guest API.
 func Service(i *v1alpha1.ClusterInstance) *corev1.Service {
+	service := APIService(i.ChildMeta(i.DerivedName()))
+	service.Spec.Selector = map[string]string{guestcluster.EndpointLabel: string(i.UID)}
+	return service
+}
+
+// APIService is the Service of a cluster's API, without a selector.
+func APIService(meta metav1.ObjectMeta) *corev1.Service {
 	return &corev1.Service{
-		ObjectMeta: i.ChildMeta(i.DerivedName()),
+		ObjectMeta: meta,
 		Spec: corev1.ServiceSpec{
-			Selector: map[string]string{guestcluster.EndpointLabel: string(i.UID)},
 			Ports: []corev1.ServicePort{{
 				Name: portName, Protocol: corev1.ProtocolTCP, Port: apiPort, TargetPort: intstr.FromInt32(apiPort),
 			}},
@@ -48,7 +55,11 @@ func RepairService(live, want *corev1.Service) *corev1.Service {
 
 // Route passes TLS for host through to the Service.
 func Route(i *v1alpha1.ClusterInstance, host string) (*unstructured.Unstructured, error) {
-	meta := i.ChildMeta(i.DerivedName())
+	return APIRoute(i.ChildMeta(i.DerivedName()), host)
+}
+
+// APIRoute passes TLS for host through to the APIService of the same name.
+func APIRoute(meta metav1.ObjectMeta, host string) (*unstructured.Unstructured, error) {
 	rawMeta, err := runtime.DefaultUnstructuredConverter.ToUnstructured(&meta)
 	if err != nil {
 		return nil, err
@@ -59,7 +70,7 @@ func Route(i *v1alpha1.ClusterInstance, host string) (*unstructured.Unstructured
 			"host": host,
 			"port": map[string]any{"targetPort": portName},
 			"tls":  map[string]any{"termination": "passthrough"},
-			"to":   map[string]any{"kind": "Service", "name": i.DerivedName()},
+			"to":   map[string]any{"kind": "Service", "name": meta.Name},
 		},
 	}}
 	route.SetGroupVersionKind(RouteGVK)

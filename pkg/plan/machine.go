@@ -1,0 +1,142 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/clusterapi"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+)
+
+// MachineFacts is what the next step of an SSHMachine is derived from.
+type MachineFacts struct {
+	Machine *infrav1.SSHMachine
+	// Owner and Cluster are nil if a live read found none.
+	Owner   *clusterapi.Machine
+	Cluster *clusterapi.Cluster
+	// Host is the result of MachineHost.
+	Host *v1alpha1.Host
+	// Terminating is true while the namespace is being deleted.
+	Terminating bool
+}
+
+// MachineStep is what to do about an SSHMachine.
+type MachineStep int
+
+// The steps of an SSHMachine, from creation to deletion.
+const (
+	// MachineReport sets the condition Ready, if the plan has a reason.
+	MachineReport MachineStep = iota
+	MachineAddFinalizer
+	MachineRequestHost
+	MachineRecordHost
+	MachineDeleteStaleNodes
+	MachineStartRun
+	MachineFollowRun
+	MachineLinkNode
+	// MachineRelease releases the host and waits for its reset.
+	MachineRelease
+	// MachineAbandon removes the finalizer and leaves the host running.
+	MachineAbandon
+)
+
+// MachinePlan is the next step of an SSHMachine.
+type MachinePlan struct {
+	Step    MachineStep
+	Reason  v1alpha1.Reason
+	Message string
+}
+
+// Paused says whether the SSHMachine or its Cluster is paused.
+func (f MachineFacts) Paused() bool { return clusterapi.Paused(f.Machine.ObjectMeta, f.Cluster) }
+
+// Next decides the next step.
+func (f MachineFacts) Next() MachinePlan {
+	m := f.Machine
+	switch {
+	case m.DeletionTimestamp != nil:
+		return MachinePlan{Step: f.deletionStep()}
+	case f.Paused():
+		return MachinePlan{}
+	case f.Owner == nil:
+		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner, Message: "no Machine owns this SSHMachine: check that Cluster API is running, and the Machine's spec.infrastructureRef"}
+	case f.Cluster == nil:
+		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner, Message: fmt.Sprintf("Cluster %s does not exist: create it", f.Owner.Spec.ClusterName)}
+	case !slices.Contains(m.Finalizers, infrav1.MachineFinalizer):
+		return MachinePlan{Step: MachineAddFinalizer}
+	case f.Host == nil && (m.Status.HostRef != nil || m.Spec.ProviderID != ""):
+		return MachinePlan{Reason: infrav1.ReasonHostLost,
+			Message: "no Host is claimed for this SSHMachine: it was moved or restored, or its Host was deleted. Delete the Machine to replace it; its former host is not reset"}
+	case m.Status.Initialization.Provisioned:
+		return MachinePlan{Reason: v1alpha1.ReasonProvisioned}
+	}
+	return f.provisioning()
+}
+
+func (f MachineFacts) provisioning() MachinePlan {
+	status := f.Machine.Status
+	ended := meta.FindStatusCondition(status.Conditions, infrav1.ConditionBootstrapped)
+	switch {
+	case ended != nil && ended.Status == metav1.ConditionTrue:
+		return MachinePlan{Step: MachineLinkNode}
+	case ended != nil:
+		return MachinePlan{Reason: v1alpha1.Reason(ended.Reason), Message: ended.Message}
+	case status.Run != nil && status.Run.UID != "":
+		return MachinePlan{Step: MachineFollowRun}
+	case f.Owner.DeletionTimestamp != nil:
+		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner, Message: "the Machine is being deleted"}
+	case !f.Cluster.Status.Initialization.InfrastructureProvisioned:
+		return MachinePlan{Reason: infrav1.ReasonWaitingForClusterInfrastructure, Message: "waiting for the endpoint of Cluster " + f.Cluster.Name}
+	case f.Owner.Spec.Bootstrap.DataSecretName == "":
+		return MachinePlan{Reason: infrav1.ReasonWaitingForBootstrapData, Message: "waiting for the Machine's bootstrap data"}
+	case f.Host == nil:
+		return MachinePlan{Step: MachineRequestHost}
+	case status.HostRef == nil:
+		return MachinePlan{Step: MachineRecordHost}
+	case status.Run == nil:
+		return MachinePlan{Step: MachineDeleteStaleNodes}
+	}
+	return MachinePlan{Step: MachineStartRun}
+}
+
+// deletionStep releases a host only while Machine and Cluster exist: Cluster API keeps
+// both until the SSHMachine is gone. Otherwise they may live on elsewhere (invariant 15).
+func (f MachineFacts) deletionStep() MachineStep {
+	moved := func(object metav1.ObjectMeta) bool {
+		return metav1.HasAnnotation(object, clusterapi.DeleteForMoveAnnotation)
+	}
+	switch {
+	case !slices.Contains(f.Machine.Finalizers, infrav1.MachineFinalizer):
+		return MachineReport
+	case f.Terminating:
+		return MachineAbandon
+	case f.Paused():
+		return MachineReport // clusterctl move removes the finalizer itself, and fails if the object is gone
+	case f.Owner == nil || f.Cluster == nil || moved(f.Machine.ObjectMeta) || moved(f.Owner.ObjectMeta):
+		return MachineAbandon
+	}
+	return MachineRelease
+}
+
+// AwaitMachineReset says what the deletion of a machine waits for after its release; nil for nothing.
+func AwaitMachineReset(m *infrav1.SSHMachine, hosts []v1alpha1.Host) *v1alpha1.HostProblem {
+	for _, h := range hosts {
+		if h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID != m.UID {
+			continue
+		}
+		cause := cmp.Or(hostReady(&h), &metav1.Condition{}).Message
+		if h.Status.Phase != v1alpha1.HostQuarantined {
+			return &v1alpha1.HostProblem{Reason: v1alpha1.ReasonHostResetting, Message: fmt.Sprintf("waiting for the reset of Host %s: %s", h.Name, cause)}
+		}
+		if !m.Spec.IgnoreResetError {
+			return &v1alpha1.HostProblem{Reason: v1alpha1.ReasonResetFailed,
+				Message: fmt.Sprintf("Host %s is Quarantined; repair it, or set spec.ignoreResetError on this SSHMachine: %s", h.Name, cause)}
+		}
+	}
+	return nil
+}

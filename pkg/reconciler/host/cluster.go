@@ -1,0 +1,180 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/clusterapi"
+	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
+)
+
+// repairInterval is how often the Service, Route and EndpointSlice of an SSHCluster are read. They are not watched.
+const repairInterval = 30 * time.Second
+
+func (r *clusterAPI) reconcileCluster(ctx context.Context, namespace, name string) (time.Duration, error) {
+	read := r.capi.SSHClusters.Cached(namespace, name)
+	if read == nil {
+		return 0, nil
+	}
+	c := read.DeepCopy()
+	after, err := r.advanceCluster(ctx, c)
+	if blocked := asProblem(err, read.Status.Conditions); blocked != nil {
+		c.MarkReady(blocked.Reason, blocked.Message)
+		after = retryInterval
+	} else if err != nil {
+		return 0, err
+	}
+	err = r.capi.API.SaveCluster(ctx, read, c)
+	if refused := asProblem(err, read.Status.Conditions); refused != nil {
+		c = read.DeepCopy()
+		c.MarkReady(refused.Reason, refused.Message)
+		after, err = retryInterval, r.capi.API.SaveCluster(ctx, read, c)
+	}
+	if err != nil {
+		return 0, err
+	}
+	recordTransition(ctx, read, read.Status.Conditions, c.Status.Conditions)
+	return after, nil
+}
+
+func (r *clusterAPI) advanceCluster(ctx context.Context, c *infrav1.SSHCluster) (time.Duration, error) {
+	deleting := c.DeletionTimestamp != nil
+	if metav1.HasAnnotation(c.ObjectMeta, clusterapi.ManagedByAnnotation) || (deleting && r.terminating(c.Namespace)) {
+		r.finalizeCluster(c)
+		return 0, nil
+	}
+	cluster, err := r.capi.Clusters.Find(ctx, c.Namespace, clusterapi.Owner(c, "Cluster").Name)
+	if err != nil {
+		return 0, err
+	}
+	paused := clusterapi.Paused(c.ObjectMeta, cluster)
+	c.MarkPaused(paused)
+	switch {
+	case paused:
+		return 0, nil
+	case deleting:
+		return 0, r.awaitMachines(ctx, c)
+	case cluster == nil:
+		c.MarkReady(infrav1.ReasonWaitingForOwner, "no Cluster owns this SSHCluster: check that Cluster API 1.11 or later is running, and the Cluster's spec.infrastructureRef")
+		return 0, nil
+	case !slices.Contains(c.Finalizers, infrav1.ClusterFinalizer):
+		c.Finalizers = append(c.Finalizers, infrav1.ClusterFinalizer)
+		return 0, nil
+	case !r.capi.SSHMachines.Informer.HasSynced():
+		return time.Second, nil // an empty cache would empty the EndpointSlice
+	}
+	c.Status.FailureDomains = c.Spec.FailureDomains
+	if err := r.publishEndpoint(ctx, c, cluster); err != nil {
+		return 0, err
+	}
+	c.Status.Initialization.Provisioned = true
+	c.MarkReady(v1alpha1.ReasonProvisioned, "")
+	return repairInterval, nil
+}
+
+// publishEndpoint writes the address of a Route only once that exists, because the field is immutable.
+func (r *clusterAPI) publishEndpoint(ctx context.Context, c *infrav1.SSHCluster, cluster *clusterapi.Cluster) error {
+	if !c.Status.Initialization.Provisioned { // a namespace that opts out keeps its running clusters
+		if err := r.authorize(ctx, c.Namespace); err != nil {
+			return err
+		}
+	}
+	if given := cluster.Spec.ControlPlaneEndpoint; c.Spec.ControlPlaneEndpoint == nil && given.Host != "" {
+		c.Spec.ControlPlaneEndpoint = &given
+	}
+	if c.Spec.ControlPlaneEndpoint != nil {
+		return r.repairRoute(ctx, c)
+	}
+	domain, err := provider.IngressDomain(ctx, r.network.Dynamic, r.exposure.IngressDomain)
+	host := namesOf(c).Hostname(domain)
+	if err == nil {
+		err = r.route(ctx, c, host)
+	}
+	if waiting, ok := errors.AsType[*provider.WaitError](err); ok {
+		return problemf(waiting.Reason, "%s; or set spec.controlPlaneEndpoint to your own load balancer or virtual IP", waiting.Message)
+	}
+	if err == nil {
+		c.Spec.ControlPlaneEndpoint = &infrav1.APIEndpoint{Host: host, Port: 443}
+		metav1.SetMetaDataAnnotation(&c.ObjectMeta, infrav1.RouteAnnotation, "true")
+	}
+	return err
+}
+
+// namesOf derives the names of an SSHCluster's children in the same way as an instance's.
+func namesOf(c *infrav1.SSHCluster) *v1alpha1.ClusterInstance {
+	return &v1alpha1.ClusterInstance{ObjectMeta: c.ObjectMeta}
+}
+
+func (r *clusterAPI) repairRoute(ctx context.Context, c *infrav1.SSHCluster) error {
+	if c.Spec.ControlPlaneEndpoint == nil || !metav1.HasAnnotation(c.ObjectMeta, infrav1.RouteAnnotation) {
+		return nil
+	}
+	return r.route(ctx, c, c.Spec.ControlPlaneEndpoint.Host)
+}
+
+func (r *clusterAPI) route(ctx context.Context, c *infrav1.SSHCluster, host string) error {
+	cluster := clusterapi.Owner(c, "Cluster").Name
+	child := metav1.ObjectMeta{
+		Namespace: c.Namespace, Name: namesOf(c).DerivedName(), OwnerReferences: []metav1.OwnerReference{infrastructureOwner(infrav1.ClusterKind, c)},
+		Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy, clusterapi.ClusterNameLabel: cluster},
+	}
+	if ref := c.Spec.InventoryRef; ref != nil {
+		if inventory := r.hosts.Inventory(c.Namespace, ref.Name); inventory != nil {
+			child = plan.InventoryTemplate(inventory).Meta(child)
+		}
+	}
+	facts := plan.MachineEndpoints(r.controlPlanes(c.Namespace, cluster))
+	facts.Ready = r.network.ProbeServers(c, facts.Servers)
+	owner := provider.Owner{Object: c, Fresh: func() error { return hostclient.Unchanged(ctx, r.capi.API.Clusters(c.Namespace).Client, c) }}
+	return r.network.ExposeHosts(ctx, owner, child, host, facts)
+}
+
+func (r *clusterAPI) controlPlanes(namespace, cluster string) (found []plan.ControlPlaneMachine) {
+	for _, m := range r.capi.MachinesOf(namespace, cluster) {
+		h := r.machineHost(m)
+		if h == nil || h.Spec.ConsumerRef.Role != v1alpha1.HostRoleControlPlane {
+			continue
+		}
+		inventory := cmp.Or(r.hosts.Inventory(namespace, h.Spec.InventoryRef.Name), &v1alpha1.HostInventory{})
+		owner := r.capi.Machines.Cached(namespace, clusterapi.Owner(m, "Machine").Name)
+		if address := plan.HostAPIAddress(inventory, h); address != "" {
+			found = append(found, plan.ControlPlaneMachine{Machine: m, Address: address, Leaving: m.DeletionTimestamp != nil || (owner != nil && owner.DeletionTimestamp != nil)})
+		}
+	}
+	return found
+}
+
+// awaitMachines keeps the endpoint, through which nodes are drained, until a live list shows no machine.
+func (r *clusterAPI) awaitMachines(ctx context.Context, c *infrav1.SSHCluster) error {
+	cluster := cmp.Or(clusterapi.Owner(c, "Cluster").Name, c.Labels[clusterapi.ClusterNameLabel])
+	list, err := r.capi.API.Machines(c.Namespace).List(ctx, metav1.ListOptions{LabelSelector: clusterapi.ClusterNameLabel + "=" + cluster})
+	if err != nil && !catalog.NotServed(err) {
+		return fmt.Errorf("list SSHMachines: %w", err)
+	}
+	if len(list.Items) == 0 {
+		r.finalizeCluster(c)
+		return nil
+	}
+	if r.capi.SSHMachines.Informer.HasSynced() {
+		err = r.repairRoute(ctx, c)
+	}
+	return cmp.Or(err, problemf(infrav1.ReasonWaitingForMachines, "waiting for the deletion of the SSHMachines of Cluster %s: %d left, such as %s", cluster, len(list.Items), list.Items[0].Name))
+}
+
+// finalizeCluster leaves the children to the garbage collector.
+func (r *clusterAPI) finalizeCluster(c *infrav1.SSHCluster) {
+	r.network.Readyz.Forget(c.UID)
+	c.Finalizers = without(c.Finalizers, infrav1.ClusterFinalizer)
+}

@@ -1,0 +1,112 @@
+package host
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/cache"
+	"knative.dev/pkg/configmap"
+	"knative.dev/pkg/controller"
+	"knative.dev/pkg/injection/clients/dynamicclient"
+
+	"opdev.io/guestcluster/internal/clusterapi"
+	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/readyz"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/event"
+)
+
+// clusterAPI reconciles the kinds of the Cluster API infrastructure provider.
+type clusterAPI struct {
+	*dependencies
+	exposure provider.Exposure
+	network  provider.Base
+}
+
+// NewMachineController creates the controller of SSHMachines. It is idle while their CRD is absent.
+func NewMachineController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	r := &clusterAPI{dependencies: newDependencies(ctx), exposure: provider.ExposureFrom(ctx)}
+	impl := newImpl(ctx, "guestcluster-ssh-machine", r.capi.SSHMachines.Informer, r.reconcileMachine)
+	enqueue := func(namespace string, concerned func(*infrav1.SSHMachine) bool) {
+		for _, m := range r.capi.SSHMachines.In(namespace) {
+			if concerned(m) {
+				impl.Enqueue(m)
+			}
+		}
+	}
+	watch(ctx, r.capi.SSHMachines.Informer, func(m *infrav1.SSHMachine) { impl.Enqueue(m) })
+	watch(ctx, r.capi.Machines.Informer, func(owner *clusterapi.Machine) {
+		enqueue(owner.Namespace, func(m *infrav1.SSHMachine) bool { return clusterapi.Owner(m, "Machine").UID == owner.UID })
+	})
+	watch(ctx, r.capi.Clusters.Informer, func(c *clusterapi.Cluster) {
+		enqueue(c.Namespace, func(m *infrav1.SSHMachine) bool { return m.Labels[clusterapi.ClusterNameLabel] == c.Name })
+	})
+	watch(ctx, r.hosts.InventoryInformer, func(v *v1alpha1.HostInventory) {
+		enqueue(v.Namespace, func(m *infrav1.SSHMachine) bool { return m.Status.HostRef == nil })
+	})
+	watch(ctx, r.hosts.HostInformer, func(h *v1alpha1.Host) {
+		enqueue(h.Namespace, func(m *infrav1.SSHMachine) bool {
+			return plan.MachineInventory(m) == h.Spec.InventoryRef.Name && (m.Status.HostRef == nil || m.Status.HostRef.Name == h.Name)
+		})
+	})
+	watchRuns(ctx, impl, infrav1.SchemeGroupVersion.WithKind(infrav1.MachineKind).GroupKind())
+	watchNamespaces(ctx, impl, r.capi.SSHMachines.Informer)
+	return impl
+}
+
+// NewClusterController creates the controller of SSHClusters. It is idle while their CRD is absent.
+func NewClusterController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	r := &clusterAPI{dependencies: newDependencies(ctx), exposure: provider.ExposureFrom(ctx)}
+	impl := newImpl(ctx, "guestcluster-ssh-cluster", r.capi.SSHClusters.Informer, r.reconcileCluster)
+	r.network = provider.Base{
+		Kube: r.kube, Dynamic: dynamicclient.Get(ctx), RouteLabels: r.exposure.RouteLabels,
+		Readyz: readyz.New(ctx, r.exposure.Dial, func(c metav1.Object) { impl.EnqueueKey(cache.MetaObjectToName(c).AsNamespacedName()) }),
+	}
+	enqueue := func(namespace, cluster string) {
+		for _, c := range r.capi.SSHClusters.In(namespace) {
+			if clusterapi.Owner(c, "Cluster").Name == cluster {
+				impl.Enqueue(c)
+			}
+		}
+	}
+	watch(ctx, r.capi.SSHClusters.Informer, func(c *infrav1.SSHCluster) { impl.Enqueue(c) })
+	watch(ctx, r.capi.Clusters.Informer, func(c *clusterapi.Cluster) { enqueue(c.Namespace, c.Name) })
+	watch(ctx, r.capi.SSHMachines.Informer, func(m *infrav1.SSHMachine) { enqueue(m.Namespace, m.Labels[clusterapi.ClusterNameLabel]) })
+	watch(ctx, r.capi.Machines.Informer, func(m *clusterapi.Machine) {
+		if m.DeletionTimestamp != nil {
+			enqueue(m.Namespace, m.Spec.ClusterName)
+		}
+	})
+	watchNamespaces(ctx, impl, r.capi.SSHClusters.Informer)
+	return impl
+}
+
+func problemf(reason v1alpha1.Reason, format string, args ...any) error {
+	return &v1alpha1.HostProblem{Reason: reason, Message: fmt.Sprintf(format, args...)}
+}
+
+func infrastructureOwner(kind string, owner metav1.Object) metav1.OwnerReference {
+	return metav1.OwnerReference{APIVersion: infrav1.SchemeGroupVersion.String(), Kind: kind, Name: owner.GetName(), UID: owner.GetUID(), Controller: new(true)}
+}
+
+// progress lists the reasons of an ordinary start. By Cluster API's convention Ready is False meanwhile.
+var progress = []v1alpha1.Reason{
+	infrav1.ReasonWaitingForOwner, infrav1.ReasonWaitingForClusterInfrastructure, infrav1.ReasonWaitingForBootstrapData, v1alpha1.ReasonWaitingForHosts,
+	v1alpha1.ReasonPreparing, infrav1.ReasonWaitingForNodeRemoval, v1alpha1.ReasonRunQueued, v1alpha1.ReasonRunRunning, infrav1.ReasonWaitingForNode,
+}
+
+// recordTransition is event.Transition without warnings for progress.
+func recordTransition(ctx context.Context, object event.Object, before, after []metav1.Condition) {
+	was, is := meta.FindStatusCondition(before, v1alpha1.ConditionReady), meta.FindStatusCondition(after, v1alpha1.ConditionReady)
+	if is == nil || !slices.Contains(progress, v1alpha1.Reason(is.Reason)) {
+		event.Transition(ctx, object, before, after)
+	} else if was == nil || was.Reason != is.Reason {
+		controller.GetEventRecorder(ctx).Event(object, corev1.EventTypeNormal, is.Reason, is.Message)
+	}
+}

@@ -1,0 +1,211 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/cloudconfig"
+	"opdev.io/guestcluster/internal/clusterapi"
+	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/internal/hostsoftware"
+	"opdev.io/guestcluster/internal/kubeadm"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
+	"opdev.io/guestcluster/pkg/reconciler/index"
+	"opdev.io/guestcluster/pkg/runs"
+)
+
+// reconcileMachine takes one step. The event of its write triggers the next.
+func (r *clusterAPI) reconcileMachine(ctx context.Context, namespace, name string) (time.Duration, error) {
+	read := r.capi.SSHMachines.Cached(namespace, name)
+	if read == nil {
+		return 0, nil
+	}
+	m := read.DeepCopy()
+	var after time.Duration
+	facts, err := r.observeMachine(ctx, m)
+	if err == nil {
+		m.MarkPaused(facts.Paused())
+		after, err = r.advanceMachine(ctx, facts)
+	}
+	if blocked := asProblem(err, read.Status.Conditions); blocked != nil {
+		m.MarkReady(blocked.Reason, blocked.Message)
+		after = cmp.Or(after, retryInterval)
+	} else if err != nil {
+		return 0, err
+	}
+	err = r.capi.API.SaveMachine(ctx, read, m)
+	if refused := asProblem(err, read.Status.Conditions); refused != nil {
+		m = read.DeepCopy()
+		m.MarkReady(refused.Reason, refused.Message)
+		after, err = retryInterval, r.capi.API.SaveMachine(ctx, read, m)
+	}
+	if err != nil {
+		return 0, err
+	}
+	recordTransition(ctx, read, read.Status.Conditions, m.Status.Conditions)
+	return after, nil
+}
+
+func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) (plan.MachineFacts, error) {
+	facts := plan.MachineFacts{Machine: m, Host: r.machineHost(m), Terminating: r.terminating(m.Namespace)}
+	machine, cluster := r.capi.Machines.Find, r.capi.Clusters.Find
+	if m.DeletionTimestamp != nil { // a stale cache must not hide a pause or a move from the release
+		machine, cluster = r.capi.Machines.Live, r.capi.Clusters.Live
+	}
+	ref := clusterapi.Owner(m, "Machine")
+	owner, err := machine(ctx, m.Namespace, ref.Name)
+	if owner == nil || owner.UID != ref.UID {
+		return facts, err
+	}
+	facts.Owner = owner
+	facts.Cluster, err = cluster(ctx, m.Namespace, owner.Spec.ClusterName)
+	return facts, err
+}
+
+func (r *clusterAPI) machineHost(m *infrav1.SSHMachine) *v1alpha1.Host {
+	if m.Status.HostRef == nil {
+		return plan.MachineHost(m, r.hosts.HostsOf(m.Namespace, plan.MachineInventory(m))...)
+	}
+	return plan.MachineHost(m, cmp.Or(r.hosts.Host(m.Namespace, m.Status.HostRef.Name), &v1alpha1.Host{}))
+}
+
+// advanceMachine changes f.Machine, which the caller saves.
+func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (time.Duration, error) {
+	m := f.Machine
+	switch next := f.Next(); next.Step {
+	case plan.MachineReport:
+		if next.Reason != "" {
+			m.MarkReady(next.Reason, next.Message)
+		}
+	case plan.MachineAddFinalizer:
+		m.Finalizers = append(m.Finalizers, infrav1.MachineFinalizer)
+		metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.BlockMoveAnnotation, "Hosts cannot move to another management cluster")
+	case plan.MachineRequestHost:
+		return 0, r.requestHost(ctx, f)
+	case plan.MachineRecordHost:
+		m.Status = plan.WithHost(m.Status, f.Host)
+		m.MarkReady(v1alpha1.ReasonPreparing, "claimed Host "+f.Host.Name)
+	case plan.MachineDeleteStaleNodes:
+		return nodePollInterval, r.prepareNode(ctx, f)
+	case plan.MachineStartRun:
+		return 0, r.startBootstrap(ctx, f)
+	case plan.MachineFollowRun:
+		return follow.PollInterval, r.followBootstrap(ctx, m)
+	case plan.MachineLinkNode:
+		return nodePollInterval, r.linkNode(ctx, f)
+	case plan.MachineRelease:
+		return 0, r.releaseMachine(ctx, f)
+	case plan.MachineAbandon:
+		m.Finalizers = without(m.Finalizers, infrav1.MachineFinalizer)
+	}
+	return 0, nil
+}
+
+// requestHost checks everything that a run needs before it lets the allocator reserve a host.
+func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error {
+	m := f.Machine
+	if err := r.authorize(ctx, m.Namespace); err != nil {
+		return err
+	}
+	inventory, err := r.machineInventory(ctx, f)
+	if err != nil {
+		return err
+	}
+	if inventory.DeletionTimestamp != nil {
+		return problemf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s is being deleted: create it again, or delete the Machine", inventory.Name)
+	}
+	request, err := f.HostRequest(inventory)
+	if err == nil {
+		err = kubeadm.Validate(&v1alpha1.HostTemplate{KubernetesVersion: request.KubernetesVersion})
+	}
+	if err != nil {
+		return problemf(infrav1.ReasonInvalidMachine, "%v", err)
+	}
+	if _, err := hostsoftware.Resolve(inventory.Spec.HostSoftware, request.KubernetesVersion); err != nil {
+		return problemf(infrav1.ReasonInvalidMachine, "HostInventory %s: spec.%v", inventory.Name, err)
+	}
+	if _, _, err := r.catalog.Lookup(runs.BootstrapMachine); err != nil {
+		return err
+	}
+	if !plan.MachineWantsHost(m) { // a waiting machine is reconciled for each change of a Host
+		if err := r.checkBootstrapData(ctx, f.Owner); err != nil {
+			return err
+		}
+	}
+	m.Status.HostRequest = request
+	m.MarkReady(v1alpha1.ReasonWaitingForHosts, plan.MachineWaiting(m, inventory, r.hosts.HostsOf(m.Namespace, inventory.Name)))
+	return nil
+}
+
+func (r *clusterAPI) machineInventory(ctx context.Context, f plan.MachineFacts) (*v1alpha1.HostInventory, error) {
+	m, ref := f.Machine, f.Machine.Spec.InventoryRef
+	if request := m.Status.HostRequest; request != nil {
+		ref = &request.InventoryRef
+	}
+	if infrastructure := f.Cluster.Spec.InfrastructureRef; ref == nil && infrastructure.Kind == infrav1.ClusterKind {
+		c, err := r.capi.SSHClusters.Find(ctx, m.Namespace, infrastructure.Name)
+		if err != nil {
+			return nil, err
+		}
+		ref = cmp.Or(c, &infrav1.SSHCluster{}).Spec.InventoryRef
+	}
+	if ref == nil {
+		return nil, problemf(infrav1.ReasonInvalidMachine, "no inventory: set spec.inventoryRef of the SSHCluster or of this SSHMachine")
+	}
+	inventory := r.hosts.Inventory(m.Namespace, ref.Name)
+	if inventory == nil {
+		return nil, problemf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s/%s does not exist: create it, or correct spec.inventoryRef", m.Namespace, ref.Name)
+	}
+	return inventory, nil
+}
+
+func (r *clusterAPI) checkBootstrapData(ctx context.Context, owner *clusterapi.Machine) error {
+	name := owner.Spec.Bootstrap.DataSecretName
+	secret, err := index.FindSecret(ctx, r.kube, owner.Namespace, name)
+	if err != nil {
+		return err
+	}
+	if secret == nil || len(secret.Data[hostjob.BootstrapDataKey]) == 0 {
+		return problemf(infrav1.ReasonWaitingForBootstrapData, "waiting for the key %s of Secret %s", hostjob.BootstrapDataKey, name)
+	}
+	if _, err := cloudconfig.Parse(secret.Data[hostjob.BootstrapDataKey]); err != nil {
+		return problemf(infrav1.ReasonUnsupportedBootstrapData, "Secret %s: %v", name, err)
+	}
+	return nil
+}
+
+// releaseMachine ends the machine's runs, releases its host and removes the finalizer after the reset.
+func (r *clusterAPI) releaseMachine(ctx context.Context, f plan.MachineFacts) error {
+	m := f.Machine
+	if err := r.deleteBootstrapRuns(ctx, m); err != nil {
+		return err
+	}
+	if err := r.hosts.Release(ctx, m.Namespace, m.UID); err != nil {
+		return err
+	}
+	// A cached Host from before the claim would look reset.
+	options := metav1.ListOptions{LabelSelector: guestcluster.InventoryLabel + "=" + plan.MachineInventory(m)}
+	if ref := m.Status.HostRef; ref != nil {
+		options = metav1.SingleObject(metav1.ObjectMeta{Name: ref.Name})
+	}
+	hosts, err := r.hosts.Hosts(m.Namespace).List(ctx, options)
+	if err != nil {
+		return fmt.Errorf("list Hosts: %w", err)
+	}
+	if problem := plan.AwaitMachineReset(m, hosts.Items); problem != nil {
+		return problem
+	}
+	if m.Status.Run != nil && len(hosts.Items) == 1 {
+		r.deleteUnlinkedNode(ctx, f, &hosts.Items[0])
+	}
+	m.Finalizers = without(m.Finalizers, infrav1.MachineFinalizer)
+	return nil
+}
