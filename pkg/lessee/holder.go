@@ -18,6 +18,10 @@ type Holder struct {
 	RunUID string
 	// Slot tells several leases of one PipelineRun apart.
 	Slot string
+	// PipelineTask is the run's task in the Pipeline. The runs of a matrix share it.
+	PipelineTask string
+	// PoolSuffix distinguishes the leases of a matrix over pools. Order.Find sets it.
+	PoolSuffix string
 }
 
 // slotPattern keeps run-<UID>-<slot> a DNS label.
@@ -51,7 +55,7 @@ func (h *Holder) LeaseName() string {
 	if h.Slot != "" {
 		name += "-" + h.Slot
 	}
-	return name
+	return name + h.PoolSuffix
 }
 
 // Ref is the lease's holderRef; nil for a bare run.

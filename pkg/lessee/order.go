@@ -12,7 +12,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// Params of an acquire; a release has ParamSlot only.
+// Params of an acquire and a release.
 const (
 	ParamPool           = "pool"
 	ParamPoolNamespace  = "pool-namespace"
@@ -23,6 +23,8 @@ const (
 	ParamSlot           = "slot"
 	ParamLabels         = "labels"
 	ParamAnnotations    = "annotations"
+	ParamHoldOnFailure  = "hold-on-failure"
+	ParamAll            = "all"
 )
 
 // AcquireParams and ReleaseParams are the params with their defaults. Without a
@@ -30,12 +32,12 @@ const (
 func AcquireParams() map[string]string {
 	return map[string]string{
 		ParamPool: "", ParamPoolNamespace: "", ParamTTL: "", ParamAcquireTimeout: "50m",
-		ParamPriority: "0", ParamRequestedBy: "", ParamSlot: "", ParamLabels: "", ParamAnnotations: "",
+		ParamPriority: "0", ParamRequestedBy: "", ParamSlot: "", ParamLabels: "", ParamAnnotations: "", ParamHoldOnFailure: "",
 	}
 }
 
 // ReleaseParams: see AcquireParams.
-func ReleaseParams() map[string]string { return map[string]string{ParamSlot: ""} }
+func ReleaseParams() map[string]string { return map[string]string{ParamSlot: "", ParamAll: "false"} }
 
 // Order is what an acquire asks for.
 type Order struct {
@@ -53,6 +55,8 @@ type Order struct {
 	RequestedBy string
 	// Labels and Annotations of the lease have one key=value on each line. Commas also separate labels.
 	Labels, Annotations string
+	// HoldOnFailure is how long to keep the cluster after the PipelineRun has failed; empty for no hold.
+	HoldOnFailure string
 }
 
 // NewOrder reads an order from params, all of AcquireParams.
@@ -61,10 +65,10 @@ func NewOrder(holder Holder, params map[string]string) (Order, *Problem) {
 	o := Order{
 		Holder: holder, Pool: params[ParamPool], PoolNamespace: params[ParamPoolNamespace],
 		TTL: params[ParamTTL], RequestedBy: params[ParamRequestedBy],
-		Labels: params[ParamLabels], Annotations: params[ParamAnnotations],
+		Labels: params[ParamLabels], Annotations: params[ParamAnnotations], HoldOnFailure: params[ParamHoldOnFailure],
 	}
 	var err error
-	if o.AcquireTimeout, err = time.ParseDuration(params[ParamAcquireTimeout]); err != nil {
+	if o.AcquireTimeout, err = ParseDuration(params[ParamAcquireTimeout]); err != nil {
 		return o, Invalid("acquire-timeout %q must be a positive duration such as 1h", params[ParamAcquireTimeout])
 	}
 	if o.Priority, err = strconv.Atoi(params[ParamPriority]); err != nil {
@@ -81,7 +85,10 @@ func (o *Order) Validate() *Problem {
 	if _, _, p := o.metadata(); p != nil {
 		return p
 	}
-	ttl, p := o.ttl()
+	if _, p := optionalDuration(ParamHoldOnFailure, o.HoldOnFailure); p != nil {
+		return p
+	}
+	ttl, p := optionalDuration(ParamTTL, o.TTL)
 	switch {
 	case p != nil:
 		return p
@@ -91,27 +98,30 @@ func (o *Order) Validate() *Problem {
 		return Invalid("acquire-timeout must be a positive duration such as 1h")
 	case o.Holder.Bare() && ttl == nil:
 		return Invalid("this run belongs to no PipelineRun whose end would free the cluster: give a ttl such as 2h")
+	case o.Holder.Bare() && o.HoldOnFailure != "":
+		return Invalid("this run belongs to no PipelineRun that could fail: remove hold-on-failure; the cluster is kept for its ttl")
 	}
 	return nil
 }
 
-func (o *Order) ttl() (*v1alpha1.Duration, *Problem) {
-	if o.TTL == "" {
+func optionalDuration(param, text string) (*v1alpha1.Duration, *Problem) {
+	if text == "" {
 		return nil, nil
 	}
-	ttl, err := time.ParseDuration(o.TTL)
-	if err != nil || ttl <= 0 {
-		return nil, Invalid("ttl %q must be a positive duration such as 2h", o.TTL)
+	d, err := ParseDuration(text)
+	if err != nil {
+		return nil, Invalid("%s %v", param, err)
 	}
-	return duration(ttl), nil
+	return duration(d), nil
 }
 
 // Lease is the lease that is ordered. It has the controller's finalizer from the
 // start, so that it can be served at once and not after a write of its own.
 func (o *Order) Lease() *v1alpha1.ClusterLease {
-	ttl, _ := o.ttl() // Validate has seen it
+	ttl, _ := optionalDuration(ParamTTL, o.TTL) // Validate has seen it
+	hold, _ := optionalDuration(ParamHoldOnFailure, o.HoldOnFailure)
 	labels, annotations, _ := o.metadata()
-	return &v1alpha1.ClusterLease{
+	lease := &v1alpha1.ClusterLease{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: o.Holder.LeaseName(), Namespace: o.Holder.Namespace, Finalizers: []string{guestcluster.LeaseFinalizer},
 			Labels: labels, Annotations: annotations,
@@ -123,8 +133,13 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 			Priority:       int32(o.Priority),
 			AcquireTimeout: duration(o.AcquireTimeout),
 			HolderRef:      o.Holder.Ref(),
+			HoldOnFailure:  hold,
 		},
 	}
+	if o.Holder.PipelineTask != "" {
+		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, guestcluster.PipelineTaskAnnotation, o.Holder.PipelineTask)
+	}
+	return lease
 }
 
 // Conflict refuses a lease of the same name that is not this holder's, or is
@@ -133,7 +148,7 @@ func (o *Order) Conflict(lease *v1alpha1.ClusterLease) *Problem {
 	if !o.Holder.Holds(lease) {
 		return conflict("lease %s/%s exists and belongs to another holder", lease.Namespace, lease.Name)
 	}
-	if wanted := o.Lease().PoolKey(); lease.PoolKey() != wanted {
+	if wanted := o.poolKey(); lease.PoolKey() != wanted {
 		return conflict("this run already has a lease on pool %s: to take one on %s too, give each acquire and release its own slot", lease.PoolKey(), wanted)
 	}
 	return nil

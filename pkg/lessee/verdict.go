@@ -86,6 +86,7 @@ const (
 	ResultOCPVersion       = "ocp-version"
 	ResultTopology         = "topology"
 	ResultExpiresAt        = "expires-at"
+	ResultConsoleURL       = "console-url"
 )
 
 // Result is a name or fact of a bound lease; the kubeconfig stays in its Secret.
@@ -109,5 +110,6 @@ func Results(lease *v1alpha1.ClusterLease) []Result {
 		{ResultOCPVersion, s.OCPVersion},
 		{ResultTopology, s.Topology},
 		{ResultExpiresAt, expires},
+		{ResultConsoleURL, s.ConsoleURL},
 	}
 }

@@ -19,6 +19,8 @@ type CustomRunFacts struct {
 	Order lessee.Order
 	// Release: it is a ClusterRelease and not a ClusterLease.
 	Release bool
+	// All: the release is of every lease of the PipelineRun.
+	All bool
 	// Wrong is why what it asks for cannot be done.
 	Wrong *lessee.Problem
 	// Cancelled: spec.status says so; CancelMessage says why, if it does.
@@ -94,6 +96,8 @@ const (
 	CustomRunGiveBack
 	// CustomRunForget: take our finalizer off.
 	CustomRunForget
+	// CustomRunReleaseAll: release every lease of the holder, then succeed.
+	CustomRunReleaseAll
 )
 
 // CustomRunPlan is the next step of a CustomRun.
@@ -126,6 +130,8 @@ func CustomRun(f CustomRunFacts, now time.Time) CustomRunPlan {
 		return outcome(f.Wrong.Reason, f.Wrong.Text)
 	case f.Started.IsZero():
 		return CustomRunPlan{Step: CustomRunStart}
+	case f.All:
+		return CustomRunPlan{Step: CustomRunReleaseAll, Reason: v1alpha1.ReasonCustomRunSucceeded}
 	case f.Release:
 		return f.release()
 	}

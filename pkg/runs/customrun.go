@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"github.com/tektoncd/pipeline/pkg/apis/pipeline"
 	"github.com/tektoncd/pipeline/pkg/apis/pipeline/v1beta1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -21,6 +22,8 @@ type Request struct {
 	Order lessee.Order
 	// Release: a ClusterRelease.
 	Release bool
+	// All: the release is of every lease of the PipelineRun.
+	All bool
 	// Wrong is why it cannot be done; nil when it can.
 	Wrong *lessee.Problem
 }
@@ -55,7 +58,9 @@ func CustomRunRequest(run *v1beta1.CustomRun) Request {
 	switch {
 	case r.Wrong != nil:
 	case r.Release:
-		r.Wrong = r.Order.Holder.CanRelease()
+		if r.Wrong = r.Order.Holder.CanRelease(); r.Wrong == nil {
+			r.All, r.Wrong = r.Order.Holder.ReleasesAll(params[lessee.ParamAll])
+		}
 	default:
 		r.Order, r.Wrong = lessee.NewOrder(r.Order.Holder, params)
 	}
@@ -64,7 +69,7 @@ func CustomRunRequest(run *v1beta1.CustomRun) Request {
 
 // holderOf is the PipelineRun that controls the CustomRun.
 func holderOf(run *v1beta1.CustomRun) lessee.Holder {
-	h := lessee.Holder{Namespace: run.Namespace, RunUID: string(run.UID)}
+	h := lessee.Holder{Namespace: run.Namespace, RunUID: string(run.UID), PipelineTask: run.Labels[pipeline.PipelineTaskLabelKey]}
 	owner := metav1.GetControllerOf(run)
 	if owner == nil || owner.Kind != "PipelineRun" {
 		return h

@@ -12,7 +12,7 @@ metadata:
 spec:
   description: >-
     Takes a lease on a cluster of a pool and waits until it is bound. The lease
-    belongs to the PipelineRun and ends with it at the latest; run
+    belongs to the PipelineRun and ends with it, unless it is held on failure; run
     release-cluster in finally to give the cluster back earlier. A repeated run
     of this Task finds its own lease. Give the pipeline task a timeout that is
     longer than acquire-timeout.
@@ -23,7 +23,7 @@ spec:
       description: Namespace of the ClusterPool; empty means the run's own.
       default: ""
     - name: ttl
-      description: How long the cluster may be held, such as 2h; empty leaves it to the pool. Needed outside a PipelineRun.
+      description: How long the cluster may be held, such as 2h or 2d; empty leaves it to the pool. Needed outside a PipelineRun.
       default: ""
     - name: acquire-timeout
       description: How long to wait for a cluster.
@@ -42,6 +42,9 @@ spec:
       default: ""
     - name: annotations
       description: Annotations of the lease and its Secret, one key=value on each line.
+      default: ""
+    - name: hold-on-failure
+      description: How long to keep the cluster if the PipelineRun fails or times out, such as 2h, within the pool's limits; empty for no hold.
       default: ""
   workspaces:
     - name: kubeconfig
@@ -63,7 +66,9 @@ spec:
     - name: topology
       description: Topology of the cluster, such as crc.
     - name: expires-at
-      description: When the lease ends at the latest (RFC 3339); empty without a ttl.
+      description: When the lease ends at the latest, unless it is held (RFC 3339); empty without a ttl.
+    - name: console-url
+      description: URL of the OpenShift web console; empty if it is not exposed.
     - name: failure
       description: Why there is no cluster, if the step failed.
   steps:
@@ -81,9 +86,11 @@ spec:
         - --slot=$(params.slot)
         - --labels=$(params.labels)
         - --annotations=$(params.annotations)
+        - --hold-on-failure=$(params.hold-on-failure)
         - --namespace=$(POD_NAMESPACE)
         - --pipeline-run=$(PIPELINE_RUN)
         - --pipeline-run-uid=$(PIPELINE_RUN_UID)
+        - --pipeline-task=$(PIPELINE_TASK)
         - --task-run-uid=$(TASK_RUN_UID)
         - --write-kubeconfig=$(workspaces.kubeconfig.bound)
         - --kubeconfig-dir=$(workspaces.kubeconfig.path)
@@ -93,6 +100,7 @@ spec:
         - --ocp-version-path=$(results.ocp-version.path)
         - --topology-path=$(results.topology.path)
         - --expires-at-path=$(results.expires-at.path)
+        - --console-url-path=$(results.console-url.path)
         - --failure-path=$(results.failure.path)
       # The run's UID is no Tekton variable of a Task: it comes from the pod's
       # labels, and the kubelet puts it into the args.
@@ -103,6 +111,8 @@ spec:
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
         - name: PIPELINE_RUN_UID
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRunUID']"}}
+        - name: PIPELINE_TASK
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineTask']"}}
         - name: TASK_RUN_UID
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
       computeResources:

@@ -13,11 +13,15 @@ spec:
   description: >-
     Gives the cluster of this PipelineRun's lease back. Made for finally: it
     needs no result of acquire-cluster, and nothing to release is success. A run
-    that ends without it loses its lease all the same.
+    that ends without it loses its lease all the same. A bound lease with
+    hold-on-failure is left to the outcome of the run.
   params:
     - name: slot
       description: The slot that was given to acquire-cluster.
       default: ""
+    - name: all
+      description: With "true", releases every lease of the PipelineRun, such as those of a matrix.
+      default: "false"
   steps:
     - name: release
       image: ko://opdev.io/guestcluster/cmd/steps
@@ -25,6 +29,7 @@ spec:
       args:
         - release
         - --slot=$(params.slot)
+        - --all=$(params.all)
         - --namespace=$(POD_NAMESPACE)
         - --pipeline-run=$(PIPELINE_RUN)
         - --pipeline-run-uid=$(PIPELINE_RUN_UID)

@@ -38,6 +38,11 @@ func (r *Reconciler) act(ctx context.Context, run *v1beta1.CustomRun, seen plan.
 		return run, r.delete(ctx, seen.Lease, &seen.Lease.ResourceVersion)
 	case plan.CustomRunGiveBack:
 		return run, r.release(ctx, seen.Lease)
+	case plan.CustomRunReleaseAll:
+		var err error
+		if next.Message, err = r.releaseAll(ctx, seen.Order.Holder); err != nil {
+			return run, err
+		}
 	case plan.CustomRunRelease:
 		if err := r.release(ctx, seen.Lease); err != nil {
 			return run, err

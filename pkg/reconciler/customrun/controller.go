@@ -77,8 +77,12 @@ func leaseKey(obj any) ([]string, error) {
 		return nil, nil
 	}
 	run := obj.(*v1beta1.CustomRun)
-	holder := runs.CustomRunRequest(run).Order.Holder
-	return []string{run.Namespace + "/" + holder.LeaseName()}, nil
+	order := runs.CustomRunRequest(run).Order
+	var keys []string
+	for _, name := range order.LeaseNames() {
+		keys = append(keys, run.Namespace+"/"+name)
+	}
+	return keys, nil
 }
 
 // enqueueRunsOf wakes the CustomRuns of a lease.

@@ -72,7 +72,9 @@ func (r *Reconciler) Reconcile(ctx context.Context, key string) error {
 		return fmt.Errorf("get CustomRun %s: %w", at, err)
 	}
 	request := runs.CustomRunRequest(cached)
-	lease, err := found(r.leases.ClusterLeases(namespace).Get(request.Order.Holder.LeaseName()))
+	lease, err := request.Order.Find(func(name string) (*v1alpha1.ClusterLease, error) {
+		return found(r.leases.ClusterLeases(namespace).Get(name))
+	})
 	if err != nil {
 		return err
 	}
@@ -102,7 +104,9 @@ func (r *Reconciler) work(ctx context.Context, at types.NamespacedName) error {
 	}
 	request := runs.CustomRunRequest(run)
 	for range maxSteps {
-		lease, err := found(r.client.GuestclusterV1alpha1().ClusterLeases(at.Namespace).Get(ctx, request.Order.Holder.LeaseName(), metav1.GetOptions{}))
+		lease, err := request.Order.Find(func(name string) (*v1alpha1.ClusterLease, error) {
+			return found(r.client.GuestclusterV1alpha1().ClusterLeases(at.Namespace).Get(ctx, name, metav1.GetOptions{}))
+		})
 		if err != nil {
 			return err
 		}
@@ -140,7 +144,7 @@ func found(lease *v1alpha1.ClusterLease, err error) (*v1alpha1.ClusterLease, err
 // facts of a CustomRun as it was read.
 func facts(run *v1beta1.CustomRun, request runs.Request, lease *v1alpha1.ClusterLease) plan.CustomRunFacts {
 	f := plan.CustomRunFacts{
-		UID: run.UID, Order: request.Order, Release: request.Release, Wrong: request.Wrong,
+		UID: run.UID, Order: request.Order, Release: request.Release, All: request.All, Wrong: request.Wrong,
 		Cancelled: run.IsCancelled(), CancelMessage: string(run.Spec.StatusMessage),
 		Deleted: run.DeletionTimestamp != nil, Protected: slices.Contains(run.Finalizers, guestcluster.CustomRunFinalizer),
 		Timeout: run.GetTimeout(), RetriesLeft: max(0, run.Spec.Retries-run.GetRetryCount()),

@@ -30,7 +30,7 @@ func mark(s *v1beta1.CustomRunStatus, seen plan.CustomRunFacts, next plan.Custom
 		return s.EncodeExtraFields(note{Lease: seen.Lease.Name, LeaseUID: seen.Lease.UID, Renewed: next.Renewed})
 	case plan.CustomRunWait:
 		set(s, corev1.ConditionUnknown, next.Reason, next.Message, now)
-	case plan.CustomRunSucceed, plan.CustomRunRelease:
+	case plan.CustomRunSucceed, plan.CustomRunRelease, plan.CustomRunReleaseAll:
 		for _, r := range next.Results {
 			s.Results = append(s.Results, v1beta1.CustomRunResult{Name: r.Name, Value: r.Value})
 		}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/lessee"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -93,6 +94,9 @@ func (a *Acquirer) Run(ctx context.Context) error {
 		return err
 	}
 	a.say("%s", lease.Status.BoundMessage())
+	if hold := lease.Spec.HoldOnFailure; hold != nil { // a run that times out skips the release Task
+		a.say("If this run fails, the cluster is held for %s, within the pool's limits.\n%s", hold.Duration.Duration, lessee.HoldInstructions(lease))
+	}
 	return step.WriteResults(a.results(lease)...)
 }
 

@@ -20,6 +20,9 @@ import (
 func (a *Acquirer) results(lease *v1alpha1.ClusterLease) []step.Result {
 	var results []step.Result
 	for _, r := range lessee.Results(lease) {
+		if r.Name == lessee.ResultConsoleURL && a.Paths.ConsoleURL == "" {
+			continue // older Tasks lack this result
+		}
 		results = append(results, step.Result{Path: a.Paths.path(r.Name), Value: r.Value})
 	}
 	return results

@@ -22,12 +22,12 @@ const abandonTimeout = 5 * time.Second
 // ensure returns the holder's lease: found, or made. What an earlier attempt
 // left Failed before it had a cluster is replaced, once.
 func (a *Acquirer) ensure(ctx context.Context) (*v1alpha1.ClusterLease, error) {
-	lease, err := a.Leases.Get(ctx, a.Holder.LeaseName(), metav1.GetOptions{})
+	lease, err := a.find(ctx)
 	switch {
-	case apierrors.IsNotFound(err):
-		return a.create(ctx)
 	case err != nil:
 		return nil, a.classify("read lease", err)
+	case lease == nil:
+		return a.create(ctx)
 	}
 	if problem := a.Conflict(lease); problem != nil {
 		return nil, step.OfProblem(problem)
@@ -39,6 +39,17 @@ func (a *Acquirer) ensure(ctx context.Context) (*v1alpha1.ClusterLease, error) {
 		a.say("adopting lease %s/%s of this run", lease.Namespace, lease.Name)
 	}
 	return lease, nil
+}
+
+// find returns nil if the lease does not exist.
+func (a *Acquirer) find(ctx context.Context) (*v1alpha1.ClusterLease, error) {
+	return a.Find(func(name string) (*v1alpha1.ClusterLease, error) {
+		lease, err := a.Leases.Get(ctx, name, metav1.GetOptions{})
+		if apierrors.IsNotFound(err) {
+			return nil, nil
+		}
+		return lease, err
+	})
 }
 
 func (a *Acquirer) create(ctx context.Context) (*v1alpha1.ClusterLease, error) {
@@ -77,13 +88,11 @@ func (a *Acquirer) abandon() {
 	ctx, cancel := context.WithTimeout(context.Background(), abandonTimeout)
 	defer cancel()
 	err := step.Retry(ctx, a.Pause, a.Progress, func(ctx context.Context) error {
-		lease, err := a.Leases.Get(ctx, a.Holder.LeaseName(), metav1.GetOptions{})
+		lease, err := a.find(ctx)
 		switch {
-		case apierrors.IsNotFound(err):
-			return nil
 		case err != nil:
 			return err
-		case !a.Holder.Holds(lease) || !lessee.Pending(lease):
+		case lease == nil || a.Conflict(lease) != nil || !lessee.Pending(lease):
 			return nil
 		}
 		a.say("removing lease %s/%s, which still waits", lease.Namespace, lease.Name)

@@ -19,7 +19,7 @@ type Options struct {
 
 // ResultPaths says where the results go.
 type ResultPaths struct {
-	Lease, KubeconfigSecret, APIEndpoint, OCPVersion, Topology, ExpiresAt string
+	Lease, KubeconfigSecret, APIEndpoint, OCPVersion, Topology, ExpiresAt, ConsoleURL string
 }
 
 // Bind declares the flags.
@@ -29,7 +29,12 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.Pool, "pool", "", "name of the ClusterPool")
 	flags.StringVar(&o.PoolNamespace, "pool-namespace", "", "namespace of the ClusterPool")
 	flags.StringVar(&o.TTL, "ttl", "", "how long the cluster may be held")
-	flags.DurationVar(&o.AcquireTimeout, "acquire-timeout", 0, "how long to wait for a cluster")
+	flags.Func("acquire-timeout", "how long to wait for a cluster", func(value string) (err error) {
+		o.AcquireTimeout, err = lessee.ParseDuration(value)
+		return err
+	})
+	step.OptionalFunc(flags, "hold-on-failure", "how long a failed run keeps the cluster", func(value string) error { o.HoldOnFailure = value; return nil })
+	step.OptionalFunc(flags, "pipeline-task", "name of the pod's pipeline task", func(value string) error { o.Holder.PipelineTask = value; return nil })
 	flags.IntVar(&o.Priority, "priority", 0, "a higher one is served first")
 	flags.StringVar(&o.RequestedBy, "requested-by", "", "who asks, for people")
 	step.OptionalFunc(flags, "labels", "labels of the lease", func(value string) error { o.Labels = value; return nil })
@@ -42,6 +47,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.Paths.OCPVersion, "ocp-version-path", "", "result file")
 	flags.StringVar(&o.Paths.Topology, "topology-path", "", "result file")
 	flags.StringVar(&o.Paths.ExpiresAt, "expires-at-path", "", "result file")
+	step.OptionalFunc(flags, "console-url-path", "result file", func(value string) error { o.Paths.ConsoleURL = value; return nil })
 }
 
 // validate says what the user got wrong before anything is made.
@@ -60,5 +66,6 @@ func (p *ResultPaths) path(result string) string {
 	return map[string]string{
 		lessee.ResultLease: p.Lease, lessee.ResultKubeconfigSecret: p.KubeconfigSecret, lessee.ResultAPIEndpoint: p.APIEndpoint,
 		lessee.ResultOCPVersion: p.OCPVersion, lessee.ResultTopology: p.Topology, lessee.ResultExpiresAt: p.ExpiresAt,
+		lessee.ResultConsoleURL: p.ConsoleURL,
 	}[result]
 }

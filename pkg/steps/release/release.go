@@ -1,6 +1,7 @@
 package release
 
 import (
+	"cmp"
 	"context"
 	"flag"
 	"fmt"
@@ -29,6 +30,10 @@ type Leases interface {
 	Patch(ctx context.Context, name string, pt types.PatchType, data []byte, opts metav1.PatchOptions, subresources ...string) (*v1alpha1.ClusterLease, error)
 }
 
+type lister interface {
+	List(ctx context.Context, opts metav1.ListOptions) (*v1alpha1.ClusterLeaseList, error)
+}
+
 // Releaser is the step.
 type Releaser struct {
 	// Holder is whose lease is released.
@@ -37,6 +42,10 @@ type Releaser struct {
 	Progress io.Writer
 	// Pause is the back-off after API errors.
 	Pause wait.Backoff
+
+	// all is the value of the param.
+	all    string
+	lister lister
 }
 
 // Command is the step as a subcommand.
@@ -47,13 +56,15 @@ func Command() step.Command {
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			r := &Releaser{Progress: progress, Pause: step.Backoff()}
 			step.BindHolder(flags, &r.Holder)
+			step.OptionalFunc(flags, "all", "release every lease of the run", func(value string) error { r.all = value; return nil })
 			return kube.Connected(r, r.connect)
 		},
 	}
 }
 
-func (r *Releaser) connect(config *rest.Config) (err error) {
-	r.Leases, err = kube.Leases(config, r.Holder.Namespace)
+func (r *Releaser) connect(config *rest.Config) error {
+	leases, err := kube.Leases(config, r.Holder.Namespace)
+	r.Leases, r.lister = leases, leases
 	return err
 }
 
@@ -62,19 +73,47 @@ func (r *Releaser) Run(ctx context.Context) error {
 	if problem := r.Holder.CanRelease(); problem != nil {
 		return step.OfProblem(problem)
 	}
+	all, problem := r.Holder.ReleasesAll(r.all)
+	if problem != nil {
+		return step.OfProblem(problem)
+	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
-	return step.Retry(ctx, r.Pause, r.Progress, r.release)
+	return step.Retry(ctx, r.Pause, r.Progress, func(ctx context.Context) error { return r.releaseEach(ctx, all) })
 }
 
-func (r *Releaser) release(ctx context.Context) error {
+// leases returns the leases to release: the slot's, or all of the PipelineRun.
+func (r *Releaser) leases(ctx context.Context, all bool) ([]*v1alpha1.ClusterLease, error) {
+	if all {
+		list, err := r.lister.List(ctx, metav1.ListOptions{})
+		if err != nil {
+			return nil, r.classify("list leases", err)
+		}
+		return r.Holder.Own(list), nil
+	}
 	lease, err := r.Leases.Get(ctx, r.Holder.LeaseName(), metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		lease = nil
+		return nil, nil
 	case err != nil:
-		return r.classify("read lease", err)
+		return nil, r.classify("read lease", err)
 	}
+	return []*v1alpha1.ClusterLease{lease}, nil
+}
+
+// releaseEach continues after an error and returns the first one.
+func (r *Releaser) releaseEach(ctx context.Context, all bool) error {
+	leases, err := r.leases(ctx, all)
+	if err == nil && len(leases) == 0 {
+		return r.release(ctx, nil)
+	}
+	for _, lease := range leases {
+		err = cmp.Or(err, r.release(ctx, lease))
+	}
+	return err
+}
+
+func (r *Releaser) release(ctx context.Context, lease *v1alpha1.ClusterLease) error {
 	todo := r.Holder.Release(lease)
 	switch {
 	case todo.Problem != nil:

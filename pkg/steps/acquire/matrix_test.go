@@ -1,0 +1,34 @@
+package acquire
+
+import (
+	"flag"
+	"path/filepath"
+	"testing"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+func TestSecondPoolOfAMatrixWithAHold(t *testing.T) {
+	b := newBench(t)
+	options, flags := b.step.Options, flag.NewFlagSet("acquire", flag.ContinueOnError)
+	b.step.Bind(flags)
+	b.step.Options = options
+	args := []string{"--pipeline-task=acquire", "--hold-on-failure=2d", "--acquire-timeout=1d", "--console-url-path=" + filepath.Join(b.dir, "console-url")}
+	if err := flags.Parse(args); err != nil {
+		t.Fatal(err)
+	}
+	sibling := b.step.Lease()
+	sibling.Spec.PoolRef.Name = "other"
+	b.api.Put(leasePath, sibling)
+	path, own := filepath.Join(filepath.Dir(leasePath), b.step.LeaseNames()[1]), &v1alpha1.ClusterLease{}
+	b.start()
+	b.eventually("a second lease", func() bool { return b.api.Get(path, own) })
+	own.Status.Phase, own.Status.ConsoleURL = v1alpha1.LeaseBound, "https://console.example.com"
+	b.api.Put(path, own)
+	b.ends(0, "")
+	b.prints("held for 48h")
+	b.prints("kubectl delete clusterlease -n ci " + own.Name)
+	if b.result("lease") != own.Name || b.result("console-url") != own.Status.ConsoleURL {
+		t.Errorf("results: lease %q, console-url %q", b.result("lease"), b.result("console-url"))
+	}
+}
