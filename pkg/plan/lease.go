@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"strings"
 	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -19,11 +18,16 @@ const (
 	HolderNone Holder = iota
 	// HolderRunning: the run exists, has the UID and has not ended.
 	HolderRunning
-	// HolderDone: the run has ended, in whatever way.
+	// HolderDone: the run has ended, and no hold follows.
 	HolderDone
 	// HolderGone: a live GET showed that the run is deleted, being deleted or another one.
 	HolderGone
+	// HolderFailed: the run has failed or timed out, and the lease has holdOnFailure.
+	HolderFailed
 )
+
+// Ended reports whether the run has finished or is gone.
+func (h Holder) Ended() bool { return h == HolderDone || h == HolderGone || h == HolderFailed }
 
 // Hold is what is known of the instance in a lease's instanceRef.
 type Hold int
@@ -54,6 +58,10 @@ type LeaseFacts struct {
 	Hold   Hold
 	// Policy is the pool's, nil when the pool is unknown.
 	Policy *v1alpha1.LeasePolicy
+	// PoolTerminating: the pool is being deleted.
+	PoolTerminating bool
+	// HeartbeatLost: live reads showed no renewal for the lease's heartbeatTimeout.
+	HeartbeatLost bool
 }
 
 // LeaseStep is what to do with a lease next.
@@ -72,12 +80,14 @@ const (
 	LeaseHandOver
 	// LeaseKeep: all is well; the access Secret must still be there.
 	LeaseKeep
-	// LeaseRetime: the effective ttl changed.
+	// LeaseRetime: the effective ttl or the term of the hold changed.
 	LeaseRetime
 	// LeaseEnd: give back what is held and end, with Reason and Message.
 	LeaseEnd
 	// LeaseRemove: delete the ended lease, nobody needs to read it any more.
 	LeaseRemove
+	// LeaseRequestHold: ask the pool for a hold, then start it or end the lease.
+	LeaseRequestHold
 )
 
 // LeasePlan is the next step of a lease.
@@ -87,6 +97,8 @@ type LeasePlan struct {
 	Message string
 	// TTL is the effective one; nil for none.
 	TTL *v1alpha1.Duration
+	// Term is set for a lease that is held or requests a hold.
+	Term HoldTerm
 	// LookAgain is when to look at the latest, without an event; zero means never.
 	LookAgain time.Duration
 }
@@ -102,6 +114,7 @@ func (p *LeasePlan) LookBy(after time.Duration) {
 //
 //	ended                     | remove an hour later
 //	releasing                 | go on giving back
+//	failed with a hold        | see holdOnFailure
 //	why it must end (endOf)   | give back, end
 //	instance: none            | wait for the binding
 //	gone, other's, deleting   | forget when not bound, InstanceLost when bound
@@ -116,6 +129,9 @@ func Lease(f LeaseFacts, now time.Time) LeasePlan {
 	}
 	if l.Status.Phase == v1alpha1.LeaseReleasing {
 		return LeasePlan{Step: LeaseEnd, Reason: l.Status.BoundReason(), Message: l.Status.BoundMessage()}
+	}
+	if wantsHold(f) {
+		return holdOnFailure(f, now)
 	}
 	p := LeasePlan{TTL: EffectiveTTL(l, f.Policy)}
 	if reason, message := endOf(f, p.TTL, now); reason != "" {
@@ -150,7 +166,7 @@ func ours(l *v1alpha1.ClusterLease, ttl *v1alpha1.Duration) LeaseStep {
 	switch {
 	case l.Status.Phase != v1alpha1.LeaseBound:
 		return LeaseHandOver
-	case !sameTTL(l.Status.EffectiveTTL, ttl) || l.Status.ObservedGeneration != l.Generation:
+	case !sameTTL(l.Status.EffectiveTTL, ttl) || specChanged(l, func(l *v1alpha1.ClusterLease) { l.MarkTTL(ttl) }):
 		return LeaseRetime
 	default:
 		return LeaseKeep
@@ -185,16 +201,23 @@ func endOf(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) (v1alpha1.Reason
 		return v1alpha1.ReasonHolderGone, fmt.Sprintf("PipelineRun %s (UID %s) does not exist", l.Spec.HolderRef.Name, l.Spec.HolderRef.UID)
 	case l.Status.BoundTime != nil && ttl != nil && !now.Before(l.Status.BoundTime.Add(ttl.Duration.Duration)):
 		return v1alpha1.ReasonExpired, fmt.Sprintf("the ttl of %s is over: ask for a longer one, up to the pool's maxTTL", ttl.Duration.Duration)
+	case f.Holder == HolderFailed:
+		return v1alpha1.ReasonHolderDone, fmt.Sprintf("PipelineRun %s failed before the lease was bound: there is no cluster to hold", l.Spec.HolderRef.Name)
+	case l.Spec.HolderFailed:
+		return v1alpha1.ReasonHolderFailed, "spec.holderFailed was set, and only a bound lease with holdOnFailure is held"
+	case f.HeartbeatLost:
+		return v1alpha1.ReasonHeartbeatLost, fmt.Sprintf("no heartbeat for %s: the client was killed or cannot reach the API server", l.Spec.HeartbeatTimeout.Duration.Duration)
 	}
 	if l.Status.BoundTime == nil && WaitedTooLong(l, f.Policy, now) {
-		return v1alpha1.ReasonAcquireTimeout, fmt.Sprintf("not bound within %s; it waited because: %s", PendingLimit(l, f.Policy), waited(l, f.Policy))
+		return v1alpha1.ReasonAcquireTimeout, fmt.Sprintf("not bound within %s; it waited because: %s", PendingLimit(l, f.Policy), waited(f))
 	}
 	return "", ""
 }
 
-func waited(l *v1alpha1.ClusterLease, policy *v1alpha1.LeasePolicy) string {
+func waited(f LeaseFacts) string {
+	l := f.Lease
 	// A terminating pool has the same reason, and its message stays true.
-	if policy != nil && l.Status.BoundReason() == v1alpha1.ReasonPoolNotFound && !strings.Contains(l.Status.BoundMessage(), "is being deleted") {
+	if f.Policy != nil && l.Status.BoundReason() == v1alpha1.ReasonPoolNotFound && !f.PoolTerminating {
 		return string(v1alpha1.ReasonPoolNotFound) + ": the pool exists now, but the limit counts from the lease's creation"
 	}
 	if text := l.Status.BoundMessage(); text != "" {

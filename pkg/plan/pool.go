@@ -147,7 +147,7 @@ type poolPlanner struct {
 
 func (p *poolPlanner) count() {
 	s := v1alpha1.ClusterPoolStatus{
-		ConsecutiveFailures: p.Status.ConsecutiveFailures, LastFailure: p.Status.LastFailure,
+		ConsecutiveFailures: p.Status.ConsecutiveFailures, LastFailure: p.Status.LastFailure, HoldGrants: p.Status.HoldGrants,
 		SurplusSince: p.Status.SurplusSince, InputsHash: p.Status.InputsHash, Conditions: p.Status.Conditions, PendingLeases: int32(p.Pending),
 	}
 	p.slots = int(p.Spec.MaxSize)

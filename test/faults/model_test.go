@@ -51,6 +51,7 @@ func trace(t *testing.T) func(*rapid.T) {
 			"lease": m.lease, "release": m.release, "delete": m.deleteLease, "extend": m.extend, "holder ends": m.holderEnds,
 			"edit pool": m.editPool, "resize": m.resize, "pause": m.pause, "runs": m.changeRuns, "vanish": m.vanish,
 			"restart": m.restart, "second controller": m.second, "call fails": m.callFails, "wait": m.wait, "time passes": m.timePasses,
+			"holder fails": m.holderFails, "renew": m.renew,
 		})
 		m.rest()
 	}
@@ -104,6 +105,12 @@ func (m *model) lease(r *rapid.T) {
 		s.Priority = rapid.Int32Range(0, 1).Draw(r, "priority")
 		if minutes := rapid.SampledFrom([]int{0, 5, 45}).Draw(r, "ttl"); minutes > 0 {
 			s.TTL = &v1alpha1.Duration{Duration: metav1.Duration{Duration: time.Duration(minutes) * time.Minute}}
+		}
+		if rapid.Bool().Draw(r, "has a hold") {
+			s.HoldOnFailure = apiDuration(holdFor)
+		}
+		if rapid.Bool().Draw(r, "has a heartbeat") {
+			withHeartbeat(s)
 		}
 		if holder != "" {
 			s.HolderRef = m.w.holder(holder)

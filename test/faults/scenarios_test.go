@@ -143,4 +143,5 @@ var scenarios = []scenario{
 			return w.lacksPhase(ctx, job, v1alpha1.LeaseBound)
 		}},
 	hostLease, hostRelease, hostContention, hostFailedReset,
+	holdGranted, holdExpiry, heartbeatLost,
 }

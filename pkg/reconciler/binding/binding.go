@@ -39,6 +39,8 @@ const (
 	// accessPause is how often a lease that waits for a RoleBinding is looked at:
 	// the controller does not watch RoleBindings.
 	accessPause = 10 * time.Second
+	// renewalDelay is the time for a renewal to reach the cache.
+	renewalDelay = 200 * time.Millisecond
 )
 
 // Reconciler pairs the leases and instances of one pool.
@@ -181,7 +183,7 @@ func (r *Reconciler) withinLimit(pool *v1alpha1.ClusterPool, waiting []plan.Wait
 // owns it until its finalizer is on, and again as soon as it names an
 // instance, ends or is deleted.
 func waits(l *v1alpha1.ClusterLease) bool {
-	return l.Wanted() && slices.Contains(l.Finalizers, guestcluster.LeaseFinalizer) && l.Status.InstanceRef == nil
+	return l.Wanted() && !l.Spec.HolderFailed && slices.Contains(l.Finalizers, guestcluster.LeaseFinalizer) && l.Status.InstanceRef == nil
 }
 
 // waiting are the leases that may be served; the others are told why not.
@@ -284,7 +286,7 @@ var errHolderEnded = errors.New("the holder has ended")
 
 func (r *Reconciler) mayTake(ctx context.Context, l *v1alpha1.ClusterLease) error {
 	state, err := r.Holders.Live(ctx, l)
-	if err == nil && (state == plan.HolderDone || state == plan.HolderGone) {
+	if err == nil && state.Ended() {
 		return errHolderEnded
 	}
 	return err
@@ -297,7 +299,7 @@ func (r *Reconciler) commitPair(ctx context.Context, pair plan.Pair) error {
 	lease.Status.EffectivePriority = &pair.Priority
 	lease.MarkClaiming(pair.Instance.Reference(), metav1.NewTime(r.Clock.Now()))
 	if err := claim.WriteStatus(ctx, r.Client, pair.Lease, lease); err != nil {
-		return dropConflict(err)
+		return r.dropLeaseConflict(lease, err)
 	}
 	r.claimed.Add(pair.Lease, lease.ResourceVersion)
 	decision.Log(ctx, lease, "InstanceReserved", "set status.instanceRef to instance "+pair.Instance.Name)
@@ -363,7 +365,7 @@ func (r *Reconciler) tell(ctx context.Context, cached *v1alpha1.ClusterLease, wa
 	}
 	lease.MarkWaiting(wait.Reason, wait.Message, wait.Position, metav1.NewTime(now))
 	if err := claim.WriteStatus(ctx, r.Client, cached, lease); err != nil {
-		return dropConflict(err)
+		return r.dropLeaseConflict(lease, err)
 	}
 	r.told.Add(cached, lease.ResourceVersion)
 	if cached.Status.BoundReason() != wait.Reason {
@@ -380,6 +382,14 @@ func eventType(reason v1alpha1.Reason) string {
 	default:
 		return corev1.EventTypeWarning
 	}
+}
+
+// dropLeaseConflict requeues the pool if the other write may have been a renewal, which enqueues nothing.
+func (r *Reconciler) dropLeaseConflict(l *v1alpha1.ClusterLease, err error) error {
+	if apierrors.IsConflict(err) && l.Spec.HeartbeatTimeout != nil {
+		r.EnqueueAfter(types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.Spec.PoolRef.Name}, renewalDelay)
+	}
+	return dropConflict(err)
 }
 
 // dropConflict: a conflict means that the cache lags behind a write whose event

@@ -11,6 +11,7 @@ import (
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
 	listers "github.com/tektoncd/pipeline/pkg/client/listers/pipeline/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"knative.dev/pkg/apis"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -32,7 +33,7 @@ func (c *Checker) Cached(ctx context.Context, lease *v1alpha1.ClusterLease) (pla
 	}
 	run, err := c.Lister.PipelineRuns(lease.Namespace).Get(ref.Name)
 	if err == nil {
-		if state := stateOf(run, ref); state != plan.HolderGone {
+		if state := stateOf(run, lease); state != plan.HolderGone {
 			return state, nil
 		}
 	}
@@ -59,11 +60,28 @@ func (c *Checker) Live(ctx context.Context, lease *v1alpha1.ClusterLease) (plan.
 	if err != nil {
 		return plan.HolderNone, fmt.Errorf("get holder %s/%s: %w", lease.Namespace, ref.Name, err)
 	}
-	return stateOf(run, ref), nil
+	return stateOf(run, lease), nil
 }
 
-func stateOf(run *pipelinev1.PipelineRun, ref *v1alpha1.HolderReference) plan.Holder {
+// Failed reports whether a run failed or timed out without being cancelled, stopped
+// or deleted first. Tekton gives a cancelled run with a failed task the reason Failed,
+// and a run with a cancelled TaskRun the reason Cancelled, so both fields count.
+func Failed(run *pipelinev1.PipelineRun) bool {
+	c := run.Status.GetCondition(apis.ConditionSucceeded)
 	switch {
+	case !c.IsFalse(), c.Reason == pipelinev1.PipelineRunReasonCancelled.String():
+		return false
+	case run.IsCancelled(), run.IsGracefullyCancelled(), run.IsGracefullyStopped():
+		return false
+	}
+	return !run.DeletionTimestamp.Before(run.Status.CompletionTime)
+}
+
+func stateOf(run *pipelinev1.PipelineRun, lease *v1alpha1.ClusterLease) plan.Holder {
+	ref := lease.Spec.HolderRef
+	switch {
+	case run.UID == ref.UID && lease.Spec.HoldOnFailure != nil && Failed(run):
+		return plan.HolderFailed
 	case run.UID != ref.UID || run.DeletionTimestamp != nil:
 		return plan.HolderGone
 	case run.IsDone():

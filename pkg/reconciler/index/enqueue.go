@@ -49,12 +49,15 @@ func FinalState(obj any) any {
 // HandleAll calls handle with the object of each event. An object that took the
 // place of another while no watch was open is one change to client-go: handle
 // is called with the lost one too, for others may wait for its UID's end.
+// Lease renewals are skipped.
 func HandleAll(handle func(any)) cache.ResourceEventHandler {
 	return cache.ResourceEventHandlerFuncs{AddFunc: handle, DeleteFunc: handle, UpdateFunc: func(before, after any) {
 		if replaced(before, after) {
 			handle(before)
 		}
-		handle(after)
+		if !onlyRenewed(before, after) {
+			handle(after)
+		}
 	}}
 }
 

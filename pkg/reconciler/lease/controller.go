@@ -59,15 +59,19 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	handlers := map[cache.SharedIndexInformer]func(any){
 		leases.Informer():    impl.Enqueue,
 		instances.Informer(): enqueueInstanceLeases(impl, leases.Informer().GetIndexer()),
-		runs.Informer():      enqueueHeldLeases(impl, leases.Informer().GetIndexer()),
+		runs.Informer():      r.enqueueHeldLeases(impl, leases.Informer().GetIndexer()),
 	}
 	for informer, handle := range handlers {
 		if _, err := informer.AddEventHandler(index.HandleAll(handle)); err != nil {
 			logger.Fatalw("add event handler", "error", err)
 		}
 	}
-	if _, err := leases.Informer().AddEventHandler(index.Gone(r.countDeleted(ctx))); err != nil {
-		logger.Fatalw("add event handler", "error", err)
+	for _, handler := range []cache.ResourceEventHandler{
+		index.Gone(r.countDeleted(ctx)), index.Gone(r.forget), cache.ResourceEventHandlerFuncs{UpdateFunc: r.observeRenewal},
+	} {
+		if _, err := leases.Informer().AddEventHandler(handler); err != nil {
+			logger.Fatalw("add event handler", "error", err)
+		}
 	}
 	if _, err := poolinformer.Get(ctx).Informer().AddEventHandler(policyHandler(impl, leases.Informer().GetIndexer())); err != nil {
 		logger.Fatalw("add event handler", "error", err)
@@ -102,12 +106,27 @@ func enqueueInstanceLeases(impl *controller.Impl, leases cache.Indexer) func(any
 }
 
 // enqueueHeldLeases wakes the leases of a PipelineRun when it ends or goes.
-func enqueueHeldLeases(impl *controller.Impl, leases cache.Indexer) func(any) {
+func (r *Reconciler) enqueueHeldLeases(impl *controller.Impl, leases cache.Indexer) func(any) {
 	return func(obj any) {
 		run, ok := index.FinalState(obj).(*pipelinev1.PipelineRun)
-		if ok {
-			enqueueLeases(impl, leases, index.LeasesOfHolder, string(run.UID))
+		if !ok {
+			return
 		}
+		found, _ := index.LeasesOfHolder(leases, string(run.UID)) // NewController has added the index
+		for _, l := range found {
+			if l.Spec.HoldOnFailure != nil && l.Namespace == run.Namespace && holder.Failed(run) {
+				r.failedHolders.Store(l.UID, true)
+			}
+			impl.Enqueue(l)
+		}
+	}
+}
+
+// forget drops what was observed of a deleted lease.
+func (r *Reconciler) forget(obj any) {
+	if lease, ok := obj.(*v1alpha1.ClusterLease); ok {
+		r.heartbeats.Delete(lease.UID)
+		r.failedHolders.Delete(lease.UID)
 	}
 }
 

@@ -49,7 +49,7 @@ func (r *Reconciler) afterEnd(ctx context.Context, lease *v1alpha1.ClusterLease)
 			r.EnqueueAfter(lease, plan.DestroyPause(lease.Status.EndedTime.Time, r.Clock.Now()))
 		}
 	}
-	edited := lease.Status.ObservedGeneration != lease.Generation
+	edited := lease.Status.ObservedGeneration != lease.Generation && lease.Spec.HeartbeatTimeout == nil // a late renewal is not an edit
 	if !edited && message == before.Status.BoundMessage() {
 		return nil
 	}

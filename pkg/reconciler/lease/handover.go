@@ -40,7 +40,7 @@ func (r *Reconciler) handOver(ctx context.Context, lease *v1alpha1.ClusterLease,
 	}
 	before := lease.DeepCopy()
 	lease.MarkBound(v1alpha1.BoundFacts{
-		Secret: lease.AccessSecretName(), OCPVersion: instance.Status.OCPVersion,
+		Secret: lease.AccessSecretName(), OCPVersion: instance.Status.OCPVersion, ConsoleURL: instance.Status.ConsoleURL,
 		Topology: instance.Status.Topology, APIEndpoint: instance.Status.APIEndpoint, TTL: ttl,
 	}, metav1.NewTime(r.Clock.Now()))
 	if err := claim.WriteStatus(ctx, r.Client, before, lease); err != nil {

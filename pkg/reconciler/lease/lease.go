@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -48,6 +49,10 @@ type Reconciler struct {
 
 	finalized finalized
 	unseen    index.Unseen
+	// heartbeats has a plan.Heartbeat for each lease UID. A restart only lengthens the timeouts.
+	heartbeats sync.Map
+	// failedHolders has the UIDs of leases whose holder's failure the watch has shown.
+	failedHolders sync.Map
 }
 
 var (
@@ -79,7 +84,7 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 	if next.LookAgain > 0 {
 		r.EnqueueAfter(lease, next.LookAgain)
 	}
-	if seen.holderErr != nil && next.Step != plan.LeaseEnd {
+	if seen.holderErr != nil && next.Step != plan.LeaseEnd && next.Step != plan.LeaseRequestHold {
 		return seen.holderErr
 	}
 	return settle(r.act(ctx, lease, seen, next))
@@ -121,12 +126,14 @@ func (r *Reconciler) observe(ctx context.Context, lease *v1alpha1.ClusterLease) 
 		return seen, nil
 	}
 	var err error
-	if seen.Holder, seen.holderErr = r.Holders.Cached(ctx, lease); seen.holderErr != nil {
+	if seen.Holder, seen.holderErr = r.holderState(ctx, lease); seen.holderErr != nil {
 		seen.Holder = plan.HolderRunning
 	}
 	if pool, err := r.Pools.ClusterPools(lease.PoolNamespace()).Get(lease.Spec.PoolRef.Name); err == nil {
 		seen.Policy = cmp.Or(pool.Spec.Lease, &v1alpha1.LeasePolicy{}) // nil would leave the last known limits
+		seen.PoolTerminating = pool.DeletionTimestamp != nil
 	}
+	seen.HeartbeatLost = r.heartbeatLost(ctx, lease)
 	seen.Hold, seen.instance, err = r.hold(ctx, lease)
 	return seen, err
 }
@@ -191,7 +198,12 @@ func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen
 	case plan.LeaseKeep:
 		lease.MarkReachable(seen.instance.Status.Conditions)
 		return errors.Join(claim.WriteStatus(ctx, r.Client, before, lease), r.restore(ctx, lease, seen.instance))
+	case plan.LeaseRequestHold:
+		return r.requestHold(ctx, lease, next.Term)
 	case plan.LeaseRetime:
+		if lease.Held() {
+			return r.writeHold(ctx, lease, next.Term)
+		}
 		lease.MarkTTL(next.TTL)
 		return logged(ctx, lease, "TTLChanged", fmt.Sprintf("status.expiresAt is %v", lease.Status.ExpiresAt), claim.WriteStatus(ctx, r.Client, before, lease))
 	case plan.LeaseEnd:
@@ -212,7 +224,7 @@ func (r *Reconciler) claim(ctx context.Context, lease *v1alpha1.ClusterLease, in
 	if err != nil {
 		return err
 	}
-	if state == plan.HolderDone || state == plan.HolderGone {
+	if state.Ended() {
 		r.EnqueueAfter(lease, conflictPause)
 		return nil
 	}
@@ -242,7 +254,7 @@ func (r *Reconciler) end(ctx context.Context, lease *v1alpha1.ClusterLease, next
 	}
 	r.countReleased(ctx, lease, string(next.Reason))
 	kind := corev1.EventTypeNormal
-	if lease.Status.Phase == v1alpha1.LeaseFailed {
+	if lease.Status.Phase == v1alpha1.LeaseFailed || next.Reason == v1alpha1.ReasonHoldRefused || next.Reason == v1alpha1.ReasonHeartbeatLost {
 		kind = corev1.EventTypeWarning
 	}
 	controller.GetEventRecorder(ctx).Event(lease, kind, string(next.Reason), next.Message)

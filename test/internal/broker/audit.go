@@ -256,6 +256,7 @@ func (a *Audit) seeLease(l *v1alpha1.ClusterLease, gone bool) {
 		a.seeEnd(l, "was removed")
 		return
 	}
+	a.seeHold(a.leases[l.UID], l)
 	a.leases[l.UID] = l
 	if served, ok := a.served[l.UID]; ok && l.Status.InstanceRef != nil && l.Status.InstanceRef.UID != served {
 		a.breach("2: lease %s names instance %s after it claimed %s", l.Name, l.Status.InstanceRef.UID, served)

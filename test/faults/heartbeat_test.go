@@ -1,0 +1,106 @@
+package faults_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"pgregory.net/rapid"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const heartbeatTimeout = 5 * time.Minute
+
+func withHeartbeat(s *v1alpha1.ClusterLeaseSpec) { s.HeartbeatTimeout = apiDuration(heartbeatTimeout) }
+
+// renewal comes from a holder whose clock is decades behind.
+func renewal(n int) string { return fmt.Sprintf(`{"renewTime":"1999-01-01T00:00:%02dZ"}`, n) }
+
+var heartbeatLost = scenario{name: "heartbeat lost",
+	prepare: func(w *world) { w.pool(1, 0); w.lease(job, withHeartbeat); w.bound(job) },
+	begin:   func(w *world) { w.patchLease(job, renewal(0)) },
+	missing: func(ctx context.Context, w *world) string {
+		// Each process counts from its own start, so time must pass while it runs.
+		if l, err := w.leases.Get(ctx, job, metav1.GetOptions{}); err == nil && !l.Ending() {
+			w.skip(heartbeatTimeout)
+			time.Sleep(3 * pause) // the next skip would conflict with the controller's write
+		}
+		return ended(v1alpha1.ReasonHeartbeatLost, 0)(ctx, w)
+	},
+}
+
+func TestPendingLeaseLosesItsHeartbeatWithoutEvents(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.start()
+	w.lease(job, func(s *v1alpha1.ClusterLeaseSpec) { s.HeartbeatTimeout = apiDuration(time.Second) })
+	w.awaitReason(job, v1alpha1.ReasonHeartbeatLost)
+	w.end(briefly)
+}
+
+func TestHeartbeatOutlastsAnOutageAndCausesNoWrites(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	var down, read atomic.Bool
+	isRead := func(r *http.Request) bool {
+		return r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/clusterleases/"+job)
+	}
+	w.start(intercept(isRead, func() error {
+		defer read.Store(true)
+		if down.Load() {
+			return errors.New("the API server is down")
+		}
+		return nil
+	}))
+	heartbeatLost.prepare(w)
+	for _, outage := range []time.Duration{heartbeatTimeout, heartbeatTimeout, 0} {
+		down.Store(outage > 0)
+		read.Store(false)
+		w.skip(outage)
+		w.eventually("a live read", func(context.Context) string {
+			if !read.Load() {
+				return "none yet"
+			}
+			return ""
+		})
+	}
+	w.still(briefly)
+	if lacks := w.lacksPhase(t.Context(), job, v1alpha1.LeaseBound); lacks != "" {
+		t.Fatalf("the holder had no time to renew after the outage: %s", lacks)
+	}
+	before, err := w.leases.Get(t.Context(), job, metav1.GetOptions{})
+	w.must(err)
+	for n := range 3 {
+		w.patchLease(job, renewal(n))
+		w.skip(heartbeatTimeout / 2)
+		w.still(3 * pause)
+	}
+	after, err := w.leases.Get(t.Context(), job, metav1.GetOptions{})
+	if err != nil || after.Status.ObservedGeneration != before.Status.ObservedGeneration {
+		t.Errorf("renewals caused a status write: %+v, %v", after.Status, err)
+	}
+	w.end(briefly)
+}
+
+func TestRenewalThatConflictsWithTheBinding(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.start(intercept(writeOf("/clusterleases/", `"instanceRef":`), sync.OnceValue(func() error { return w.tryPatchLease(job, renewal(0)) })))
+	w.pool(1, 1)
+	w.available(1)
+	w.lease(job, withHeartbeat)
+	w.bound(job)
+	w.end(briefly)
+}
+
+func (m *model) renew(r *rapid.T) {
+	_ = m.w.tryPatchLease(m.some(r), renewal(rapid.IntRange(0, 59).Draw(r, "second"))) // see release
+}
