@@ -65,6 +65,11 @@ func (s *Server) read(w http.ResponseWriter, r *http.Request) {
 		answer(w, http.StatusOK, object)
 		return
 	}
+	if strings.HasSuffix(path, "/clusterleases") {
+		items := s.list(path, r.URL.Query().Get("fieldSelector"))
+		answer(w, http.StatusOK, Object{"kind": "ClusterLeaseList", "apiVersion": "guestcluster.opdev.io/v1alpha1", "items": items})
+		return
+	}
 	if fields := r.URL.Query().Get("fieldSelector"); r.URL.Query().Has("fieldSelector") {
 		answer(w, http.StatusOK, Object{"kind": "List", "apiVersion": "v1", "items": s.list(path, fields)})
 		return
