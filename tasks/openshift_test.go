@@ -53,14 +53,14 @@ func TestDocumentedSnippetsAreCompleteOrFromAnExample(t *testing.T) {
 	for _, d := range load(t).docs {
 		shipped += string(d.raw) + "\n"
 	}
-	blocks := strings.Split(readFile(t, "../docs/leases.md"), "```yaml\n")[1:]
+	blocks := strings.Split(readFile(t, "../docs/leases.md")+readFile(t, "../docs/matrix.md")+readFile(t, "../docs/debugging.md"), "```yaml\n")[1:]
 	if len(blocks) == 0 {
 		t.Fatal("docs/leases.md has no YAML")
 	}
 	for _, block := range blocks {
 		block, _, _ = strings.Cut(block, "```")
 		if !strings.HasPrefix(block, "apiVersion:") && !strings.Contains(shipped, block) {
-			t.Errorf("no example has this snippet of docs/leases.md:\n%s", block)
+			t.Errorf("no example has this documented snippet:\n%s", block)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package tasks
 import (
 	"regexp"
 	"slices"
+	"strings"
 	"testing"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
@@ -21,7 +22,7 @@ func TestPipelinesGiveTasksExactlyTheirParams(t *testing.T) {
 				t.Errorf("%s: there is no Task %q", where, task.TaskRef.Name)
 				continue
 			}
-			checkParams(t, where, task.Params, spec.Params)
+			checkParams(t, where, slices.Concat(task.Params, task.Matrix.GetAllParams()), spec.Params)
 			byController := slices.ContainsFunc(task.Params, func(p pipelinev1.Param) bool { return p.Value.StringVal == "$(params.step-deadline)" })
 			if !byController && (task.Timeout == nil || task.Timeout.Duration <= 0) {
 				t.Errorf("%s has no timeout: Tekton's hour is not ours", where)
@@ -70,9 +71,9 @@ func TestPipelineParamsAndResultsExist(t *testing.T) {
 		where := "Pipeline " + name
 		var given []any
 		for _, task := range allTasks(pipeline) {
-			given = append(given, task.Params, task.Workspaces, task.When)
+			given = append(given, task.Params, task.Matrix, task.Workspaces, task.When)
 		}
-		body := text(t, append(given, pipeline.Spec.Results))
+		body := strings.ReplaceAll(text(t, append(given, pipeline.Spec.Results)), "[*]", "")
 		sameNames(t, where, "param", paramNames(pipeline.Spec.Params), references(body, paramRef))
 		for _, m := range taskResult.FindAllStringSubmatch(body, -1) {
 			i := slices.IndexFunc(pipeline.Spec.Tasks, func(task pipelinev1.PipelineTask) bool { return task.Name == m[1] })

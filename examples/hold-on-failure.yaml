@@ -1,0 +1,113 @@
+# The test fails on purpose, and its cluster is kept for two hours. The log of
+# the task release shows how to use the cluster and how to release it.
+apiVersion: tekton.dev/v1
+kind: Pipeline
+metadata:
+  name: hold-on-failure
+  namespace: ci
+spec:
+  description: Test on a cluster and keep it if the test fails.
+  params:
+    - name: pool
+      description: Name of the ClusterPool.
+    - name: pool-namespace
+      description: Namespace of the ClusterPool.
+    - name: image
+      description: Image with kubectl and cp. Outside OpenShift it needs a numeric non-root user.
+  tasks:
+    - name: acquire
+      taskRef:
+        name: acquire-cluster
+      timeout: 25m0s
+      params:
+        - name: pool
+          value: $(params.pool)
+        - name: pool-namespace
+          value: $(params.pool-namespace)
+        - name: acquire-timeout
+          value: 20m
+        - name: ttl
+          value: 1h
+        - name: hold-on-failure
+          value: 2h
+    - name: test
+      runAfter: [acquire]
+      timeout: 20m0s
+      params:
+        - name: kubeconfig-secret
+          value: $(tasks.acquire.results.kubeconfig-secret)
+        - name: image
+          value: $(params.image)
+      taskSpec:
+        params:
+          - name: kubeconfig-secret
+            description: Secret with the cluster's kubeconfig.
+          - name: image
+            description: Image with kubectl and cp.
+        volumes:
+          - name: cluster
+            secret:
+              secretName: $(params.kubeconfig-secret)
+          - name: tmp
+            emptyDir: {}
+        stepTemplate:
+          env:
+            - {name: KUBECONFIG, value: /tmp/kubeconfig}
+            - {name: HOME, value: /tmp}
+          volumeMounts:
+            - {name: cluster, mountPath: /cluster, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+        steps:
+          # kubectl config, oc login and oc project write to the kubeconfig, and a Secret volume is read-only.
+          - name: copy-kubeconfig
+            image: $(params.image)
+            command: [cp]
+            args: [/cluster/kubeconfig, /tmp/kubeconfig]
+            computeResources: &resources
+              requests: {cpu: 20m, memory: 64Mi}
+              limits: {cpu: 500m, memory: 256Mi}
+            securityContext: &restricted
+              runAsNonRoot: true
+              allowPrivilegeEscalation: false
+              readOnlyRootFilesystem: true
+              capabilities: {drop: [ALL]}
+              seccompProfile: {type: RuntimeDefault}
+          - name: create-namespace
+            image: $(params.image)
+            command: [kubectl]
+            args: [create, namespace, demo]
+            computeResources: *resources
+            securityContext: *restricted
+          - name: check
+            image: $(params.image)
+            command: [kubectl]
+            args: [get, configmap, missing, --namespace=demo]
+            computeResources: *resources
+            securityContext: *restricted
+  finally:
+    - name: release
+      taskRef:
+        name: release-cluster
+      timeout: 5m0s
+---
+apiVersion: tekton.dev/v1
+kind: PipelineRun
+metadata:
+  name: hold-on-failure-1
+  namespace: ci
+spec:
+  pipelineRef:
+    name: hold-on-failure
+  timeouts:
+    pipeline: 1h0m0s
+    tasks: 50m0s
+    finally: 10m0s
+  taskRunTemplate:
+    serviceAccountName: pipeline
+  params:
+    - name: pool
+      value: crc-pool
+    - name: pool-namespace
+      value: clusters
+    - name: image
+      value: ghcr.io/fluxcd/flux-cli:v2.7.2

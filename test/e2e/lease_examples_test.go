@@ -1,0 +1,70 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/lessee"
+)
+
+func TestVersionMatrixExample(t *testing.T) {
+	const second = "e2e-matrix"
+	api := rig.Guest.GuestclusterV1alpha1()
+	noError(t, rig.ApplyText(t.Context(), "", strings.NewReplacer("name: "+poolName, "name: "+second, "warmSpares: 1", "warmSpares: 0").Replace(poolYAML)))
+	t.Cleanup(func() {
+		noError(t, api.ClusterPools(poolNamespace).Delete(context.Background(), second, metav1.DeleteOptions{}))
+	})
+	ns := ciNamespace(t)
+	run := runPipeline(t, ns, "version-matrix-1", strings.NewReplacer("crc-4-21", poolName, "crc-4-22", second).Replace(example(t, "version-matrix.yaml", ns)))
+	if done := waitRun(t, ns, run.Name); !done.IsSuccessful() {
+		t.Fatalf("run failed: %+v", done.Status.Conditions)
+	}
+	// On a shared cluster, the second test could not create the namespace.
+	if logs := podLogs(t, ns); strings.Count(logs, "namespace/demo created") != 2 {
+		t.Errorf("want one test on each of two clusters:\n%s", logs)
+	}
+	leases, err := api.ClusterLeases(ns).List(t.Context(), metav1.ListOptions{})
+	noError(t, err)
+	if len(leases.Items) != 2 || leases.Items[0].PoolKey() == leases.Items[1].PoolKey() {
+		t.Fatalf("want one lease on each pool: %s", leaseTexts(t.Context(), ns))
+	}
+	for _, l := range leases.Items {
+		if !l.Spec.Release {
+			t.Errorf("the release Task skipped lease %s", l.Name)
+		}
+		waitDestroyed(t, *l.Status.InstanceRef)
+	}
+}
+
+func TestHoldOnFailureExample(t *testing.T) {
+	const name = "hold-on-failure-1"
+	t.Run("a failed run keeps its cluster", func(t *testing.T) {
+		ns := ciNamespace(t)
+		run := runPipeline(t, ns, name, example(t, "hold-on-failure.yaml", ns))
+		waitRun(t, ns, name)
+		lease := waitLease(t, ns, "a held lease", (*v1alpha1.ClusterLease).Held)
+		if logs := podLogs(t, ns); strings.Count(logs, lessee.HoldInstructions(lease)) != 2 || !strings.Contains(logs, `"missing" not found`) {
+			t.Errorf("want the test's failure and the instructions of both Tasks:\n%s", logs)
+		}
+		deleteRun(t, run)
+		waitLease(t, ns, "a lease that is still held", (*v1alpha1.ClusterLease).Held)
+		_, err := rig.Kube.CoreV1().Secrets(ns).Get(t.Context(), lease.AccessSecretName(), metav1.GetOptions{})
+		noError(t, err)
+		noError(t, rig.Guest.GuestclusterV1alpha1().ClusterLeases(ns).Delete(t.Context(), lease.Name, metav1.DeleteOptions{}))
+		waitDestroyed(t, *lease.Status.InstanceRef)
+	})
+	t.Run("a successful run releases it", func(t *testing.T) {
+		ns := ciNamespace(t)
+		runPipeline(t, ns, name, strings.Replace(example(t, "hold-on-failure.yaml", ns), "[get, configmap,", "[create, configmap,", 1))
+		if done := waitRun(t, ns, name); !done.IsSuccessful() {
+			t.Fatalf("run failed: %+v", done.Status.Conditions)
+		}
+		checkReason(t, waitLease(t, ns, "an ended lease", (*v1alpha1.ClusterLease).Ended), []v1alpha1.Reason{v1alpha1.ReasonHolderDone})
+	})
+}
