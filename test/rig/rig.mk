@@ -18,6 +18,16 @@ rig-hosts: rig-up ## prepare the rig for test hosts; HOSTS="10 11" also boots th
 	@$(RIG) hosts prepare
 	@$(if $(HOSTS),$(RIG) hosts up $(HOSTS))
 
+.PHONY: rig-capi-prepare rig-capi rig-capi-down
+rig-capi-prepare: rig-hosts
+	@$(RIG) capi prepare
+
+rig-capi: rig-hosts ## build Cluster API and clusterctl, and install them on the rig
+	@$(RIG) capi up
+
+rig-capi-down: rig ## remove Cluster API from the rig
+	@$(RIG) capi down
+
 rig-down: rig ## stop the rig and remove its state
 	@$(RIG) down
 

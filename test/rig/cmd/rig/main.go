@@ -33,6 +33,7 @@ const usage = `usage: rig COMMAND
   hosts prepare               build and serve what test hosts need
   hosts up|cut|wipe N...      boot test hosts (10 to 99), cut their power, delete their disks
   hosts exec N... -- COMMAND...  run a command on test hosts as root
+  capi prepare|up|down        build Cluster API and clusterctl, also install it, remove it
   controlplane up|down --dir D  an API server alone, on loopback`
 
 func main() {
@@ -96,6 +97,8 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		return r.bundles(ctx, args)
 	case "hosts":
 		return r.hosts(ctx, args)
+	case "capi":
+		return r.clusterAPI(ctx, args)
 	case "status":
 		return r.status(ctx)
 	case "down":
