@@ -1,0 +1,5 @@
+# Add each new minor version, and keep the old ones: clusterctl upgrade needs them.
+apiVersion: clusterctl.cluster.x-k8s.io/v1alpha3
+kind: Metadata
+releaseSeries:
+- {major: 0, minor: 1, contract: v1beta2}

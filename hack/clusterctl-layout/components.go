@@ -1,0 +1,73 @@
+package main
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/util/yaml"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+)
+
+// escaper hides text from clusterctl's variable substitution.
+var escaper = strings.NewReplacer("$$", "$$$$", "${", "$${")
+
+type name struct {
+	Name      string `json:"name"`
+	Namespace string `json:"namespace"`
+}
+
+type object struct {
+	Kind     string `json:"kind"`
+	Metadata name   `json:"metadata"`
+	Subjects []name `json:"subjects"`
+}
+
+// namespaces lists the values that clusterctl would replace with its target namespace.
+func (o object) namespaces() []string {
+	if o.Kind == "Namespace" {
+		return []string{o.Metadata.Name}
+	}
+	all := []string{o.Metadata.Namespace}
+	for _, subject := range o.Subjects {
+		all = append(all, subject.Namespace)
+	}
+	return all
+}
+
+// split separates the objects of the bundles' namespace, because a provider has only one.
+func split(manifests io.Reader) (components, bundles string, _ error) {
+	reader := yaml.NewYAMLReader(bufio.NewReader(manifests))
+	hasController := false
+	for {
+		document, err := reader.Read()
+		if errors.Is(err, io.EOF) {
+			break
+		}
+		var o object
+		if err := errors.Join(err, yaml.Unmarshal(document, &o)); err != nil {
+			return "", "", fmt.Errorf("parse the manifests: %w", err)
+		}
+		text := "---\n" + strings.TrimPrefix(strings.TrimPrefix(string(document), "\ufeff"), "---\n")
+		switch {
+		case o.Kind == "":
+		case strings.Contains(text, "ko://"):
+			return "", "", fmt.Errorf("%s %s has an unresolved image: use the output of ko resolve", o.Kind, o.Metadata.Name)
+		case slices.Contains(o.namespaces(), guestcluster.BundleNamespace):
+			bundles += text
+		case slices.ContainsFunc(o.namespaces(), func(n string) bool { return n != "" && n != guestcluster.SystemNamespace }):
+			return "", "", fmt.Errorf("%s %s names a namespace that clusterctl would replace with %s: remove it from the manifests", o.Kind, o.Metadata.Name, guestcluster.SystemNamespace)
+		default:
+			components += escaper.Replace(text)
+			hasController = hasController || o.Kind == "Deployment"
+		}
+	}
+	if !hasController {
+		return "", "", errors.New("the manifests have no Deployment: use the output of ko resolve -f config/ -f tasks/ -f pipelines/")
+	}
+	return components, bundles, nil
+}

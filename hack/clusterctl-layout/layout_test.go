@@ -1,0 +1,79 @@
+package main
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+const (
+	source     = "../../config/clusterctl"
+	controller = "---\nkind: Deployment\nmetadata: {name: controller, namespace: guestcluster-system}\n"
+	bundles    = `---
+kind: Namespace
+metadata: {name: guestcluster-bundles}
+---
+kind: Task
+metadata: {name: "${unescaped}", namespace: guestcluster-bundles}
+---
+kind: ClusterRoleBinding
+subjects: [{name: default, namespace: guestcluster-bundles}]
+`
+)
+
+func TestLayout(t *testing.T) {
+	manifests := controller + "args: $(a) ${b} $$ c$\n---\n# no object\n" + bundles
+	l := layout{source: source, out: t.TempDir(), version: "v0.1.2-rc.1"}
+	for _, saved := range []string{manifests, "\ufeff" + strings.ReplaceAll(strings.TrimSpace(manifests), "\n", "\r\n")} {
+		if err := l.write(strings.NewReader(saved)); err != nil {
+			t.Fatal(err)
+		}
+		for file, want := range map[string]string{
+			"infrastructure-components.yaml": controller + "args: $(a) $${b} $$$$ c$\n",
+			"crc-components.yaml":            bundles,
+			"metadata.yaml":                  read(t, source, "metadata.yaml"),
+			"cluster-template.yaml":          read(t, source, "cluster-template.yaml"),
+		} {
+			if diff := cmp.Diff(want, read(t, l.out, "infrastructure-guestcluster", "v0.1.2-rc.1", file)); diff != "" {
+				t.Errorf("%s (-want +got):\n%s", file, diff)
+			}
+		}
+	}
+	if flavor := read(t, l.dir(), "cluster-template-endpoint.yaml"); !strings.Contains(flavor, "\n  controlPlaneEndpoint:\n") {
+		t.Errorf("the flavor has no endpoint:\n%s", flavor)
+	}
+}
+
+func TestBadInputWritesNothing(t *testing.T) {
+	for name, tt := range map[string]struct{ version, manifests, want string }{
+		"no version":          {"", controller, "not a semantic version"},
+		"no prefix":           {"0.1.0", controller, "not a semantic version"},
+		"an unlisted series":  {"v9.8.0", controller, "series 9.8 is not in"},
+		"no manifests":        {"v0.1.0", "", "no Deployment"},
+		"invalid YAML":        {"v0.1.0", "kind: [", "parse the manifests"},
+		"an unresolved image": {"v0.1.0", controller + "image: ko://example.com/x\n", "ko resolve"},
+		"a third namespace":   {"v0.1.0", controller + "---\nkind: RoleBinding\nsubjects: [{namespace: ci}]\n", "would replace"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			l := layout{source: source, out: t.TempDir(), version: tt.version}
+			if err := l.write(strings.NewReader(tt.manifests)); err == nil || !strings.Contains(err.Error(), tt.want) {
+				t.Errorf("got %v, want %q", err, tt.want)
+			}
+			if files, err := os.ReadDir(l.out); err != nil || len(files) > 0 {
+				t.Errorf("got files %v, %v", files, err)
+			}
+		})
+	}
+}
+
+func read(t *testing.T, path ...string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(path...))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return string(text)
+}
