@@ -11,7 +11,7 @@ include test/rig/rig.mk
 # What installs: the current cluster by default, the rig with ON="$(RIG) exec --".
 ON ?=
 KO ?= ko
-# What make demo shows: crc, hcp, host or custom.
+# What make demo shows: crc, hcp, host, host-ha, capi or custom.
 TOPOLOGY ?= crc
 MANIFESTS := -f config/ -f tasks/ -f pipelines/
 # A benchmark that prints a table of its own needs none of go test's lines.
@@ -103,11 +103,16 @@ bench-host: rig-hosts rig-deploy ## print provisioning and reset times of three 
 	@go test -run '^$$' -bench AllocateHosts ./pkg/plan
 	@go run ./test/hostbench -rounds $(or $(ROUNDS),3)
 
+.PHONY: bench-capi
+bench-capi: rig-capi-prepare rig-deploy ## print the time from Cluster API's bootstrap data to the provider ID, beside plain ssh; ROUNDS=1 is a quick run
+	@hack/need.sh ssh:openssh-client
+	@go run ./test/hostbench -capi -rounds $(or $(ROUNDS),3)
+
 test-qcow2: ## compare the conversion of disks with qemu-img's, all kinds of images
 	@hack/need.sh qemu-img:qemu-utils
 	QCOW2=all go test -count=1 -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
 
-demo: ## the main job: a pipeline leases a cluster, tests on it and releases it; TOPOLOGY=crc, hcp, host, host-ha or custom (the quickest)
+demo: ## the main job: a pipeline leases a cluster, tests on it and releases it; TOPOLOGY=crc, hcp, host, host-ha, capi or custom (the quickest)
 	@hack/demo.sh $(TOPOLOGY)
 
 deploy: ## install on the current cluster
@@ -131,6 +136,12 @@ test-tekton: TEKTON := v1.3.1
 test-tekton: rig-deploy ## the main job, holders and killed pods on the oldest supported Tekton; another rig must be down
 	$(TOOL) gotestsum --format testname -- -count=1 -parallel 6 -tags e2e -timeout 60m \
 		-run '^TestCRC$$/^a_pipeline|^TestLeases$$|^TestKilledPods$$|^TestReleaseNeedsNoTekton$$' ./test/e2e
+
+.PHONY: clusterctl-layout
+clusterctl-layout: ## write a clusterctl provider repository for VERSION=v0.1.0 to OUT=bin; RESOLVED=FILE replaces ko resolve
+	@test -n "$(VERSION)" || { echo "usage: make clusterctl-layout VERSION=v0.1.0 [OUT=DIRECTORY] [RESOLVED=FILE]"; exit 2; }
+	@manifests=$$($(if $(RESOLVED),cat "$(RESOLVED)",$(ON) $(KO) resolve $(MANIFESTS))) && \
+		go run ./hack/clusterctl-layout -version "$(VERSION)" -out "$(or $(OUT),bin)" <<<"$$manifests"
 
 tekton-bundle: ## push acquire-cluster and release-cluster as a Tekton bundle to BUNDLE=registry/repo:tag
 	@test -n "$(BUNDLE)" || { echo "usage: make tekton-bundle BUNDLE=registry/repo:tag"; exit 2; }

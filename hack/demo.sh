@@ -7,15 +7,16 @@ source hack/progress.sh
 topology=${1:-crc} started=$(date +%s)
 hack/preflight.sh
 case $topology in
-crc | hcp | host | host-ha | custom) ;;
-*) echo "demo: unknown TOPOLOGY '$topology': use crc, hcp, host, host-ha or custom" >&2; exit 2 ;;
+crc | hcp | host | host-ha | capi | custom) ;;
+*) echo "demo: unknown TOPOLOGY '$topology': use crc, hcp, host, host-ha, capi or custom" >&2; exit 2 ;;
 esac
 
 open_log demo
 stage "compile Guestcluster" go build -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
 stage "start Kubernetes and Tekton" make -s rig-up
 case $topology in
-host | host-ha) stage "prepare the test hosts" make -s -o rig-up rig-hosts ;;
+host | host-ha | capi) stage "prepare the test hosts" make -s -o rig-up rig-hosts ;;
 esac
+[ "$topology" != capi ] || stage "compile Cluster API and clusterctl" make -s -o rig-hosts rig-capi-prepare
 stage "install Guestcluster" hack/rig-deploy.sh
 exec go run ./test/demo -started "$started" -topology "$topology"

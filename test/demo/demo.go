@@ -36,6 +36,8 @@ type demo struct {
 	lease *v1alpha1.ClusterLease
 	// hosts is nil unless the topology is host or host-ha.
 	hosts *rigtest.HostPool
+	// cleanUp, if set, replaces the stopping of hosts.
+	cleanUp func() error
 	// result, if set, is printed instead of the times.
 	result fmt.Stringer
 }

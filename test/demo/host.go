@@ -43,6 +43,9 @@ func setUpHosts(ctx context.Context, d *demo) (err error) {
 }
 
 func (d *demo) stopHosts(ctx context.Context) error {
+	if d.cleanUp != nil {
+		return d.cleanUp()
+	}
 	if d.hosts == nil {
 		return nil
 	}

@@ -20,7 +20,7 @@ func main() {
 	defer stop()
 	began := time.Now()
 	started := flag.Int64("started", began.Unix(), "when the whole demo began, setting up included (Unix time)")
-	topology := flag.String("topology", "crc", "crc, hcp, host, host-ha, or custom for the quick one")
+	topology := flag.String("topology", "crc", "crc, hcp, host, host-ha, capi, or custom for the quick one")
 	flag.Parse()
 	total := func() int64 { return time.Now().Unix() - *started }
 	if err := run(ctx, began, *topology); err != nil {
@@ -34,7 +34,7 @@ func main() {
 func run(ctx context.Context, began time.Time, topology string) (err error) {
 	scene, ok := scenes[topology]
 	if !ok {
-		return fmt.Errorf("no topology is named %q: say TOPOLOGY=crc, hcp, host, host-ha or custom", topology)
+		return fmt.Errorf("no topology is named %q: say TOPOLOGY=crc, hcp, host, host-ha, capi or custom", topology)
 	}
 	rig, err := rigtest.Connect()
 	if err != nil {

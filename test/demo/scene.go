@@ -32,6 +32,7 @@ var scenes = map[string]scene{
 	"custom":  {pipeline: ciPipeline, pool: "demo-pool", patience: 10 * time.Minute, setUp: setUpCustom},
 	"host":    {pipeline: workloadPipeline, pool: "host-pool", patience: 10 * time.Minute, setUp: setUpHosts, test: hostStages},
 	"host-ha": {test: hostHAStages},
+	"capi":    {test: capiStages},
 }
 
 func setUpCustom(ctx context.Context, d *demo) error {

@@ -20,6 +20,10 @@ func (b *bench) baseline(ctx context.Context) (_ times, err error) {
 }
 
 func (b *bench) script(ctx context.Context, action string) error {
+	return b.scriptOn(ctx, action, "", b.pool.Machines...)
+}
+
+func (b *bench) scriptOn(ctx context.Context, action, stdin string, machines ...hosts.Host) error {
 	config := slices.DeleteFunc(slices.Clone(hosts.KubeadmPatches), func(patch string) bool {
 		return strings.Contains(patch, "kind: JoinConfiguration")
 	})
@@ -31,9 +35,9 @@ func (b *bench) script(ctx context.Context, action string) error {
 		"DROP_IN=" + hosts.ContainerdConfig, "INIT_CONFIG=" + strings.Join(config, "---\n"),
 		"test/hostbench/baseline.sh", action,
 	}
-	for _, machine := range b.pool.Machines {
+	for _, machine := range machines {
 		command = append(command, machine.IPv4())
 	}
-	_, err := b.rig.Exec(ctx, "", command...)
+	_, err := b.rig.Exec(ctx, stdin, command...)
 	return err
 }

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # A cluster by plain ssh and kubeadm: baseline.sh provision|reset CONTROL_PLANE WORKER...
+# One machine, with the commands on standard input: baseline.sh machine HOST
 # It runs inside the rig. baseline.go sets the upper-case variables.
 set -euo pipefail
 
@@ -12,8 +13,8 @@ trap 'rm -r "$work"' EXIT
 # on INDEX FUNCTION runs one of the host_ functions as root on a host.
 on() {
   {
-    declare -p nodes MIRROR IMAGES CA KUBERNETES CONTAINERD RUNC CNI DROP_IN INIT_CONFIG
-    declare -f fetch "$2"
+    declare -p action nodes MIRROR IMAGES CA KUBERNETES CONTAINERD RUNC CNI DROP_IN INIT_CONFIG
+    declare -f fetch pod_network "$2"
     echo "index=$1; $2 </dev/null"
   } | remote "$1" bash -euo pipefail
 }
@@ -77,17 +78,21 @@ ExecStart=/usr/local/bin/kubelet --config=/var/lib/kubelet/config.yaml --kubecon
 Restart=always
 RestartSec=2
 EOF
+  sysctl -w net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
+  [ "$action" = machine ] || pod_network
+  systemctl daemon-reload
+  systemctl start containerd
+}
+
+pod_network() {
   cat >/etc/cni/net.d/10-pods.conflist <<EOF
 {"cniVersion": "1.0.0", "name": "pods", "plugins": [{"type": "bridge", "isDefaultGateway": true, "hairpinMode": true,
   "ipam": {"type": "host-local", "subnet": "10.244.$index.0/24"}}]}
 EOF
-  sysctl -w net.ipv4.ip_forward=1 net.bridge.bridge-nf-call-iptables=1
   iptables -t nat -A POSTROUTING -s "10.244.$index.0/24" ! -d 10.244.0.0/16 -j MASQUERADE
   for peer in "${!nodes[@]}"; do
     ((peer == index)) || ip route add "10.244.$peer.0/24" via "${nodes[peer]}"
   done
-  systemctl daemon-reload
-  systemctl start containerd
 }
 
 host_init() {
@@ -131,6 +136,11 @@ provision)
   kubectl --kubeconfig "$work/kubeconfig" --cache-dir "$work/cache" wait nodes --all --for=condition=Ready --timeout=5m
   each wait_for_dns
   ;;
+machine)
+  on 0 host_install
+  on 0 host_configure
+  remote 0 bash -e
+  ;;
 reset) each reset ;;
-*) echo "baseline: unknown action '$action': use provision or reset" >&2 && exit 2 ;;
+*) echo "baseline: unknown action '$action': use provision, machine or reset" >&2 && exit 2 ;;
 esac

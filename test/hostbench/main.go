@@ -24,9 +24,10 @@ type bench struct {
 
 func main() {
 	rounds := flag.Int("rounds", 3, "number of measurements of each side")
+	machines := flag.Bool("capi", false, "measure machines of Cluster API instead of a pool")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	err := run(ctx, *rounds)
+	err := run(ctx, *rounds, *machines)
 	stop()
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "bench-host:", err)
@@ -34,13 +35,16 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, rounds int) (err error) {
+func run(ctx context.Context, rounds int, machines bool) (err error) {
 	if rounds < 1 {
 		return fmt.Errorf("ROUNDS is %d: use 1 or more", rounds)
 	}
 	var b bench
 	if b.rig, err = rigtest.Connect(); err != nil {
 		return err
+	}
+	if machines {
+		return b.compareMachines(ctx, rounds)
 	}
 	if b.pool, err = b.rig.HostPool(namespace, 20, 21, 22); err != nil {
 		return err

@@ -101,6 +101,14 @@ func (p *HostPool) decode(file string, into metav1.Object) error {
 // Start deletes what an earlier run left, boots new hosts, waits until they are
 // Available and creates the pool. Call Stop even if it fails.
 func (p *HostPool) Start(ctx context.Context) error {
+	if err := p.StartInventory(ctx); err != nil {
+		return err
+	}
+	return p.CreatePool(ctx)
+}
+
+// StartInventory is Start without the pool.
+func (p *HostPool) StartInventory(ctx context.Context) error {
 	if err := p.Stop(ctx); err != nil {
 		return err
 	}
@@ -110,10 +118,8 @@ func (p *HostPool) Start(ctx context.Context) error {
 	if err := p.CreateInventory(ctx); err != nil {
 		return err
 	}
-	if _, err := p.WaitHosts(ctx, v1alpha1.HostAvailable); err != nil {
-		return err
-	}
-	return p.CreatePool(ctx)
+	_, err := p.WaitHosts(ctx, v1alpha1.HostAvailable)
+	return err
 }
 
 // CreateInventory creates the namespace, the credentials and the inventory.

@@ -1,0 +1,50 @@
+//go:build e2e
+
+package capi
+
+import (
+	"testing"
+
+	"opdev.io/guestcluster/test/internal/capi"
+	"opdev.io/guestcluster/test/rigtest"
+)
+
+// TestClusterAPI runs its cases in order, on one cluster and three hosts. Between
+// creation and deletion, each starts and ends with two Ready machines and one free host.
+func TestClusterAPI(t *testing.T) {
+	rig, err := rigtest.Connect()
+	noError(t, err)
+	pool, err := rig.HostPool("capi-test", 87, 88, 89)
+	noError(t, err)
+	cluster := &capi.Cluster{Rig: rig, Pool: pool}
+	t.Cleanup(func() { noError(t, capi.Uninstall(t.Context(), rig)) })
+	t.Cleanup(func() { noError(t, cluster.Stop(t.Context())) })
+	runInOrder(t, cluster, []testCase{
+		{"create a cluster with Cluster API installed after the controller started", world.create},
+		{"clusterctl generate provider keeps the components", world.generateProvider},
+		{"scale and share the inventory with a pool", world.shareInventory},
+		{"deletion during bootstrap resets the host", world.deleteDuringBootstrap},
+		{"a MachineHealthCheck replaces a worker after a power cut", world.cutPower},
+		{"the control plane rolls to another host", world.replaceControlPlane},
+		{"clusterctl move is blocked", world.blockedMove},
+		{"delete the cluster", world.deleteCluster},
+		{"a ClusterClass with unsupported bootstrap data takes no host", world.clusterClass},
+		{"a forced move resets no host", world.forcedMove},
+	})
+}
+
+type testCase struct {
+	name string
+	run  func(world)
+}
+
+func runInOrder(t *testing.T, cluster *capi.Cluster, cases []testCase) {
+	for _, c := range cases {
+		if !t.Run(c.name, func(t *testing.T) {
+			cluster.Log = func(line string) { t.Log(line) }
+			c.run(world{t, cluster})
+		}) {
+			t.FailNow()
+		}
+	}
+}

@@ -1,0 +1,123 @@
+//go:build e2e
+
+package capi
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+	"opdev.io/guestcluster/test/internal/capi"
+	"opdev.io/guestcluster/test/rigtest"
+)
+
+func (w world) create() {
+	ctx := w.Context()
+	controller := func(verb string, args ...string) string {
+		return w.exec(append([]string{"kubectl", verb, "pods", "-n", guestcluster.SystemNamespace, "-l", "app.kubernetes.io/name=guestcluster-controller"}, args...)...)
+	}
+	const containerID = "--output=jsonpath={.items[*].status.containerStatuses[*].containerID}"
+	noError(w, w.c.Stop(ctx))
+	noError(w, capi.Uninstall(ctx, w.c.Rig))
+	controller("delete")
+	noError(w, w.c.StartHosts(ctx))
+	before := controller("get", containerID)
+
+	noError(w, capi.Install(ctx, w.c.Rig))
+	noError(w, w.c.Create(ctx))
+	noError(w, w.c.Connect(ctx))
+	machines := w.ready(2)
+	if after := controller("get", containerID); after != before || after == "" {
+		w.Errorf("the controller's container was %q and is %q", before, after)
+	}
+	if host := w.testHost(machines[0]); host != w.c.Pool.Machines[0] {
+		w.Errorf("the control plane is on %s, which its selector does not match", host.Name())
+	}
+	noError(w, w.c.Create(ctx)) // applying it again must keep the assigned endpoint
+	description, err := w.c.Describe(ctx)
+	noError(w, err)
+	w.contains(description, "SSHCluster/"+capi.Name, "SSHMachine/"+machines[0].Name, "SSHMachine/"+machines[1].Name)
+	answer, err := w.c.Pool.RunWorkload(ctx, w.c.Kubeconfig)
+	noError(w, err)
+	w.contains(answer, machines[0].Status.NodeRef.Name, machines[1].Status.NodeRef.Name)
+	// Its pods ignore SIGTERM, and would delay each drain.
+	_, err = w.c.Pool.Kubectl(ctx, w.c.Kubeconfig, "", "delete", "namespace/example-workload", "--wait=false")
+	noError(w, err)
+}
+
+func (w world) deleteDuringBootstrap() {
+	const traces = `cat /srv/written; id -nu tenant; grep -hxz 3600 /proc/[0-9]*/cmdline; true`
+	w.kubectl("apply", "--filename=test/capi/testdata/slow-machine.yaml")
+	noError(w, rigtest.Wait(w.Context(), "the last command", capi.Timeout, func(ctx context.Context) (bool, string, error) {
+		found, err := w.c.Pool.Lines(ctx, "sleep 0.5; "+traces)
+		machines, _ := w.c.Machines(ctx)
+		return len(found) >= 3, fmt.Sprint(found, machines), err
+	}))
+	w.kubectl("delete", "machine/slow", timeout)
+	if found, err := w.c.Pool.Lines(w.Context(), traces); err != nil || len(found) > 0 {
+		w.Errorf("the Machine is deleted and left %q, %v", found, err)
+	}
+	w.waitHost(v1alpha1.HostAvailable)
+	w.ready(2)
+}
+
+func (w world) cutPower() {
+	const healthCheck = "--filename=test/capi/testdata/healthcheck.yaml"
+	worker := w.ready(2)[1]
+	host := w.testHost(worker)
+	w.kubectl("apply", healthCheck)
+	noError(w, host.Cut(w.Context()))
+	w.ready(2, worker.Name)
+	w.kubectl("delete", healthCheck)
+	quarantined := w.waitHost(v1alpha1.HostQuarantined)
+	if address := quarantined.Status.NodeInfo.InternalIP; address != host.IPv4() {
+		w.Fatalf("%s is Quarantined, want %s", address, host.IPv4())
+	}
+
+	// The old kubelet registers its Node again.
+	noError(w, host.Up(w.Context()))
+	_, err := w.c.Pool.Kubectl(w.Context(), w.c.Kubeconfig, "", "wait", "node/"+host.Name(), "--for=create", timeout)
+	noError(w, err)
+	w.recoverHost(quarantined, "retry-reset")
+}
+
+// replaceControlPlane uses the host of the power cut, whose stale Node must not stop the join.
+func (w world) replaceControlPlane() {
+	machines, err := w.c.WaitReady(w.Context(), 2)
+	noError(w, err)
+	w.patch("kubeadmcontrolplane/"+capi.Name+"-control-plane", `{"machineTemplate":{"spec":{"infrastructureRef":{"name":"`+capi.Name+`-workers"}}}}`)
+	w.ready(2, machines[0].Name)
+	if got, want := w.waitHost(v1alpha1.HostAvailable).Status.NodeInfo.InternalIP, w.testHost(machines[0]).IPv4(); got != want {
+		w.Errorf("%s is Available, want %s", got, want)
+	}
+}
+
+func (w world) deleteCluster() {
+	noError(w, w.c.Delete(w.Context()))
+	if left, err := w.c.Pool.Installed(w.Context()); err != nil || len(left) > 0 {
+		w.Errorf("the Cluster is deleted and left %q, %v", left, err)
+	}
+	noError(w, w.c.Pool.WaitClean(w.Context()))
+	noError(w, rigtest.Wait(w.Context(), "garbage collection", capi.Timeout, func(context.Context) (bool, string, error) {
+		all := w.kubectl("get", "--output=name", "cluster-api,routes,services,endpointslices,secrets,serviceaccounts,roles,rolebindings,pipelineruns")
+		left := slices.DeleteFunc(strings.Fields(all), func(name string) bool { return !strings.Contains(name, capi.Name) })
+		return len(left) == 0, fmt.Sprint(left), nil
+	}))
+}
+
+func (w world) clusterClass() {
+	w.kubectl("apply", "--filename=test/capi/testdata/class.yaml")
+	machine := w.waitReason(infrav1.ReasonUnsupportedBootstrapData)
+	w.contains(machine.Infrastructure().Message, "ntp")
+	if machine.Spec.FailureDomain != "a" {
+		w.Errorf("got failure domain %q, want a", machine.Spec.FailureDomain)
+	}
+	w.kubectl("wait", "cluster/"+capi.Name, "--for=condition=TopologyReconciled", timeout)
+	noError(w, w.c.Pool.WaitClean(w.Context()))
+	noError(w, w.c.Delete(w.Context()))
+	w.kubectl("delete", "clusterclass/class")
+}
