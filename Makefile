@@ -88,6 +88,14 @@ cluster-bootstrap: ## build bin/cluster-bootstrap, for an OpenShift bootstrap no
 bench-bootstrap: ## print how fast cluster-bootstrap creates 500 manifests, beside kubectl create
 	@set -o pipefail; go test -run '^$$' -bench Manifests -benchtime 1x -timeout 60m ./test/bootstrap | $(FIGURES)
 
+.PHONY: kubectl-guestcluster bench-cli
+kubectl-guestcluster: ## build the kubectl plugin and its completion link into bin/
+	go build -ldflags "-s -w -X opdev.io/guestcluster/internal/version.version=$$(git describe --tags --always --dirty 2>/dev/null)" -o bin/ ./cmd/kubectl-guestcluster
+	ln -sf kubectl-guestcluster bin/kubectl_complete-guestcluster
+
+bench-cli: ## print the time of kubectl guestcluster run on a warm pool, beside a bare lease and kubectl
+	@set -o pipefail; go test -run '^$$' -bench Run -benchtime $(or $(ROUNDS),15)x ./test/cli | $(FIGURES)
+
 .PHONY: bench-fixup
 bench-fixup: ## print the time and API roll-outs of a crc guest's fix-up, beside the serial order; CASE=plain or egress selects one
 	@set -o pipefail; go test -run '^$$' -bench 'FixUp/$(CASE)' -benchtime 1x -timeout 60m ./pkg/steps/fixupguest | $(FIGURES)

@@ -78,7 +78,7 @@ func (c *clients) qualify(arg string) (types.NamespacedName, error) {
 	if !qualified {
 		namespace, name = c.namespace, arg
 	}
-	if namespace == "" || name == "" || strings.Contains(name, "/") {
+	if namespace == "" || name == "" || len(rest.IsValidPathSegmentName(namespace))+len(rest.IsValidPathSegmentName(name)) > 0 {
 		return types.NamespacedName{}, fmt.Errorf("%q is not a name: write NAME or NAMESPACE/NAME", arg)
 	}
 	return types.NamespacedName{Namespace: namespace, Name: name}, nil

@@ -38,6 +38,8 @@ func NewCommand(streams genericiooptions.IOStreams) *cobra.Command {
 	o.kube.AddFlags(root.PersistentFlags())
 	completeFlag(root, "namespace", o.completeNamespaces)
 	completeFlag(root, "context", o.completeContexts)
+	addGroup(root, "Use a cluster", newRunCommand(o), newAcquireCommand(o), newKubeconfigCommand(o),
+		newExtendCommand(o), newDiagnosticsCommand(o), newReleaseCommand(o))
 
 	root.AddCommand(newVersionCommand(o))
 	return root
@@ -70,6 +72,7 @@ func Main(ctx context.Context, argv []string, streams genericiooptions.IOStreams
 		exit.code = exitRunFailed
 	}
 	if exit.err != nil {
+		defer tolerateBrokenPipes()()
 		fmt.Fprintln(streams.ErrOut, "error:", exit.err)
 	}
 	return exit.code

@@ -34,6 +34,7 @@ func TestLeases(t *testing.T) {
 	t.Run("the example runs without SCCs", pipelineRunsWithoutSCCs)
 	t.Run("the documented pipeline runs as printed", documentedPipelineRuns)
 	t.Run("the documented lease works as printed", documentedLeaseWorks)
+	t.Run("the plugin runs a command", pluginRunsACommand)
 	t.Run("two clusters in one run by slots", twoClustersInOneRunBySlots)
 	t.Run("an unknown pool fails the run at once and leaves no lease", unknownPoolFailsTheRunAtOnceAndLeavesNoLease)
 	t.Run("a pipeline acquires and releases without a pod", pipelineTestsWithoutAPodForAcquire)

@@ -1,0 +1,11 @@
+# Save as .gitlab-ci.yml. See README.md for the prerequisites.
+e2e:
+  timeout: 2h
+  script:
+    - export KUBECONFIG="$GUESTCLUSTER_KUBECONFIG" # a variable of type File
+    - |
+      kubectl guestcluster run -n ci --pool clusters/crc-pool --requested-by "$CI_JOB_URL" \
+        --ttl 2h --diagnostics diagnostics --hold-on-failure 2h -- make e2e
+  artifacts:
+    when: on_failure
+    paths: [diagnostics]

@@ -1,0 +1,110 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"opdev.io/guestcluster/internal/diagnostics"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+func newDiagnosticsCommand(o *options) *cobra.Command {
+	var flags diagnosticsFlags
+	var output outputFormat
+	command := &cobra.Command{
+		Use:   "diagnostics LEASE",
+		Short: "Save the nodes, events, pods and logs of a leased cluster",
+		Long: `Save the nodes, events, pods, logs and cluster operators of a leased cluster.
+
+The cluster's Secrets are not read. A broken cluster gives a partial result, and
+summary.txt says what is missing. The lease is not changed.`,
+		Example:           "  kubectl guestcluster diagnostics dev --dir artifacts --timeout 30s",
+		Args:              oneLease,
+		ValidArgsFunction: firstArgument(o.completeNames("clusterleases")),
+		RunE: func(command *cobra.Command, args []string) error {
+			s, lease, err := o.boundLease(command.Context(), args[0])
+			if err != nil {
+				return err
+			}
+			flags.dir = cmp.Or(flags.dir, lease.Name+"-diagnostics")
+			summary, err := s.collect(command.Context(), lease, flags)
+			if err != nil {
+				return err
+			}
+			if output != "" {
+				return printStructured(o.Out, output, summary)
+			}
+			_, err = fmt.Fprintln(o.Out, summary)
+			return err
+		},
+	}
+	output.addFlag(command)
+	flags.addLimits(command, "")
+	command.Flags().StringVar(&flags.dir, "dir", "", "Directory to write to (default: LEASE-diagnostics)")
+	return command
+}
+
+type diagnosticsFlags struct {
+	dir     string
+	timeout durationFlag
+	maxSize sizeFlag
+}
+
+func (f *diagnosticsFlags) addFlags(command *cobra.Command) {
+	command.Flags().StringVar(&f.dir, "diagnostics", "", "Save the cluster's nodes, events, pods and logs in this `directory` before the release")
+	f.addLimits(command, "diagnostics-")
+}
+
+func (f *diagnosticsFlags) addLimits(command *cobra.Command, prefix string) {
+	f.timeout.Duration, f.maxSize = diagnostics.DefaultTimeout, diagnostics.DefaultMaxBytes
+	command.Flags().Var(&f.timeout, prefix+"timeout", "Time limit of the diagnostics")
+	command.Flags().Var(&f.maxSize, prefix+"max-size", "Size limit of the diagnostics")
+}
+
+// sizeFlag is a positive number of bytes.
+type sizeFlag int64
+
+func (s *sizeFlag) Type() string { return "size" }
+func (s *sizeFlag) String() string {
+	return resource.NewQuantity(int64(*s), resource.BinarySI).String()
+}
+
+func (s *sizeFlag) Set(text string) error {
+	quantity, err := resource.ParseQuantity(text)
+	if *s = sizeFlag(quantity.Value()); err != nil || *s < 1024 {
+		return errors.New("use a size of at least 1Ki, such as 64Mi or 1Gi")
+	}
+	return nil
+}
+
+func (s *session) collect(ctx context.Context, lease *v1alpha1.ClusterLease, f diagnosticsFlags) (diagnostics.Summary, error) {
+	if err := requireBound(lease); err != nil {
+		return diagnostics.Summary{}, err
+	}
+	s.printf("Collecting diagnostics for up to %s", shortDuration(f.timeout.Duration))
+	limited, cancel := context.WithTimeout(ctx, max(f.timeout.Duration, requestTimeout))
+	defer cancel()
+	access, err := s.credentials(limited, lease)
+	if err != nil {
+		return diagnostics.Summary{}, err
+	}
+	return diagnostics.Collect(ctx, access.kubeconfig, f.dir, diagnostics.Limits{Timeout: f.timeout.Duration, MaxBytes: int64(f.maxSize)})
+}
+
+// collectOrWarn precedes a release, which nothing here may prevent.
+func (s *session) collectOrWarn(ctx context.Context, lease *v1alpha1.ClusterLease, f diagnosticsFlags) {
+	if f.dir == "" || ctx.Err() != nil {
+		return
+	}
+	summary, err := s.collect(ctx, lease, f)
+	if err != nil {
+		s.printf("warning: no diagnostics: %v", err)
+		return
+	}
+	s.printf("  %s", summary)
+}

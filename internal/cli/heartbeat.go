@@ -1,0 +1,51 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const (
+	defaultHeartbeatTimeout = 5 * time.Minute
+	// minHeartbeatTimeout keeps heartbeats a second apart, which is the resolution of renewTime.
+	minHeartbeatTimeout  = heartbeatsPerTimeout * time.Second
+	heartbeatsPerTimeout = 10
+)
+
+// heartbeat renews the lease until ctx ends. No error stops it: only the controller decides that a lease is lost.
+func (s *session) heartbeat(ctx context.Context, lease *v1alpha1.ClusterLease, timeout time.Duration) {
+	var warnings sync.WaitGroup // a blocked stderr must not delay a heartbeat
+	defer warnings.Wait()
+	for failing := false; sleep(ctx, timeout/heartbeatsPerTimeout); {
+		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
+		_, err := s.patch(attempt, lease, leaseChange{RenewTime: new(metav1.Now())})
+		cancel()
+		if err != nil && !failing && ctx.Err() == nil {
+			warnings.Go(func() {
+				s.printf("warning: renew lease %s: %v; it ends after %s without a heartbeat", leaseKey(lease), err, shortDuration(timeout))
+			})
+		}
+		failing = err != nil
+	}
+}
+
+// awaitLoss returns why a bound lease has ended, or nil when ctx ends.
+func (s *session) awaitLoss(ctx context.Context, lease *v1alpha1.ClusterLease) (err error) {
+	for {
+		lease, err = s.until(ctx, lease, func(l *v1alpha1.ClusterLease) bool { return !l.Wanted() })
+		switch {
+		case err == nil:
+			return requireBound(lease)
+		case errors.Is(err, errLeaseDeleted):
+			return err
+		case !sleep(ctx, serverStartup): // the heartbeat reports refusals
+			return nil
+		}
+	}
+}

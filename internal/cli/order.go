@@ -1,0 +1,141 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	authorizationv1 "k8s.io/api/authorization/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/childmeta"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/lessee"
+)
+
+// requestAnnotation lets a process recognize its lease when the response to the create was lost.
+const requestAnnotation = guestcluster.GroupName + "/request-id"
+
+// orderFlags describe the lease that run or acquire creates.
+type orderFlags struct {
+	pool, name, requestedBy string
+	ttl, acquireTimeout     durationFlag
+	priority                int32
+	labels, annotations     map[string]string
+}
+
+func (f *orderFlags) addFlags(o *options, command *cobra.Command) {
+	f.acquireTimeout.Duration = 50 * time.Minute
+	flags := command.Flags()
+	flags.StringVar(&f.pool, lessee.ParamPool, "", "ClusterPool to lease from, as NAME or NAMESPACE/NAME (required)")
+	flags.StringVar(&f.name, "name", "", "Name of the lease (default: generated)")
+	flags.Var(&f.ttl, lessee.ParamTTL, "End the lease this long after it is bound, such as 90m or 2d (default: the pool's defaultTTL)")
+	flags.Var(&f.acquireTimeout, lessee.ParamAcquireTimeout, "How long to wait for a cluster")
+	flags.Int32Var(&f.priority, lessee.ParamPriority, 0, "Leases of higher priority are served first, up to the pool's maxPriority")
+	flags.StringVar(&f.requestedBy, lessee.ParamRequestedBy, "", "Who uses the cluster, such as a job's URL (default: USER@HOST)")
+	flags.StringToStringVar(&f.labels, lessee.ParamLabels, nil, "Labels of the lease, as key=value,key=value")
+	flags.StringToStringVar(&f.annotations, lessee.ParamAnnotations, nil, "Annotations of the lease, as key=value; repeatable")
+	completeFlag(command, lessee.ParamPool, o.completeNames("clusterpools"))
+}
+
+func (f *orderFlags) lease(c *clients) (*v1alpha1.ClusterLease, error) {
+	if f.pool == "" {
+		return nil, errors.New("--pool is missing: name a ClusterPool as NAME or NAMESPACE/NAME")
+	}
+	pool, err := c.qualify(f.pool)
+	if err != nil {
+		return nil, fmt.Errorf("--pool: %w", err)
+	}
+	if problem := childmeta.Problem(f.labels, f.annotations); problem != "" {
+		return nil, errors.New("--" + problem)
+	}
+	order := lessee.Order{
+		Holder: lessee.Holder{Namespace: c.namespace}, Pool: pool.Name, PoolNamespace: pool.Namespace,
+		TTL: f.ttl.String(), AcquireTimeout: f.acquireTimeout.Duration,
+		Priority: int(f.priority), RequestedBy: cmp.Or(f.requestedBy, localUser()),
+	}
+	lease, id := order.Lease(), strings.ToLower(rand.Text())
+	lease.Name, lease.Labels = cmp.Or(f.name, "cli-"+id[:8]), f.labels
+	lease.Annotations = map[string]string{requestAnnotation: id}
+	maps.Copy(lease.Annotations, f.annotations)
+	return lease, nil
+}
+
+func localUser() string {
+	host, _ := os.Hostname() // informational only
+	return strings.Trim(cmp.Or(os.Getenv("USER"), os.Getenv("USERNAME"))+"@"+host, "@")
+}
+
+// authorizeLease finds a missing permission before it costs a cluster.
+func (s *session) authorizeLease(ctx context.Context, lease *v1alpha1.ClusterLease) error {
+	for _, verb := range []string{"list", "patch"} {
+		err := s.authorize(ctx, "guestcluster-lessee", authorizationv1.ResourceAttributes{
+			Verb: verb, Group: guestcluster.GroupName, Resource: "clusterleases", Namespace: lease.Namespace, Name: lease.Name,
+		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s *session) authorizeSecret(ctx context.Context, lease *v1alpha1.ClusterLease) error {
+	return s.authorize(ctx, kubeconfigRole, authorizationv1.ResourceAttributes{
+		Verb: "get", Resource: "secrets", Namespace: lease.Namespace, Name: lease.AccessSecretName(),
+	})
+}
+
+// authorize is a command's first request. It is not retried, so that a wrong address fails at once.
+func (s *session) authorize(ctx context.Context, role string, request authorizationv1.ResourceAttributes) error {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	review := &authorizationv1.SelfSubjectAccessReview{Spec: authorizationv1.SelfSubjectAccessReviewSpec{ResourceAttributes: &request}}
+	review, err := s.authorization.SelfSubjectAccessReviews().Create(ctx, review, metav1.CreateOptions{})
+	switch {
+	case apierrors.IsForbidden(err): // the request itself may still be allowed
+	case err != nil:
+		return fmt.Errorf("connect to %s: %w", s.config.Host, err)
+	case !review.Status.Allowed:
+		return fmt.Errorf("no permission to %s %s in namespace %s: select your CI namespace with -n, or ask an administrator for a RoleBinding to ClusterRole %s",
+			request.Verb, request.Resource, request.Namespace, role)
+	}
+	return nil
+}
+
+// create creates the lease once, however often the request is sent.
+func (s *session) create(ctx context.Context, wanted *v1alpha1.ClusterLease) (lease *v1alpha1.ClusterLease, err error) {
+	ctx, cancel := context.WithTimeout(ctx, min(outageLimit, wanted.Spec.AcquireTimeout.Duration.Duration))
+	defer cancel()
+	leases := s.guest.ClusterLeases(wanted.Namespace)
+	err = s.retry(ctx, "create lease "+leaseKey(wanted), func(ctx context.Context) (err error) {
+		// An interrupt waits for the response, which says whether there is a lease to release.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), requestTimeout)
+		defer cancel()
+		if lease, err = leases.Create(ctx, wanted, metav1.CreateOptions{}); apierrors.IsAlreadyExists(err) {
+			lease, err = leases.Get(ctx, wanted.Name, metav1.GetOptions{})
+		}
+		return err
+	})
+	switch {
+	case apierrors.IsNotFound(err):
+		return nil, fmt.Errorf("%w; '%s check' tests the installation and the namespace", err, displayName)
+	case err != nil && transient(err):
+		s.printf("warning: the lease may have been created; to be sure, run: %s --ignore-not-found", leaseCommand("release", wanted))
+		return nil, err
+	case err != nil:
+		return nil, err
+	case lease.Annotations[requestAnnotation] != wanted.Annotations[requestAnnotation]:
+		return nil, fmt.Errorf("lease %s already exists: choose another --name (an ended lease keeps its name for an hour)", leaseKey(wanted))
+	}
+	s.printf("Created lease %s on pool %s", leaseKey(lease), lease.PoolKey())
+	return lease, nil
+}

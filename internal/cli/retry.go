@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"net/http"
+	"time"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/util/wait"
+)
+
+const (
+	requestTimeout = 20 * time.Second
+	// outageLimit is how long a single request is retried.
+	outageLimit = 3 * time.Minute
+	// serverStartup is how long after an outage 401 and 403 are retried:
+	// a starting API server refuses requests until its caches are filled.
+	serverStartup = 15 * time.Second
+)
+
+// retry repeats a request until it succeeds, is refused or ctx ends.
+func (s *session) retry(ctx context.Context, action string, request func(context.Context) error) error {
+	backoff := wait.Backoff{Duration: 200 * time.Millisecond, Factor: 2, Jitter: 0.2, Steps: 4}
+	var failed time.Time
+	var last error
+	for {
+		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
+		err := request(attempt)
+		cancel()
+		switch {
+		case err == nil:
+			return nil
+		case ctx.Err() != nil:
+			return fmt.Errorf("%s: %w", action, cmp.Or(last, err))
+		case transient(err):
+			failed = time.Now()
+		case time.Since(failed) > serverStartup, !apierrors.IsForbidden(err) && !apierrors.IsUnauthorized(err):
+			return fmt.Errorf("%s: %w", action, err)
+		}
+		if last == nil {
+			s.printf("warning: %s: %v; retrying", action, err)
+		}
+		if last = err; !sleep(ctx, backoff.Step()) {
+			return fmt.Errorf("%s: %w", action, err)
+		}
+	}
+}
+
+// transient says whether a request may succeed when repeated. Such a request may also have taken effect.
+func transient(err error) bool {
+	if status, ok := errors.AsType[*apierrors.StatusError](err); ok {
+		code := status.Status().Code
+		return code >= http.StatusInternalServerError || code == http.StatusTooManyRequests || code == http.StatusRequestTimeout
+	}
+	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
+	return !untrusted
+}
+
+// sleep returns false if ctx ends first.
+func sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}
+
+// background runs work until stop is called, which waits for it to return.
+func background(ctx context.Context, work func(context.Context)) (stop func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		work(ctx)
+	}()
+	return func() {
+		cancel()
+		<-done
+	}
+}

@@ -1,0 +1,184 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/lessee"
+)
+
+const runHelp = `Lease a cluster, run a command against it, and release it.
+
+The command inherits stdin, stdout and stderr. KUBECONFIG names a private, writable
+file that is deleted afterwards. GUESTCLUSTER_* variables describe the lease.
+
+Ctrl-C, SIGTERM and SIGHUP reach the command, and the lease is released when it exits.
+If this process is killed, the controller ends the lease after --heartbeat-timeout.
+
+The exit status is the command's, or:
+  125    no cluster was leased, or the lease ended while the command ran
+  126    the command cannot be executed
+  127    the command was not found
+  128+N  signal N ended the command or the wait for a cluster`
+
+const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace clusters
+  kubectl guestcluster run --pool clusters/crc-pool -- make e2e
+
+  # Save events and logs, and keep the cluster for two hours if the tests fail
+  kubectl guestcluster run --pool clusters/crc-pool --diagnostics artifacts --hold-on-failure 2h -- make e2e
+
+  # Open a shell; leaving it releases the cluster
+  kubectl guestcluster run --pool clusters/crc-pool -- bash`
+
+// runner is one invocation of run.
+type runner struct {
+	order                                  orderFlags
+	diagnostics                            diagnosticsFlags
+	holdOnFailure, heartbeatTimeout, grace durationFlag
+
+	*session
+	child   *child
+	signals <-chan syscall.Signal
+	// dir holds the leased cluster's credentials.
+	dir string
+}
+
+func newRunCommand(o *options) *cobra.Command {
+	r := &runner{heartbeatTimeout: durationFlag{defaultHeartbeatTimeout}, grace: durationFlag{10 * time.Second}}
+	command := &cobra.Command{
+		Use:     "run --pool POOL [flags] -- COMMAND [ARG...]",
+		Short:   "Lease a cluster, run a command against it, and release it",
+		Long:    runHelp,
+		Example: runExamples,
+		RunE: func(command *cobra.Command, args []string) (err error) {
+			switch {
+			case len(args) == 0:
+				return usageError(command, errors.New("the command is missing: write it after --"))
+			case r.heartbeatTimeout.Duration < minHeartbeatTimeout:
+				return fmt.Errorf("--heartbeat-timeout must be at least %s", shortDuration(minHeartbeatTimeout))
+			}
+			if r.child, err = newChild(args, r.grace.Duration); err != nil {
+				return err
+			}
+			r.child.Stdin, r.child.Stdout, r.child.Stderr = o.In, o.Out, o.ErrOut
+			if r.session, err = o.session(); err != nil {
+				return err
+			}
+			return r.run(command.Context())
+		},
+	}
+	r.order.addFlags(o, command)
+	r.diagnostics.addFlags(command)
+	flags := command.Flags()
+	flags.SetInterspersed(false)
+	flags.Var(&r.holdOnFailure, "hold-on-failure", "Keep the cluster this long if the command fails, within the pool's limits")
+	flags.Var(&r.heartbeatTimeout, "heartbeat-timeout", "End the lease when this process has not reached the API server for this long")
+	flags.Var(&r.grace, "grace-period", "How long the command may take to exit after a signal, before it is killed")
+	return command
+}
+
+func (r *runner) run(ctx context.Context) (err error) {
+	var stop func()
+	ctx, r.signals, stop = trapSignals(ctx)
+	defer stop()
+	if r.dir, err = os.MkdirTemp("", "guestcluster-"); err != nil {
+		return fmt.Errorf("create a directory for the kubeconfig: %w; set TMPDIR to a writable directory", err)
+	}
+	defer os.RemoveAll(r.dir)
+	created, err := r.createLease(ctx)
+	if err != nil {
+		return orInterrupt(ctx, err)
+	}
+	defer background(ctx, func(ctx context.Context) { r.heartbeat(ctx, created, r.heartbeatTimeout.Duration) })()
+
+	lease, err := r.awaitBound(ctx, created)
+	if err != nil {
+		r.releaseOrWarn(ctx, lease)
+		return orInterrupt(ctx, err)
+	}
+	r.reportBound(lease)
+	status, err := r.execute(ctx, lease)
+	// The command can die of Ctrl-C before this process has handled it.
+	completed := err == nil && status != exitSignalBase+int(syscall.SIGINT)
+	if completed {
+		r.collectOrWarn(ctx, lease, r.diagnostics)
+	}
+	if !completed || status == 0 || !r.hold(ctx, lease) {
+		r.releaseOrWarn(ctx, lease)
+	}
+	if err != nil || status == 0 {
+		return orInterrupt(ctx, err)
+	}
+	return &exitError{code: status}
+}
+
+// createLease first checks what could otherwise fail after a cluster was consumed.
+func (r *runner) createLease(ctx context.Context) (*v1alpha1.ClusterLease, error) {
+	lease, err := r.order.lease(r.clients)
+	if err != nil {
+		return nil, err
+	}
+	lease.Spec.HoldOnFailure = apiDuration(r.holdOnFailure.Duration)
+	lease.Spec.HeartbeatTimeout, lease.Spec.RenewTime = apiDuration(r.heartbeatTimeout.Duration), new(metav1.Now())
+	if err := r.authorizeLease(ctx, lease); err != nil {
+		return nil, err
+	}
+	if err := r.authorizeSecret(ctx, lease); err != nil {
+		return nil, err
+	}
+	if r.diagnostics.dir != "" {
+		if err := os.MkdirAll(r.diagnostics.dir, 0o777); err != nil {
+			return nil, fmt.Errorf("--diagnostics: %w", err)
+		}
+	}
+	return r.create(ctx, lease)
+}
+
+// execute runs the command while the lease lasts, and returns its exit status.
+func (r *runner) execute(ctx context.Context, lease *v1alpha1.ClusterLease) (int, error) {
+	access, err := r.credentials(ctx, lease)
+	if err != nil {
+		return 0, err
+	}
+	if r.child.Env, err = commandEnvironment(r.dir, lease, access); err != nil {
+		return 0, err
+	}
+	lost := make(chan error, 1)
+	defer background(ctx, func(ctx context.Context) {
+		if err := r.awaitLoss(ctx, lease); err != nil {
+			lost <- fmt.Errorf("%w; the command was stopped", err)
+		}
+	})()
+	return r.child.supervise(r.signals, lost)
+}
+
+// commandEnvironment writes the credentials to dir. No variable holds one, because CI jobs print their environment.
+func commandEnvironment(dir string, lease *v1alpha1.ClusterLease, access credentials) ([]string, error) {
+	dir, err := filepath.Abs(dir)
+	if err != nil {
+		return nil, err
+	}
+	kubeconfig, password := filepath.Join(dir, "kubeconfig"), ""
+	if len(access.password) > 0 {
+		password = filepath.Join(dir, "kubeadmin-password")
+		if err := os.WriteFile(password, access.password, 0o600); err != nil {
+			return nil, err
+		}
+	}
+	env := append(os.Environ(), "KUBECONFIG="+kubeconfig, "KUBEADMIN_PASSWORD_FILE="+password,
+		"GUESTCLUSTER_NAMESPACE="+lease.Namespace)
+	for _, result := range lessee.Results(lease) {
+		env = append(env, "GUESTCLUSTER_"+strings.ToUpper(strings.ReplaceAll(result.Name, "-", "_"))+"="+result.Value)
+	}
+	return env, os.WriteFile(kubeconfig, access.kubeconfig, 0o600)
+}

@@ -1,0 +1,70 @@
+package cli
+
+import (
+	"context"
+	"os"
+	"os/signal"
+	"syscall"
+	"time"
+)
+
+// interruptedCleanup is the time that a release still gets after a signal. Supervisors often send two.
+const interruptedCleanup = 3 * time.Second
+
+// trapSignals returns a context that the first termination signal cancels, and each such signal.
+// The context's cause is an exitError. Until stop is called, a closed stdout or stderr is not fatal.
+func trapSignals(parent context.Context) (ctx context.Context, signals <-chan syscall.Signal, stop func()) {
+	ctx, cancel := context.WithCancelCause(parent)
+	received, relayed := make(chan os.Signal, 4), make(chan syscall.Signal, 4)
+	restorePipes := tolerateBrokenPipes()
+	for _, sig := range []os.Signal{syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGQUIT} {
+		if !signal.Ignored(sig) { // as under nohup
+			signal.Notify(received, sig)
+		}
+	}
+	go func() {
+		for sig := range received {
+			number := sig.(syscall.Signal)
+			cancel(&exitError{code: exitSignalBase + int(number)})
+			select {
+			case relayed <- number:
+			default:
+			}
+		}
+	}()
+	return ctx, relayed, func() {
+		restorePipes()
+		signal.Stop(received)
+		close(received)
+		cancel(nil)
+	}
+}
+
+// tolerateBrokenPipes does not use signal.Ignore, which a child would inherit.
+func tolerateBrokenPipes() (restore func()) {
+	ignored := make(chan os.Signal, 1)
+	signal.Notify(ignored, syscall.SIGPIPE)
+	return func() { signal.Stop(ignored) }
+}
+
+// orInterrupt replaces the error of an interrupted operation with the signal's exit status.
+func orInterrupt(ctx context.Context, err error) error {
+	if err != nil && ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
+	return err
+}
+
+// cleanupContext outlives an interrupted ctx. It ends shortly after a further signal.
+func cleanupContext(ctx context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
+	interrupted, _, stop := trapSignals(ctx)
+	context.AfterFunc(interrupted, func() {
+		sleep(ctx, interruptedCleanup)
+		cancel()
+	})
+	return ctx, func() {
+		cancel()
+		stop()
+	}
+}
