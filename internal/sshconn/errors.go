@@ -27,6 +27,9 @@ func (e *ExitError) Error() string {
 	return fmt.Sprintf("%s: exit code %d: %s", e.Name, e.Code, excerpt(e.Stderr))
 }
 
+// Excerpt returns the end of Stderr as one redacted line.
+func (e *ExitError) Excerpt() string { return excerpt(e.Stderr) }
+
 // Problem returns a problem whose message is one printable line of bounded length.
 func Problem(reason v1alpha1.Reason, message string) *v1alpha1.HostProblem {
 	return &v1alpha1.HostProblem{Reason: reason, Message: v1alpha1.Truncate(Printable(message), maxMessage)}

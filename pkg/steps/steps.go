@@ -16,6 +16,7 @@ import (
 	"opdev.io/guestcluster/pkg/steps/fetchbundle"
 	"opdev.io/guestcluster/pkg/steps/fixupguest"
 	"opdev.io/guestcluster/pkg/steps/gather"
+	"opdev.io/guestcluster/pkg/steps/internal/bootstrapmachine"
 	"opdev.io/guestcluster/pkg/steps/internal/provisionhost"
 	"opdev.io/guestcluster/pkg/steps/publishbundle"
 	"opdev.io/guestcluster/pkg/steps/publishkubeconfig"
@@ -28,6 +29,7 @@ import (
 func Table() []step.Command {
 	return []step.Command{
 		acquire.Command(),
+		bootstrapmachine.Command(),
 		bootvm.Command(),
 		checkhosts.Command(),
 		createdatavolume.Command(),

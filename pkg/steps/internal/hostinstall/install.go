@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"opdev.io/guestcluster/internal/egress"
+	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/internal/kubeadm"
 	"opdev.io/guestcluster/internal/sshconn"
 	"opdev.io/guestcluster/internal/sshhost"
@@ -43,6 +44,13 @@ type Node struct {
 	Peers  []Peer
 	// RegistryHosts maps a registry to containerd's hosts.toml for it.
 	RegistryHosts map[string]string
+	// Machine is set under Cluster API, instead of PodCIDR, ServiceCIDR and Peers.
+	Machine *Machine
+}
+
+// Machine describes a node whose user configures kubeadm, and whose peers are not known in advance.
+type Machine struct {
+	PodCIDRs, ServiceCIDRs []string
 }
 
 // Peer is another node of the cluster.
@@ -69,16 +77,20 @@ func (s *Software) variables(n Node) map[string]string {
 		fmt.Fprintln(&peers, p.Address)
 		fmt.Fprintf(&routes, "route replace %s via %s proto %v\n", p.Subnet, p.Address, sshhost.RouteProtocol)
 	}
-	noProxy := egress.Config{Proxy: s.proxy}.NoProxy("localhost", "127.0.0.1", n.InternalIP, n.PodCIDR.String(), n.ServiceCIDR.String())
+	pods, services := []string{n.PodCIDR.String()}, []string{n.ServiceCIDR.String()}
+	if n.Machine != nil {
+		pods, services = n.Machine.PodCIDRs, n.Machine.ServiceCIDRs
+	}
+	noProxy := egress.Config{Proxy: s.proxy}.NoProxy(slices.Concat([]string{"localhost", "127.0.0.1", n.InternalIP}, pods, services)...)
 	vars := map[string]string{
 		"origin": "https:/", "arch": n.Architecture, "image_repository": s.imageRepository,
 		"kubernetes_version": s.kubernetes, "containerd_version": s.containerd, "runc_version": s.runc, "cni_version": s.cniPlugins,
 		"http_proxy": s.proxy.HTTPProxy, "https_proxy": s.proxy.HTTPSProxy, "no_proxy": noProxy,
 		"trusted_ca": s.ca, "drop_in": s.dropIn, "resolv_conf": kubeadm.ResolvConf,
-		"node_ip": n.Prefix.Addr().String(), "interface": n.Interface, "provider_id": providerID(n.MachineID),
+		"node_ip": n.Prefix.Addr().String(), "interface": n.Interface, "provider_id": hostjob.ProviderID(n.MachineID),
 		"control_plane": strconv.FormatBool(n.ControlPlane), "api_port": strconv.Itoa(kubeadm.APIPort),
-		"joins": strconv.FormatBool(n.Joins), "failover": strconv.FormatBool(n.Failover),
-		"pod_cidr": n.PodCIDR.String(), "service_cidr": n.ServiceCIDR.String(), "peers": peers.String(), "subnet": "",
+		"joins": strconv.FormatBool(n.Joins), "failover": strconv.FormatBool(n.Failover), "machine": strconv.FormatBool(n.Machine != nil),
+		"pod_cidr": strings.Join(pods, " "), "service_cidr": strings.Join(services, " "), "peers": peers.String(), "subnet": "",
 	}
 	registries := slices.Sorted(maps.Keys(n.RegistryHosts))
 	vars["registries"] = strings.Join(registries, " ")
@@ -92,10 +104,4 @@ func (s *Software) variables(n Node) map[string]string {
 		vars["subnet"], vars["routes"], vars["pod_network_script"] = n.Subnet.String(), routes.String(), podNetworkScript
 	}
 	return vars
-}
-
-// providerID formats a machine-id as a UUID.
-func providerID(machineID string) string {
-	id := fmt.Sprintf("%032s", machineID)
-	return "guestcluster://" + strings.Join([]string{id[:8], id[8:12], id[12:16], id[16:20], id[20:]}, "-")
 }

@@ -2,7 +2,7 @@
 # functions and through write and link, so that a reset can undo each change.
 
 configure_system() {
-  local source
+  local source port ports=()
   load_module overlay
   load_module br_netfilter
   [[ -e /proc/sys/net/netfilter/nf_conntrack_max ]] || load_module nf_conntrack # kube-proxy does not load it
@@ -16,9 +16,13 @@ configure_system() {
   systemctl --quiet is-active firewalld.service || return 0
   # This opens the ports of etcd and kubelet to the other nodes, and to no other host.
   for source in $pod_cidr $peers; do firewalld_add trusted source "$source"; done
-  if [[ $control_plane == true ]]; then
-    firewalld_add "$(firewall-cmd --get-zone-of-interface="$interface" 2>/dev/null || true)" port "$api_port/tcp"
-  fi
+  [[ $control_plane == false ]] || ports+=("$api_port")
+  # A Machine's peers are unknown, so its ports are open to the whole zone.
+  [[ $machine == false ]] || ports+=(10250)
+  [[ $machine == false || $control_plane == false ]] || ports+=(2379-2380)
+  for port in "${ports[@]}"; do
+    firewalld_add "$(firewall-cmd --get-zone-of-interface="$interface" 2>/dev/null || true)" port "$port/tcp"
+  done
 }
 
 # environment NAME VALUE prints a line of a systemd EnvironmentFile.
@@ -119,6 +123,21 @@ RestartSec=2
 
 [Install]
 WantedBy=multi-user.target
+EOF
+}
+
+# The last flag wins, so the user's come last. A flag would also override providerID in the configuration file.
+allow_kubelet_overrides() {
+  write /etc/systemd/system/kubelet.service.d/00-guestcluster.conf <<'EOF'
+[Service]
+EnvironmentFile=-/etc/guestcluster/provider-id.env
+EnvironmentFile=-/etc/default/kubelet
+EnvironmentFile=-/etc/sysconfig/kubelet
+ExecStartPre=/bin/sh -c '(grep -q ^providerID: /var/lib/kubelet/config.yaml || echo PROVIDER_ID_ARG=--provider-id=${PROVIDER_ID}) >/etc/guestcluster/provider-id.env'
+ExecStart=
+ExecStart=/usr/local/bin/kubelet --config=/var/lib/kubelet/config.yaml \
+  --kubeconfig=/etc/kubernetes/kubelet.conf --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf \
+  --node-ip=${NODE_IP} $PROVIDER_ID_ARG $KUBELET_KUBEADM_ARGS $KUBELET_EXTRA_ARGS
 EOF
 }
 

@@ -50,6 +50,7 @@ own_dir /etc/guestcluster
 configure_system
 configure_containerd "$(grep /pause: <<<"$images")"
 configure_kubelet
+[[ $machine == false ]] || allow_kubelet_overrides
 if [[ $subnet ]]; then
   configure_pod_network "$(<"/sys/class/net/$interface/mtu")"
   services+=(guestcluster-pod-network.service)

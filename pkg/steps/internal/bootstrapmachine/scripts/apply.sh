@@ -1,0 +1,80 @@
+# Applies a cloud-config in cloud-init's order. It follows files.sh and users.sh.
+# Commands cannot be repeated, so a later attempt only reports the first one's outcome.
+
+fail() {
+  echo "$*" >&2
+  exit 1
+}
+
+warn() { echo "warning: $*" | tee -a "$apply_dir/warnings"; }
+
+# each KIND COMMAND... runs a command for each file or user, with index and the fields as variables.
+each() {
+  local total=$1_count names=$1_fields index field variable
+  for ((index = 0; index < ${!total}; index++)); do
+    for field in ${!names}; do
+      variable=$1_${index}_$field
+      local "$field=${!variable}"
+    done
+    "${@:2}"
+  done
+}
+
+# run_commands MODULE continues after a failure, as cloud-init does. The commands inherit no lock.
+run_commands() {
+  [[ ${!1} ]] || return 0
+  printf %s "${!1}" >"$apply_dir/$1"
+  env -u LC_ALL INSTANCE_ID="$instance_id" /bin/sh "$apply_dir/$1" </dev/null 3>&- 4>&- 8>&- 9>&- || warn "$1 ended with exit code $?"
+}
+
+record_changes() {
+  add_files "$sentinel" "${targets[@]}"
+  each file record_unit
+  each user record_user
+}
+
+# report prints the end of the output, in whole lines because half a credential is not redacted.
+report() {
+  if [[ -e $apply_dir/succeeded ]]; then
+    cat "$apply_dir/warnings"
+    exit 0
+  fi
+  exec >&2
+  set +e
+  { echo; tail -n 25 "$apply_dir/output"; } | tail -c 2500 | tail -n +2
+  # Later commands may have displaced kubeadm's error.
+  head -n -3 "$apply_dir/output" | grep -aE '\[ERROR |^error[: ]' | grep -avE '.{400}' | tail -n 2
+  [[ -e $apply_dir/ended ]] || echo "a reboot or the time limit interrupted the commands, and they cannot be repeated; replace the Machine"
+  exit "$exit_no_sentinel"
+}
+
+# finish saves the outcome, because a reboot removes the sentinel.
+finish() {
+  exec >&3 2>&4
+  if [[ -e $sentinel ]]; then
+    sync -- "${targets[@]}" "$apply_dir/warnings" /etc/kubernetes/{*.conf,manifests/*,pki/*,pki/etcd/*} /var/lib/kubelet/{*.yaml,*.env,pki/*} 2>/dev/null || true
+    : >"$apply_dir/succeeded"
+  fi
+  $stopped || : >"$apply_dir/ended"
+  sync "$apply_dir"
+  report
+}
+
+[[ ! -d $apply_dir ]] || report
+rm -f -- "$sentinel"
+mkdir "$apply_dir"
+: >"$apply_dir/warnings"
+exec 3>&1 4>&2 &>>"$apply_dir/output"
+sync "$work_dir"
+stopped=false
+trap finish EXIT
+trap 'stopped=true; exit' TERM
+
+run_commands bootcmd
+each file resolve_file
+journal record_changes
+each file write_file false
+each user apply_user
+each file write_file true
+mkdir -p "${sentinel%/*}"
+run_commands runcmd
