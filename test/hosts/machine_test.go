@@ -164,14 +164,12 @@ func TestMachineFailures(t *testing.T) {
 		c.equal("runs", c.sh(0, "cat /srv/count"), "ran")
 		c.release()
 	})
-	w.run("stopped unit", func(t *testing.T) {
+	w.run("stopped unit", func(*testing.T) {
 		c := newCluster(w)
 		done := c.bootstrap(c.ctx, "#cloud-config\nruncmd: [echo still waiting, touch /run/waiting, sleep infinity]")
 		c.await(0, "[[ -e /run/waiting ]]")
 		c.sh(0, "systemctl stop guestcluster-cloud-config")
-		if err := <-done; err == nil || !strings.Contains(err.Error(), "still waiting") {
-			t.Errorf("got %v, want the output", err)
-		}
+		c.wantBootstrapFailure(<-done, "still waiting")
 		c.release()
 	})
 }

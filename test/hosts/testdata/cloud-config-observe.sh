@@ -1,5 +1,5 @@
 # Prints what worker.txt changes on a test host. cloud-init.txt is this output
-# after Debian's cloud-init 22.4.2 has applied it on h48, followed by /run/trace.
+# after Debian's cloud-init 22.4.2 (data source NoCloud) has applied it on h48, followed by /run/trace.
 export LC_ALL=C
 find /srv /home/{bob,owner} /run/{kubeadm,cluster-api} ! -name '.bash*' ! -name .profile 2>/dev/null | sort | while read -r path; do
   stat -c '%A %U:%G %n' "$path"

@@ -110,7 +110,12 @@ func (b *bootstrapper) apply(ctx context.Context, config *cloudconfig.Config) er
 	command := applyCommand(config, b.instanceID())
 	deadline, _ := ctx.Deadline()
 	command.Timeout = max(time.Until(deadline)-reportTime, time.Second)
-	warnings, err := b.host.Unit(ctx, "cloud-config", command)
+	warnings, err := b.host.Unit(ctx, unit, command)
+	if exit, ok := errors.AsType[*sshconn.ExitError](err); ok && exit.Code != exitNoSentinel {
+		// The unit was stopped before it could report. Another run only reports.
+		fmt.Fprintln(b.progress, exit)
+		warnings, err = b.host.Unit(ctx, unit, command)
+	}
 	if exit, ok := errors.AsType[*sshconn.ExitError](err); ok {
 		fmt.Fprintln(b.progress, redact.Text(strings.TrimSpace(exit.Stderr)))
 		if exit.Code == exitNoSentinel {

@@ -17,6 +17,7 @@ const (
 	sentinel = "/run/cluster-api/bootstrap-success.complete"
 	// applyDir exists once the cloud-config has started. It survives a reboot.
 	applyDir       = sshhost.WorkDir + "/cloud-config"
+	unit           = "cloud-config"
 	exitNoSentinel = 80
 )
 

@@ -33,9 +33,15 @@ record_changes() {
   each user record_user
 }
 
+# A reboot removes the sentinel.
+save_success() { [[ ! -e $sentinel ]] || : >"$apply_dir/succeeded"; }
+
 # report prints the end of the output, in whole lines because half a credential is not redacted.
 report() {
+  save_success
   if [[ -e $apply_dir/succeeded ]]; then
+    sync -- "${targets[@]}" /etc/kubernetes/{*.conf,manifests/*,pki/*,pki/etcd/*} /var/lib/kubelet/{*.yaml,*.env,pki/*} "$apply_dir" 2>/dev/null || true
+    [[ -e $apply_dir/ended ]] || echo "warning: the commands were interrupted after they had created the sentinel"
     cat "$apply_dir/warnings"
     exit 0
   fi
@@ -48,27 +54,14 @@ report() {
   exit "$exit_no_sentinel"
 }
 
-# finish saves the outcome, because a reboot removes the sentinel.
-finish() {
-  exec >&3 2>&4
-  if [[ -e $sentinel ]]; then
-    sync -- "${targets[@]}" "$apply_dir/warnings" /etc/kubernetes/{*.conf,manifests/*,pki/*,pki/etcd/*} /var/lib/kubelet/{*.yaml,*.env,pki/*} 2>/dev/null || true
-    : >"$apply_dir/succeeded"
-  fi
-  $stopped || : >"$apply_dir/ended"
-  sync "$apply_dir"
-  report
-}
-
 [[ ! -d $apply_dir ]] || report
 rm -f -- "$sentinel"
 mkdir "$apply_dir"
 : >"$apply_dir/warnings"
 exec 3>&1 4>&2 &>>"$apply_dir/output"
 sync "$work_dir"
-stopped=false
-trap finish EXIT
-trap 'stopped=true; exit' TERM
+trap 'exec >&3 2>&4; : >"$apply_dir/ended"; report' EXIT
+trap 'trap - EXIT; save_success; exit 1' TERM
 
 run_commands bootcmd
 each file resolve_file

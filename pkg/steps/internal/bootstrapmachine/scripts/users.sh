@@ -38,7 +38,7 @@ record_user() {
 
 create_user() {
   local group gid
-  for group in $primary_group ${groups//,/ }; do
+  for group in ${groups//,/ } $primary_group; do
     if getent group -- "$group" >/dev/null; then continue; fi
     on_reset groupdel -- "$group"
     groupadd -- "$group"
