@@ -1,6 +1,7 @@
 package tasks
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
@@ -17,6 +18,9 @@ func TestTasksAndCustomRunsAgree(t *testing.T) {
 	for name, want := range map[string]map[string]string{"acquire-cluster": lessee.AcquireParams(), "release-cluster": lessee.ReleaseParams()} {
 		got := map[string]string{}
 		for _, p := range tasks[name].Spec.Params {
+			if strings.HasPrefix(p.Name, "diagnostics-") { // they need a workspace, and so a pod
+				continue
+			}
 			got[p.Name] = ""
 			if p.Default != nil {
 				got[p.Name] = p.Default.StringVal

@@ -190,7 +190,8 @@ func checkImage(t *testing.T, at string, step *pipelinev1.Step) {
 func TestNoPersistentVolumeWorkspaces(t *testing.T) {
 	for name, run := range load(t).runs {
 		for _, w := range run.Spec.Workspaces {
-			if w.PersistentVolumeClaim != nil || w.VolumeClaimTemplate != nil {
+			// Diagnostics must outlive their run.
+			if w.Name != "diagnostics" && (w.PersistentVolumeClaim != nil || w.VolumeClaimTemplate != nil) {
 				t.Errorf("PipelineRun %s: workspace %s is a PVC", name, w.Name)
 			}
 		}

@@ -22,6 +22,22 @@ spec:
     - name: all
       description: With "true", releases every lease of the PipelineRun, such as those of a matrix.
       default: "false"
+    - name: diagnostics-run-status
+      description: Pass Tekton's variable tasks.status to skip the diagnostics after a success.
+      default: ""
+    - name: diagnostics-timeout
+      description: Time limit of the diagnostics. Keep it below this task's timeout.
+      default: 2m
+    - name: diagnostics-max-size
+      description: Size limit of the diagnostics.
+      default: 64Mi
+  workspaces:
+    - name: diagnostics
+      description: >-
+        Receives the cluster's nodes, events, pods, logs and cluster operators before
+        the release, in a directory named after the lease. The run's ServiceAccount
+        then also needs ClusterRole guestcluster-lessee-kubeconfig.
+      optional: true
   steps:
     - name: release
       image: ko://opdev.io/guestcluster/cmd/steps
@@ -30,11 +46,17 @@ spec:
         - release
         - --slot=$(params.slot)
         - --all=$(params.all)
+        - --diagnostics-dir=$(workspaces.diagnostics.path)
+        - --diagnostics-run-status=$(params.diagnostics-run-status)
+        - --diagnostics-timeout=$(params.diagnostics-timeout)
+        - --diagnostics-max-size=$(params.diagnostics-max-size)
         - --namespace=$(POD_NAMESPACE)
         - --pipeline-run=$(PIPELINE_RUN)
         - --pipeline-run-uid=$(PIPELINE_RUN_UID)
         - --task-run-uid=$(TASK_RUN_UID)
       env:
+        - name: GOMEMLIMIT
+          value: 80MiB
         - name: POD_NAMESPACE
           valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
         - name: PIPELINE_RUN

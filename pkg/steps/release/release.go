@@ -46,6 +46,9 @@ type Releaser struct {
 	// all is the value of the param.
 	all    string
 	lister lister
+
+	diagnostics diagnosticsParams
+	secrets     *kube.Secrets
 }
 
 // Command is the step as a subcommand.
@@ -57,6 +60,7 @@ func Command() step.Command {
 			r := &Releaser{Progress: progress, Pause: step.Backoff()}
 			step.BindHolder(flags, &r.Holder)
 			step.OptionalFunc(flags, "all", "release every lease of the run", func(value string) error { r.all = value; return nil })
+			r.diagnostics.bind(flags)
 			return kube.Connected(r, r.connect)
 		},
 	}
@@ -64,7 +68,11 @@ func Command() step.Command {
 
 func (r *Releaser) connect(config *rest.Config) error {
 	leases, err := kube.Leases(config, r.Holder.Namespace)
+	if err != nil {
+		return err
+	}
 	r.Leases, r.lister = leases, leases
+	r.secrets, err = kube.NewSecrets(config, r.Holder.Namespace)
 	return err
 }
 
@@ -76,6 +84,11 @@ func (r *Releaser) Run(ctx context.Context) error {
 	all, problem := r.Holder.ReleasesAll(r.all)
 	if problem != nil {
 		return step.OfProblem(problem)
+	}
+	if r.diagnostics.wanted() {
+		if err := r.saveDiagnostics(ctx, all); err != nil {
+			fmt.Fprintln(r.Progress, "warning: diagnostics were not saved:", err)
+		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()

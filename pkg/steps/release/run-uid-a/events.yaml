@@ -1,0 +1,9 @@
+---
+eventTime: null
+firstTimestamp: null
+involvedObject: {}
+lastTimestamp: null
+metadata: {}
+reportingComponent: ""
+reportingInstance: ""
+source: {}

@@ -1,0 +1,5 @@
+---
+metadata: {}
+spec:
+  containers: null
+status: {}
