@@ -10,6 +10,8 @@ header=hack/boilerplate.go.txt
 bin=$(mktemp -d)
 trap 'rm -rf "$bin"' EXIT
 
+hack/update-lessee-tasks.sh
+
 echo "codegen: building generators"
 go build -o "$bin/" k8s.io/code-generator/cmd/{deepcopy-gen,client-gen,lister-gen,informer-gen} knative.dev/pkg/codegen/cmd/injection-gen
 go build -modfile=hack/tools.mod -o "$bin/" sigs.k8s.io/controller-tools/cmd/controller-gen

@@ -1,0 +1,177 @@
+# Generated from tasks/lessee by hack/update-lessee-tasks.sh. DO NOT EDIT.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: guestcluster-lessee-tasks
+  namespace: guestcluster-system
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+data:
+  image: ko://opdev.io/guestcluster/cmd/steps
+  acquire-cluster.yaml: |
+    apiVersion: tekton.dev/v1
+    kind: Task
+    metadata:
+      name: acquire-cluster
+      labels:
+        app.kubernetes.io/part-of: guestcluster
+      annotations:
+        tekton.dev/displayName: Acquire a cluster
+        tekton.dev/pipelines.minVersion: "1.3.1"
+        tekton.dev/categories: Testing
+        tekton.dev/tags: openshift, cluster, lease
+    spec:
+      description: >-
+        Takes a lease on a cluster of a pool and waits until it is bound. The lease
+        belongs to the PipelineRun and ends with it at the latest; run
+        release-cluster in finally to give the cluster back earlier. A repeated run
+        of this Task finds its own lease. Give the pipeline task a timeout that is
+        longer than acquire-timeout.
+      params:
+        - name: pool
+          description: Name of the ClusterPool.
+        - name: pool-namespace
+          description: Namespace of the ClusterPool; empty means the run's own.
+          default: ""
+        - name: ttl
+          description: How long the cluster may be held, such as 2h; empty leaves it to the pool. Needed outside a PipelineRun.
+          default: ""
+        - name: acquire-timeout
+          description: How long to wait for a cluster.
+          default: 50m
+        - name: priority
+          description: A higher one is served first, up to the pool's maximum.
+          default: "0"
+        - name: requested-by
+          description: Who asks, for people who look at the lease.
+          default: ""
+        - name: slot
+          description: Tells the clusters of one run apart; give the same to release-cluster. At most 20 lower case letters, digits and dashes.
+          default: ""
+        - name: labels
+          description: Labels of the lease and its Secret, as key=value, separated by commas or lines.
+          default: ""
+        - name: annotations
+          description: Annotations of the lease and its Secret, one key=value on each line.
+          default: ""
+      workspaces:
+        - name: kubeconfig
+          description: >-
+            Gets the file kubeconfig. The run's ServiceAccount then needs ClusterRole
+            guestcluster-lessee-kubeconfig too. An emptyDir is not shared between
+            tasks: bind a volumeClaimTemplate. Simpler, without a workspace: mount the
+            Secret that result kubeconfig-secret names.
+          optional: true
+      results:
+        - name: lease
+          description: Name of the ClusterLease.
+        - name: kubeconfig-secret
+          description: Secret in the run's namespace with key kubeconfig. It is deleted with the lease.
+        - name: api-endpoint
+          description: External URL of the cluster's API.
+        - name: ocp-version
+          description: Version of the cluster.
+        - name: topology
+          description: Topology of the cluster, such as crc.
+        - name: expires-at
+          description: When the lease ends at the latest (RFC 3339); empty without a ttl.
+        - name: failure
+          description: Why there is no cluster, if the step failed.
+      steps:
+        - name: acquire
+          image: STEP_IMAGE
+          command: ["/ko-app/steps"]
+          args:
+            - acquire
+            - --pool=$(params.pool)
+            - --pool-namespace=$(params.pool-namespace)
+            - --ttl=$(params.ttl)
+            - --acquire-timeout=$(params.acquire-timeout)
+            - --priority=$(params.priority)
+            - --requested-by=$(params.requested-by)
+            - --slot=$(params.slot)
+            - --labels=$(params.labels)
+            - --annotations=$(params.annotations)
+            - --namespace=$(POD_NAMESPACE)
+            - --pipeline-run=$(PIPELINE_RUN)
+            - --pipeline-run-uid=$(PIPELINE_RUN_UID)
+            - --task-run-uid=$(TASK_RUN_UID)
+            - --write-kubeconfig=$(workspaces.kubeconfig.bound)
+            - --kubeconfig-dir=$(workspaces.kubeconfig.path)
+            - --lease-path=$(results.lease.path)
+            - --kubeconfig-secret-path=$(results.kubeconfig-secret.path)
+            - --api-endpoint-path=$(results.api-endpoint.path)
+            - --ocp-version-path=$(results.ocp-version.path)
+            - --topology-path=$(results.topology.path)
+            - --expires-at-path=$(results.expires-at.path)
+            - --failure-path=$(results.failure.path)
+          # The run's UID is no Tekton variable of a Task: it comes from the pod's
+          # labels, and the kubelet puts it into the args.
+          env:
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: PIPELINE_RUN
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
+            - name: PIPELINE_RUN_UID
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRunUID']"}}
+            - name: TASK_RUN_UID
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
+          computeResources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {cpu: 500m, memory: 128Mi}
+          securityContext:
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
+  release-cluster.yaml: |
+    apiVersion: tekton.dev/v1
+    kind: Task
+    metadata:
+      name: release-cluster
+      labels:
+        app.kubernetes.io/part-of: guestcluster
+      annotations:
+        tekton.dev/displayName: Release a cluster
+        tekton.dev/pipelines.minVersion: "1.3.1"
+        tekton.dev/categories: Testing
+        tekton.dev/tags: openshift, cluster, lease
+    spec:
+      description: >-
+        Gives the cluster of this PipelineRun's lease back. Made for finally: it
+        needs no result of acquire-cluster, and nothing to release is success. A run
+        that ends without it loses its lease all the same.
+      params:
+        - name: slot
+          description: The slot that was given to acquire-cluster.
+          default: ""
+      steps:
+        - name: release
+          image: STEP_IMAGE
+          command: ["/ko-app/steps"]
+          args:
+            - release
+            - --slot=$(params.slot)
+            - --namespace=$(POD_NAMESPACE)
+            - --pipeline-run=$(PIPELINE_RUN)
+            - --pipeline-run-uid=$(PIPELINE_RUN_UID)
+            - --task-run-uid=$(TASK_RUN_UID)
+          env:
+            - name: POD_NAMESPACE
+              valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+            - name: PIPELINE_RUN
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
+            - name: PIPELINE_RUN_UID
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRunUID']"}}
+            - name: TASK_RUN_UID
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
+          computeResources:
+            requests: {cpu: 10m, memory: 32Mi}
+            limits: {cpu: 500m, memory: 128Mi}
+          securityContext:
+            runAsNonRoot: true
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities: {drop: [ALL]}
+            seccompProfile: {type: RuntimeDefault}
