@@ -23,7 +23,7 @@ data:
     spec:
       description: >-
         Takes a lease on a cluster of a pool and waits until it is bound. The lease
-        belongs to the PipelineRun and ends with it at the latest; run
+        belongs to the PipelineRun and ends with it, unless it is held on failure; run
         release-cluster in finally to give the cluster back earlier. A repeated run
         of this Task finds its own lease. Give the pipeline task a timeout that is
         longer than acquire-timeout.
@@ -34,7 +34,7 @@ data:
           description: Namespace of the ClusterPool; empty means the run's own.
           default: ""
         - name: ttl
-          description: How long the cluster may be held, such as 2h; empty leaves it to the pool. Needed outside a PipelineRun.
+          description: How long the cluster may be held, such as 2h or 2d; empty leaves it to the pool. Needed outside a PipelineRun.
           default: ""
         - name: acquire-timeout
           description: How long to wait for a cluster.
@@ -53,6 +53,9 @@ data:
           default: ""
         - name: annotations
           description: Annotations of the lease and its Secret, one key=value on each line.
+          default: ""
+        - name: hold-on-failure
+          description: How long to keep the cluster if the PipelineRun fails or times out, such as 2h, within the pool's limits; empty for no hold.
           default: ""
       workspaces:
         - name: kubeconfig
@@ -74,7 +77,9 @@ data:
         - name: topology
           description: Topology of the cluster, such as crc.
         - name: expires-at
-          description: When the lease ends at the latest (RFC 3339); empty without a ttl.
+          description: When the lease ends at the latest, unless it is held (RFC 3339); empty without a ttl.
+        - name: console-url
+          description: URL of the OpenShift web console; empty if it is not exposed.
         - name: failure
           description: Why there is no cluster, if the step failed.
       steps:
@@ -92,9 +97,11 @@ data:
             - --slot=$(params.slot)
             - --labels=$(params.labels)
             - --annotations=$(params.annotations)
+            - --hold-on-failure=$(params.hold-on-failure)
             - --namespace=$(POD_NAMESPACE)
             - --pipeline-run=$(PIPELINE_RUN)
             - --pipeline-run-uid=$(PIPELINE_RUN_UID)
+            - --pipeline-task=$(PIPELINE_TASK)
             - --task-run-uid=$(TASK_RUN_UID)
             - --write-kubeconfig=$(workspaces.kubeconfig.bound)
             - --kubeconfig-dir=$(workspaces.kubeconfig.path)
@@ -104,6 +111,7 @@ data:
             - --ocp-version-path=$(results.ocp-version.path)
             - --topology-path=$(results.topology.path)
             - --expires-at-path=$(results.expires-at.path)
+            - --console-url-path=$(results.console-url.path)
             - --failure-path=$(results.failure.path)
           # The run's UID is no Tekton variable of a Task: it comes from the pod's
           # labels, and the kubelet puts it into the args.
@@ -114,6 +122,8 @@ data:
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
             - name: PIPELINE_RUN_UID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRunUID']"}}
+            - name: PIPELINE_TASK
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineTask']"}}
             - name: TASK_RUN_UID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
           computeResources:
@@ -141,11 +151,31 @@ data:
       description: >-
         Gives the cluster of this PipelineRun's lease back. Made for finally: it
         needs no result of acquire-cluster, and nothing to release is success. A run
-        that ends without it loses its lease all the same.
+        that ends without it loses its lease all the same. A bound lease with
+        hold-on-failure is left to the outcome of the run.
       params:
         - name: slot
           description: The slot that was given to acquire-cluster.
           default: ""
+        - name: all
+          description: With "true", releases every lease of the PipelineRun, such as those of a matrix.
+          default: "false"
+        - name: diagnostics-run-status
+          description: Pass Tekton's variable tasks.status to skip the diagnostics after a success.
+          default: ""
+        - name: diagnostics-timeout
+          description: Time limit of the diagnostics. Keep it below this task's timeout.
+          default: 2m
+        - name: diagnostics-max-size
+          description: Size limit of the diagnostics.
+          default: 64Mi
+      workspaces:
+        - name: diagnostics
+          description: >-
+            Receives the cluster's nodes, events, pods, logs and cluster operators before
+            the release, in a directory named after the lease. The run's ServiceAccount
+            then also needs ClusterRole guestcluster-lessee-kubeconfig.
+          optional: true
       steps:
         - name: release
           image: STEP_IMAGE
@@ -153,11 +183,18 @@ data:
           args:
             - release
             - --slot=$(params.slot)
+            - --all=$(params.all)
+            - --diagnostics-dir=$(workspaces.diagnostics.path)
+            - --diagnostics-run-status=$(params.diagnostics-run-status)
+            - --diagnostics-timeout=$(params.diagnostics-timeout)
+            - --diagnostics-max-size=$(params.diagnostics-max-size)
             - --namespace=$(POD_NAMESPACE)
             - --pipeline-run=$(PIPELINE_RUN)
             - --pipeline-run-uid=$(PIPELINE_RUN_UID)
             - --task-run-uid=$(TASK_RUN_UID)
           env:
+            - name: GOMEMLIMIT
+              value: 80MiB
             - name: POD_NAMESPACE
               valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
             - name: PIPELINE_RUN

@@ -31,6 +31,7 @@ slow_apiserver=(
   TestHCPCrashBetweenAnyTwoWrites
   TestCustomRunCrashes
   TestKilledRunLosesItsLease
+  TestStatusWith5000Leases
 )
 slow_faults=(TestRealController)
 [ "$tier" = default ] || default_e2e=() slow_apiserver=() slow_faults=()
@@ -43,7 +44,7 @@ stage_fuzz() { TIME=5s hack/fuzz.sh; }
 stage_promql() { (cd test/promql && go_test ./...); } # a module of its own
 stage_compat() { go_test -count=1 ./test/compat/static; }
 stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/...; }
-stage_apiserver() { except slow_apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/cli ./test/broker/... ./test/bootstrap ./test/diagnostics; }
+stage_apiserver() { except slow_apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/cli/... ./test/broker/... ./test/bootstrap ./test/diagnostics; }
 stage_faults() { except slow_faults -count=1 -parallel 6 ./test/faults/...; }
 stage_race() {
   hack/need.sh gcc /usr/include/stdlib.h:libc6-dev &&

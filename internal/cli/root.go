@@ -42,6 +42,7 @@ func NewCommand(streams genericiooptions.IOStreams) *cobra.Command {
 		newExtendCommand(o), newDiagnosticsCommand(o), newReleaseCommand(o))
 
 	root.AddCommand(newVersionCommand(o))
+	addGroup(root, "Inspect and set up", newStatusCommand(o), newDescribeCommand(o), newCheckCommand(o), newInitCommand(o))
 	return root
 }
 

@@ -1,0 +1,81 @@
+package cli
+
+import (
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"opdev.io/guestcluster/internal/cli/check"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+var clusterTypes = []string{string(v1alpha1.TypeCRC), string(v1alpha1.TypeHCP), string(v1alpha1.TypeHost), string(v1alpha1.TypeCustom)}
+
+type checkOptions struct {
+	*options
+	output       outputFormat
+	types, pools []string
+	ci, strict   bool
+}
+
+func newCheckCommand(o *options) *cobra.Command {
+	s := &checkOptions{options: o}
+	command := &cobra.Command{
+		Use:   "check",
+		Short: "Check the prerequisites of the cluster and a namespace",
+		Long: `Check the prerequisites of what a namespace uses, and print the commands that fix
+them. Nothing is changed. The exit status is 1 if a check fails.`,
+		Example: `  # Before creating the first crc pool
+  kubectl guestcluster check -n clusters --type crc
+
+  # Can this namespace lease from that pool?
+  kubectl guestcluster check -n ci --pool clusters/crc-pool`,
+		Args:              cobra.NoArgs,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              s.run,
+	}
+	command.Flags().StringSliceVar(&s.types, "type", nil, "Also check for pools of these types: "+strings.Join(clusterTypes, ", "))
+	command.Flags().BoolVar(&s.ci, "ci", false, "Also check the namespace for CI")
+	command.Flags().StringSliceVar(&s.pools, "pool", nil, "Also check that these pools ([NAMESPACE/]NAME) accept the namespace's leases")
+	command.Flags().BoolVar(&s.strict, "strict", false, "Exit with 1 on warn and unknown too")
+	completeFlag(command, "type", cobra.FixedCompletions(clusterTypes, cobra.ShellCompDirectiveNoFileComp))
+	completeFlag(command, "pool", o.completeNames("clusterpools"))
+	s.output.addFlag(command)
+	return command
+}
+
+func (s *checkOptions) run(command *cobra.Command, _ []string) error {
+	c, err := s.clients()
+	if err != nil {
+		return err
+	}
+	if err := validateNamespace(c.namespace); err != nil {
+		return err
+	}
+	request := check.Request{Namespace: c.namespace, CI: s.ci}
+	for _, kind := range s.types {
+		if !slices.Contains(clusterTypes, kind) {
+			return usageError(command, fmt.Errorf("unknown --type %q: use %s", kind, strings.Join(clusterTypes, ", ")))
+		}
+		request.Types = append(request.Types, v1alpha1.ClusterType(kind))
+	}
+	if request.Pools, err = c.qualifyAll(s.pools); err != nil {
+		return err
+	}
+	report, err := check.Run(command.Context(), c.authorization, request)
+	if err != nil {
+		return err
+	}
+	if s.output != "" {
+		err = printStructured(s.Out, s.output, report)
+	} else {
+		_, err = io.WriteString(s.Out, report.Text())
+	}
+	if report.Count(check.Fail) > 0 || (s.strict && report.Count(check.Pass) < len(report.Checks)) {
+		return &exitError{code: 1, err: err}
+	}
+	return err
+}

@@ -1,0 +1,142 @@
+// Package check tests the prerequisites of a cluster and a namespace, and
+// names the command that fixes each. It only reads and asks for access reviews.
+package check
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
+	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
+	"k8s.io/client-go/rest"
+
+	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/optin"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const installCommand = "ko apply -f config/ -f tasks/ -f pipelines/"
+
+// Request adds to what the namespace already uses.
+type Request struct {
+	Namespace string
+	// Types are the topologies of pools that do not exist yet.
+	Types []v1alpha1.ClusterType
+	CI    bool
+	// Pools must accept leases from the namespace.
+	Pools []types.NamespacedName
+}
+
+type checker struct {
+	Report
+	client  rest.Interface
+	reviews authorizationclient.AuthorizationV1Interface
+
+	namespace     *corev1.Namespace
+	namespaceErr  error
+	controller    *appsv1.Deployment
+	controllerErr error
+}
+
+// Run returns an error only if the cluster does not answer.
+func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interface, request Request) (*Report, error) {
+	c := &checker{Report: Report{Namespace: request.Namespace}, client: reviews.RESTClient(), reviews: reviews}
+	if err := c.kubernetes(ctx); err != nil {
+		return nil, err
+	}
+	c.namespace, c.namespaceErr = kubeapi.Get[corev1.Namespace](ctx, c.client, kubeapi.Namespaces, "", c.Namespace)
+	c.installation(ctx)
+	use := c.usage(ctx, request)
+	c.tekton(ctx, use.specs)
+	if c.namespace.DeletionTimestamp != nil {
+		c.add(Fail, "Namespace", "it is being deleted; wait and create it again", "")
+	}
+	if use.forPools {
+		c.poolNamespace(ctx, use)
+	}
+	if use.forCI {
+		c.ciNamespace(ctx, use)
+	}
+	if !use.forPools && !use.forCI {
+		c.unused(use.err)
+	}
+	return &c.Report, nil
+}
+
+func (c *checker) unused(err error) {
+	fix := "kubectl guestcluster init --ci " + c.Namespace
+	if apierrors.IsNotFound(c.namespaceErr) {
+		c.add(Fail, "Namespace", "it does not exist; for pools, use --pools instead of --ci", fix)
+	} else if err == nil {
+		c.add(Warn, "Namespace", "it is set up neither for CI nor for pools; for pools, use --pools instead of --ci", fix)
+	}
+}
+
+// usage is what a namespace is used for, or is asked to be.
+type usage struct {
+	forPools, forCI bool
+	// specs come from pools, standalone instances and the request.
+	specs       []v1alpha1.ClusterPoolSpec
+	pools       []v1alpha1.ClusterPool
+	inventories []v1alpha1.HostInventory
+	leasedPools []types.NamespacedName
+
+	err, inventoriesErr error
+}
+
+func (c *checker) usage(ctx context.Context, request Request) usage {
+	pools, poolsErr := kubeapi.List[v1alpha1.ClusterPool](ctx, c.client, kubeapi.Pools, c.Namespace, "")
+	instances, instancesErr := kubeapi.List[v1alpha1.ClusterInstance](ctx, c.client, kubeapi.Instances, c.Namespace, "")
+	leases, leasesErr := kubeapi.List[v1alpha1.ClusterLease](ctx, c.client, kubeapi.Leases, c.Namespace, "")
+	inventories, inventoriesErr := kubeapi.List[v1alpha1.HostInventory](ctx, c.client, kubeapi.Inventories, c.Namespace, "")
+	use := usage{pools: pools.Items, inventories: inventories.Items, leasedPools: request.Pools, err: cmp.Or(poolsErr, instancesErr, leasesErr, inventoriesErr)}
+	c.unknown("Topologies in use", use.err)
+	if !apierrors.IsNotFound(inventoriesErr) {
+		use.inventoriesErr = inventoriesErr
+	}
+	for _, p := range pools.Items {
+		use.specs = append(use.specs, p.Spec)
+	}
+	for _, i := range instances.Items {
+		if i.Standalone() {
+			use.specs = append(use.specs, v1alpha1.ClusterPoolSpec{Type: i.Spec.Type, Provisioning: i.Spec.Provisioning, Template: i.Spec.Template})
+		}
+	}
+	for _, kind := range request.Types {
+		if !slices.ContainsFunc(use.specs, func(s v1alpha1.ClusterPoolSpec) bool { return s.Type == kind }) {
+			use.specs = append(use.specs, v1alpha1.ClusterPoolSpec{Type: kind})
+		}
+	}
+	for _, l := range leases.Items {
+		pool := types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.Spec.PoolRef.Name}
+		if l.Wanted() && !slices.Contains(use.leasedPools, pool) {
+			use.leasedPools = append(use.leasedPools, pool)
+		}
+	}
+	use.forPools = len(use.specs)+len(use.inventories) > 0 || c.namespace.Labels[guestcluster.EnabledLabel] == "true"
+	onlyLessee := leasesErr == nil && apierrors.IsForbidden(poolsErr)
+	use.forCI = request.CI || onlyLessee || len(request.Pools)+len(leases.Items) > 0 ||
+		c.exists(ctx, kubeapi.RoleBindings, c.Namespace, optin.LesseeRole) == nil || c.exists(ctx, kubeapi.Tasks, c.Namespace, "acquire-cluster") == nil
+	return use
+}
+
+func (c *checker) exists(ctx context.Context, resource schema.GroupVersionResource, namespace, name string) error {
+	_, err := kubeapi.Get[metav1.TypeMeta](ctx, c.client, resource, namespace, name)
+	return err
+}
+
+func (c *checker) served(ctx context.Context, resources ...schema.GroupVersionResource) error {
+	for _, resource := range resources {
+		if err := kubeapi.Served(ctx, c.client, resource); err != nil {
+			return err
+		}
+	}
+	return nil
+}

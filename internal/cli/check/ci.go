@@ -1,0 +1,66 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/optin"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+)
+
+// ciNamespace only recommends the Tasks and their account: CI can also use CustomRuns, a bundle or the plugin.
+func (c *checker) ciNamespace(ctx context.Context, use usage) {
+	fix := "kubectl guestcluster init --ci " + c.Namespace
+	allowed, err := c.controllerCan(ctx, c.to("create", kubeapi.Secrets), c.to("delete", kubeapi.Secrets))
+	c.require("Controller permissions for leases", allowed, err, "it cannot create kubeconfig Secrets here", fix)
+
+	var lease []permission
+	for _, verb := range []string{"create", "get", "watch", "patch"} {
+		lease = append(lease, c.to(verb, kubeapi.Leases))
+	}
+	allowed, err = c.accountCan(ctx, c.Namespace, optin.PipelineAccount, lease...)
+	err = cmp.Or(c.exists(ctx, kubeapi.ServiceAccounts, c.Namespace, optin.PipelineAccount), err)
+	c.recommend("ServiceAccount "+optin.PipelineAccount, allowed, err, "it does not exist or cannot manage leases", fix)
+
+	allowed, err = c.userCan(ctx, append(lease, c.to("get", kubeapi.Secrets))...)
+	c.recommend("Your permissions", allowed, err, "you cannot manage leases or read their kubeconfigs here",
+		"kubectl create rolebinding USER-edit --clusterrole=edit --user=USER -n "+c.Namespace)
+
+	c.lesseeTasks(ctx, fix)
+	for _, pool := range use.leasedPools {
+		c.poolAccepts(ctx, pool)
+	}
+	c.recommend("CI separate from SSH credentials", len(use.inventories) == 0, use.inventoriesErr,
+		optin.SharedCredentials+"; move CI to another namespace", "kubectl guestcluster init --ci OTHER_NAMESPACE")
+}
+
+func (c *checker) lesseeTasks(ctx context.Context, fix string) {
+	catalog, err := optin.ReadCatalog(ctx, c.client)
+	if err != nil {
+		c.add(Unknown, "Tasks for CI", err.Error(), "")
+	}
+	for _, want := range catalog.Tasks {
+		found, err := kubeapi.Get[task](ctx, c.client, kubeapi.Tasks, c.Namespace, want.GetName())
+		problem := "its image is not that of the installed release"
+		if err != nil {
+			problem = "it is not installed here"
+		}
+		c.recommend("Task "+want.GetName(), slices.Contains(found.Spec.Steps, step{catalog.Image}), err, problem, fix)
+	}
+}
+
+func (c *checker) poolAccepts(ctx context.Context, key types.NamespacedName) {
+	name := "Access to pool " + key.String()
+	pool, err := kubeapi.Get[v1alpha1.ClusterPool](ctx, c.client, kubeapi.Pools, key.Namespace, key.Name)
+	if err != nil {
+		c.require(name, false, err, "the pool does not exist; correct its name or namespace", "kubectl get clusterpools --all-namespaces")
+		return
+	}
+	c.require(name, plan.NamespaceAllowed(pool, c.Namespace, c.namespace.Labels).OK, c.namespaceErr,
+		"spec.allowedNamespaces does not select this namespace", optin.AllowCommand(pool, c.Namespace))
+}

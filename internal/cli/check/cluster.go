@@ -1,0 +1,129 @@
+package check
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strconv"
+
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	utilversion "k8s.io/apimachinery/pkg/util/version"
+	"k8s.io/apimachinery/pkg/version"
+
+	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/optin"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const (
+	minKubernetes = "1.29.0"
+	minTekton     = "1.3.1"
+	installTekton = "kubectl apply -f https://infra.tekton.dev/tekton-releases/pipeline/latest/release.yaml"
+)
+
+var (
+	securityConstraints = schema.GroupVersionResource{Group: "security.openshift.io", Version: "v1", Resource: "securitycontextconstraints"}
+	tektonConfigs       = schema.GroupVersionResource{Group: "operator.tekton.dev", Version: "v1alpha1", Resource: "tektonconfigs"}
+	customRuns          = schema.GroupVersionResource{Group: "tekton.dev", Version: "v1beta1", Resource: "customruns"}
+)
+
+func (c *checker) kubernetes(ctx context.Context) error {
+	info, err := kubeapi.Decode[version.Info](ctx, c.client.Get().AbsPath("/version"), "connect to the cluster")
+	if err == nil {
+		c.atLeast("Kubernetes version", info.GitVersion, minKubernetes, "")
+	}
+	return err
+}
+
+func (c *checker) atLeast(name, found, minimum, fix string) {
+	switch parsed, err := utilversion.ParseGeneric(found); {
+	case err != nil:
+		c.add(Unknown, name, fmt.Sprintf("%q is not a version; the minimum is %s", found, minimum), "")
+	case parsed.LessThan(utilversion.MustParseGeneric(minimum)):
+		c.add(Fail, name, fmt.Sprintf("%s is too old; upgrade to %s or newer", found, minimum), fix)
+	default:
+		c.add(Pass, name, found, "")
+	}
+}
+
+func (c *checker) installation(ctx context.Context) {
+	err := c.served(ctx, kubeapi.Pools, kubeapi.Leases, kubeapi.Instances, kubeapi.Bundles, kubeapi.Inventories, kubeapi.Hosts)
+	c.require("Guestcluster API", true, err, "CRDs are missing", installCommand)
+
+	deployments := appsv1.SchemeGroupVersion.WithResource("deployments")
+	c.controller, c.controllerErr = kubeapi.Get[appsv1.Deployment](ctx, c.client, deployments, guestcluster.SystemNamespace, optin.Controller)
+	problem, fix := "no replica is available; its pods show why", "kubectl describe pods -n "+guestcluster.SystemNamespace
+	if replicas := c.controller.Spec.Replicas; replicas == nil {
+		problem, fix = "it is not installed", installCommand
+	} else if *replicas == 0 {
+		problem, fix = "it is scaled to zero", "kubectl scale deployment "+optin.Controller+" --replicas=1 -n "+guestcluster.SystemNamespace
+	}
+	c.require("Controller", c.controller.Status.AvailableReplicas > 0, c.controllerErr, problem, fix)
+}
+
+func (c *checker) tekton(ctx context.Context, specs []v1alpha1.ClusterPoolSpec) {
+	openShift, operator := c.served(ctx, securityConstraints) == nil, c.served(ctx, tektonConfigs) == nil
+	problem, install := "Tekton Pipelines is not installed", installTekton
+	if openShift || operator {
+		problem, install = problem+"; install it with its operator (OpenShift Pipelines on OpenShift)", ""
+	}
+	err := c.served(ctx, kubeapi.Pipelines, kubeapi.PipelineRuns, kubeapi.Tasks, kubeapi.TaskRuns, customRuns)
+	if !c.require("Tekton API", true, err, problem, install) {
+		return
+	}
+	if info, ok := c.tektonConfigMap(ctx, "Tekton version", "pipelines-info"); ok {
+		c.atLeast("Tekton version", info.Data["version"], minTekton, install)
+	}
+
+	const name = "Tekton set-security-context"
+	restricted := c.restrictedNamespace(specs)
+	if !openShift && restricted == "" {
+		c.unknown(name, c.namespaceErr)
+		return
+	}
+	flags, ok := c.tektonConfigMap(ctx, name, "feature-flags")
+	if !ok {
+		return
+	}
+	enabled, _ := strconv.ParseBool(flags.Data["set-security-context"]) // off by default
+	fix := fmt.Sprintf(`kubectl patch configmap feature-flags -n %s --type=merge -p '{"data":{"set-security-context":"%t"}}'`, flags.Namespace, !openShift)
+	if operator {
+		fix = fmt.Sprintf(`kubectl patch tektonconfig config --type=merge -p '{"spec":{"pipeline":{"set-security-context":%t}}}'`, !openShift)
+	}
+	if openShift {
+		c.recommend(name, !enabled, nil, "it is on, which breaks image builds on OpenShift", fix)
+		return
+	}
+	c.require(name, enabled, nil, "it is off, so Pod Security rejects Tekton's pods in namespace "+restricted+"; the fix affects all TaskRuns", fix)
+}
+
+// restrictedNamespace returns a namespace in which Tasks must pass Pod Security restricted, if there is one.
+func (c *checker) restrictedNamespace(specs []v1alpha1.ClusterPoolSpec) string {
+	if c.namespace.Labels["pod-security.kubernetes.io/enforce"] == "restricted" {
+		return c.Namespace
+	}
+	if slices.ContainsFunc(specs, preparesBundle) {
+		return guestcluster.BundleNamespace
+	}
+	return ""
+}
+
+// tektonConfigMap records the check as unknown if it finds no ConfigMap.
+func (c *checker) tektonConfigMap(ctx context.Context, check, name string) (*corev1.ConfigMap, bool) {
+	problem := "no ConfigMap " + name + " in openshift-pipelines or tekton-pipelines"
+	for _, namespace := range []string{"openshift-pipelines", "tekton-pipelines"} {
+		found, err := kubeapi.Get[corev1.ConfigMap](ctx, c.client, kubeapi.ConfigMaps, namespace, name)
+		if err == nil {
+			return found, true
+		}
+		if !apierrors.IsNotFound(err) {
+			problem = err.Error()
+		}
+	}
+	c.add(Unknown, check, problem, "")
+	return nil, false
+}

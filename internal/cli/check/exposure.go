@@ -1,0 +1,84 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/optin"
+	"opdev.io/guestcluster/internal/cli/plaintext"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+var (
+	routes             = schema.GroupVersionResource{Group: "route.openshift.io", Version: "v1", Resource: "routes"}
+	ingressConfigs     = schema.GroupVersionResource{Group: "config.openshift.io", Version: "v1", Resource: "ingresses"}
+	ingressControllers = schema.GroupVersionResource{Group: "operator.openshift.io", Version: "v1", Resource: "ingresscontrollers"}
+)
+
+// ingress is OpenShift's ingress configuration or an IngressController.
+type ingress struct {
+	Spec struct {
+		Domain         string
+		RouteAdmission struct{ WildcardPolicy string }
+	}
+}
+
+func (c *checker) exposure(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
+	t, hosted := spec.Template, spec.Type == v1alpha1.TypeHCP
+	needed := hosted || t.AppsRoutes != "" || (t.Exposure != nil && t.Exposure.Type == v1alpha1.ExposureRoute)
+	if !needed && t.Exposure != nil {
+		return
+	}
+	err := c.served(ctx, routes)
+	if !needed && apierrors.IsNotFound(err) {
+		c.add(Pass, "Default exposure", "ClusterIP, because Routes are not served", "")
+		return
+	}
+	if !c.require("Route API", true, err, "it is not served; type hcp, appsRoutes and exposure Route need OpenShift or its router", "") {
+		return
+	}
+	c.ingressDomain(ctx)
+	if hosted || t.AppsRoutes == v1alpha1.AppsRoutesAll {
+		c.wildcardRoutes(ctx)
+	}
+	if spec.Type == v1alpha1.TypeCRC && len(t.AllowedSourceRanges) == 0 {
+		c.add(Warn, "Source ranges", "crc clusters trust public credentials, so whoever reaches the router can administer them", fmt.Sprintf(
+			`kubectl patch clusterpool POOL -n %s --type=merge -p '{"spec":{"template":{"allowedSourceRanges":["CIDR"]}}}'`, c.Namespace))
+	}
+}
+
+func (c *checker) ingressDomain(ctx context.Context) {
+	var args []string
+	if containers := c.controller.Spec.Template.Spec.Containers; len(containers) > 0 {
+		args = containers[0].Args
+	}
+	config, err := kubeapi.Get[ingress](ctx, c.client, ingressConfigs, "", "cluster")
+	if config.Spec.Domain != "" || slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(strings.TrimLeft(arg, "-"), "ingress-domain") }) {
+		c.add(Pass, "Ingress domain", "", "")
+		return
+	}
+	value, _ := json.Marshal(append(slices.Clone(args), "--ingress-domain=DOMAIN")) // strings always encode
+	patch := fmt.Sprintf(`[{"op":"add","path":"/spec/template/spec/containers/0/args","value":%s}]`, value)
+	c.require("Ingress domain", false, cmp.Or(c.controllerErr, err), "neither ingresses.config.openshift.io/cluster nor the controller's --ingress-domain sets one",
+		fmt.Sprintf("kubectl patch deployment %s -n %s --type=json -p %s", optin.Controller, guestcluster.SystemNamespace, plaintext.Quote(patch)))
+}
+
+func (c *checker) wildcardRoutes(ctx context.Context) {
+	const name, namespace = "Wildcard Routes", "openshift-ingress-operator"
+	router, err := kubeapi.Get[ingress](ctx, c.client, ingressControllers, namespace, "default")
+	if err != nil { // another router may admit them
+		c.add(Unknown, name, err.Error(), "")
+		return
+	}
+	c.require(name, router.Spec.RouteAdmission.WildcardPolicy == "WildcardsAllowed", nil, "the default router rejects them; the fix affects all its users",
+		"kubectl patch ingresscontroller default -n "+namespace+` --type=merge -p '{"spec":{"routeAdmission":{"wildcardPolicy":"WildcardsAllowed"}}}'`)
+}

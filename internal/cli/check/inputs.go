@@ -1,0 +1,81 @@
+package check
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/util/sets"
+
+	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/plaintext"
+	"opdev.io/guestcluster/internal/egress"
+	"opdev.io/guestcluster/internal/provider/secrets"
+	"opdev.io/guestcluster/internal/sshcreds"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// inputs checks the Secrets of a template with the controller's parsers, and that its ConfigMaps exist.
+func (c *checker) inputs(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
+	secret := func(name, key string, parse func(*corev1.Secret) secrets.Input) {
+		c.secret(ctx, name, "--from-file="+key+"=FILE", func(s *corev1.Secret) string {
+			if problem := parse(s).Problem; problem != "" {
+				return "it " + problem
+			}
+			return ""
+		})
+	}
+	t := spec.Template
+	if spec.Type == v1alpha1.TypeCRC || spec.Type == v1alpha1.TypeHCP {
+		secret(t.PullSecretName(), guestcluster.DockerConfigKey, secrets.PullSecret)
+	}
+	if spec.Type == v1alpha1.TypeCRC && !preparesBundle(spec) && t.BundleSSHKeyRef != nil {
+		secret(t.BundleSSHKeyRef.Name, guestcluster.BootKeyKey, secrets.BootKey)
+	}
+	if spec.Type == v1alpha1.TypeHCP && t.HCPWorkerSSHKeyRef != nil {
+		secret(t.HCPWorkerSSHKeyRef.Name, guestcluster.NodeSSHKeyKey, secrets.AuthorizedKeys)
+	}
+	c.configMap(ctx, t.TrustedCARef, egress.TrustedCAKey+"=FILE")
+	if t.Host != nil {
+		c.configMap(ctx, t.Host.ManifestsRef, "FILE")
+	}
+}
+
+func (c *checker) sshCredentials(ctx context.Context, inventory v1alpha1.HostInventorySpec) {
+	names := sets.New[string]()
+	for _, host := range inventory.Hosts {
+		names.Insert(cmp.Or(host.CredentialsRef, &inventory.CredentialsRef).Name)
+	}
+	if bastion := inventory.Bastion; bastion != nil && bastion.CredentialsRef != nil {
+		names.Insert(bastion.CredentialsRef.Name)
+	}
+	for _, name := range sets.List(names) {
+		c.secret(ctx, name, "--from-literal=sshUser=USER --from-file=sshKey=KEY_FILE", func(s *corev1.Secret) string {
+			if _, problem := sshcreds.Parse(name, s.Data); problem != nil {
+				return problem.Message
+			}
+			return ""
+		})
+	}
+}
+
+func (c *checker) secret(ctx context.Context, name, source string, validate func(*corev1.Secret) string) {
+	secret, err := kubeapi.Get[corev1.Secret](ctx, c.client, kubeapi.Secrets, c.Namespace, name)
+	target := plaintext.Quote(name) + " -n " + c.Namespace
+	problem, fix := "it does not exist", "kubectl create secret generic "+target+" "+source
+	if err == nil {
+		// Apply keeps the Secret's other keys, such as known_hosts.
+		problem = validate(secret)
+		fix += " --type=" + plaintext.Quote(string(secret.Type)) + " --dry-run=client -o yaml | kubectl apply --server-side --force-conflicts --field-manager=guestcluster-check -f -"
+	}
+	c.require("Secret "+name, problem == "", err, problem, fix)
+}
+
+func (c *checker) configMap(ctx context.Context, ref *v1alpha1.LocalReference, source string) {
+	if ref != nil {
+		c.require("ConfigMap "+ref.Name, true, c.exists(ctx, kubeapi.ConfigMaps, c.Namespace, ref.Name), "it does not exist",
+			fmt.Sprintf("kubectl create configmap %s -n %s --from-file=%s", plaintext.Quote(ref.Name), c.Namespace, source))
+	}
+}

@@ -1,0 +1,119 @@
+package check
+
+import (
+	"context"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/topology"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+)
+
+var storageClasses = schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}
+
+func (c *checker) poolNamespace(ctx context.Context, use usage) {
+	fix := "kubectl guestcluster init --pools " + c.Namespace
+	c.require("Namespace opt-in", c.namespace.Labels[guestcluster.EnabledLabel] == "true", c.namespaceErr, "the label "+guestcluster.EnabledLabel+"=true is missing", fix)
+	allowed, err := c.controllerCan(ctx, c.to("create", kubeapi.Secrets), c.to("create", kubeapi.RoleBindings))
+	c.require("Controller permissions for pools", allowed, err, "it cannot create the objects of instances here", fix)
+	for _, spec := range use.specs {
+		c.pipelines(ctx, spec)
+		c.exposure(ctx, spec)
+		switch spec.Type {
+		case v1alpha1.TypeCRC:
+			c.virtualization(ctx, spec)
+		case v1alpha1.TypeHCP:
+			c.virtualization(ctx, spec)
+			c.hyperShift(ctx)
+		case v1alpha1.TypeHost:
+			c.inventoryExists(spec.Template.Host, use)
+		}
+		c.inputs(ctx, spec)
+	}
+	for _, inventory := range use.inventories {
+		c.inventory(ctx, inventory)
+	}
+	for _, pool := range use.pools {
+		c.poolCondition(pool)
+	}
+}
+
+// poolCondition reports what the controller found, such as an invalid template or an expired bundle.
+func (c *checker) poolCondition(pool v1alpha1.ClusterPool) {
+	name, fix := "Pool "+pool.Name, "kubectl guestcluster describe pool/"+pool.Name+" -n "+c.Namespace
+	allowed := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed)
+	healthy := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionProvisioningHealthy)
+	switch {
+	case allowed == nil:
+		c.add(Unknown, name, "the controller has not reconciled it", "")
+	case allowed.Status != metav1.ConditionTrue:
+		status := Fail
+		if reason := v1alpha1.Reason(allowed.Reason); reason == v1alpha1.ReasonPaused || reason == v1alpha1.ReasonBundleNotReady {
+			status = Warn
+		}
+		c.add(status, name, allowed.Reason+": "+allowed.Message, fix)
+	case healthy != nil && healthy.Status == metav1.ConditionFalse:
+		c.add(Warn, name, healthy.Reason+": "+healthy.Message, fix)
+	default:
+		c.add(Pass, name, "", "")
+	}
+}
+
+// preparesBundle is true for crc unless the template brings its own disk.
+func preparesBundle(spec v1alpha1.ClusterPoolSpec) bool {
+	return spec.Type == v1alpha1.TypeCRC && (spec.Template.CRCVersion != "" || spec.Template.ReleaseImage == "")
+}
+
+func (c *checker) virtualization(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
+	err := c.served(ctx, topology.VirtualMachines, topology.VirtualMachineInstances, topology.DataVolumes)
+	c.require("KubeVirt and CDI", true, err, "their APIs are not served; install OpenShift Virtualization, or KubeVirt and CDI", "")
+
+	class := spec.Template.StorageClassName
+	if name := spec.Template.Bundle(spec.Type); class == "" && name != "" {
+		// A clone inherits the class of its bundle. Without a readable bundle, assume the default.
+		bundle, _ := kubeapi.Get[v1alpha1.CRCBundle](ctx, c.client, kubeapi.Bundles, "", name)
+		class = bundle.Spec.StorageClassName
+	}
+	if class != "" {
+		c.require("StorageClass "+class, true, c.exists(ctx, storageClasses, "", class), "it does not exist; correct storageClassName", "kubectl get storageclasses")
+		return
+	}
+	const isDefault = "storageclass.kubernetes.io/is-default-class"
+	classes, err := kubeapi.List[metav1.PartialObjectMetadata](ctx, c.client, storageClasses, "", "")
+	found := slices.ContainsFunc(classes.Items, func(class metav1.PartialObjectMetadata) bool { return class.Annotations[isDefault] == "true" })
+	c.require("Default StorageClass", found, err, "there is none; set template.storageClassName, or choose a default for the whole cluster",
+		"kubectl annotate --overwrite storageclass CLASS "+isDefault+"=true")
+}
+
+func (c *checker) hyperShift(ctx context.Context) {
+	err := c.served(ctx, topology.HostedClusters, topology.NodePools)
+	c.require("HyperShift", true, err, "its API is not served; install "+topology.Of(v1alpha1.TypeHCP).Operator, "")
+	problem := plan.HostedNamespaceProblem(c.Namespace)
+	c.require("Namespace name", problem == "", nil, problem, "kubectl guestcluster init --pools SHORTER_NAME")
+	allowed, err := c.controllerCan(ctx, permission{Verb: "create", Group: routes.Group, Resource: routes.Resource})
+	c.require("Controller permissions for hosted Routes", allowed, err,
+		"it cannot create Routes beside hosted control planes; the fix applies to all namespaces", bindController("guestcluster-hosted-routes"))
+}
+
+func (c *checker) inventoryExists(template *v1alpha1.HostTemplate, use usage) {
+	name := "HostInventory"
+	if template != nil {
+		name += " " + template.InventoryRef.Name
+	}
+	found := slices.ContainsFunc(use.inventories, func(v v1alpha1.HostInventory) bool { return template == nil || v.Name == template.InventoryRef.Name })
+	c.require(name, found, use.inventoriesErr, "it does not exist in this namespace", "kubectl apply -f FILE -n "+c.Namespace)
+}
+
+func (c *checker) inventory(ctx context.Context, v v1alpha1.HostInventory) {
+	c.pipeline(ctx, guestcluster.SystemNamespace, "check-hosts", installCommand)
+	c.pipeline(ctx, guestcluster.SystemNamespace, "reset-host", installCommand)
+	c.sshCredentials(ctx, v.Spec)
+	c.recommend("Hosts of "+v.Name, v.Status.UnavailableHosts+v.Status.QuarantinedHosts == 0, nil,
+		"some are unavailable or quarantined", "kubectl guestcluster status -n "+c.Namespace)
+}

@@ -1,0 +1,98 @@
+package check
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"opdev.io/guestcluster/internal/cli/plaintext"
+)
+
+// Status is the outcome of one check.
+type Status string
+
+// Unknown means that the check could not read what it needs.
+const (
+	Pass    Status = "pass"
+	Warn    Status = "warn"
+	Fail    Status = "fail"
+	Unknown Status = "unknown"
+)
+
+// Result is one prerequisite. Fix is a shell command, with placeholders in capitals.
+type Result struct {
+	Name    string `json:"name"`
+	Status  Status `json:"status"`
+	Message string `json:"message,omitempty"`
+	Fix     string `json:"fix,omitempty"`
+}
+
+// Report is the output of check.
+type Report struct {
+	Namespace string   `json:"namespace"`
+	Checks    []Result `json:"checks"`
+}
+
+// Count returns the number of checks with a status.
+func (r *Report) Count(status Status) (n int) {
+	for _, result := range r.Checks {
+		if result.Status == status {
+			n++
+		}
+	}
+	return n
+}
+
+// Text renders one line for each check and one for each fix.
+func (r *Report) Text() string {
+	var text strings.Builder
+	for _, result := range r.Checks {
+		fmt.Fprintf(&text, "%-8s %s\n", result.Status, strings.TrimSuffix(result.Name+": "+result.Message, ": "))
+		if result.Fix != "" {
+			fmt.Fprintf(&text, "%-8s $ %s\n", "", result.Fix)
+		}
+	}
+	fmt.Fprintf(&text, "\nNamespace %s: %d pass, %d warn, %d fail, %d unknown\n", r.Namespace, r.Count(Pass), r.Count(Warn), r.Count(Fail), r.Count(Unknown))
+	return text.String()
+}
+
+// add skips repeated results, because pools share prerequisites.
+func (r *Report) add(status Status, name, message, fix string) {
+	result := Result{plaintext.Line(name), status, plaintext.Line(message), plaintext.Line(fix)}
+	if !slices.Contains(r.Checks, result) {
+		r.Checks = append(r.Checks, result)
+	}
+}
+
+// require records whether a prerequisite holds. err comes from reading its object: NotFound is a failure.
+func (r *Report) require(name string, holds bool, err error, problem, fix string) bool {
+	return r.judge(Fail, name, holds, err, problem, fix)
+}
+
+// recommend is require for what only deserves a warning.
+func (r *Report) recommend(name string, holds bool, err error, problem, fix string) {
+	r.judge(Warn, name, holds, err, problem, fix)
+}
+
+func (r *Report) judge(otherwise Status, name string, holds bool, err error, problem, fix string) bool {
+	switch {
+	case r.unknown(name, err):
+	case err != nil || !holds:
+		r.add(otherwise, name, problem, fix)
+	default:
+		r.add(Pass, name, "", "")
+		return true
+	}
+	return false
+}
+
+// unknown records an error other than NotFound, and reports whether there was one.
+func (r *Report) unknown(name string, err error) bool {
+	if err == nil || apierrors.IsNotFound(err) {
+		return false
+	}
+	r.add(Unknown, name, err.Error(), "")
+	return true
+}

@@ -1,0 +1,121 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"opdev.io/guestcluster/internal/cli/optin"
+)
+
+type initOptions struct {
+	*options
+	output  outputFormat
+	request optin.Request
+	allow   []string
+}
+
+func newInitCommand(o *options) *cobra.Command {
+	s := &initOptions{options: o}
+	command := &cobra.Command{
+		Use:   "init (--pools NAMESPACE | --ci NAMESPACE)",
+		Short: "Prepare a namespace for pools or for CI",
+		Long: `Create a namespace if needed, and opt it in to pools or to CI. Labels and RoleBinding
+subjects that others added are kept. Repeat --ci after an upgrade to update the Tasks.`,
+		Example: `  kubectl guestcluster init --pools clusters
+  kubectl guestcluster init --ci ci --allow-pool clusters/crc-pool
+
+  # Print the manifests instead of applying them
+  kubectl guestcluster init --ci ci --dry-run > ci.yaml`,
+		Args:              cobra.NoArgs,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              s.run,
+	}
+	command.Flags().StringVar(&s.request.Pools, "pools", "", "Let the controller create instances in this `namespace`")
+	command.Flags().StringVar(&s.request.CI, "ci", "", "Install the ServiceAccounts, RoleBindings and Tasks for leasing in this `namespace`")
+	command.Flags().StringSliceVar(&s.allow, "allow-pool", nil, "Add the CI namespace to allowedNamespaces of these pools ([NAMESPACE/]NAME)")
+	command.Flags().BoolVar(&s.request.DryRun, "dry-run", false, "Print the manifests and change nothing")
+	completeFlag(command, "pools", o.completeNamespaces)
+	completeFlag(command, "ci", o.completeNamespaces)
+	completeFlag(command, "allow-pool", o.completeNames("clusterpools"))
+	s.output.addFlag(command)
+	return command
+}
+
+func (s *initOptions) validate() error {
+	switch {
+	case s.request.Pools == "" && s.request.CI == "":
+		return errors.New("no namespace is named: use --pools NAMESPACE or --ci NAMESPACE")
+	case len(s.allow) > 0 && s.request.CI == "":
+		return errors.New("--allow-pool needs --ci NAMESPACE")
+	}
+	return cmp.Or(validateNamespace(s.request.Pools), validateNamespace(s.request.CI))
+}
+
+func (s *initOptions) run(command *cobra.Command, _ []string) error {
+	if err := s.validate(); err != nil {
+		return usageError(command, err)
+	}
+	c, err := s.clients()
+	if err != nil {
+		return err
+	}
+	if s.request.Allow, err = c.qualifyAll(s.allow); err != nil {
+		return err
+	}
+	installer := optin.Installer{REST: c.core.RESTClient(), Dynamic: c.dynamic}
+	results, err := installer.Run(command.Context(), s.request)
+	if err = errors.Join(err, s.print(results)); err == nil && s.request.CI != "" && !s.request.DryRun {
+		fmt.Fprintln(s.ErrOut, strings.Join(installer.Advice(command.Context(), s.request.CI), "\n"))
+	}
+	return err
+}
+
+func (s *initOptions) print(results []optin.Result) (err error) {
+	list := &unstructured.UnstructuredList{}
+	list.SetAPIVersion("v1")
+	list.SetKind("List")
+	for _, result := range results {
+		name := strings.ToLower(result.Object.GetKind()) + "/" + result.Object.GetName()
+		if result.Action == optin.Unread {
+			fmt.Fprintf(s.ErrOut, "Warning: you cannot read %s. If it exists, applying this manifest can remove what others added.\n", name)
+		}
+		switch {
+		case s.output == outputJSON:
+			list.Items = append(list.Items, *result.Object)
+		case s.output == outputYAML || s.request.DryRun:
+			fmt.Fprintln(s.Out, "---")
+			err = cmp.Or(err, printStructured(s.Out, outputYAML, result.Object))
+		default:
+			fmt.Fprintln(s.Out, name, result.Action)
+		}
+	}
+	if len(list.Items) > 0 {
+		return printStructured(s.Out, outputJSON, list)
+	}
+	return err
+}
+
+func validateNamespace(name string) error {
+	if name != "" && len(validation.IsDNS1123Label(name)) > 0 {
+		return fmt.Errorf("%q is not a namespace name: use at most 63 lowercase letters, digits and inner dashes", name)
+	}
+	return nil
+}
+
+func (c *clients) qualifyAll(args []string) (names []types.NamespacedName, err error) {
+	for _, arg := range args {
+		name, err := c.qualify(arg)
+		if err != nil {
+			return nil, err
+		}
+		names = append(names, name)
+	}
+	return names, nil
+}

@@ -1,0 +1,43 @@
+// Package plaintext prepares text from a cluster for a terminal.
+package plaintext
+
+import (
+	"regexp"
+	"strings"
+	"unicode"
+)
+
+var (
+	// escapeSequence matches the CSI and OSC sequences of ECMA-48.
+	escapeSequence = regexp.MustCompile(`\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(\x07|\x1b\\)`)
+	shellWord      = regexp.MustCompile(`^[\w./=:-]+$`)
+)
+
+// Line returns text as one line without control characters or escape sequences.
+func Line(text string) string {
+	return strings.Map(func(r rune) rune {
+		switch {
+		case unicode.IsSpace(r):
+			return ' '
+		case unicode.In(r, unicode.Cc, unicode.Cf):
+			return -1
+		}
+		return r
+	}, escapeSequence.ReplaceAllString(text, ""))
+}
+
+// Shorten limits text to width characters.
+func Shorten(text string, width int) string {
+	if runes := []rune(text); len(runes) > width {
+		return string(runes[:max(width-3, 0)]) + "..."
+	}
+	return text
+}
+
+// Quote returns text as one word of a POSIX shell command.
+func Quote(text string) string {
+	if text = Line(text); shellWord.MatchString(text) {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}

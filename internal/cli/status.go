@@ -1,0 +1,107 @@
+package cli
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/term"
+
+	"opdev.io/guestcluster/internal/cli/plaintext"
+	"opdev.io/guestcluster/internal/cli/status"
+)
+
+type statusOptions struct {
+	*options
+	output     outputFormat
+	all, watch bool
+	style      status.Style
+}
+
+func newStatusCommand(o *options) *cobra.Command {
+	s := &statusOptions{options: o}
+	command := &cobra.Command{
+		Use:   "status",
+		Short: "Show pools, leases, the queue and hosts",
+		Long: `Show the pools, leases and hosts of a namespace, the pools that its leases name,
+and the leases that other namespaces have on its pools.`,
+		Example: `  # Follow the leases of a CI namespace
+  kubectl guestcluster status -n ci --watch
+
+  # Every lease in the cluster
+  kubectl guestcluster status -A --limit=0`,
+		Args:              cobra.NoArgs,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE:              s.run,
+	}
+	command.Flags().BoolVarP(&s.all, "all-namespaces", "A", false, "Show all namespaces")
+	command.Flags().BoolVarP(&s.watch, "watch", "w", false, "Update the output on every change")
+	command.Flags().IntVar(&s.style.Limit, "limit", 10, "Rows in each table of leases and hosts; 0 for all. JSON and YAML are always complete")
+	s.output.addFlag(command)
+	return command
+}
+
+func (s *statusOptions) run(command *cobra.Command, _ []string) error {
+	if s.style.Limit < 0 {
+		return usageError(command, errors.New("--limit is negative: use 0 for all rows"))
+	}
+	c, err := s.clients()
+	if err != nil {
+		return err
+	}
+	if !s.all {
+		s.style.Namespace = c.namespace
+	}
+	s.style.Blocks = s.output == "" && terminalWidth(s.Out) > 0
+	if s.watch {
+		var tick <-chan time.Time
+		if s.style.Blocks {
+			tick = time.Tick(time.Second)
+		}
+		return status.Watch(command.Context(), c.core.RESTClient(), s.style.Namespace, tick, s.show)
+	}
+	report, err := status.Read(command.Context(), c.core.RESTClient(), s.style.Namespace)
+	if err != nil {
+		return err
+	}
+	return s.show(report)
+}
+
+func (s *statusOptions) show(report *status.Report) error {
+	if s.watch && s.output == outputYAML {
+		fmt.Fprintln(s.Out, "---")
+	}
+	if s.output != "" {
+		return printStructured(s.Out, s.output, report)
+	}
+	s.style.Now = time.Now()
+	text := report.Text(s.style)
+	if terminal, ok := s.Out.(*os.File); ok && s.watch && s.style.Blocks {
+		width, height, err := term.GetSize(int(terminal.Fd()))
+		if err != nil {
+			return err
+		}
+		text = screenFrame(text, width, height)
+	} else if s.watch {
+		text = "--- " + s.style.Now.UTC().Format(time.RFC3339) + "\n" + text
+	}
+	_, err := io.WriteString(s.Out, text)
+	return err
+}
+
+// screenFrame overwrites the screen without scrolling. It keeps the last line, which reports a lost connection.
+func screenFrame(text string, width, height int) string {
+	const home, eraseLine, eraseBelow = "\x1b[H", "\x1b[K", "\x1b[J"
+	lines := strings.Split(strings.TrimSuffix(text, "\n"), "\n")
+	if height > 3 && len(lines) >= height {
+		lines = append(lines[:height-3], "...", lines[len(lines)-1])
+	}
+	for i, line := range lines {
+		lines[i] = plaintext.Shorten(line, width-1) + eraseLine + "\n"
+	}
+	return home + strings.Join(lines, "") + eraseBelow
+}

@@ -1,0 +1,151 @@
+package status
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/cli/plaintext"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// phaseUnknown marks a lease that is known only from an instance's claim.
+const phaseUnknown v1alpha1.LeasePhase = "Unknown"
+
+// Report is the output of status. Names are NAMESPACE/NAME.
+type Report struct {
+	Pools    []Pool   `json:"pools"`
+	Leases   []Lease  `json:"leases"`
+	Queue    []Lease  `json:"queue"`
+	Hosts    []Host   `json:"hosts"`
+	Released int      `json:"releasedLeases"`
+	Failed   int      `json:"failedLeases"`
+	Unread   []string `json:"unread,omitempty"`
+}
+
+// Pool counts a pool's slots. Unavailable instances are failed, terminating, unreachable or outdated.
+type Pool struct {
+	Name         string               `json:"name"`
+	Type         v1alpha1.ClusterType `json:"type"`
+	Leased       int32                `json:"leased"`
+	Ready        int32                `json:"ready"`
+	Provisioning int32                `json:"provisioning"`
+	Unavailable  int32                `json:"unavailable"`
+	Free         int32                `json:"free"`
+	Queued       int32                `json:"queued"`
+	Problem      string               `json:"problem,omitempty"`
+}
+
+// Lease is a lease that has not ended.
+type Lease struct {
+	Name      string              `json:"name"`
+	Pool      string              `json:"pool"`
+	Phase     v1alpha1.LeasePhase `json:"phase"`
+	Reason    string              `json:"reason,omitempty"`
+	Holder    string              `json:"holder,omitempty"`
+	Instance  string              `json:"instance,omitempty"`
+	Position  int32               `json:"position,omitempty"`
+	Created   metav1.Time         `json:"created,omitzero"`
+	ExpiresAt *metav1.Time        `json:"expiresAt,omitempty"`
+	HeldUntil *metav1.Time        `json:"heldUntil,omitempty"`
+}
+
+// Host is a host of an inventory.
+type Host struct {
+	Name     string             `json:"name"`
+	Address  string             `json:"address"`
+	Phase    v1alpha1.HostPhase `json:"phase"`
+	Consumer string             `json:"consumer,omitempty"`
+	Problem  string             `json:"problem,omitempty"`
+}
+
+// summarize sorts the most urgent rows first, because the text shows only the first ones.
+func summarize(pools []*v1alpha1.ClusterPool, leases []*v1alpha1.ClusterLease, hosts []*v1alpha1.Host) *Report {
+	r := &Report{Pools: []Pool{}, Leases: []Lease{}, Queue: []Lease{}, Hosts: []Host{}}
+	for _, p := range pools {
+		r.Pools = append(r.Pools, poolRow(p))
+	}
+	for _, l := range leases {
+		switch l.Status.Phase {
+		case v1alpha1.LeaseReleased:
+			r.Released++
+		case v1alpha1.LeaseFailed:
+			r.Failed++
+		case v1alpha1.LeasePending, "":
+			r.Queue = append(r.Queue, leaseRow(l))
+		default:
+			r.Leases = append(r.Leases, leaseRow(l))
+		}
+	}
+	for _, h := range hosts {
+		r.Hosts = append(r.Hosts, hostRow(h))
+	}
+	slices.SortFunc(r.Pools, func(a, b Pool) int { return cmp.Compare(a.Name, b.Name) })
+	slices.SortFunc(r.Leases, func(a, b Lease) int {
+		return cmp.Or(cmp.Compare(deadline(a.HeldUntil), deadline(b.HeldUntil)), cmp.Compare(deadline(a.ExpiresAt), deadline(b.ExpiresAt)), cmp.Compare(a.Name, b.Name))
+	})
+	slices.SortFunc(r.Queue, func(a, b Lease) int {
+		return cmp.Or(cmp.Compare(cmp.Or(a.Position, math.MaxInt32), cmp.Or(b.Position, math.MaxInt32)), a.Created.Compare(b.Created.Time), cmp.Compare(a.Name, b.Name))
+	})
+	slices.SortFunc(r.Hosts, func(a, b Host) int {
+		return cmp.Or(slices.Index(hostPhases, a.Phase)-slices.Index(hostPhases, b.Phase), cmp.Compare(a.Name, b.Name))
+	})
+	return r
+}
+
+var hostPhases = []v1alpha1.HostPhase{
+	v1alpha1.HostQuarantined, v1alpha1.HostUnavailable, v1alpha1.HostResetting, v1alpha1.HostChecking, v1alpha1.HostInUse, v1alpha1.HostAvailable,
+}
+
+func deadline(t *metav1.Time) int64 {
+	if t == nil {
+		return math.MaxInt64
+	}
+	return t.Unix()
+}
+
+func poolRow(p *v1alpha1.ClusterPool) Pool {
+	s := p.Status
+	return Pool{
+		Name: p.Namespace + "/" + p.Name, Type: p.Spec.Type, Queued: s.PendingLeases,
+		Leased: s.LeasedInstances, Ready: s.AvailableInstances, Provisioning: s.ProvisioningInstances,
+		Unavailable: max(s.TotalInstances-s.LeasedInstances-s.AvailableInstances-s.ProvisioningInstances, 0),
+		Free:        max(p.Spec.MaxSize-s.TotalInstances, 0),
+		Problem:     cmp.Or(problem(s.Conditions, v1alpha1.ConditionProvisioningAllowed), problem(s.Conditions, v1alpha1.ConditionProvisioningHealthy)),
+	}
+}
+
+func leaseRow(l *v1alpha1.ClusterLease) Lease {
+	s := l.Status
+	row := Lease{
+		Name: plaintext.Line(l.Namespace + "/" + l.Name), Pool: plaintext.Line(l.PoolKey()), Phase: cmp.Or(s.Phase, v1alpha1.LeasePending),
+		Reason: string(s.BoundReason()), Holder: plaintext.Line(l.Spec.RequestedBy), Position: s.QueuePosition,
+		Created: l.CreationTimestamp, ExpiresAt: s.ExpiresAt, HeldUntil: s.HeldUntil,
+	}
+	if holder := l.Spec.HolderRef; holder != nil {
+		row.Holder = plaintext.Line(holder.Kind + "/" + holder.Name)
+	}
+	if s.InstanceRef != nil {
+		row.Instance = plaintext.Line(s.InstanceRef.Name)
+	}
+	return row
+}
+
+func hostRow(h *v1alpha1.Host) Host {
+	row := Host{Name: h.Namespace + "/" + h.Name, Address: plaintext.Line(h.Spec.Address), Phase: cmp.Or(h.Status.Phase, v1alpha1.HostChecking),
+		Problem: problem(h.Status.Conditions, v1alpha1.ConditionReady)}
+	if h.Spec.ConsumerRef != nil {
+		row.Consumer = plaintext.Line(h.Spec.ConsumerRef.Name)
+	}
+	return row
+}
+
+func problem(conditions []metav1.Condition, kind string) string {
+	if c := meta.FindStatusCondition(conditions, kind); c != nil && c.Status == metav1.ConditionFalse {
+		return plaintext.Line(c.Reason + ": " + c.Message)
+	}
+	return ""
+}
