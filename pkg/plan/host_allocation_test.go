@@ -11,17 +11,19 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
 
 type hostWorld struct {
 	inventory *v1alpha1.HostInventory
 	hosts     []*v1alpha1.Host
 	instances []*v1alpha1.ClusterInstance
+	machines  []*infrav1.SSHMachine
 }
 
 func newHostWorld(hosts int, instances ...*v1alpha1.ClusterInstance) *hostWorld {
 	v := testInventory(hosts)
-	return &hostWorld{v, availableHosts(v), instances}
+	return &hostWorld{v, availableHosts(v), instances, nil}
 }
 
 // step plans from a snapshot and applies up to budget writes as compare-and-swap. It returns how many were planned.
@@ -36,7 +38,7 @@ func (w *hostWorld) step(snapshot []*v1alpha1.Host, budget int) (planned int) {
 		change(w.hosts[n])
 		return true
 	}
-	next := AllocateHosts(w.inventory, snapshot, w.instances, hostNow)
+	next := AllocateHosts(w.inventory, snapshot, w.instances, hostNow, w.machines...)
 	for _, h := range next.RollBack {
 		write(h, func(h *v1alpha1.Host) { h.Spec.ConsumerRef = nil })
 	}

@@ -17,6 +17,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -34,6 +35,8 @@ const Version = "4.22.7"
 type Guests struct {
 	// OperatorsDown leaves only the API servers running.
 	OperatorsDown atomic.Bool
+	// Nodes serves the Node API if it is set.
+	Nodes atomic.Pointer[httputil.ReverseProxy]
 
 	server *httptest.Server
 	ca     []byte
@@ -88,6 +91,8 @@ func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/readyz" && r.Header.Get("Authorization") == "": // public, through system:public-info-viewer
 	case r.Header.Get("Authorization") != "Bearer "+token(r.Host):
 		w.WriteHeader(http.StatusUnauthorized)
+	case strings.HasPrefix(r.URL.Path, "/api/v1/nodes") && g.Nodes.Load() != nil:
+		g.Nodes.Load().ServeHTTP(w, r)
 	case r.URL.Path == "/version":
 		fmt.Fprint(w, `{"gitVersion": "v1.32.5"}`)
 	case strings.HasSuffix(r.URL.Path, "/kube-node-lease/leases"):

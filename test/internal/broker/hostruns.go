@@ -48,7 +48,7 @@ func (p *Provisioner) UseLab(l *Lab) { p.lab.Store(l) }
 // permitted fails where a real step would: without mounted credentials, or without access to the state ConfigMap.
 func (p *Provisioner) permitted(ctx context.Context, run *pipelinev1.PipelineRun, target hostjob.Target) error {
 	mounted := func(s corev1.VolumeProjection) bool { return s.Secret.Name == target.Credentials }
-	if len(run.Spec.Workspaces) != 1 || !slices.ContainsFunc(run.Spec.Workspaces[0].Projected.Sources, mounted) {
+	if len(run.Spec.Workspaces) == 0 || !slices.ContainsFunc(run.Spec.Workspaces[0].Projected.Sources, mounted) {
 		return fmt.Errorf("the run does not mount Secret %s", target.Credentials)
 	}
 	role, err := p.server.Kube.RbacV1().Roles(run.Namespace).Get(ctx, run.Spec.TaskRunTemplate.ServiceAccountName, metav1.GetOptions{})
@@ -86,8 +86,11 @@ func (p *Provisioner) installHosts(ctx context.Context, run *pipelinev1.Pipeline
 	return nil
 }
 
-// runOnHosts simulates a check-hosts or reset-host run.
+// runOnHosts simulates a check-hosts, reset-host or bootstrap-machine run.
 func (p *Provisioner) runOnHosts(ctx context.Context, run *pipelinev1.PipelineRun) error {
+	if owner := metav1.GetControllerOf(run); owner.Kind == "SSHMachine" {
+		return p.bootstrapMachine(ctx, run, p.script(owner.Name, run.Labels[guestcluster.AttemptLabel]))
+	}
 	step := p.checkHosts
 	if metav1.GetControllerOf(run).Kind == "Host" {
 		step = p.resetHost

@@ -52,7 +52,7 @@ spec:
       steps: [{name: boot, image: example.org/boot, command: [boot]}]`,
 	crcPipeline, hcpPipeline,
 	hostPipeline("provision-host", "instance", "api-host", "kubeconfig-secret", "identity-secret"),
-	hostPipeline("check-hosts", "job"), hostPipeline("reset-host", "job"),
+	hostPipeline("check-hosts", "job"), hostPipeline("reset-host", "job"), hostPipeline("bootstrap-machine", "job"),
 }
 
 // Main runs the tests of a package on a server that has everything but the

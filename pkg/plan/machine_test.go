@@ -1,0 +1,149 @@
+package plan
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+
+	"opdev.io/guestcluster/internal/clusterapi"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+)
+
+// waitingMachine has asked the test inventory for a worker. Its UID is its name.
+func waitingMachine(name, zone string) *infrav1.SSHMachine {
+	m := &infrav1.SSHMachine{ObjectMeta: metav1.ObjectMeta{Name: name, UID: types.UID(name), CreationTimestamp: metav1.NewTime(hostNow), Finalizers: []string{infrav1.MachineFinalizer}}}
+	m.Status.HostRequest = &infrav1.HostRequest{InventoryRef: v1alpha1.LocalReference{Name: "lab"}, Role: v1alpha1.HostRoleWorker, KubernetesVersion: "v1.36.3", FailureDomain: zone}
+	m.MarkReady(v1alpha1.ReasonWaitingForHosts, "")
+	return m
+}
+
+// Machines and instances compete under stale caches and partial writes.
+func TestMachinesShareAnInventory(t *testing.T) {
+	zones := []string{"", "a", "b"}
+	for seed := range uint64(500) {
+		r := rand.New(rand.NewPCG(seed, 0))
+		w := newHostWorld(r.IntN(8), hostInstance("instance", r.IntN(3)))
+		for _, h := range w.hosts {
+			h.Labels["zone"], h.Spec.KubernetesVersion = zones[r.IntN(3)], []v1alpha1.ReleaseVersion{"", "1.36.3", "1.35.0"}[r.IntN(3)]
+		}
+		for n := range r.IntN(6) {
+			w.machines = append(w.machines, waitingMachine(fmt.Sprint("m", n), zones[r.IntN(3)]))
+			w.machines[n].MarkPaused(r.IntN(5) == 0)
+		}
+		var snapshots [][]*v1alpha1.Host
+		for n := range 8 {
+			snapshots = append(snapshots, slices.Clone(w.hosts))
+			w.step(snapshots[r.IntN(n+1)], r.IntN(3))
+		}
+		w.settle(t)
+		for _, m := range w.machines {
+			zone, held, free := m.Status.HostRequest.FailureDomain, 0, 0
+			for _, h := range w.hosts {
+				fits := (zone == "" || zone == h.Labels["zone"]) && h.Spec.KubernetesVersion != "1.35.0" && !meta.IsStatusConditionTrue(m.Status.Conditions, infrav1.ConditionPaused)
+				switch own := MachineHost(m, h) != nil; {
+				case own && !fits:
+					t.Fatalf("seed %d: %s must not get %s", seed, m.Name, h.Name)
+				case own:
+					held++
+				case fits && hostIsFree(h):
+					free++
+				}
+			}
+			if held > 1 || (held == 0 && free > 0) {
+				t.Fatalf("seed %d: %s has %d hosts, and %d that fit are free", seed, m.Name, held, free)
+			}
+		}
+	}
+}
+
+func TestMachinePriority(t *testing.T) {
+	w := newHostWorld(1, hostInstance("a", 0))
+	w.hosts[0].Labels["gpu"] = ""
+	for _, name := range []string{"d", "c", "b"} {
+		m := waitingMachine(name, "")
+		m.Spec.HostSelector = hasLabel("gpu")
+		w.machines = append(w.machines, m)
+	}
+	w.machines[2].DeletionTimestamp = &metav1.Time{}
+	if got := w.settle(t); got != "c" {
+		t.Errorf("%s got the host, want the most specific selector with the smallest name that is not deleted", got)
+	}
+}
+
+func randomMachineFacts(r *rand.Rand) MachineFacts {
+	m, owner, cluster := waitingMachine("m", ""), &clusterapi.Machine{}, &clusterapi.Cluster{}
+	owner.Spec.Bootstrap.DataSecretName, cluster.Status.Initialization.InfrastructureProvisioned = "data", true
+	f := MachineFacts{Machine: m, Owner: owner, Cluster: cluster}
+	for _, change := range []func(){
+		func() { m.DeletionTimestamp = &metav1.Time{} },
+		func() { m.Finalizers = nil },
+		func() { metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.PausedAnnotation, "") },
+		func() { metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.DeleteForMoveAnnotation, "") },
+		func() { m.Spec.ProviderID = "id" },
+		func() { m.Status.HostRef = &v1alpha1.HostReference{} },
+		func() { m.Status.Run = &v1alpha1.RunStatus{UID: []types.UID{"", "run"}[r.IntN(2)]} },
+		func() {
+			m.MarkBootstrapped([]v1alpha1.Reason{v1alpha1.ReasonProvisioned, v1alpha1.ReasonRunFailed}[r.IntN(2)], "")
+		},
+		func() { owner.Spec.Bootstrap.DataSecretName = "" },
+		func() { cluster.Spec.Paused = true },
+		func() { f.Owner = nil },
+		func() { f.Cluster = nil },
+		func() { f.Host = &v1alpha1.Host{} },
+		func() { f.Terminating = true },
+	} {
+		if r.IntN(4) == 0 {
+			change()
+		}
+	}
+	return f
+}
+
+func TestMachineStepsAreSafe(t *testing.T) {
+	seen := map[MachineStep]bool{}
+	for seed := range uint64(20000) {
+		f := randomMachineFacts(rand.New(rand.NewPCG(seed, 0)))
+		m, step := f.Machine, f.Next().Step
+		seen[step] = true
+		deleting := m.DeletionTimestamp != nil
+		active := f.Owner != nil && f.Cluster != nil && !f.Cluster.Spec.Paused && !metav1.HasAnnotation(m.ObjectMeta, clusterapi.PausedAnnotation) && m.Finalizers != nil
+		fresh := active && !deleting && f.Owner.Spec.Bootstrap.DataSecretName != "" && meta.FindStatusCondition(m.Status.Conditions, infrav1.ConditionBootstrapped) == nil
+		allowed, restricted := map[MachineStep]bool{
+			MachineRelease:          active && deleting && !metav1.HasAnnotation(m.ObjectMeta, clusterapi.DeleteForMoveAnnotation),
+			MachineAbandon:          deleting,
+			MachineRequestHost:      fresh && m.Spec.ProviderID == "" && m.Status.HostRef == nil,
+			MachineDeleteStaleNodes: fresh && f.Host != nil && m.Status.Run == nil,
+			MachineStartRun:         fresh && f.Host != nil && m.Status.HostRef != nil,
+			MachineLinkNode:         active && f.Host != nil && meta.IsStatusConditionTrue(m.Status.Conditions, infrav1.ConditionBootstrapped),
+		}[step]
+		blocksNamespace := deleting && f.Terminating && m.Finalizers != nil && step != MachineAbandon
+		if (restricted && !allowed) || blocksNamespace {
+			t.Fatalf("seed %d: step %d for %+v with %+v", seed, step, m, f)
+		}
+	}
+	if len(seen) != int(MachineAbandon)+1 {
+		t.Errorf("only the steps %v occurred", seen)
+	}
+}
+
+func TestMachineEndpoints(t *testing.T) {
+	// Each word is a machine: p is provisioned, l is leaving.
+	for machines, want := range map[string]string{"": "", "a": "a", "a bp": "bp", "ap bp": "ap bp", "apl bp": "bp", "apl b": "apl", "al b": "b"} {
+		var list []ControlPlaneMachine
+		for name := range strings.FieldsSeq(machines) {
+			m := waitingMachine(name, "")
+			m.Status.Initialization.Provisioned = strings.Contains(name, "p")
+			list = append(list, ControlPlaneMachine{Machine: m, Address: name, Leaving: strings.Contains(name, "l")})
+		}
+		if got := strings.Join(MachineEndpoints(list).Addresses(), " "); got != want {
+			t.Errorf("%q: routed to %q, want %q", machines, got, want)
+		}
+	}
+}
