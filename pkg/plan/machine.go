@@ -69,7 +69,7 @@ func (f MachineFacts) Next() MachinePlan {
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner, Message: fmt.Sprintf("Cluster %s does not exist: create it", f.Owner.Spec.ClusterName)}
 	case !slices.Contains(m.Finalizers, infrav1.MachineFinalizer):
 		return MachinePlan{Step: MachineAddFinalizer}
-	case f.Host == nil && (m.Status.HostRef != nil || m.Spec.ProviderID != ""):
+	case f.Host == nil && (m.Status.HostRef != nil || meta.IsStatusConditionTrue(m.Status.Conditions, infrav1.ConditionBootstrapped) || m.Spec.ProviderID != ""):
 		return MachinePlan{Reason: infrav1.ReasonHostLost,
 			Message: "no Host is claimed for this SSHMachine: it was moved or restored, or its Host was deleted. Delete the Machine to replace it; its former host is not reset"}
 	case m.Status.Initialization.Provisioned:

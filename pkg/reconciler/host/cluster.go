@@ -63,6 +63,7 @@ func (r *clusterAPI) advanceCluster(ctx context.Context, c *infrav1.SSHCluster) 
 	c.MarkPaused(paused)
 	switch {
 	case paused:
+		c.MarkReady(v1alpha1.ReasonPaused, "the endpoint is not maintained while the Cluster or this SSHCluster is paused")
 		return 0, nil
 	case deleting:
 		return 0, r.awaitMachines(ctx, c)

@@ -68,7 +68,7 @@ func pausedReason(paused bool) Reason {
 
 func setCondition(list *[]metav1.Condition, generation int64, kind string, reason Reason, message string) {
 	status := metav1.ConditionFalse
-	if reason == v1alpha1.ReasonProvisioned || reason == v1alpha1.ReasonPaused {
+	if reason == v1alpha1.ReasonProvisioned || (kind == ConditionPaused && reason == v1alpha1.ReasonPaused) {
 		status = metav1.ConditionTrue
 	}
 	meta.SetStatusCondition(list, metav1.Condition{
