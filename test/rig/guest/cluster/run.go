@@ -29,6 +29,8 @@ type Cluster struct {
 	api    api
 	kas    *pod
 
+	grants, tokens sync.Map // user names by grant and by OAuth token
+
 	asking sync.Mutex // held by who waits for the API server
 
 	mu    sync.Mutex
@@ -48,6 +50,7 @@ type state struct {
 	podsAt         time.Time // the operators' pods started
 	proxy          string    // the status of proxy/cluster as environment variables
 	ingressExpired bool
+	components     components
 }
 
 // New prepares the cluster in the guest's own file system.
@@ -72,6 +75,7 @@ func (c *Cluster) RunStaticPods(ctx context.Context) {
 	kcm := &pod{binary: "/usr/bin/kube", log: podLog("kube-controller-manager"), logf: c.logf, args: c.root.ControllerManagerArgs}
 	all.Go(func() { etcd.run(ctx) })
 	all.Go(func() { c.kas.run(ctx) })
+	all.Go(func() { c.runFrontProxy(ctx) })
 	all.Go(func() {
 		if !c.faults.Has(faults.OperatorsDownAfterReboot) && c.waitServing(ctx) {
 			kcm.run(ctx)
@@ -80,6 +84,7 @@ func (c *Cluster) RunStaticPods(ctx context.Context) {
 	for _, loop := range []func(context.Context) error{
 		c.syncTrust, c.syncRotated, c.syncVersion(), c.syncWorkloads(),
 		c.inPod(c.syncProxy), c.inPod(c.syncRevision()), c.inPod(c.syncMachineConfig()), c.inPod(c.syncIngress()), c.inPod(c.syncOperators),
+		c.inPod(c.syncComponents), c.inPod(c.runRouter),
 	} {
 		all.Go(func() { c.loop(ctx, loop) })
 	}

@@ -36,9 +36,11 @@ type revision struct {
 	Number int
 	Named  []NamedCertificate
 	Proxy  string
+
+	OAuthMetadata string
 }
 
-// syncRevision rolls the API server out when the list of named certificates or the
+// syncRevision rolls the API server out when the list of named certificates, the OAuth metadata or the
 // proxy changes. Certificates' contents and client CAs are reloaded in place.
 // Upstream: openshift/cluster-kube-apiserver-operator, pkg/operator/starter.go, RevisionConfigMaps, CertConfigMaps and CertSecrets.
 func (c *Cluster) syncRevision() func(context.Context) error {
@@ -49,13 +51,17 @@ func (c *Cluster) syncRevision() func(context.Context) error {
 			return err
 		}
 		current := c.installed()
-		next := revision{current.Number + 1, wantedCertificates(server), c.now().proxy}
+		metadata, err := c.wantedMetadata(ctx, current)
+		if err != nil {
+			return err
+		}
+		next := revision{current.Number + 1, wantedCertificates(server), c.now().proxy, metadata}
 		for i, named := range next.Named {
 			if err := c.copySecret(ctx, named.Secret, userServing(i)); err != nil {
 				return err
 			}
 		}
-		if next.Proxy != current.Proxy || !slices.EqualFunc(next.Named, current.Named, NamedCertificate.equal) {
+		if next.Proxy != current.Proxy || next.OAuthMetadata != current.OAuthMetadata || !slices.EqualFunc(next.Named, current.Named, NamedCertificate.equal) {
 			if err := c.roll(ctx, next); err != nil {
 				return err
 			}
@@ -148,7 +154,11 @@ func (c *Cluster) installed() revision {
 }
 
 func (c *Cluster) apiServerArgs() []string {
-	return c.root.APIServerArgs(DefaultPorts, "0.0.0.0", c.installed().Named)
+	ports, installed := DefaultPorts, c.installed()
+	if installed.OAuthMetadata != "" {
+		ports.API = proxiedPort
+	}
+	return c.root.APIServerArgs(ports, "0.0.0.0", installed.Named)
 }
 
 func (c *Cluster) revisionFile() string {
