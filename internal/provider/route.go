@@ -1,9 +1,11 @@
 package provider
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -82,9 +84,29 @@ func checkAdmitted(route *unstructured.Unstructured) error {
 	if admitted > 0 || len(refusals) == 0 {
 		return nil
 	}
+	causes, advice := strings.Join(refusals, "; "), "free its host, or correct the controller's --ingress-domain or --route-labels"
+	if strings.Contains(causes, "wildcard routes are not allowed") {
+		advice = "set template.appsRoutes to Console, or allow them: kubectl patch ingresscontroller default -n openshift-ingress-operator " +
+			`--type=merge -p '{"spec":{"routeAdmission":{"wildcardPolicy":"WildcardsAllowed"}}}'`
+	}
 	return &WaitError{Reason: v1alpha1.ReasonRouteNotAdmitted, Denied: true, After: RetryInterval, Message: fmt.Sprintf(
-		"Route %s/%s is refused by %.600s; free its host, or correct the controller's --ingress-domain or --route-labels",
-		route.GetNamespace(), route.GetName(), strings.Join(refusals, "; "))}
+		"Route %s/%s is refused by %.600s; %s", route.GetNamespace(), route.GetName(), causes, advice)}
+}
+
+// admissionGrace is how long routers have to report on a new Route.
+const admissionGrace = 30 * time.Second
+
+// AwaitAdmission returns a WaitError while a Route is refused, or is new and has no status.
+func (b *Base) AwaitAdmission(ctx context.Context, i *v1alpha1.ClusterInstance, name string) error {
+	route, err := b.Dynamic.Resource(Routes).Namespace(i.Namespace).Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return fmt.Errorf("read Route %s: %w", name, err)
+	}
+	age := b.Clock.Since(route.GetCreationTimestamp().Time).Abs() // the API server's clock may be ahead
+	if admitted, refusals := admissions(route); admitted+len(refusals) == 0 && age < admissionGrace {
+		return &WaitError{Reason: v1alpha1.ReasonPreparing, After: RetryInterval, Message: "waiting for a router to admit Route " + name}
+	}
+	return checkAdmitted(route)
 }
 
 // RouteHint lists what in a Route may explain an unreachable API, as the end of a message.

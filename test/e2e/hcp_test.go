@@ -90,6 +90,9 @@ func hostedClusterTellsWhatAilsIt(t *testing.T) {
 	bound := waitLeaseFor(t, ns, "a bound lease", 6*time.Minute, func(l *v1alpha1.ClusterLease) bool { return l.Status.Phase == v1alpha1.LeaseBound })
 	useGuest(t, ns, bound)
 	name := instanceOf(t, *bound.Status.InstanceRef).HostedClusterName()
+	if want := "https://console-openshift-console.apps." + name + ".apps.rig.test"; bound.Status.ConsoleURL != want {
+		t.Errorf("the lease's consoleURL is %q, want %q", bound.Status.ConsoleURL, want)
+	}
 	says := func(reason v1alpha1.Reason) {
 		t.Helper()
 		waitLease(t, ns, "a lease that says "+string(reason), func(l *v1alpha1.ClusterLease) bool {

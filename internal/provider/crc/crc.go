@@ -48,9 +48,13 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	if i.Bundle() != "" && i.ChosenBundle() == nil {
 		return provider.Setup{}, p.chooseBundle(ctx, i)
 	}
-	inputs, err := p.readInputs(ctx, i)
+	hosts, err := appsHosts(i)
+	if err != nil {
+		return provider.Setup{}, err
+	}
+	inputs, err := p.readInputs(ctx, i, hosts.Patterns())
 	// The gather step cannot create its ConfigMap: RBAC cannot limit create to one name.
-	setup := provider.Setup{Inputs: inputs, ConfigMaps: []*corev1.ConfigMap{resources.GatherConfigMap(i)}}
+	setup := provider.Setup{Inputs: inputs, IdentityData: hosts.Data(), ConfigMaps: []*corev1.ConfigMap{resources.GatherConfigMap(i)}}
 	if i.Bundle() != "" {
 		setup.RoleBindings = []*rbacv1.RoleBinding{resources.CloneBinding(i)}
 	}
@@ -69,6 +73,7 @@ func (*Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 		{Resource: corev1.SchemeGroupVersion.WithResource("persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Name: name, Of: &volume, Last: true},
 		{Resource: provider.ConfigMaps, Kind: "ConfigMap", Name: i.GatherName(), Evidence: true},
 	}, provider.CommonChildren(i)...)}
+	teardown.Children = append(teardown.Children, appsChildren(i)...)
 	teardown.Children = append(teardown.Children, provider.Child{Resource: networkPolicies, Kind: "NetworkPolicy", Name: name, Last: true})
 	if i.Bundle() != "" {
 		teardown.Permissions = []provider.Child{

@@ -14,7 +14,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
-func (p *Provider) readInputs(ctx context.Context, i *v1alpha1.ClusterInstance) (resources.Inputs, error) {
+func (p *Provider) readInputs(ctx context.Context, i *v1alpha1.ClusterInstance, ingressHosts []string) (resources.Inputs, error) {
 	identity, err := index.FindSecret(ctx, p.Kube, i.Namespace, i.IdentitySecretName())
 	if err != nil {
 		return nil, err
@@ -30,7 +30,7 @@ func (p *Provider) readInputs(ctx context.Context, i *v1alpha1.ClusterInstance) 
 	if err != nil {
 		return nil, err
 	}
-	return &resources.CRCInputs{BootKey: key, PullSecret: pullSecret}, nil
+	return &resources.CRCInputs{BootKey: key, PullSecret: pullSecret, IngressHosts: ingressHosts}, nil
 }
 
 // bootKey is the key that the disk trusts: the bundle's, or the one that the

@@ -1,6 +1,7 @@
 package crc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -29,11 +30,18 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 	service := resources.Service(i)
 	policy := isolation(i, service)
 	if open {
-		policy.Spec.Ingress = append(policy.Spec.Ingress, apiRule(i, service))
+		policy.Spec.Ingress = append(policy.Spec.Ingress, serviceRule(i, service))
+		if i.Spec.Template.AppsRoutes != "" {
+			policy.Spec.Ingress = append(policy.Spec.Ingress, serviceRule(i, appsService(i, open)))
+		}
 	}
 	if err := p.ensurePolicy(ctx, i, policy); err != nil {
 		return err
 	}
+	return cmp.Or(p.ensureAPI(ctx, i, service, open), p.ensureApps(ctx, i, open))
+}
+
+func (p *Provider) ensureAPI(ctx context.Context, i *v1alpha1.ClusterInstance, service *corev1.Service, open bool) error {
 	if open {
 		return p.Expose(ctx, i, service)
 	}
@@ -60,9 +68,9 @@ func isolation(i *v1alpha1.ClusterInstance, service *corev1.Service) *networking
 	}
 }
 
-// apiRule opens the API port. With source ranges it admits only routers, or any pod
+// serviceRule opens the port of a Service. With source ranges it admits only routers, or any pod
 // could bypass the ranges through the Service.
-func apiRule(i *v1alpha1.ClusterInstance, service *corev1.Service) networkingv1.NetworkPolicyIngressRule {
+func serviceRule(i *v1alpha1.ClusterInstance, service *corev1.Service) networkingv1.NetworkPolicyIngressRule {
 	port := service.Spec.Ports[0]
 	rule := networkingv1.NetworkPolicyIngressRule{Ports: []networkingv1.NetworkPolicyPort{{Protocol: &port.Protocol, Port: &port.TargetPort}}}
 	if len(i.Spec.Template.AllowedSourceRanges) == 0 {

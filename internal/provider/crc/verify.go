@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/appsroutes"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -25,6 +26,10 @@ func (p *Provider) Verify(ctx context.Context, i *v1alpha1.ClusterInstance, secr
 			return fmt.Sprintf("Secret %s has no key %s", secret.Name, key), nil
 		}
 	}
+	console := appsroutes.ConsoleURL(secret.Data)
+	if i.Spec.Template.AppsRoutes != "" && console == "" {
+		return fmt.Sprintf("Secret %s has no valid key %s: template.appsRoutes needs this release's Tasks fix-up-guest and publish-kubeconfig", secret.Name, appsroutes.ConsoleURLKey), nil
+	}
 	machine, err := p.GetLive(ctx, i, topology.VirtualMachines, i.DerivedName())
 	if err != nil {
 		return "", err
@@ -39,5 +44,6 @@ func (p *Provider) Verify(ctx context.Context, i *v1alpha1.ClusterInstance, secr
 		return "", errRestarted
 	}
 	i.MarkMachine(wrote)
+	i.Status.ConsoleURL = console
 	return "", nil
 }

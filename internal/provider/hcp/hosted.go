@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
+	"opdev.io/guestcluster/internal/appsroutes"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -115,6 +116,7 @@ func (p *Provider) Verify(ctx context.Context, i *v1alpha1.ClusterInstance, secr
 		return fmt.Sprintf("Secret %s was written for another HostedCluster: key %s is not the UID of %s", secret.Name, guestcluster.HostedClusterUIDKey, name), nil
 	}
 	i.MarkHosted(hosted.GetUID())
+	i.Status.ConsoleURL = appsroutes.ConsoleURL(secret.Data)
 	return "", nil
 }
 

@@ -53,7 +53,7 @@ func (f *fixup) setProxy(ctx context.Context) error {
 	if config.HasProxy() {
 		// The network operator adds the pod, service and machine networks itself.
 		spec.Proxy = config.Proxy
-		spec.NoProxy = config.NoProxy(".testing", f.address)
+		spec.NoProxy = config.NoProxy(append([]string{".testing", f.address}, f.id.apps.Patterns()...)...)
 	}
 	if spec == (proxySpec{}) {
 		return nil

@@ -14,6 +14,7 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"opdev.io/guestcluster/internal/appsroutes"
 	"opdev.io/guestcluster/internal/egress"
 	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -40,6 +41,7 @@ type identity struct {
 	// ingressChain is nil in identities of earlier releases.
 	ingressChain, ingressKey []byte
 	egress                   egress.Config
+	apps                     appsroutes.Hosts
 }
 
 // readIdentity reads the mounted Secret. Its errors name files, never contents.
@@ -63,6 +65,9 @@ func readIdentity(dir string) (*identity, error) {
 	}
 	var err error
 	if id.egress, err = egress.Load(dir); err != nil {
+		return nil, step.InfraError("read identity: %w", err)
+	}
+	if id.apps, err = appsroutes.Load(dir); err != nil {
 		return nil, step.InfraError("read identity: %w", err)
 	}
 	return id, id.readIngress(dir)

@@ -34,7 +34,7 @@ func (f *fixup) configureDNSMasq(ctx context.Context) error {
 	if err := f.retryDNSMasqAtBoot(ctx); err != nil {
 		return err
 	}
-	wanted := dnsmasqConfig(f.address, f.host, nodeIP)
+	wanted := append(dnsmasqConfig(f.address, f.host, nodeIP), f.appsDNS()...)
 	present, err := f.link.Read(ctx, guest.Root, dnsmasqConf)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

@@ -11,6 +11,7 @@ import (
 
 	api "k8s.io/client-go/tools/clientcmd/api/v1"
 
+	"opdev.io/guestcluster/internal/appsroutes"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -22,6 +23,9 @@ type identity struct {
 	password []byte
 	// origin is what the controller needs to know of credentials that others made.
 	origin map[string][]byte
+
+	apps       appsroutes.Hosts
+	consoleURL string
 }
 
 // readIdentity reads the mounted Secret. Its errors name files, never contents.
@@ -43,6 +47,9 @@ func (o *Options) readIdentity() (*identity, error) {
 		return nil, step.InfraError("read identity: %w", err)
 	}
 	id.password = password
+	if id.apps, err = appsroutes.Load(o.IdentityDir); err != nil {
+		return nil, step.InfraError("read identity: %w", err)
+	}
 	return id, nil
 }
 

@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/internal/appsroutes"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/kube"
@@ -99,7 +100,10 @@ func (p *Publisher) waitForGuest(ctx context.Context, id *identity) (proven *ide
 			return err
 		}
 		defer guest.client.CloseIdleConnections()
-		version, err = guest.version(ctx)
+		if version, err = guest.version(ctx); err != nil {
+			return err
+		}
+		proven.consoleURL, err = p.consoleURL(ctx, guest, proven)
 		return err
 	})
 	return proven, version, err
@@ -117,6 +121,9 @@ func (p *Publisher) publish(ctx context.Context, id *identity, version string) e
 	}
 	if len(id.password) > 0 {
 		data[guestcluster.KubeadminPasswordKey] = id.password
+	}
+	if id.consoleURL != "" {
+		data[appsroutes.ConsoleURLKey] = []byte(id.consoleURL)
 	}
 	maps.Copy(data, id.origin)
 	return step.Retry(ctx, p.Pause, p.Progress, func(ctx context.Context) error {

@@ -18,6 +18,7 @@ import (
 	"knative.dev/pkg/apis"
 	duckv1 "knative.dev/pkg/apis/duck/v1"
 
+	"opdev.io/guestcluster/internal/appsroutes"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/runs"
@@ -44,6 +45,8 @@ type Act struct {
 	NoSecret bool
 	// Endpoint replaces the assigned one in the kubeconfig.
 	Endpoint string
+	// ConsoleURL is reported in the kubeconfig Secret.
+	ConsoleURL string
 	// FixUp is the result of FixUpTask, which then runs first (crc).
 	FixUp corev1.ConditionStatus
 	// VMIUID replaces the UID of the machine that runs (crc).
@@ -173,6 +176,9 @@ func (p *Provisioner) publish(ctx context.Context, run *pipelinev1.PipelineRun, 
 			guestcluster.KubeconfigKey: p.guests.Kubeconfig(endpoint),
 			guestcluster.OCPVersionKey: []byte(Version), guestcluster.RunUIDKey: []byte(uid),
 			guestcluster.KubeadminPasswordKey: []byte(Password),
+		}
+		if act.ConsoleURL != "" {
+			secret.Data[appsroutes.ConsoleURLKey] = []byte(act.ConsoleURL)
 		}
 		maps.Copy(secret.Data, more)
 		_, err = secrets.Update(ctx, secret, metav1.UpdateOptions{})

@@ -25,6 +25,8 @@ type CRCInputs struct {
 	BootKey []byte
 	// PullSecret is a .dockerconfigjson.
 	PullSecret []byte
+	// IngressHosts are further names for the ingress certificate.
+	IngressHosts []string
 }
 
 // add also makes the password of kubeadmin.

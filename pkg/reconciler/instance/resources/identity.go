@@ -39,7 +39,7 @@ func newIdentity(hosts []string, addresses []net.IP, in Inputs, now time.Time) (
 	servers := []keyPair{{serving, guestcluster.ServingCertKey, guestcluster.ServingKeyKey}}
 	if guest, ok := in.(router); ok {
 		ingress := leaf(now, pkix.Name{CommonName: "guestcluster-ingress"}, x509.ExtKeyUsageServerAuth)
-		ingress.DNSNames = []string{"*." + guest.ingressDomain()}
+		ingress.DNSNames = guest.ingressHosts()
 		servers = append(servers, keyPair{ingress, topology.IngressCertKey, topology.IngressKeyKey})
 	}
 	if err := issue(data, "guestcluster-serving", guestcluster.ServingCAKey, now, servers...); err != nil {
@@ -49,9 +49,11 @@ func newIdentity(hosts []string, addresses []net.IP, in Inputs, now time.Time) (
 }
 
 // router is implemented by the Inputs of a guest that needs a wildcard certificate.
-type router interface{ ingressDomain() string }
+type router interface{ ingressHosts() []string }
 
-func (*CRCInputs) ingressDomain() string { return topology.CRCAppsDomain }
+func (in *CRCInputs) ingressHosts() []string {
+	return append([]string{"*." + topology.CRCAppsDomain}, in.IngressHosts...)
+}
 
 func addSSH(data map[string][]byte) error {
 	key, err := newKey()

@@ -44,7 +44,7 @@ func APIService(meta metav1.ObjectMeta) *corev1.Service {
 // RepairService returns the Service as it should be, or nil when nothing differs.
 func RepairService(live, want *corev1.Service) *corev1.Service {
 	if reflect.DeepEqual(live.Spec.Selector, want.Spec.Selector) && len(live.Spec.Ports) == 1 &&
-		live.Spec.Ports[0].Name == portName && live.Spec.Ports[0].Port == apiPort &&
+		live.Spec.Ports[0].Name == want.Spec.Ports[0].Name && live.Spec.Ports[0].Port == want.Spec.Ports[0].Port &&
 		live.Spec.Ports[0].TargetPort == want.Spec.Ports[0].TargetPort {
 		return nil
 	}

@@ -1,0 +1,15 @@
+# Clusters whose Routes, web console and OAuth server are reachable: docs/console.md.
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterPool
+metadata:
+  name: crc-apps-pool
+  namespace: clusters
+spec:
+  type: crc
+  maxSize: 1
+  allowedNamespaces:
+    matchLabels:
+      kubernetes.io/metadata.name: ci
+  template:
+    crcVersion: "4.22.7"
+    appsRoutes: All # or Console, if the router does not admit wildcard Routes
