@@ -35,6 +35,10 @@ rules:
 - apiGroups: [tekton.dev]
   resources: [taskruns]
   verbs: [get]
+# template.setup is validated before a cluster is provisioned.
+- apiGroups: [tekton.dev]
+  resources: [pipelines, tasks]
+  verbs: [get]
 # Only Events say why a TaskRun is not created or a volume is not mounted.
 - apiGroups: [""]
   resources: [events]

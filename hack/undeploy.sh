@@ -23,7 +23,10 @@ if [ -n "$installed" ]; then
   $kubectl delete clusterpools.guestcluster.opdev.io --all --all-namespaces --wait=false
   for kind in clusterleases clusterpools clusterinstances crcbundles; do
     echo "undeploy: deleting all $kind and waiting"
-    $kubectl delete "$kind.guestcluster.opdev.io" --all --all-namespaces --timeout=10m
+    $kubectl delete "$kind.guestcluster.opdev.io" --all --all-namespaces --timeout=10m || {
+      echo "undeploy: $kind remain, so the controller stays installed. Read their conditions (kubectl describe $kind -A), then repeat." >&2
+      exit 1
+    }
   done
 fi
 inventories=$($kubectl get crd hostinventories.guestcluster.opdev.io --ignore-not-found -o name)

@@ -57,6 +57,14 @@ spec:
       annotations:
         summary: Inventory {{ $labels.inventory_namespace }}/{{ $labels.inventory }} has {{ $labels.phase }} hosts.
         description: "kubectl describe chost -n {{ $labels.inventory_namespace }}: the condition Ready names the cause and what to do."
+    - alert: GuestclusterDeprovisionStuck
+      expr: max by (pool_namespace, pool) (guestcluster_deprovision_stuck_instances) > 0
+      for: 30m
+      labels:
+        severity: warning
+      annotations:
+        summary: Pool {{ $labels.pool_namespace }}/{{ $labels.pool }} cannot deprovision a cluster, which may still incur costs.
+        description: "kubectl describe cinst -n {{ $labels.pool_namespace }}: the condition Deprovisioned names the cause and the command that gives up."
     - alert: GuestclusterOrphans
       expr: max by (kind, proof) (guestcluster_orphans) > 0
       for: 90m

@@ -18,6 +18,7 @@ const statusGrace = 20 * time.Second
 var blocking = []v1alpha1.Reason{
 	v1alpha1.ReasonRequestRefused, v1alpha1.ReasonRunBlocked, v1alpha1.ReasonForeignObject,
 	v1alpha1.ReasonRouteAPIMissing, v1alpha1.ReasonIngressDomainMissing,
+	v1alpha1.ReasonDeprovisionBlocked, v1alpha1.ReasonDeprovisionFailed,
 }
 
 // blockage quotes a condition that has a blocking reason.
@@ -40,8 +41,8 @@ func InstanceBlockage(i *v1alpha1.ClusterInstance, leases []*v1alpha1.ClusterLea
 	if c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionProvisioningAllowed); c != nil && c.Status == metav1.ConditionFalse {
 		return c.Reason + ": " + c.Message
 	}
-	if i.DeletionTimestamp != nil {
-		return ""
+	if cause := blockage(i.Status.Conditions, v1alpha1.ConditionDeprovisioned); cause != "" || i.DeletionTimestamp != nil {
+		return cause
 	}
 	return blockage(i.Status.Conditions, v1alpha1.ConditionReady)
 }

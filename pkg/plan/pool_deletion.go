@@ -13,7 +13,7 @@ import (
 // says what the pool waits for; empty means that no instance is left. A leased
 // cluster is never destroyed by its pool's deletion.
 func PoolDeletion(instances []PoolInstance) (remove []Deletion, waitsFor string) {
-	leased, left := 0, 0
+	leased, left, blocked := 0, 0, ""
 	for _, i := range instances {
 		if i.Foreign {
 			continue
@@ -21,6 +21,9 @@ func PoolDeletion(instances []PoolInstance) (remove []Deletion, waitsFor string)
 		left++
 		switch {
 		case i.deleting():
+			if i.Blocked != "" {
+				blocked = max(blocked, "; instance "+i.Name+": "+i.Blocked) // the same one in any order
+			}
 		case i.Claimed:
 			leased++
 		default:
@@ -30,7 +33,7 @@ func PoolDeletion(instances []PoolInstance) (remove []Deletion, waitsFor string)
 	if left == 0 {
 		return nil, ""
 	}
-	return remove, fmt.Sprintf("%d instances are being destroyed, %d are leased: those go when their leases are released", left-leased, leased)
+	return remove, fmt.Sprintf("%d instances are being destroyed, %d are leased: those go when their leases are released", left-leased, leased) + blocked
 }
 
 // PoolRemains counts what is left of a pool that is being deleted. It serves no

@@ -18,6 +18,7 @@ func TemplateProblem(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) str
 	return cmp.Or(
 		crcVersionProblem(t),
 		unusedFieldProblem(kind, t),
+		exposureProblem(t),
 		sourceRangesProblem(t.AllowedSourceRanges),
 		vmProblem(topology.Of(kind).MinimumVM, t),
 		tolerationsProblem("template.vmTolerations", t.VMTolerations),

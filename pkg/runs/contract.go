@@ -163,8 +163,12 @@ func Build(in Input) (*pipelinev1.PipelineRun, error) {
 	if err := Validate(i.Spec.Type, in.Pipeline, in.Tasks, &i.Spec.Template); err != nil {
 		return nil, err
 	}
-	limits := newLimits(in)
-	meta := i.ChildMeta(i.RunName(in.Attempt))
+	return buildInlined(in, i.RunName(in.Attempt), i.DerivedName())
+}
+
+func buildInlined(in Input, name, serviceAccount string) (*pipelinev1.PipelineRun, error) {
+	i, limits := in.Instance, newLimits(in)
+	meta := i.ChildMeta(name)
 	meta.Labels[guestcluster.AttemptLabel] = fmt.Sprint(in.Attempt)
 	run := &pipelinev1.PipelineRun{
 		ObjectMeta: meta,
@@ -173,7 +177,7 @@ func Build(in Input) (*pipelinev1.PipelineRun, error) {
 			Params:       params(in),
 			Timeouts:     limits.fields(),
 			TaskRunTemplate: pipelinev1.PipelineTaskRunTemplate{
-				ServiceAccountName: i.DerivedName(), PodTemplate: podTemplate(),
+				ServiceAccountName: serviceAccount, PodTemplate: podTemplate(),
 			},
 		},
 	}

@@ -34,6 +34,11 @@ func paramProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, giv
 			return fmt.Sprintf("declare the param %q: the controller hands it to every provisioning Pipeline", name)
 		}
 	}
+	return valueProblem(kind, declared, given)
+}
+
+// valueProblem finds a declared param that would get no value.
+func valueProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, given map[string]v1alpha1.ParamValue) string {
 	for _, p := range declared {
 		if p.Type != "" && p.Type != pipelinev1.ParamTypeString {
 			return fmt.Sprintf("param %q has type %s: make it a string", p.Name, p.Type)

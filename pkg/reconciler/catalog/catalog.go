@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -155,7 +156,25 @@ func (c *Catalog) Check(kind v1alpha1.ClusterType, p *v1alpha1.Provisioning, tem
 	if err != nil {
 		return err
 	}
-	return runs.Validate(kind, pipeline, tasks, template)
+	return cmp.Or(runs.Validate(kind, pipeline, tasks, template), c.CheckDeprovision(kind, p, template))
+}
+
+// CheckDeprovision is the part of Check that concerns provisioning.deprovisionPipeline.
+func (c *Catalog) CheckDeprovision(kind v1alpha1.ClusterType, p *v1alpha1.Provisioning, template *v1alpha1.ClusterTemplate) error {
+	if p == nil || p.DeprovisionPipeline == "" {
+		return nil
+	}
+	if p.DeprovisionPipeline == p.Pipeline {
+		return &runs.InvalidError{Pipeline: p.Pipeline, Problem: "it would provision again at teardown: name another Pipeline in provisioning.deprovisionPipeline"}
+	}
+	pipeline, tasks, err := c.Lookup(p.DeprovisionPipeline)
+	if err == nil {
+		err = runs.ValidateDeprovision(kind, pipeline, tasks, template)
+	}
+	if err != nil {
+		return fmt.Errorf("provisioning.deprovisionPipeline: %w", err)
+	}
+	return nil
 }
 
 // Reason is the condition reason of an error of this package; empty for any other error.

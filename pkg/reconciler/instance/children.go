@@ -30,6 +30,13 @@ func (r *Reconciler) makeChildren(ctx context.Context, i *v1alpha1.ClusterInstan
 	}
 	role := resources.Role(i)
 	role.Rules = append(role.Rules, setup.Rules...)
+	if specifiedDeprovision(i) != "" {
+		rule, err := r.ensureState(ctx, i)
+		if err != nil {
+			return err
+		}
+		role.Rules = append(role.Rules, rule)
+	}
 	if _, err := provider.Ensure(ctx, rbac.Roles(i.Namespace), i, "Role", name, provider.Always(role)); err != nil {
 		return err
 	}

@@ -32,7 +32,7 @@ func (r *Reconciler) deleteStray(ctx context.Context, i *v1alpha1.ClusterInstanc
 		return false, nil
 	}
 	cached, err := r.pools.ClusterPools(i.Namespace).Get(ref.Name)
-	if err == nil && i.Status.APIEndpoint != "" && plan.PoolStands(i, cached) {
+	if err == nil && i.IsAssigned() && plan.PoolStands(i, cached) {
 		return false, nil
 	}
 	pool, err := r.client.GuestclusterV1alpha1().ClusterPools(i.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -19,11 +20,10 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
-	"opdev.io/guestcluster/pkg/runs"
 )
 
 // FinalizeKind implements the generated Finalizer: the finalizer goes when a
-// live GET of every child says that it is gone. It needs neither Tekton nor the guest.
+// live GET of every child says that it is gone. Only a deprovision Pipeline needs Tekton.
 func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstance) reconciler.Event {
 	original := i.DeepCopy()
 	r.forget(i)
@@ -38,7 +38,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 		i.MarkDeleting("cannot destroy: " + supported.Message)
 		return cmp.Or(r.writeStatus(ctx, original, i), controller.NewRequeueAfter(repairEvery))
 	}
-	left, err := r.destroy(ctx, i, func(provider.Child) bool { return false })
+	left, err := r.tearDown(ctx, i, func(provider.Child) bool { return false })
 	if err == nil || len(left) > 0 {
 		i.MarkDeleting(waitText(left))
 	}
@@ -59,7 +59,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 	return controller.NewRequeueAfter(plan.DestroyPause(i.DeletionTimestamp.Time, r.clock.Now()))
 }
 
-// begun says whether anything can exist of the instance: its endpoint is
+// begun says whether anything can exist of the instance: its exposure is
 // written before the first child. One that made nothing goes without any right
 // in its namespace. One that is gone and only stands in the cache is skipped:
 // to drop its finalizer would be an error and an Event.
@@ -71,7 +71,7 @@ func (r *Reconciler) begun(ctx context.Context, i *v1alpha1.ClusterInstance) (bo
 	if err != nil {
 		return false, fmt.Errorf("read instance: %w", err)
 	}
-	return live.Status.APIEndpoint != "", nil
+	return live.IsAssigned(), nil
 }
 
 // letGo says whether the finalizer may go, and tells of runs that stay behind.
@@ -117,8 +117,9 @@ func (r *Reconciler) cleanUp(ctx context.Context, i *v1alpha1.ClusterInstance) (
 		return r.dropRun(ctx, i)
 	}
 	r.forget(i)
-	ended := r.runEnded(i)
-	left, err := r.destroy(ctx, i, func(c provider.Child) bool { return c.Evidence || (ended && c.Resource == runGVR) })
+	left, err := r.tearDown(ctx, i, func(c provider.Child) bool {
+		return c.Evidence || (c.Resource == runGVR && slices.Contains(recordedRuns(i), c.Name) && r.runDone(i, c.Name))
+	})
 	if err != nil {
 		return 0, err
 	}
@@ -131,23 +132,12 @@ func (r *Reconciler) cleanUp(ctx context.Context, i *v1alpha1.ClusterInstance) (
 	return max(after, time.Second), nil
 }
 
-func (r *Reconciler) runEnded(i *v1alpha1.ClusterInstance) bool {
-	if i.Status.Run == nil {
-		return false
-	}
-	run, err := r.runs.PipelineRuns(i.Namespace).Get(i.Status.Run.Name)
-	return err == nil && run.UID == i.Status.Run.UID && runs.Outcome(run).Done()
-}
-
 // dropRun deletes the runs of all attempts when their time is over; until then it
 // says how much is left. What the cache does not know is left to the finalizer.
 func (r *Reconciler) dropRun(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
-	if i.Status.Run == nil {
-		return 0, nil
-	}
 	var errs []error
-	for attempt := range i.Status.Run.Attempt + 1 {
-		run, err := r.runs.PipelineRuns(i.Namespace).Get(i.RunName(attempt))
+	for _, name := range recordedRuns(i) {
+		run, err := r.runs.PipelineRuns(i.Namespace).Get(name)
 		if err != nil || run.DeletionTimestamp != nil {
 			continue
 		}

@@ -34,6 +34,8 @@ func (r *Reconciler) accept(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	}
 	problem := handoffProblem(i, secret)
 	if problem == "" {
+		endpoint, _ := publishedEndpoint(i, secret) // handoffProblem reports the error
+		i.MarkExposure(i.Status.Exposure, endpoint)
 		problem = resultsProblem(i, secret, results)
 	}
 	if problem == "" {
@@ -88,13 +90,16 @@ func handoffProblem(i *v1alpha1.ClusterInstance, secret *corev1.Secret) string {
 		return fmt.Sprintf("Secret %s does not belong to this instance", name)
 	}
 	wrote := string(secret.Data[guestcluster.RunUIDKey])
+	if wrote == "" && i.Status.Exposure == v1alpha1.ExposureExternal {
+		return fmt.Sprintf("Secret %s was not filled by the run: write the keys %s and %s, as examples/external-cluster does", name, guestcluster.KubeconfigKey, guestcluster.RunUIDKey)
+	}
 	if wrote == "" {
 		return fmt.Sprintf("Secret %s was not filled by the run: key %s is empty; end the Pipeline with Task publish-kubeconfig", name, guestcluster.RunUIDKey)
 	}
 	if wrote != string(i.Status.Run.UID) {
 		return fmt.Sprintf("Secret %s was written for another run: key %s is not the UID of %s", name, guestcluster.RunUIDKey, i.Status.Run.Name)
 	}
-	if _, err := probe.Parse(secret.Data[guestcluster.KubeconfigKey], i.Status.APIEndpoint); err != nil {
+	if _, err := publishedEndpoint(i, secret); err != nil {
 		return fmt.Sprintf("Secret %s: %s", name, runs.Redact(err.Error()))
 	}
 	return ""

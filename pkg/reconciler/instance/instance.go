@@ -95,6 +95,8 @@ func (r *Reconciler) advance(ctx context.Context, i *v1alpha1.ClusterInstance) (
 			clearDenial(i)
 		}
 		return after, err
+	case i.InSetup():
+		return r.setUp(ctx, i)
 	case i.IsProvisioned():
 		return r.serve(ctx, i)
 	case i.Status.Run != nil && i.Status.Run.UID != "":
@@ -103,7 +105,7 @@ func (r *Reconciler) advance(ctx context.Context, i *v1alpha1.ClusterInstance) (
 		r.markFailed(i, v1alpha1.ReasonProvisioningTimeout, v1alpha1.FailureStatus{
 			Message: "provisioning.timeout ended before the next attempt could start: " + readyMessage(i)})
 		return 0, nil
-	case i.Status.APIEndpoint == "":
+	case !i.IsAssigned():
 		return 0, r.assign(ctx, i)
 	default:
 		return 0, r.prepare(ctx, i)

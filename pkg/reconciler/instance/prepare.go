@@ -46,11 +46,13 @@ func (r *Reconciler) assign(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if err := r.provider(i).Admit(ctx, i); err != nil {
 		return err
 	}
-	domain, err := provider.IngressDomain(ctx, r.dynamic, r.domain)
+	exposure := plan.Exposure(&i.Spec.Template)
+	endpoint, err := r.assignedEndpoint(ctx, i, exposure)
 	if err != nil {
 		return err
 	}
-	i.MarkAssigned("https://"+i.Hostname(domain), i.KubeconfigSecretName())
+	i.MarkAssigned(endpoint, i.KubeconfigSecretName())
+	i.MarkExposure(exposure, endpoint)
 	i.MarkProvisioning(v1alpha1.ReasonPreparing, "the endpoint is assigned")
 	return nil
 }
@@ -71,6 +73,9 @@ func (r *Reconciler) prepare(ctx context.Context, i *v1alpha1.ClusterInstance) e
 	if err != nil {
 		return waitForCatalog(err)
 	}
+	if err := r.checkHooks(ctx, i); err != nil {
+		return err
+	}
 	in := runs.Input{Instance: i, Pipeline: pipeline, Tasks: tasks, Timeout: runs.Timeout(i.Spec.Provisioning), Now: r.clock.Now()}
 	if last := i.Status.Run; last != nil {
 		in.Attempt = last.Attempt
@@ -90,6 +95,10 @@ func (r *Reconciler) prepare(ctx context.Context, i *v1alpha1.ClusterInstance) e
 	}
 	if err := r.makeChildren(ctx, i, pipeline.Annotations[guestcluster.StepRoleAnnotation], setup); err != nil {
 		return err
+	}
+	if name := specifiedDeprovision(i); name != "" && i.Status.Deprovision == nil {
+		i.MarkDeprovisionRequired(name) // stored before the run exists, so no crash can hide a run
+		return nil
 	}
 	return r.startRun(ctx, i, run, in.Attempt)
 }

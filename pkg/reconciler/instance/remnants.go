@@ -35,7 +35,7 @@ func (r *Reconciler) children(ctx context.Context, i *v1alpha1.ClusterInstance, 
 	for _, run := range runNames {
 		list = append(list, provider.Child{Resource: runGVR, Kind: "PipelineRun", Name: run})
 	}
-	return append(list, teardown.Children...), err
+	return slices.Concat(list, teardown.Children, hookChildren(i)), err
 }
 
 // rights are what lets the steps' ServiceAccount do anything: the topology's first.

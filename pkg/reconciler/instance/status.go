@@ -81,6 +81,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, original, i *v1alpha1.Clus
 	i.ResourceVersion = updated.ResourceVersion
 	r.metrics.Instance(ctx, original, i)
 	event.Transition(ctx, i, original.Status.Conditions, i.Status.Conditions)
+	event.Change(ctx, i, v1alpha1.ConditionDeprovisioned, original.Status.Conditions, i.Status.Conditions)
 	return nil
 }
 

@@ -48,7 +48,7 @@ func Observe(ctx context.Context) error {
 		clock: clocks.From(ctx),
 	}
 	m := otel.Meter(scope)
-	if err := errors.Join(g.make(m), g.observeHolds(ctx, m), observeHosts(ctx, m)); err != nil {
+	if err := errors.Join(g.make(m), g.observeHolds(ctx, m), observeHosts(ctx, m), g.observeDeprovisioning(ctx, m)); err != nil {
 		return err
 	}
 	r := New(ctx)

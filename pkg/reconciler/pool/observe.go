@@ -197,5 +197,8 @@ func (r *Reconciler) allowed(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	if valid, err := r.checkEgress(ctx, pool); err != nil || !valid.OK {
 		return valid, err
 	}
+	if valid, err := r.checkSetup(ctx, pool); err != nil || !valid.OK {
+		return valid, err
+	}
 	return p.CheckPool(ctx, pool)
 }

@@ -24,16 +24,9 @@ type Credentials struct {
 // Parse takes the credentials from a kubeconfig whose server must be the
 // assigned endpoint. The error says what is refused and holds no secret.
 func Parse(kubeconfig []byte, endpoint string) (*Credentials, error) {
-	if len(kubeconfig) == 0 {
-		return nil, errors.New("the kubeconfig is empty")
-	}
-	if len(kubeconfig) > maxKubeconfig {
-		return nil, fmt.Errorf("the kubeconfig has %d bytes, at most %d are read", len(kubeconfig), maxKubeconfig)
-	}
-	config, err := clientcmd.Load(kubeconfig)
+	config, err := load(kubeconfig)
 	if err != nil {
-		// The parser's own error quotes the text.
-		return nil, errors.New("the kubeconfig cannot be parsed")
+		return nil, err
 	}
 	cluster, user, err := current(config)
 	if err != nil {
@@ -46,6 +39,21 @@ func Parse(kubeconfig []byte, endpoint string) (*Credentials, error) {
 		CA: cluster.CertificateAuthorityData, Cert: user.ClientCertificateData,
 		Key: user.ClientKeyData, Token: user.Token,
 	}, nil
+}
+
+func load(kubeconfig []byte) (*clientcmdapi.Config, error) {
+	if len(kubeconfig) == 0 {
+		return nil, errors.New("the kubeconfig is empty")
+	}
+	if len(kubeconfig) > maxKubeconfig {
+		return nil, fmt.Errorf("the kubeconfig has %d bytes, at most %d are read", len(kubeconfig), maxKubeconfig)
+	}
+	config, err := clientcmd.Load(kubeconfig)
+	if err != nil {
+		// The parser's own error quotes the text.
+		return nil, errors.New("the kubeconfig cannot be parsed")
+	}
+	return config, nil
 }
 
 func current(config *clientcmdapi.Config) (*clientcmdapi.Cluster, *clientcmdapi.AuthInfo, error) {

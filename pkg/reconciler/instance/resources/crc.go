@@ -82,7 +82,7 @@ func CloneBinding(i *v1alpha1.ClusterInstance) *rbacv1.RoleBinding {
 // namespace, by label and annotation in another.
 func Owns(i *v1alpha1.ClusterInstance, object metav1.Object) bool {
 	if object.GetNamespace() == i.Namespace {
-		return metav1.IsControlledBy(object, i)
+		return metav1.IsControlledBy(object, i) || isStateSecret(i, object)
 	}
 	elsewhere := object.GetNamespace() == guestcluster.BundleNamespace || object.GetNamespace() == i.ControlPlaneNamespace()
 	return elsewhere && metav1.GetControllerOf(object) == nil &&

@@ -20,6 +20,9 @@ func KubeconfigSecret(i *v1alpha1.ClusterInstance) *corev1.Secret {
 // are copied for the same reason; nil for a topology that has none.
 func IdentitySecret(i *v1alpha1.ClusterInstance, host string, in Inputs, now time.Time) (*corev1.Secret, error) {
 	hosts, addresses := []string{host}, []net.IP(nil)
+	if host == "" { // exposure External
+		hosts = nil
+	}
 	if !topology.Of(i.Spec.Type).ExternalHostOnly {
 		hosts, addresses = append(hosts, i.DerivedName()+"."+i.Namespace+".svc", "localhost"), []net.IP{net.IPv4(127, 0, 0, 1)}
 	}

@@ -1,0 +1,23 @@
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterPool
+metadata:
+  name: cloud-pool
+  namespace: clusters
+spec:
+  type: custom
+  maxSize: 1
+  allowedNamespaces:
+    matchLabels:
+      kubernetes.io/metadata.name: ci
+  provisioning:
+    pipeline: create-cloud-cluster
+    deprovisionPipeline: delete-cloud-cluster
+    timeout: 15m
+  template:
+    exposure:
+      type: External
+    params:
+      credentials: example-cloud
+      cli-image: ghcr.io/fluxcd/flux-cli:v2.7.2
+      # Your build of examples/custom-topology/Dockerfile.
+      image: registry.example.com/guest-kubernetes:latest

@@ -1,0 +1,18 @@
+package pool
+
+import (
+	"context"
+
+	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// checkSetup validates the Pipeline of template.setup. InvalidTemplate keeps the pool's spares.
+func (r *Reconciler) checkSetup(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
+	_, problem, err := r.Catalog.Setup(ctx, pool.Namespace, pool.Spec.Template.Setup)
+	if problem != "" {
+		r.EnqueueAfter(pool, provider.RetryInterval)
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem}, nil
+	}
+	return provider.Allowed(), err
+}
