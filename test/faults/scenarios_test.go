@@ -144,4 +144,5 @@ var scenarios = []scenario{
 		}},
 	hostLease, hostRelease, hostContention, hostFailedReset,
 	holdGranted, holdExpiry, heartbeatLost,
+	deprovisionRetry, externalFailure,
 }

@@ -3,6 +3,7 @@ package broker
 import (
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -46,6 +47,7 @@ type Audit struct {
 	// readyBundle is the last revision of a bundle that was Ready.
 	readyBundle *v1alpha1.CRCBundle
 	runs        map[string]run
+	external    map[types.UID]externalCluster
 	claims      map[types.UID]v1alpha1.ClaimReference
 	served      map[types.UID]types.UID
 	bound       map[types.UID]types.UID
@@ -64,7 +66,8 @@ const BystanderLabel = "test/bystander"
 // NewAudit knows nothing yet.
 func NewAudit() *Audit {
 	return &Audit{
-		Persons: map[types.UID]bool{}, pools: map[types.UID]*v1alpha1.ClusterPool{}, limits: map[types.UID]int32{},
+		external: map[types.UID]externalCluster{},
+		Persons:  map[types.UID]bool{}, pools: map[types.UID]*v1alpha1.ClusterPool{}, limits: map[types.UID]int32{},
 		instances: map[types.UID]*v1alpha1.ClusterInstance{}, leases: map[types.UID]*v1alpha1.ClusterLease{},
 		secrets: map[string]*corev1.Secret{}, children: map[types.UID]map[types.UID]string{}, bystander: map[types.UID]string{},
 		volumes: map[types.UID]*corev1.PersistentVolumeClaim{}, runs: map[string]run{}, claims: map[types.UID]v1alpha1.ClaimReference{},
@@ -110,7 +113,7 @@ func (a *Audit) See(r Revision) {
 		err = see(r, a.seeVolume)
 		a.seeChild(r)
 	case "pipelineruns":
-		err = see(r, a.seeHostRun)
+		err = errors.Join(see(r, a.seeHostRun), see(r, a.seeHookRun))
 		a.seeRun(r)
 		a.seeChild(r)
 	default:
@@ -145,6 +148,7 @@ func (a *Audit) seePool(p *v1alpha1.ClusterPool, gone bool) {
 }
 
 func (a *Audit) seeInstance(i *v1alpha1.ClusterInstance, gone bool) {
+	a.seeHooks(i, gone)
 	before := a.instances[i.UID]
 	if gone {
 		delete(a.instances, i.UID)
@@ -345,6 +349,7 @@ func (a *Audit) seeRun(r Revision) {
 	if instance == "" || owner == nil || string(owner.UID) != instance {
 		return
 	}
+	instance += hookOf(r.Object)
 	key := instance + "/" + attempt
 	known, ok := a.runs[key]
 	// One that vanished before anybody recorded it may be made again; beside another

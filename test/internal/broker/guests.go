@@ -31,6 +31,12 @@ import (
 // Version is what every guest says it is.
 const Version = "4.22.7"
 
+// ExternalEndpoint is the address of guests with exposure External. It has a path, as Rancher's have.
+const (
+	ExternalEndpoint = "https://cloud." + Domain + externalPath
+	externalPath     = "/k8s/clusters/c-1"
+)
+
 // Guests plays the API servers of all guests below Domain, over real TLS.
 type Guests struct {
 	// OperatorsDown leaves only the API servers running.
@@ -85,6 +91,9 @@ func (g *Guests) silenced(host string) bool {
 }
 
 func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
+	if rest, ok := strings.CutPrefix(r.URL.Path, externalPath); ok {
+		r.Host, r.URL.Path = r.Host+externalPath, rest // the token is valid only below the path
+	}
 	switch {
 	case g.silenced(r.Host):
 		w.WriteHeader(http.StatusServiceUnavailable)

@@ -50,6 +50,7 @@ spec:
     taskSpec:
       results: [{name: api-endpoint, type: string}, {name: ocp-version, type: string}]
       steps: [{name: boot, image: example.org/boot, command: [boot]}]`,
+	HookPipeline(guestcluster.SystemNamespace, DeprovisionPipeline),
 	crcPipeline, hcpPipeline,
 	hostPipeline("provision-host", "instance", "api-host", "kubeconfig-secret", "identity-secret"),
 	hostPipeline("check-hosts", "job"), hostPipeline("reset-host", "job"), hostPipeline("bootstrap-machine", "job"),

@@ -101,7 +101,7 @@ func (p *Provisioner) start(ctx context.Context, t testing.TB, run *pipelinev1.P
 	p.seen[run.UID] = true
 	play := func() error { return p.runOnHosts(ctx, run) }
 	if name != "" {
-		act := p.script(name, run.Labels[guestcluster.AttemptLabel])
+		act := p.script(name, hookOf(run)+run.Labels[guestcluster.AttemptLabel])
 		play = func() error { return p.play(ctx, run, act) }
 	}
 	go func() {
@@ -139,8 +139,13 @@ func (p *Provisioner) play(ctx context.Context, run *pipelinev1.PipelineRun, act
 		return p.set(ctx, run, corev1.ConditionFalse, pipelinev1.PipelineRunReasonTimedOut.String(), "failed to finish within its timeout", nil)
 	case act.Fail:
 		return p.fail(ctx, run, act)
+	case hookOf(run) != "":
+		return p.set(ctx, run, corev1.ConditionTrue, pipelinev1.PipelineRunReasonSuccessful.String(), "done", nil)
 	}
 	endpoint := "https://" + param(run, runs.ParamAPIHost)
+	if endpoint == "https://" {
+		endpoint = ExternalEndpoint
+	}
 	if !act.NoSecret {
 		if err := p.publish(ctx, run, act, endpoint); err != nil {
 			return err
