@@ -23,3 +23,12 @@ for file in tasks/lessee/*.yaml; do
   echo "  ${file##*/}: |"
   sed -e "s|$image|STEP_IMAGE|" -e 's/^./    &/' "$file"
 done
+
+# The quickstart spans two namespaces, so kubectl's -n cannot place its copies.
+exec >examples/quickstart/400-lessee-tasks.yaml
+separator="# Generated from tasks/lessee by hack/update-lessee-tasks.sh. DO NOT EDIT."
+for file in tasks/lessee/*.yaml; do
+  echo "$separator"
+  awk '{ print } /^  name: / { print "  namespace: guestcluster-quickstart" }' "$file"
+  separator=---
+done

@@ -23,6 +23,16 @@ spec:
       description: Secret with the guest's certificates.
     - name: image
       description: Image with etcd, kube-apiserver and kube-controller-manager in /usr/local/bin and a numeric non-root user.
+      default: ""
+    - name: etcd-image
+      description: Image with /usr/local/bin/etcd, such as registry.k8s.io/etcd; overrides image.
+      default: ""
+    - name: apiserver-image
+      description: Image with /usr/local/bin/kube-apiserver, such as registry.k8s.io/kube-apiserver; overrides image.
+      default: ""
+    - name: controller-manager-image
+      description: Image with /usr/local/bin/kube-controller-manager, such as registry.k8s.io/kube-controller-manager; overrides image.
+      default: ""
     - name: timeout
       description: How long to wait for the guest API; shorter than the timeout of the pipeline task.
   results:
@@ -49,6 +59,9 @@ spec:
         - --identity-secret=$(params.identity-secret)
         - --identity-dir=/var/run/guestcluster/identity
         - --image=$(params.image)
+        - --etcd-image=$(params.etcd-image)
+        - --apiserver-image=$(params.apiserver-image)
+        - --controller-manager-image=$(params.controller-manager-image)
         - --timeout=$(params.timeout)
         - --template=$(TEMPLATE)
         - --failure-path=$(results.failure.path)

@@ -26,6 +26,16 @@ spec:
       description: Secret with the guest's certificates.
     - name: image
       description: Image of the guest; set template.params.image in the pool.
+      default: ""
+    - name: etcd-image
+      description: Image with /usr/local/bin/etcd, such as registry.k8s.io/etcd; overrides image.
+      default: ""
+    - name: apiserver-image
+      description: Image with /usr/local/bin/kube-apiserver, such as registry.k8s.io/kube-apiserver; overrides image.
+      default: ""
+    - name: controller-manager-image
+      description: Image with /usr/local/bin/kube-controller-manager, such as registry.k8s.io/kube-controller-manager; overrides image.
+      default: ""
   results:
     - name: api-endpoint
       description: External URL of the guest API.
@@ -53,6 +63,12 @@ spec:
           value: $(params.identity-secret)
         - name: image
           value: $(params.image)
+        - name: etcd-image
+          value: $(params.etcd-image)
+        - name: apiserver-image
+          value: $(params.apiserver-image)
+        - name: controller-manager-image
+          value: $(params.controller-manager-image)
         - name: timeout
           value: 7m
     - name: publish-kubeconfig

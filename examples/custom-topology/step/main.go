@@ -31,6 +31,7 @@ func command() step.Command {
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			// A steady pace: the guest is up within seconds and has no load to spare.
 			b := &booter{progress: progress, pause: wait.Backoff{Duration: time.Second}}
+			b.user = int64(os.Getuid())
 			b.bind(flags)
 			return kube.Connected(b, b.connect)
 		},

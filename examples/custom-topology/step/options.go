@@ -23,6 +23,10 @@ type options struct {
 	apiHost string
 	// image holds etcd, kube-apiserver and kube-controller-manager in /usr/local/bin.
 	image string
+	// These override image for one program each.
+	etcdImage, apiServerImage, controllerManagerImage string
+	// user is the ID that this step runs as.
+	user int64
 	// identitySecret is mounted in the pod, identityDir is where it is mounted here.
 	identitySecret, identityDir string
 	timeout                     time.Duration
@@ -37,6 +41,9 @@ func (o *options) bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.service, "service", "", "name of the instance's Service")
 	flags.StringVar(&o.apiHost, "api-host", "", "external host of the guest API")
 	flags.StringVar(&o.image, "image", "", "image of the guest")
+	flags.StringVar(&o.etcdImage, "etcd-image", "", "image of etcd; overrides --image")
+	flags.StringVar(&o.apiServerImage, "apiserver-image", "", "image of kube-apiserver; overrides --image")
+	flags.StringVar(&o.controllerManagerImage, "controller-manager-image", "", "image of kube-controller-manager; overrides --image")
 	flags.StringVar(&o.identitySecret, "identity-secret", "", "Secret with the guest's certificates")
 	flags.StringVar(&o.identityDir, "identity-dir", "", "where that Secret is mounted")
 	flags.DurationVar(&o.timeout, "timeout", 0, "how long to wait for the guest API")
@@ -47,11 +54,14 @@ func (o *options) bind(flags *flag.FlagSet) {
 func (o *options) validate() error {
 	for _, f := range []struct{ name, value string }{
 		{"instance", o.instance}, {"namespace", o.namespace}, {"instance-uid", o.instanceUID}, {"service", o.service},
-		{"api-host", o.apiHost}, {"image", o.image}, {"identity-secret", o.identitySecret}, {"identity-dir", o.identityDir},
+		{"api-host", o.apiHost}, {"identity-secret", o.identitySecret}, {"identity-dir", o.identityDir},
 	} {
 		if f.value == "" {
 			return step.UserError("--%s is empty", f.name)
 		}
+	}
+	if o.image == "" && (o.etcdImage == "" || o.apiServerImage == "" || o.controllerManagerImage == "") {
+		return step.UserError("an image is missing: in the pool's template.params, set image, or all of etcd-image, apiserver-image and controller-manager-image")
 	}
 	if o.timeout <= 0 {
 		return step.UserError("timeout must be a positive duration such as 5m")

@@ -45,7 +45,7 @@ func newPod(o *options) *corev1.Pod {
 }
 
 func etcd(o *options) corev1.Container {
-	c := container(o, "etcd", "20m", "64Mi", "512Mi",
+	c := container(o, o.etcdImage, "etcd", "20m", "64Mi", "512Mi",
 		"--data-dir="+dataMount+"/etcd",
 		"--unsafe-no-fsync",
 		"--listen-client-urls=http://127.0.0.1:2379",
@@ -61,7 +61,7 @@ func etcd(o *options) corev1.Container {
 // less to make and to keep. The certificate, not the key, verifies them, so
 // that any PEM form of the key will do.
 func apiServer(o *options) corev1.Container {
-	c := container(o, "kube-apiserver", "100m", "256Mi", "1Gi",
+	c := container(o, o.apiServerImage, "kube-apiserver", "100m", "256Mi", "1Gi",
 		"--etcd-servers=http://127.0.0.1:2379",
 		"--bind-address=0.0.0.0",
 		"--secure-port=6443",
@@ -77,6 +77,8 @@ func apiServer(o *options) corev1.Container {
 		"--enable-priority-and-fairness=false",
 		"--profiling=false")
 	c.RestartPolicy = ptr.To(corev1.ContainerRestartPolicyAlways)
+	// Upstream's binary has this file capability, and exec fails with EPERM if it is dropped.
+	c.SecurityContext.Capabilities.Add = []corev1.Capability{"NET_BIND_SERVICE"}
 	c.Ports = []corev1.ContainerPort{{Name: "api", ContainerPort: apiPort}}
 	c.StartupProbe = &corev1.Probe{
 		ProbeHandler:  corev1.ProbeHandler{TCPSocket: &corev1.TCPSocketAction{Port: intstr.FromInt32(apiPort)}},
@@ -94,7 +96,7 @@ func apiServer(o *options) corev1.Container {
 // controllerManager runs what a namespace needs: its service account, its CA
 // ConfigMap and its end.
 func controllerManager(o *options) corev1.Container {
-	c := container(o, "kube-controller-manager", "20m", "64Mi", "512Mi",
+	c := container(o, o.controllerManagerImage, "kube-controller-manager", "20m", "64Mi", "512Mi",
 		"--kubeconfig="+configMount+"/"+guestcluster.KubeconfigKey,
 		"--controllers=namespace-controller,serviceaccount-controller,serviceaccount-token-controller,root-ca-certificate-publisher-controller,garbage-collector-controller",
 		"--service-account-private-key-file="+identityMount+"/"+guestcluster.ServingKeyKey,
@@ -106,8 +108,8 @@ func controllerManager(o *options) corev1.Container {
 	return c
 }
 
-func container(o *options, program, cpu, memory, maxMemory string, args ...string) corev1.Container {
-	return corev1.Container{
+func container(o *options, image, program, cpu, memory, maxMemory string, args ...string) corev1.Container {
+	c := corev1.Container{
 		Name: program, Image: o.image,
 		Command: []string{"/usr/local/bin/" + program}, Args: args,
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
@@ -125,6 +127,12 @@ func container(o *options, program, cpu, memory, maxMemory string, args ...strin
 			{Name: "tmp", MountPath: "/tmp"},
 		},
 	}
+	if image != "" {
+		// Upstream's images default to root. The step's own user is valid in this
+		// namespace, whether OpenShift assigned it or the step's image did.
+		c.Image, c.SecurityContext.RunAsUser = image, ptr.To(o.user)
+	}
+	return c
 }
 
 // volumes: of the identity only what a control plane needs, and not the SSH keys.

@@ -31,7 +31,7 @@ func broken(pod *corev1.Pod, now time.Time) error {
 			return step.UserError("container %s: %s: %s", c.Name, w.Reason, w.Message)
 		}
 		if w := c.State.Waiting; w != nil && strings.Contains(w.Reason, "ImagePull") && now.Sub(pod.CreationTimestamp.Time) > pullPatience {
-			return step.UserError("container %s: image %s cannot be pulled: %s: %s; correct template.params.image of the pool",
+			return step.UserError("container %s: image %s cannot be pulled: %s: %s; correct it in template.params of the pool",
 				c.Name, c.Image, w.Reason, v1alpha1.Truncate(w.Message, 400))
 		}
 		if last := c.LastTerminationState.Terminated; last != nil && c.RestartCount >= maxRestarts {

@@ -163,7 +163,7 @@ func (r *rig) pushGuestImage(ctx context.Context, c *compiling) error {
 		return err
 	}
 	// The directories name the content, so a note of them tells of a push.
-	note, pushed := r.state.Path("registry", "guest-image"), filepath.Dir(kube)+"\n"+filepath.Dir(etcd)+"\n"+exampleKubectlImage
+	note, pushed := r.state.Path("registry", "guest-image"), filepath.Dir(kube)+"\n"+filepath.Dir(etcd)+"\n"+exampleKubectlImage+"\n"+images.UpstreamEtcd
 	if old, err := os.ReadFile(note); err == nil && string(old) == pushed {
 		return nil
 	}
@@ -179,7 +179,7 @@ func (r *rig) pushGuestImage(ctx context.Context, c *compiling) error {
 	if err := r.images.Push(ctx, guest, guestImage, guestRepository+":latest"); err != nil {
 		return err
 	}
-	if err := r.pushExampleImages(ctx, guest); err != nil {
+	if err := errors.Join(r.pushExampleImages(ctx, guest), r.images.PushUpstream(ctx, registryAddress, builds.KubeVersion, kube, etcd)); err != nil {
 		return err
 	}
 	return os.WriteFile(note, []byte(pushed), 0o644)

@@ -1,0 +1,1 @@
+../custom-topology/boot-kubernetes.yaml

@@ -1,0 +1,1 @@
+../custom-topology/single-pod-kubernetes.yaml
