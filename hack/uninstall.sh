@@ -1,0 +1,303 @@
+#!/usr/bin/env bash
+# Uninstalls Guestcluster. Needs only kubectl and bash 3.2, and can be repeated.
+set -euo pipefail
+
+usage='usage: bash uninstall.sh [OPTION...]
+
+Lists what it will destroy, asks, destroys all clusters and removes Guestcluster.
+
+  --dry-run         only list
+  --yes             do not ask
+  --context NAME    kubeconfig context (default: the current one)
+  --timeout N[smh]  limit of each wait (default: 25m)
+  --clusters-only   leave the installation for OLM or clusterctl to remove
+  --purge           delete the namespaces guestcluster-system, guestcluster-bundles
+                    and guestcluster-quickstart even if they hold your own objects
+
+Set KUBECTL to use another command, such as oc.'
+
+group=guestcluster.opdev.io
+capi=infrastructure.cluster.x-k8s.io
+system=guestcluster-system
+controller=deployment/guestcluster-controller
+# In the order of deletion.
+kinds="clusterleases clusterpools clusterinstances crcbundles hostinventories hosts"
+# Users copy Tasks and Pipelines together with their labels, so these are known by name.
+shipped=" acquire-cluster release-cluster smoke-test boot-vm bootstrap-machine check-hosts create-datavolume \
+create-golden-volume create-hosted-cluster create-node-pool fetch-bundle fix-up-guest gather prepare-bundle \
+provision-crc provision-hcp provision-host publish-bundle publish-kubeconfig reset-host "
+
+dry_run='' yes='' clusters_only='' purge='' context='' timeout=25m
+# Lines of "apiVersion kind namespace name"; the namespace of a cluster-scoped object is "-".
+doomed='' purged='' kept=''
+
+say() { echo "uninstall: $*"; }
+fail() { say "$*" >&2; exit 1; }
+misuse() { printf 'uninstall: %s\n%s\n' "$1" "$usage" >&2; exit 2; }
+k() { ${KUBECTL:-kubectl} ${context:+"--context=$context"} "$@"; }
+
+parse() {
+  while [ $# -gt 0 ]; do
+    case $1 in
+    --dry-run) dry_run=1 ;;
+    --yes | -y) yes=1 ;;
+    --clusters-only) clusters_only=1 ;;
+    --purge) purge=1 ;;
+    --context=* | --timeout=*) set -- - "${1%%=*}" "${1#*=}" "${@:2}" ;;
+    --context | --timeout)
+      [[ ${2:--} != -* ]] || misuse "$1 needs a value"
+      printf -v "${1#--}" %s "$2"
+      shift
+      ;;
+    --help | -h) echo "$usage"; exit ;;
+    *) misuse "unknown argument '$1'" ;;
+    esac
+    shift
+  done
+  [[ $timeout =~ ^[1-9][0-9]*[smh]$ ]] || misuse "--timeout is '$timeout': use a duration such as 90s or 25m"
+  seconds=${timeout%?}
+  case $timeout in *m) seconds=$((seconds * 60)) ;; *h) seconds=$((seconds * 3600)) ;; esac
+}
+
+connect() {
+  # The context is pinned, because it could be switched in another terminal.
+  [ -n "$context" ] || context=$(k config current-context 2>/dev/null) || true
+  crds=$(k get crd -o 'jsonpath={.items[*].metadata.name}') || fail "cannot list CRDs, so nothing was removed; check kubectl's context and your permissions"
+  echo "Context: ${context:-none}"
+  [ -z "$context" ] || echo "Server:  $(k config view --minify -o 'jsonpath={.clusters[0].cluster.server}')"
+}
+
+served() { [[ " $crds " == *" $1 "* ]]; }
+
+# all VERB RESOURCE ARGS... acts in all namespaces, and accepts a CRD that is absent or vanishes meanwhile.
+all() {
+  local crd
+  served "$2" || return 0
+  k "$@" --all-namespaces --ignore-not-found && return
+  crd=$(k get crd "$2" --ignore-not-found -o name) && [ -z "$crd" ]
+}
+
+section() { [ -z "$2" ] || printf '\n%s:\n  %s\n' "$1" "${2//$'\n'/$'\n'  }"; }
+
+# table TITLE RESOURCE COLUMNS prints a section and adds it to $listed.
+table() {
+  local rows
+  rows=$(all get "$2" -o "custom-columns=NAMESPACE:.metadata.namespace,NAME:.metadata.name,$3")
+  [[ $rows == *$'\n'* ]] || return 0
+  section "$1" "$rows"
+  listed+=" $2"
+}
+
+list_clusters() {
+  local external cluster='CLUSTER:.metadata.labels.cluster\.x-k8s\.io/cluster-name'
+  listed=
+  table "Leases to end" "clusterleases.$group" PHASE:.status.phase,INSTANCE:.status.instanceRef.name,HOLDER:.spec.holderRef.name,REQUESTED-BY:.spec.requestedBy
+  table "Pools to delete" "clusterpools.$group" TYPE:.spec.type
+  table "Clusters to destroy" "clusterinstances.$group" TYPE:.spec.type,PHASE:.status.phase,LEASE:.spec.claimRef.leaseName
+  external=$(all get "clusterinstances.$group" -o go-template='{{range .items}}
+    {{- if or .spec.provisioning.deprovisionPipeline (eq (print .spec.template.exposure.type) "External")}}
+    {{- .metadata.namespace}}/{{.metadata.name}}: {{with .spec.provisioning.deprovisionPipeline}}destroyed by Pipeline {{.}}
+    {{- else}}no deprovision Pipeline, so delete it yourself{{end}}{{"\n"}}{{end}}{{end}}')
+  section "External clusters among them" "$external"
+  table "Bundles to delete, with their volumes" "crcbundles.$group" PHASE:.status.phase
+  table "Host inventories to delete" "hostinventories.$group" HOSTS:.status.totalHosts
+  table "Hosts to remove, after a reset if they are in use" "hosts.$group" ADDRESS:.spec.address,PHASE:.status.phase,CONSUMER:.spec.consumerRef.name
+  table "Cluster API clusters that block the removal" "sshclusters.$capi" "$cluster"
+  table "Cluster API machines that block the removal" "sshmachines.$capi" "$cluster"
+  table "Cluster API cluster templates to delete" "sshclustertemplates.$capi" CREATED:.metadata.creationTimestamp
+  table "Cluster API machine templates to delete" "sshmachinetemplates.$capi" CREATED:.metadata.creationTimestamp
+}
+
+# objects ARGS... prints "apiVersion kind namespace name [labelled]" for objects without an owner.
+objects() {
+  k get "$@" -o go-template='{{range .items}}{{if not .metadata.ownerReferences}}
+    {{- .apiVersion}} {{.kind}} {{or .metadata.namespace "-"}} {{.metadata.name}}{{with .metadata.labels}}
+    {{- if eq "guestcluster" (print (index . "app.kubernetes.io/part-of")) (print (index . "app.kubernetes.io/managed-by"))}} labelled{{end}}
+    {{- end}}{{"\n"}}{{end}}{{end}}'
+}
+
+# ours KIND NAMESPACE NAME LABELLED recognizes what the release, the quickstart and init create.
+ours() {
+  case $1/$3 in
+  RoleBinding/guestcluster-namespace | RoleBinding/guestcluster-lease-namespace) ;;
+  RoleBinding/guestcluster-lessee | RoleBinding/guestcluster-lessee-kubeconfig) ;;
+  ClusterRole/single-pod-kubernetes-steps | ClusterRole*/guestcluster-bind-single-pod-kubernetes-steps) ;;
+  ClusterRoleBinding/guestcluster-hosted-routes) ;;
+  ClusterRole*/*) [[ $4 && $3 == guestcluster-* ]] ;;
+  Task/boot-kubernetes | Pipeline/single-pod-kubernetes | Lease/*) [ "$2" = $system ] ;;
+  PipelineRun/first-run) [ "$2" = guestcluster-quickstart ] ;;
+  Task/* | Pipeline/*) [[ $4 && $shipped == *" $3 "* ]] ;;
+  *) [ -n "$4" ] ;;
+  esac
+}
+
+# automatic KIND NAME recognizes what Kubernetes and OpenShift add to every namespace.
+automatic() {
+  case $1/$2 in
+  ServiceAccount/default | ServiceAccount/builder | ServiceAccount/deployer | ServiceAccount/pipeline) ;;
+  ConfigMap/kube-root-ca.crt | ConfigMap/openshift-service-ca.crt | ConfigMap/config-*-cabundle) ;;
+  RoleBinding/system:* | RoleBinding/pipelines-scc-rolebinding | RoleBinding/openshift-pipelines-edit) ;;
+  *) return 1 ;;
+  esac
+}
+
+# find_resources sets $resources to the namespaced resources that can hold a user's data.
+find_resources() {
+  local names name
+  # An unavailable aggregated API fails the command after the others are printed.
+  names=$(k api-resources --namespaced --verbs=list,delete -o name) || [ -n "$names" ]
+  resources=
+  for name in $names; do
+    case $name in
+    events | events.events.k8s.io | endpoints | *.$group | *.authorization.openshift.io | clusterserviceversions.*) ;;
+    *) resources+=${resources:+,}$name ;;
+    esac
+  done
+}
+
+# plan_namespace NAME selects the whole namespace, or only our objects if it holds others.
+plan_namespace() {
+  local found version kind namespace name labelled own='' foreign=''
+  found=$(k get namespace "$1" --ignore-not-found -o name)
+  [ -n "$found" ] || return 0
+  found=$(objects "$resources" -n "$1")
+  while read -r version kind namespace name labelled; do
+    if ours "$kind" "$namespace" "$name" "$labelled"; then
+      own+="$version $kind $namespace $name"$'\n'
+    elif [ -n "$name" ] && ! automatic "$kind" "$name"; then
+      foreign+="$version $kind $namespace $name"$'\n'
+    fi
+  done <<<"$found"
+  if [[ $foreign && ! $purge ]]; then
+    doomed+=$own kept+=$foreign
+  else
+    doomed+="v1 Namespace - $1"$'\n' purged+=$foreign
+  fi
+}
+
+plan_installation() {
+  local found version kind namespace name labelled rbac=rbac.authorization.k8s.io
+  local namespaces="$system guestcluster-bundles guestcluster-quickstart"
+  local scattered=clusterrolebindings.$rbac,clusterroles.$rbac,rolebindings.$rbac,serviceaccounts
+  find_resources
+  for namespace in $namespaces; do plan_namespace "$namespace"; done
+  ! served tasks.tekton.dev || scattered+=,tasks.tekton.dev
+  found=$(objects "$scattered" --all-namespaces)
+  while read -r version kind namespace name labelled; do
+    [[ " $namespaces " != *" $namespace "* ]] || continue
+    case $kind/$name in
+    ClusterRole* | */guestcluster-* | ServiceAccount/pipeline | Task/acquire-cluster | Task/release-cluster)
+      ! ours "$kind" "$namespace" "$name" "$labelled" || doomed+="$version $kind $namespace $name"$'\n'
+      ;;
+    esac
+  done <<<"$found"
+  for name in $crds; do
+    case $name in
+    *.$group | sshclusters.$capi | sshclustertemplates.$capi | sshmachines.$capi | sshmachinetemplates.$capi) own_crds+=${own_crds:+$'\n'}$name ;;
+    esac
+  done
+  enabled=$(k get namespaces -l "$group/enabled" -o name)
+  section "CRDs to delete" "$own_crds"
+  section "Objects to delete" "$(describe "$doomed")"
+  section "Namespaces that lose the label $group/enabled" "$enabled"
+  section "Your objects that --purge deletes" "$(describe "$purged")"
+  section "Your objects that stay, with their namespaces" "$(describe "$kept")"
+}
+
+describe() {
+  local version kind namespace name
+  while read -r version kind namespace name; do
+    namespace=${namespace#-}
+    [ -z "$name" ] || echo "$kind ${namespace:+$namespace/}$name"
+  done <<<"$1"
+}
+
+refuse_if_blocked() {
+  local deployment
+  [[ $listed != *sshclusters.* && $listed != *sshmachines.* ]] ||
+    fail "Cluster API clusters exist, so nothing was removed; delete them first: kubectl delete clusters.cluster.x-k8s.io -n NAMESPACE NAME"
+  deployment=$(k get $controller -n $system --ignore-not-found -o 'jsonpath={.spec.replicas} {.metadata.ownerReferences[*].kind}')
+  [[ $deployment != *ClusterServiceVersion* || $clusters_only ]] ||
+    fail "OLM manages the controller, so nothing was removed; run with --clusters-only, remove the operator, then run again"
+  [[ $listed != *$group* || $deployment == [1-9]* ]] ||
+    fail "the controller is not running, and only it can destroy the clusters; nothing was removed. Run 'kubectl apply -f release.yaml', then this script again"
+}
+
+confirm() {
+  local answer=''
+  [ -z "$yes" ] || return 0
+  printf 'Destroy all of this in context %s? Type yes: ' "${context:-none}"
+  read -r answer || echo
+  [ "${answer%$'\r'}" = yes ] || fail "not confirmed, so nothing was removed; in a script, pass --yes"
+}
+
+destroy_clusters() {
+  local kind
+  # Pools first, without waiting: they would replace the clusters that the leases release.
+  all delete "clusterpools.$group" --all --wait=false
+  for kind in $kinds; do
+    served "$kind.$group" || continue
+    say "deleting all $kind and waiting"
+    all delete "$kind.$group" --all --timeout="$timeout" ||
+      fail "$kind remain, so the installation was kept; fix what 'kubectl describe $kind.$group -A' reports, check the controller's pod, and run this script again"
+  done
+}
+
+# The garbage collector cannot delete an object once the CRD of its owner is gone.
+await_dependents() {
+  local left deadline=$((SECONDS + seconds))
+  [ -n "$own_crds$listed" ] || return 0
+  while true; do
+    left=$(k get pods,secrets,configmaps,services,persistentvolumeclaims --all-namespaces -l app.kubernetes.io/managed-by=guestcluster \
+      -o go-template='{{range $o := .items}}{{if not .metadata.deletionTimestamp}}{{range .metadata.ownerReferences}}
+      {{- if eq .apiVersion "'$group'/v1alpha1"}} {{$o.kind}} {{$o.metadata.namespace}}/{{$o.metadata.name}}{{end}}{{end}}{{end}}{{end}}')
+    [ -n "$left" ] || return 0
+    [ $SECONDS -lt $deadline ] || fail "the garbage collector has not deleted$left; delete them and run this script again"
+    sleep 2
+  done
+}
+
+# A CustomRun belongs to the user's PipelineRun, and our finalizer would block its deletion forever.
+remove_finalizers() {
+  local found namespace name index finalizer=$group/custom-run
+  found=$(all get customruns.tekton.dev -o go-template='{{range $o := .items}}{{range $i, $f := .metadata.finalizers}}
+    {{- if eq $f "'$finalizer'"}}{{$o.metadata.namespace}} {{$o.metadata.name}} {{$i}}{{"\n"}}{{end}}{{end}}{{end}}')
+  [ -n "$found" ] || return 0
+  while read -r namespace name index; do
+    k patch customruns.tekton.dev "$name" -n "$namespace" --type=json \
+      -p '[{"op":"test","path":"/metadata/finalizers/'"$index"'","value":"'$finalizer'"},{"op":"remove","path":"/metadata/finalizers/'"$index"'"}]'
+  done <<<"$found"
+}
+
+remove_installation() {
+  local version kind namespace name
+  say "removing the installation"
+  # The controller outlives the CRDs, to finalize leases that CI has created meanwhile.
+  [ -z "$own_crds" ] || k delete crd $own_crds --ignore-not-found --timeout="$timeout"
+  k delete $controller -n $system --cascade=foreground --ignore-not-found --timeout="$timeout"
+  remove_finalizers
+  [ -z "$enabled" ] || k label namespaces -l "$group/enabled" "$group/enabled-"
+  [ -n "$doomed" ] || return 0
+  printf %s "$doomed" | while read -r version kind namespace name; do
+    printf '{"apiVersion":"%s","kind":"%s","metadata":{"namespace":"%s","name":"%s"}}\n' "$version" "$kind" "${namespace#-}" "$name"
+  done | k delete -f - --ignore-not-found --timeout="$timeout"
+}
+
+main() {
+  own_crds='' enabled=''
+  parse "$@"
+  connect
+  list_clusters
+  [ -n "$clusters_only" ] || plan_installation
+  echo
+  [ -n "$listed$own_crds$doomed$enabled" ] || { say "nothing to remove"; return; }
+  refuse_if_blocked
+  [ -z "$dry_run" ] || { say "dry run, nothing was removed"; return; }
+  confirm
+  destroy_clusters
+  await_dependents
+  [ -n "$clusters_only" ] || remove_installation
+  say "done"
+}
+
+main "$@"
