@@ -17,7 +17,7 @@ func (w *world) externalPool(spares int32) {
 	w.must(err)
 	w.must(w.server.Apply(w.t.Context(), setup))
 	_, err = w.pools.Create(w.t.Context(), &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: poolName}, Spec: v1alpha1.ClusterPoolSpec{
-		Type: v1alpha1.TypeCustom, MaxSize: 1, WarmSpares: spares,
+		Type: v1alpha1.TypeCustom, MaxSize: 1, MaxConcurrent: 1, WarmSpares: spares,
 		Provisioning: &v1alpha1.Provisioning{Pipeline: broker.Pipeline, DeprovisionPipeline: broker.DeprovisionPipeline},
 		Template: v1alpha1.ClusterTemplate{
 			Exposure: &v1alpha1.Exposure{Type: v1alpha1.ExposureExternal}, Setup: &v1alpha1.SetupPipeline{Pipeline: "install"}},
