@@ -1,0 +1,23 @@
+# Clusters behind a proxy that accept only known clients: docs/egress.md, docs/security.md.
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterPool
+metadata:
+  name: crc-restricted-pool
+  namespace: clusters
+spec:
+  type: crc
+  maxSize: 1
+  allowedNamespaces:
+    matchLabels:
+      kubernetes.io/metadata.name: ci
+  template:
+    crcVersion: "4.22.7"
+    allowedSourceRanges: [10.0.0.0/16, 192.0.2.7]
+    proxy:
+      httpProxy: http://proxy.example.com:3128
+      httpsProxy: http://proxy.example.com:3128
+      noProxy: .example.com,10.0.0.0/8
+    trustedCARef: {name: company-ca}
+    imageMirrors:
+    - source: quay.io
+      mirrors: [mirror.example.com:5000/quay]

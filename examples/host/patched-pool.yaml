@@ -1,0 +1,23 @@
+# A single-node cluster with changes to kubeadm's configuration: docs/topologies/host-install.md.
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterPool
+metadata:
+  name: host-patched-pool
+  namespace: clusters
+spec:
+  type: host
+  maxSize: 1
+  allowedNamespaces:
+    matchLabels:
+      kubernetes.io/metadata.name: ci
+  template:
+    host:
+      inventoryRef:
+        name: lab
+      kubeadmPatches: |
+        kind: ClusterConfiguration
+        apiServer:
+          extraArgs: [{name: runtime-config, value: api/beta=true}]
+        ---
+        kind: KubeletConfiguration
+        maxPods: 200
