@@ -1,9 +1,0 @@
----
-eventTime: null
-firstTimestamp: null
-involvedObject: {}
-lastTimestamp: null
-metadata: {}
-reportingComponent: ""
-reportingInstance: ""
-source: {}

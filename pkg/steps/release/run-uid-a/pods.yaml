@@ -1,5 +1,0 @@
----
-metadata: {}
-spec:
-  containers: null
-status: {}
