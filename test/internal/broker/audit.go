@@ -15,6 +15,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
 
 // Canary is part of every credential that a stand-in makes.
@@ -52,6 +53,7 @@ type Audit struct {
 	served      map[types.UID]types.UID
 	bound       map[types.UID]types.UID
 	hosts       map[types.UID]*auditedHost
+	machines    map[types.UID]*infrav1.SSHMachine
 }
 
 type run struct {
@@ -72,6 +74,7 @@ func NewAudit() *Audit {
 		secrets: map[string]*corev1.Secret{}, children: map[types.UID]map[types.UID]string{}, bystander: map[types.UID]string{},
 		volumes: map[types.UID]*corev1.PersistentVolumeClaim{}, runs: map[string]run{}, claims: map[types.UID]v1alpha1.ClaimReference{},
 		served: map[types.UID]types.UID{}, bound: map[types.UID]types.UID{}, hosts: map[types.UID]*auditedHost{},
+		machines: map[types.UID]*infrav1.SSHMachine{},
 	}
 }
 
@@ -102,6 +105,8 @@ func (a *Audit) See(r Revision) {
 		err = see(r, a.seeBundle)
 	case "hosts":
 		err = see(r, a.seeHost)
+	case "sshmachines":
+		err = see(r, a.seeMachine)
 	case "configmaps":
 		err = see(r, a.seeHostState)
 		a.seeChild(r)
@@ -443,6 +448,9 @@ var secretsOfProduct = []string{"-access", "-kubeconfig", "-identity", "-serving
 // seeCredentials: 9.
 func (a *Audit) seeCredentials(r Revision) {
 	if r.Resource == "secrets" {
+		if r.Object.Object["type"] == clusterAPISecret {
+			return
+		}
 		for _, suffix := range secretsOfProduct {
 			if strings.HasSuffix(r.Object.GetName(), suffix) {
 				return

@@ -13,6 +13,7 @@ import (
 
 	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -68,6 +69,9 @@ func (a *Audit) seeHost(h *v1alpha1.Host, gone bool) {
 
 // released says whether a consumer has ended, or has recorded the release of its bootstrap host.
 func (a *Audit) released(h *v1alpha1.Host, ref *v1alpha1.HostConsumer) bool {
+	if ref != nil && a.machines[ref.UID] != nil {
+		return a.machines[ref.UID].DeletionTimestamp != nil
+	}
 	if ref == nil || a.instances[ref.UID] == nil {
 		return false
 	}
@@ -101,9 +105,9 @@ func wantedHosts(i *v1alpha1.ClusterInstance) int32 {
 	return wanted
 }
 
-func (a *Audit) hostsOf(i *v1alpha1.ClusterInstance) (reserved, claimed int32) {
+func (a *Audit) hostsOf(consumer metav1.Object) (reserved, claimed int32) {
 	for _, h := range a.hosts {
-		if ref := h.Spec.ConsumerRef; ref != nil && ref.UID == i.UID {
+		if ref := h.Spec.ConsumerRef; ref != nil && ref.UID == consumer.GetUID() {
 			reserved++
 			if h.Spec.Claim != nil {
 				claimed++
@@ -129,6 +133,9 @@ func (a *Audit) seeHostRun(run *pipelinev1.PipelineRun, gone bool) {
 		if _, claimed := a.hostsOf(i); claimed != wantedHosts(i) {
 			a.breach("17: run %s starts with %d of %d hosts claimed", run.Name, claimed, wantedHosts(i))
 		}
+	}
+	if owner.Kind == infrav1.MachineKind {
+		a.seeMachineRun(run.Name, owner.UID)
 	}
 	h := a.hosts[owner.UID]
 	if h == nil {

@@ -1,0 +1,32 @@
+package broker
+
+import (
+	"slices"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+)
+
+// clusterAPISecret is the type of the Secrets in which Cluster API stores credentials.
+const clusterAPISecret = "cluster.x-k8s.io/secret"
+
+// seeMachine accepts an SSHMachine that disappears without a release, as in a move.
+// A later reset of its host then breaks invariant 15.
+func (a *Audit) seeMachine(m *infrav1.SSHMachine, gone bool) {
+	if gone {
+		delete(a.machines, m.UID)
+		return
+	}
+	a.machines[m.UID] = m
+}
+
+// seeMachineRun checks invariants 8 and 17 on a bootstrap run that has not started.
+func (a *Audit) seeMachineRun(run string, owner types.UID) {
+	m := a.machines[owner]
+	if m == nil || !slices.Contains(m.Finalizers, infrav1.MachineFinalizer) {
+		a.breach("8: run %s starts without the finalizer of its SSHMachine", run)
+	} else if _, claimed := a.hostsOf(m); claimed != 1 {
+		a.breach("17: run %s starts with %d of 1 hosts claimed", run, claimed)
+	}
+}
