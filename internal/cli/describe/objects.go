@@ -7,10 +7,12 @@ import (
 	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
 
@@ -116,7 +118,7 @@ func (d Describer) instance(ctx context.Context, parent *Node, i *v1alpha1.Clust
 		n.detail("Stage", string(s.Host.Stage))
 	}
 	if i.Spec.Template.Host != nil {
-		d.hosts(ctx, n, i.Namespace, guestcluster.ConsumerUIDLabel+"="+string(i.UID))
+		d.hosts(ctx, n, i.Namespace, guestcluster.ConsumerUIDLabel+"="+string(i.UID), i.UID)
 	}
 	d.recordedRun(ctx, n, "provision", i.Namespace, s.Run)
 	d.recordedRun(ctx, n, "setup", i.Namespace, s.SetupRun)
@@ -144,7 +146,7 @@ func (d Describer) bundle(ctx context.Context, parent *Node, name string) {
 	}
 }
 
-// inventory adds the hosts that have no consumer. The others appear under their instances.
+// inventory adds the hosts that no instance uses. The others appear under their instances.
 func (d Describer) inventory(ctx context.Context, parent *Node, namespace string, template *v1alpha1.HostTemplate) {
 	if template == nil {
 		return
@@ -155,13 +157,18 @@ func (d Describer) inventory(ctx context.Context, parent *Node, namespace string
 	}
 	n := parent.child("HostInventory", namespace, v.Name, fmt.Sprintf("%d of %d hosts available", v.Status.AvailableHosts, v.Status.TotalHosts))
 	n.conditions(v.Status.Conditions)
-	d.hosts(ctx, n, namespace, guestcluster.InventoryLabel+"="+v.Name+",!"+guestcluster.ConsumerUIDLabel)
+	d.hosts(ctx, n, namespace, guestcluster.InventoryLabel+"="+v.Name, "")
 	d.ownedRuns(ctx, n, "check", v.Name, v)
 }
 
-func (d Describer) hosts(ctx context.Context, parent *Node, namespace, selector string) {
+// hosts adds the selected Hosts, except those of other instances.
+func (d Describer) hosts(ctx context.Context, parent *Node, namespace, selector string, instance types.UID) {
 	list, err := kubeapi.List[*v1alpha1.Host](ctx, d.Core.RESTClient(), kubeapi.Hosts, namespace, selector)
 	parent.failed(err)
+	list.Items = slices.DeleteFunc(list.Items, func(h *v1alpha1.Host) bool {
+		ref := h.Spec.ConsumerRef
+		return ref != nil && ref.Kind != infrav1.MachineKind && ref.UID != instance
+	})
 	healthy := []v1alpha1.HostPhase{v1alpha1.HostInUse, v1alpha1.HostAvailable}
 	slices.SortStableFunc(list.Items, func(a, b *v1alpha1.Host) int {
 		return slices.Index(healthy, a.Status.Phase) - slices.Index(healthy, b.Status.Phase)
@@ -170,8 +177,11 @@ func (d Describer) hosts(ctx context.Context, parent *Node, namespace, selector 
 		n := parent.child("Host", namespace, h.Name, string(h.Status.Phase))
 		n.conditions(h.Status.Conditions)
 		n.detail("Address", h.Spec.Address)
-		if h.Spec.ConsumerRef != nil {
-			n.detail("Role", string(h.Spec.ConsumerRef.Role))
+		if ref := h.Spec.ConsumerRef; ref != nil {
+			n.detail("Role", string(ref.Role))
+			if ref.UID != instance {
+				n.detail("Consumer", ref.Kind+"/"+ref.Name)
+			}
 		}
 		if !slices.Contains(healthy, h.Status.Phase) {
 			d.ownedRuns(ctx, n, "reset", h.Spec.InventoryRef.Name, h)

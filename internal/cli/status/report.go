@@ -10,6 +10,7 @@ import (
 
 	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
 
 // phaseUnknown marks a lease that is known only from an instance's claim.
@@ -139,6 +140,9 @@ func hostRow(h *v1alpha1.Host) Host {
 		Problem: problem(h.Status.Conditions, v1alpha1.ConditionReady)}
 	if h.Spec.ConsumerRef != nil {
 		row.Consumer = plaintext.Line(h.Spec.ConsumerRef.Name)
+		if h.Spec.ConsumerRef.Kind == infrav1.MachineKind {
+			row.Consumer = infrav1.MachineKind + "/" + row.Consumer
+		}
 	}
 	return row
 }

@@ -67,6 +67,18 @@ func TestDescribeBundlesAndHosts(t *testing.T) {
 	f.run(0, "describe $NS/metal", "(?s)HostInventory lab.*Host h: Quarantined.*a file is left.*Purpose: reset.*exit code 7", "not Purpose: check")
 }
 
+func TestHostOfAnSSHMachine(t *testing.T) {
+	f, _ := initialized(t)
+	f.pool("metal", "type: host, template: {host: {inventoryRef: {name: lab}}}", "")
+	f.inventory()
+	for name, kind := range map[string]string{"a": "SSHMachine", "b": "ClusterInstance"} {
+		f.apply(ours+"kind: Host, metadata: {namespace: $NS, name: "+name+", labels: {guestcluster.opdev.io/inventory: lab, guestcluster.opdev.io/consumer-uid: u}}, "+
+			"spec: {inventoryRef: {name: lab}, address: 192.0.2.1, consumerRef: {kind: "+kind+", name: worker, uid: u, role: Worker}}", "phase: InUse")
+	}
+	f.run(0, "describe $NS/metal", "(?s)Host a: InUse.*Consumer: SSHMachine/worker", "not Host b")
+	f.run(0, "status -n $NS", "InUse +SSHMachine/worker", "InUse +worker")
+}
+
 func TestDescribeNames(t *testing.T) {
 	f, pool := initialized(t)
 	f.instance(pool, custom, "")
