@@ -98,6 +98,11 @@ func TestCommands(t *testing.T) {
 	equal(t, render(t, "#cloud-config\nbootcmd: ['{{ a }}', b]").BootScript, "{{ a }}\nb\n")
 }
 
+func TestVariablesOfOtherProviders(t *testing.T) {
+	const metal3, vSphere = "{{ ds.meta_data.name }} {{ ds.meta_data.uuid }}", "{{ ds.meta_data.hostname }} {{ local_hostname }}"
+	equal(t, render(t, headers+"runcmd: ['"+metal3+"', '"+vSphere+"']").RunScript, "a.lab uid\na.lab a\n")
+}
+
 // refused maps a document to a part of its error. No error may contain S3CRET.
 var refused = map[string]string{
 	"packages: [S3CRET]":                                       "unsupported module packages",

@@ -22,12 +22,12 @@ type Instance struct {
 
 func (i Instance) lookup(name string) (string, bool) {
 	switch name {
-	case "ds.meta_data.hostname", "ds.meta_data.local_hostname":
+	case "ds.meta_data.hostname", "ds.meta_data.local_hostname", "ds.meta_data.name":
 		return i.Hostname, true
 	case "v1.local_hostname", "local_hostname":
 		short, _, _ := strings.Cut(i.Hostname, ".")
 		return short, true
-	case "ds.meta_data.instance_id", "v1.instance_id", "instance_id":
+	case "ds.meta_data.instance_id", "v1.instance_id", "instance_id", "ds.meta_data.uuid":
 		return i.ID, true
 	case "ds.meta_data.local_ipv4":
 		return i.IPv4, true

@@ -22,8 +22,8 @@ type Machine struct {
 	ControlPlane      bool                    `json:"controlPlane,omitempty"`
 	KubernetesVersion v1alpha1.ReleaseVersion `json:"kubernetesVersion"`
 	Software          v1alpha1.HostSoftware   `json:"software"`
-	// RegistryHosts maps a registry to containerd's hosts.toml for it.
-	RegistryHosts map[string]string `json:"registryHosts,omitempty"`
+	// EndpointHost is the name or address of the Cluster's API.
+	EndpointHost string `json:"endpointHost,omitempty"`
 	// PodCIDRs and ServiceCIDRs are the Cluster's, if it has any. They bypass the proxy, and firewalld trusts the pods.
 	PodCIDRs     []string `json:"podCIDRs,omitempty"`
 	ServiceCIDRs []string `json:"serviceCIDRs,omitempty"`

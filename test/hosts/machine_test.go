@@ -21,10 +21,13 @@ import (
 
 const sentinel = "/run/cluster-api/bootstrap-success.complete"
 
+const virtualIP = "192.0.2.99"
+
 // bootstrap runs the step bootstrap-machine on the first host, in the background.
 func (c *cluster) bootstrap(ctx context.Context, data string) <-chan error {
 	job, err := json.Marshal(hostjob.Machine{
 		Host: c.job.Nodes[0].Target, ControlPlane: true, KubernetesVersion: hosts.KubernetesVersion, Software: c.job.Software, PodCIDRs: []string{hosts.PodCIDR},
+		EndpointHost: virtualIP,
 	})
 	c.must(err)
 	c.must(os.WriteFile(filepath.Join(c.dir, hostjob.BootstrapDataKey), []byte(data), 0o600))
@@ -101,6 +104,7 @@ write_files:
 - {path: /var/lib/kubelet/config.yaml}
 runcmd:
 - systemctl enable --now extra
+- ip address add ` + virtualIP + `/32 dev lo
 - touch ` + sentinel + `
 - exit 3
 `
@@ -130,6 +134,7 @@ func TestMachineCustomization(t *testing.T) {
 	c.equal("kubeletExtraArgs", flagsAfter("echo KUBELET_KUBEADM_ARGS=--provider-id=own >kubeadm-flags.env"), defaults+" --provider-id=own")
 	c.equal("KubeletConfiguration", flagsAfter("rm kubeadm-flags.env; echo providerID: own >config.yaml"), address)
 	c.release()
+	c.equal("virtual IP after the reset", c.sh(0, "ip -o address show to "+virtualIP), "")
 	c.equal("left after the reset", c.sh(0, "find /home /run -maxdepth 1 -name carol -o -name cluster-api"), "")
 }
 

@@ -100,14 +100,14 @@ func (b *bootstrapper) install(ctx context.Context, facts *sshhost.Facts) error 
 	}
 	fmt.Fprintf(b.progress, "%s: installing Kubernetes %s\n", b.job.Host.Name, b.job.KubernetesVersion.Tag())
 	return b.software.Install(ctx, b.host, hostinstall.Node{
-		Facts: facts, ControlPlane: b.job.ControlPlane, Failover: true, RegistryHosts: b.job.RegistryHosts,
+		Facts: facts, ControlPlane: b.job.ControlPlane, Failover: true,
 		Machine: &hostinstall.Machine{PodCIDRs: b.job.PodCIDRs, ServiceCIDRs: b.job.ServiceCIDRs},
 	})
 }
 
 func (b *bootstrapper) apply(ctx context.Context, config *cloudconfig.Config) error {
 	fmt.Fprintf(b.progress, "%s: applying the cloud-config\n", b.job.Host.Name)
-	command := applyCommand(config, b.instanceID())
+	command := applyCommand(config, b.instanceID(), virtualIP(config, b.job.EndpointHost))
 	deadline, _ := ctx.Deadline()
 	command.Timeout = max(time.Until(deadline)-reportTime, time.Second)
 	warnings, err := b.host.Unit(ctx, unit, command)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"opdev.io/guestcluster/internal/cloudconfig"
 	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/internal/sshhost"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -66,6 +67,18 @@ runcmd: ["{{ ds.meta_data.local_hostname }}"]`
 		}
 		if config.RunScript != tt.want+"\n" || strings.Contains(config.Files[0].Content, "name: lab-1") != (tt.want == "lab-1") {
 			t.Errorf("%s: got %+v, want the name %s", tt.hostname, config, tt.want)
+		}
+	}
+}
+
+func TestVirtualIP(t *testing.T) {
+	config := &cloudconfig.Config{RunScript: "kube-vip manifest pod --address 2001:db8::1 api.example.com\n", Files: []cloudconfig.File{
+		{Path: "/run/kubeadm/kubeadm.yaml", Content: "controlPlaneEndpoint: 192.0.2.1:6443"},
+		{Path: "/etc/kubernetes/manifests/kube-vip.yaml", Content: "value: 192.0.2.10"},
+	}}
+	for endpoint, want := range map[string]string{"192.0.2.10": "192.0.2.10", "2001:db8::1": "2001:db8::1", "192.0.2.1": "", "api.example.com": "", "": ""} {
+		if got := virtualIP(config, endpoint); got != want {
+			t.Errorf("%q: got %q, want %q", endpoint, got, want)
 		}
 	}
 }

@@ -4,6 +4,9 @@ import (
 	_ "embed"
 	"encoding/base64"
 	"fmt"
+	"net/netip"
+	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -35,10 +38,24 @@ func startedCommand() sshconn.Command {
 	return sshconn.Command{Name: "find an earlier attempt", Script: `[[ ! -d $1 ]] || echo started`, Args: []string{applyDir}}
 }
 
-func applyCommand(config *cloudconfig.Config, instanceID string) sshconn.Command {
+// virtualIP returns the endpoint if the cloud-config may add it to an interface, as kube-vip does.
+// An address that only kubeadm's configuration names belongs to the host's owner.
+func virtualIP(config *cloudconfig.Config, endpoint string) string {
+	if _, err := netip.ParseAddr(endpoint); err != nil {
+		return ""
+	}
+	named := regexp.MustCompile(`\b` + regexp.QuoteMeta(endpoint) + `\b`).MatchString
+	inFile := func(f cloudconfig.File) bool { return !strings.HasPrefix(f.Path, "/run/kubeadm/") && named(f.Content) }
+	if named(config.BootScript+config.RunScript) || slices.ContainsFunc(config.Files, inFile) {
+		return endpoint
+	}
+	return ""
+}
+
+func applyCommand(config *cloudconfig.Config, instanceID, vip string) sshconn.Command {
 	vars := map[string]string{
 		"apply_dir": applyDir, "sentinel": sentinel, "exit_no_sentinel": strconv.Itoa(exitNoSentinel), "instance_id": instanceID,
-		"bootcmd": config.BootScript, "runcmd": config.RunScript,
+		"bootcmd": config.BootScript, "runcmd": config.RunScript, "virtual_ip": vip,
 		"file_count": strconv.Itoa(len(config.Files)), "user_count": strconv.Itoa(len(config.Users)),
 	}
 	// The function each of scripts/apply.sh reads these.

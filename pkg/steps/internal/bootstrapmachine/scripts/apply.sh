@@ -63,6 +63,9 @@ sync "$work_dir"
 trap 'exec >&3 2>&4; : >"$apply_dir/ended"; report' EXIT
 trap 'trap - EXIT; save_success; exit 1' TERM
 
+# The reset kills kube-vip, which then cannot remove its address.
+[[ -z $virtual_ip || $(ip -o address show to "$virtual_ip") ]] || on_reset ip address flush to "$virtual_ip"
+
 run_commands bootcmd
 each file resolve_file
 journal record_changes
