@@ -26,6 +26,16 @@ default_e2e=(
 # The default tier leaves out these top-level tests.
 slow_apiserver=(
   TestBundleCrashBetweenAnyTwoWrites
+  TestClusterAPIDeletionDuringBootstrap
+  TestClusterAPIEndpointFollowsControlPlanes
+  TestClusterAPIFailedBootstrapAndReset
+  TestClusterAPIInstalledLater
+  TestClusterAPIPause
+  TestClusterAPIRefusesBeforeReserving
+  TestClusterAPIReportsAFailedNodeWrite
+  TestClusterAPIRetriesAFailedDownload
+  TestClusterAPIReusedHost
+  TestClusterAPIWithoutRoutes
   TestCRCCrashBetweenAnyTwoWrites
   TestEveryDeniedWriteByType
   TestHCPCrashBetweenAnyTwoWrites

@@ -3,6 +3,7 @@
 package clusterapi
 
 import (
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -71,7 +72,25 @@ type Machine struct {
 		NodeInfo struct {
 			MachineID string `json:"machineID"`
 		} `json:"nodeInfo"`
+		Conditions []struct {
+			Type   string `json:"type"`
+			Reason string `json:"reason"`
+		} `json:"conditions"`
 	} `json:"status"`
+}
+
+// nodeStages are the reasons of a Machine's condition Deleting before its infrastructure is due.
+// KubeadmControlPlane removes the etcd member in a pre-terminate hook.
+var nodeStages = []string{"NotDeleting", "InternalError", "WaitingForPreDrainHook", "DrainingNode", "WaitingForVolumeDetach", "WaitingForPreTerminateHook"}
+
+// NodeStage returns the stage of the Machine's deletion if that still needs its Node, and else "".
+func (m *Machine) NodeStage() string {
+	for _, c := range m.Status.Conditions {
+		if c.Type == "Deleting" && slices.Contains(nodeStages, c.Reason) {
+			return c.Reason
+		}
+	}
+	return ""
 }
 
 // Owner returns an object's reference to a Cluster or Machine; its name is empty if there is none.

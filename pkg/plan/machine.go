@@ -60,7 +60,7 @@ func (f MachineFacts) Next() MachinePlan {
 	m := f.Machine
 	switch {
 	case m.DeletionTimestamp != nil:
-		return MachinePlan{Step: f.deletionStep()}
+		return f.deletion()
 	case f.Paused():
 		return MachinePlan{}
 	case f.Owner == nil:
@@ -102,6 +102,22 @@ func (f MachineFacts) provisioning() MachinePlan {
 		return MachinePlan{Step: MachineDeleteStaleNodes}
 	}
 	return MachinePlan{Step: MachineStartRun}
+}
+
+// deletion keeps a host until Cluster API has finished with its Node. An SSHMachine is
+// deleted earlier by hand, with its CRD, or by the foreground deletion of an owner.
+func (f MachineFacts) deletion() MachinePlan {
+	step, host := f.deletionStep(), f.Machine.Status.HostRef
+	switch {
+	case step != MachineRelease || host == nil:
+	case f.Owner.DeletionTimestamp == nil:
+		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner,
+			Message: fmt.Sprintf("this SSHMachine was deleted before its Machine: delete Machine %s to drain and reset Host %s", f.Owner.Name, host.Name)}
+	case f.Owner.NodeStage() != "":
+		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner,
+			Message: fmt.Sprintf("Machine %s still needs Host %s (%s); if this lasts, read the Machine's conditions Deleting and Paused", f.Owner.Name, host.Name, f.Owner.NodeStage())}
+	}
+	return MachinePlan{Step: step}
 }
 
 // deletionStep releases a host only while Machine and Cluster exist: Cluster API keeps

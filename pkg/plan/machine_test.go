@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -83,6 +84,7 @@ func randomMachineFacts(r *rand.Rand) MachineFacts {
 	f := MachineFacts{Machine: m, Owner: owner, Cluster: cluster}
 	for _, change := range []func(){
 		func() { m.DeletionTimestamp = &metav1.Time{} },
+		func() { owner.DeletionTimestamp = &metav1.Time{} },
 		func() { m.Finalizers = nil },
 		func() { metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.PausedAnnotation, "") },
 		func() { metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.DeleteForMoveAnnotation, "") },
@@ -116,7 +118,7 @@ func TestMachineStepsAreSafe(t *testing.T) {
 		active := f.Owner != nil && f.Cluster != nil && !f.Cluster.Spec.Paused && !metav1.HasAnnotation(m.ObjectMeta, clusterapi.PausedAnnotation) && m.Finalizers != nil
 		fresh := active && !deleting && f.Owner.Spec.Bootstrap.DataSecretName != "" && meta.FindStatusCondition(m.Status.Conditions, infrav1.ConditionBootstrapped) == nil
 		allowed, restricted := map[MachineStep]bool{
-			MachineRelease:          active && deleting && !metav1.HasAnnotation(m.ObjectMeta, clusterapi.DeleteForMoveAnnotation),
+			MachineRelease:          active && deleting && (m.Status.HostRef == nil || f.Owner.DeletionTimestamp != nil) && !metav1.HasAnnotation(m.ObjectMeta, clusterapi.DeleteForMoveAnnotation),
 			MachineAbandon:          deleting,
 			MachineRequestHost:      fresh && m.Spec.ProviderID == "" && m.Status.HostRef == nil,
 			MachineDeleteStaleNodes: fresh && f.Host != nil && m.Status.Run == nil,
@@ -144,6 +146,16 @@ func TestMachineEndpoints(t *testing.T) {
 		}
 		if got := strings.Join(MachineEndpoints(list).Addresses(), " "); got != want {
 			t.Errorf("%q: routed to %q, want %q", machines, got, want)
+		}
+	}
+}
+
+func TestNodePollInterval(t *testing.T) {
+	m := waitingMachine("m", "")
+	m.Status.Conditions = []metav1.Condition{{Type: infrav1.ConditionBootstrapped, LastTransitionTime: metav1.NewTime(hostNow)}}
+	for waited, want := range map[time.Duration]time.Duration{0: 2 * time.Second, time.Minute: 6 * time.Second, time.Hour: 30 * time.Second} {
+		if got := NodePollInterval(m, hostNow.Add(waited)); got != want {
+			t.Errorf("after %s: got %s, want %s", waited, got, want)
 		}
 	}
 }

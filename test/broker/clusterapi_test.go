@@ -45,7 +45,7 @@ func TestClusterAPIInstalledLater(t *testing.T) {
 	w.release("job")
 	w.machineIs("worker", infrav1.ReasonWaitingForNode)
 	w.lease("next", nil)
-	w.remove("SSHMachine", "worker")
+	w.deleteMachine("worker")
 	w.bound("next")
 	w.counted(hostA, 3, 2)
 }
@@ -85,7 +85,7 @@ func TestClusterAPILifecycle(t *testing.T) {
 	w.remove("SSHCluster", workload)
 	w.clusterIs(infrav1.ReasonWaitingForMachines, "cp")
 	w.routed(hostA)
-	w.remove("SSHMachine", "cp")
+	w.deleteMachine("cp")
 	broker.Gone(t, w.api.Clusters(w.namespace), c)
 	w.free(hostA)
 	w.counted(hostA, 1, 1)
@@ -161,7 +161,7 @@ func TestClusterAPIFailedBootstrapAndReset(t *testing.T) {
 	}
 	w.inUse(hostA)
 	w.lab.Change(hostA, func(m *broker.Machine) { m.Leftover = "a listener" })
-	w.remove("SSHMachine", "worker")
+	w.deleteMachine("worker")
 	w.machineIs("worker", v1alpha1.ReasonResetFailed, "ignoreResetError", "a listener")
 	w.patch("SSHMachine", "worker", "spec: {ignoreResetError: true}")
 	w.machineGone(m)
@@ -180,7 +180,7 @@ func TestClusterAPIDeletionDuringBootstrap(t *testing.T) {
 	w.wrote(pods.Create(t.Context(), &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "step", Labels: run.Labels}, Spec: corev1.PodSpec{
 		ServiceAccountName: run.Spec.TaskRunTemplate.ServiceAccountName, Containers: []corev1.Container{{Name: "step", Image: "step"}},
 	}}, metav1.CreateOptions{}))
-	w.remove("SSHMachine", "worker")
+	w.deleteMachine("worker")
 	w.machineIs("worker", v1alpha1.ReasonHostResetting, "pod step")
 	w.counted(hostA, 1, 0)
 	w.must(pods.Delete(t.Context(), "step", metav1.DeleteOptions{}))
@@ -196,9 +196,9 @@ func TestClusterAPIReusedHost(t *testing.T) {
 	w.patch("Machine", "old", fmt.Sprintf("status: {nodeInfo: {machineID: %q}}", w.inUse(hostA).Spec.MachineID))
 	w.patch("Cluster", workload, "status: {initialization: {controlPlaneInitialized: true}}")
 	w.machine("new", cloudConfig)
-	w.remove("SSHMachine", "old")
+	w.deleteMachine("old")
 	w.machineIs("new", infrav1.ReasonWaitingForNodeRemoval, "Machine old")
-	w.remove("Machine", "old")
+	w.patch("Machine", "old", "metadata: {finalizers: []}")
 	w.machineIs("new", infrav1.ReasonWaitingForNode, "no Node")
 	w.register(hostA, "metal://own")
 	if got := w.machineIs("new", v1alpha1.ReasonProvisioned).Spec.ProviderID; got != "metal://own" {
@@ -211,7 +211,7 @@ func TestClusterAPIPause(t *testing.T) {
 	w := runningCluster(t, nil, hostA)
 	m := w.provisioned("worker", hostA)
 	w.patch("Cluster", workload, "spec: {paused: true}")
-	w.remove("SSHMachine", "worker")
+	w.deleteMachine("worker")
 	w.machinePaused("worker")
 	if c := w.clusterIs(v1alpha1.ReasonPaused); meta.IsStatusConditionTrue(c.Status.Conditions, v1alpha1.ConditionReady) || !c.Status.Initialization.Provisioned {
 		t.Errorf("a paused SSHCluster has status %+v", c.Status)

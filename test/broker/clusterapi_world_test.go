@@ -55,6 +55,7 @@ func newCAPIWorld(t *testing.T, acts script) *capiWorld {
 	t.Helper()
 	api, err := hostclient.NewInfrastructure(shared.Config)
 	w := &capiWorld{newHostWorld(t, broker.NewLab(t), acts), api}
+	broker.Record(t, shared, w.namespace)
 	target, urlErr := url.Parse(shared.Config.Host)
 	transport, transportErr := rest.TransportFor(shared.Config)
 	w.must(errors.Join(err, urlErr, transportErr))
@@ -106,6 +107,20 @@ func (w *capiWorld) remove(kind, name string) {
 	w.must(w.objects(kind).Delete(w.t.Context(), name, metav1.DeleteOptions{}))
 }
 
+// deleteOwner deletes a Machine, which stays at a stage of its deletion.
+func (w *capiWorld) deleteOwner(name, stage string) {
+	w.t.Helper()
+	w.patch("Machine", name, "{metadata: {finalizers: [example.com/machine]}, status: {conditions: [{type: Deleting, reason: "+stage+"}]}}")
+	w.remove("Machine", name)
+}
+
+// deleteMachine deletes an SSHMachine as Cluster API does after the drain.
+func (w *capiWorld) deleteMachine(name string) {
+	w.t.Helper()
+	w.deleteOwner(name, "WaitingForInfrastructureDeletion")
+	w.remove("SSHMachine", name)
+}
+
 // adopt makes a Cluster or Machine the owner of its namesake.
 func (w *capiWorld) adopt(owner *unstructured.Unstructured) {
 	w.t.Helper()
@@ -140,7 +155,7 @@ func (w *capiWorld) connect() {
 func (w *capiWorld) value(secret, value string) {
 	w.t.Helper()
 	w.wrote(shared.Kube.CoreV1().Secrets(w.namespace).Create(w.t.Context(),
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: secret}, StringData: map[string]string{"value": value}}, metav1.CreateOptions{}))
+		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: secret}, Type: "cluster.x-k8s.io/secret", StringData: map[string]string{"value": value}}, metav1.CreateOptions{}))
 }
 
 // machine creates a Machine and its SSHMachine. A name that starts with cp is a control plane.

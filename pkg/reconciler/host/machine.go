@@ -94,13 +94,13 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 		m.Status = plan.WithHost(m.Status, f.Host)
 		m.MarkReady(v1alpha1.ReasonPreparing, "claimed Host "+f.Host.Name)
 	case plan.MachineDeleteStaleNodes:
-		return nodePollInterval, r.prepareNode(ctx, f)
+		return plan.NodePollInterval(m, r.clock.Now()), r.prepareNode(ctx, f)
 	case plan.MachineStartRun:
 		return 0, r.startBootstrap(ctx, f)
 	case plan.MachineFollowRun:
 		return follow.PollInterval, r.followBootstrap(ctx, m)
 	case plan.MachineLinkNode:
-		return nodePollInterval, r.linkNode(ctx, f)
+		return plan.NodePollInterval(m, r.clock.Now()), r.linkNode(ctx, f)
 	case plan.MachineRelease:
 		return 0, r.releaseMachine(ctx, f)
 	case plan.MachineAbandon:

@@ -30,9 +30,7 @@ import (
 )
 
 const (
-	// nodePollInterval applies while a machine waits for its workload cluster, which is not watched.
-	nodePollInterval = 2 * time.Second
-	nodeTimeout      = 10 * time.Second
+	nodeTimeout = 10 * time.Second
 	// maxNodeList fits the Nodes of the largest inventory.
 	maxNodeList = 32 << 20
 )
@@ -62,12 +60,16 @@ func (r *clusterAPI) withNodes(ctx context.Context, f plan.MachineFacts, h *v1al
 	}
 	list, err := nodes.List(ctx, metav1.ListOptions{})
 	if err != nil {
-		err = fmt.Errorf("list the Nodes of Cluster %s: %w; check that the management cluster reaches the endpoint", f.Cluster.Name, err)
-		return problemf(v1alpha1.ReasonGuestAPIUnreachable, "%s", denial.Message(err, f.Machine.Status.Conditions))
+		return workloadProblem(f, "list the Nodes", err)
 	}
 	return use(nodes, slices.DeleteFunc(list.Items, func(n corev1.Node) bool {
 		return h.Spec.MachineID == "" || n.Status.NodeInfo.MachineID != h.Spec.MachineID
 	}))
+}
+
+func workloadProblem(f plan.MachineFacts, action string, err error) error {
+	err = fmt.Errorf("%s of Cluster %s: %w; check its API server, and that the management cluster reaches the endpoint", action, f.Cluster.Name, err)
+	return problemf(v1alpha1.ReasonGuestAPIUnreachable, "%s", denial.Message(err, f.Machine.Status.Conditions))
 }
 
 // nodeClient takes only credentials from the kubeconfig, and keeps no connection open.
@@ -124,7 +126,7 @@ func (r *clusterAPI) deleteNodes(ctx context.Context, f plan.MachineFacts, h *v1
 				return err
 			}
 			if err := nodes.Delete(ctx, node.Name, claim.OnlyThis(node.UID)); err != nil && !apierrors.IsNotFound(err) {
-				return fmt.Errorf("delete stale Node %s: %w", node.Name, err)
+				return workloadProblem(f, "delete stale Node "+node.Name, err)
 			}
 			decision.Log(ctx, f.Machine, "StaleNodeDeleted", "deleted Node "+node.Name+" of Host "+h.Name)
 		}
@@ -163,7 +165,7 @@ func (r *clusterAPI) linkNode(ctx context.Context, f plan.MachineFacts) error {
 		if node.Spec.ProviderID == "" {
 			patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"providerID":%q}}`, node.UID, providerID)
 			if _, err := nodes.Patch(ctx, node.Name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
-				return fmt.Errorf("set providerID of Node %s: %w", node.Name, err)
+				return workloadProblem(f, "set providerID of Node "+node.Name, err)
 			}
 		}
 		m.Spec.ProviderID, m.Status.Initialization.Provisioned = providerID, true

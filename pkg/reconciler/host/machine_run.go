@@ -49,7 +49,7 @@ func (r *clusterAPI) startBootstrap(ctx context.Context, f plan.MachineFacts) er
 	job, err := json.Marshal(hostjob.Machine{
 		Host: target, DuplicateHostname: len(r.hosts.SameHostname(f.Host)) > 0, ControlPlane: m.Status.HostRequest.Role == v1alpha1.HostRoleControlPlane,
 		KubernetesVersion: m.Status.HostRequest.KubernetesVersion, Software: inventory.Spec.HostSoftware,
-		PodCIDRs: network.Pods.CIDRBlocks, ServiceCIDRs: network.Services.CIDRBlocks,
+		PodCIDRs: network.Pods.CIDRBlocks, ServiceCIDRs: network.Services.CIDRBlocks, EndpointHost: f.Cluster.Spec.ControlPlaneEndpoint.Host,
 	})
 	if err != nil {
 		return fmt.Errorf("encode job: %w", err)
@@ -92,7 +92,8 @@ func (r *clusterAPI) followBootstrap(ctx context.Context, m *infrav1.SSHMachine)
 	if err != nil {
 		return err
 	}
-	switch next := plan.Run(facts, r.clock.Now()); next.Step {
+	transient := facts.State == plan.RunFailed && runs.Failure(run, taskRuns).ExitCode == runs.ExitInfrastructure
+	switch next := plan.MachineRun(facts, transient, r.clock.Now()); next.Step {
 	case plan.RunAccept:
 		m.MarkBootstrapped(v1alpha1.ReasonProvisioned, "")
 	case plan.RunRetry:
