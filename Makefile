@@ -42,7 +42,7 @@ verify: ## regenerate and lint, and require that nothing changed
 
 # STAGES="unit faults" runs only those stages of test or test-all; not all need the rig.
 STAGES ?=
-TEST_RIG := $(if $(filter-out unit fuzz promql compat,$(or $(STAGES),all)),rig-hosts)
+TEST_RIG := $(if $(filter-out unit fuzz promql release compat,$(or $(STAGES),all)),rig-hosts)
 
 .PHONY: test-all test-compat
 test test-all test-compat e2e: KUBEVIRT := played
@@ -83,7 +83,7 @@ bench-bundle: ## print what preparing a bundle costs, beside curl, sha256sum, ta
 
 .PHONY: cluster-bootstrap bench-bootstrap
 cluster-bootstrap: ## build bin/cluster-bootstrap, for an OpenShift bootstrap node
-	GOOS=linux go build -ldflags "-s -w -X main.buildVersion=$$(git describe --always --dirty 2>/dev/null)" -o bin/ ./cmd/cluster-bootstrap
+	GOOS=linux go build -ldflags "-s -w -X opdev.io/guestcluster/internal/version.version=$$(git describe --tags --always --dirty 2>/dev/null)" -o bin/ ./cmd/cluster-bootstrap
 
 bench-bootstrap: ## print how fast cluster-bootstrap creates 500 manifests, beside kubectl create
 	@set -o pipefail; go test -run '^$$' -bench Manifests -benchtime 1x -timeout 60m ./test/bootstrap | $(FIGURES)
@@ -154,3 +154,7 @@ clusterctl-layout: ## write a clusterctl provider repository for VERSION=v0.1.0 
 tekton-bundle: ## push acquire-cluster and release-cluster as a Tekton bundle to BUNDLE=registry/repo:tag
 	@test -n "$(BUNDLE)" || { echo "usage: make tekton-bundle BUNDLE=registry/repo:tag"; exit 2; }
 	$(ON) bash -o pipefail -c '$(KO) resolve -f tasks/lessee | go run ./hack/tekton-bundle $(BUNDLE_FLAGS) $(BUNDLE)'
+
+.PHONY: release
+release: ## push the images and write dist/ for VERSION=v0.1.0; KO_DOCKER_REPO names the registry, by default the rig's
+	@hack/release.sh

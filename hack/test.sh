@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults e2e) ;;
-all) stages=(unit fuzz promql compat rig apiserver faults race guests hosts conformance capi e2e upgrade) ;;
+all) stages=(unit fuzz promql release compat rig apiserver faults race guests hosts conformance capi e2e upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -52,6 +52,7 @@ stage_unit() {
 }
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
 stage_promql() { (cd test/promql && go_test ./...); } # a module of its own
+stage_release() { (cd hack/release && go_test -count=1 ./...); } # a module of its own
 stage_compat() { go_test -count=1 ./test/compat/static; }
 stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/...; }
 stage_apiserver() { except slow_apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/cli/... ./test/broker/... ./test/bootstrap ./test/diagnostics; }

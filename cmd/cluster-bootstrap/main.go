@@ -8,10 +8,11 @@ import (
 	"io"
 	"os"
 	"os/signal"
-	"runtime/debug"
 	"syscall"
 
 	"github.com/spf13/pflag"
+
+	"opdev.io/guestcluster/internal/version"
 )
 
 const usage = `Usage: cluster-bootstrap COMMAND
@@ -21,9 +22,6 @@ const usage = `Usage: cluster-bootstrap COMMAND
 
 Run "cluster-bootstrap start --help" for the flags.
 `
-
-// buildVersion is set by the linker.
-var buildVersion string
 
 func main() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -41,7 +39,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (status i
 	case "start":
 		err = start(ctx, args[1:], stdout, stderr)
 	case "version":
-		fmt.Fprintf(stdout, "Version: %s\n", version())
+		fmt.Fprintf(stdout, "Version: %s\n", version.String())
 	case "help", "-h", "--help":
 		fmt.Fprint(stdout, usage)
 	case "bootstrap-in-place":
@@ -54,11 +52,4 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (status i
 		return 1
 	}
 	return 0
-}
-
-func version() string {
-	if info, ok := debug.ReadBuildInfo(); ok && buildVersion == "" {
-		return info.Main.Version
-	}
-	return buildVersion
 }

@@ -9,6 +9,7 @@ import (
 	"log"
 	"net/http"
 	"os"
+	"strconv"
 	"time"
 
 	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
@@ -24,6 +25,7 @@ import (
 	"knative.dev/pkg/signals"
 	"knative.dev/pkg/system"
 
+	"opdev.io/guestcluster/internal/version"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/binding"
 	"opdev.io/guestcluster/pkg/reconciler/bundle"
@@ -49,7 +51,9 @@ func main() {
 	routes.Bind(flag.CommandLine)
 	threads := flag.Int("threads-per-controller", 32, "reconciles at one time in each controller")
 	dryRun := flag.Bool("sweep-dry-run", false, "report objects of instances that are gone, delete none")
+	flag.BoolFunc("version", "print the version and exit", printVersion)
 	cfg := injection.ParseAndGetRESTConfigOrDie()
+	log.Printf("Starting %s %s", component, version.String())
 	if cfg.QPS == 0 {
 		cfg.QPS = -1 // the API server's own priority and fairness is the limit
 	}
@@ -82,6 +86,16 @@ func main() {
 		timed(lease.NewController, server), timed(binding.NewController, server), customrun.NewController, bundle.NewController, bundle.NewPersonsRunsController, sweep.NewController,
 		timed(host.NewController, server), timed(host.NewInventoryController, server), timed(host.NewAllocationController, server),
 		timed(host.NewClusterController, server), timed(host.NewMachineController, server))
+}
+
+// printVersion exits while the flags are parsed, because knative then requires a kubeconfig.
+func printVersion(value string) error {
+	wanted, err := strconv.ParseBool(value)
+	if wanted {
+		fmt.Println(component, version.String())
+		os.Exit(0)
+	}
+	return err
 }
 
 // timed gives a controller the API server's clock: the one for leases, whose

@@ -74,10 +74,10 @@ var mayImport = []struct {
 	folder string
 	allow  []string
 }{
-	{"cmd/cluster-bootstrap", []string{"internal/bootstrap", "internal/manifest", "internal/savedtext"}},
-	{"cmd/controller", []string{"pkg/reconciler"}},
+	{"cmd/cluster-bootstrap", []string{"internal/version", "internal/bootstrap", "internal/manifest", "internal/savedtext"}},
+	{"cmd/controller", []string{"internal/version", "pkg/reconciler"}},
 	{"cmd/kubectl-guestcluster", []string{"internal/cli"}},
-	{"cmd/steps", []string{"pkg/steps"}},
+	{"cmd/steps", []string{"internal/version", "pkg/steps"}},
 	{"examples", []string{"pkg/apis", "pkg/steps"}},
 	{"internal", []string{"pkg/apis", "internal/savedtext", "internal/egress"}},
 	{"internal/bootstrap", []string{"internal/manifest"}},

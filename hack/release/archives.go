@@ -1,0 +1,109 @@
+package main
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"compress/gzip"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing/fstest"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+)
+
+const (
+	plugin = "kubectl-guestcluster"
+	// completion is a script because krew refuses archives with symbolic links.
+	completion = "#!/bin/sh\nexec " + plugin + " __complete \"$@\"\n"
+)
+
+// archiveTime is the earliest time that zip can store.
+var archiveTime = time.Date(1980, 1, 1, 0, 0, 0, 0, time.UTC)
+
+type krewPlugin struct {
+	metav1.TypeMeta
+	Metadata metav1.ObjectMeta `json:"metadata"`
+	Spec     krewSpec          `json:"spec"`
+}
+
+type krewSpec struct {
+	Version          string         `json:"version"`
+	ShortDescription string         `json:"shortDescription"`
+	Description      string         `json:"description"`
+	Platforms        []krewPlatform `json:"platforms"`
+}
+
+type krewPlatform struct {
+	Selector metav1.LabelSelector `json:"selector"`
+	URI      string               `json:"uri"`
+	SHA256   string               `json:"sha256"`
+	Bin      string               `json:"bin"`
+}
+
+func (r release) writeArchives() error {
+	directories, err := os.ReadDir(r.plugins)
+	if err != nil {
+		return err
+	}
+	spec := krewSpec{
+		Version:          r.version,
+		ShortDescription: "Lease disposable clusters for tests",
+		Description:      "Leases a cluster from a Guestcluster pool, runs a command against it and\nreleases it. Also shows the state of pools and leases.\n",
+	}
+	for _, directory := range directories {
+		platform, err := r.writeArchive(directory.Name())
+		if err != nil {
+			return err
+		}
+		spec.Platforms = append(spec.Platforms, platform)
+	}
+	return writeYAML(r, "krew/guestcluster.yaml", krewPlugin{
+		TypeMeta: metav1.TypeMeta{APIVersion: "krew.googlecontainertools.github.com/v1alpha2", Kind: "Plugin"},
+		Metadata: metav1.ObjectMeta{Name: "guestcluster"},
+		Spec:     spec,
+	})
+}
+
+// writeArchive writes the archive and the SBOM of a platform such as linux_amd64.
+func (r release) writeArchive(platform string) (krewPlatform, error) {
+	system, architecture, _ := strings.Cut(platform, "_")
+	bin, extension, pack := plugin+".exe", ".zip", packZip
+	files := fstest.MapFS{}
+	if system != "windows" {
+		bin, extension, pack = plugin, ".tar.gz", packTar
+		files["kubectl_complete-guestcluster"] = &fstest.MapFile{Data: []byte(completion), Mode: 0o755, ModTime: archiveTime}
+	}
+	binary, binaryErr := os.ReadFile(filepath.Join(r.plugins, platform, bin))
+	license, licenseErr := fs.ReadFile(r.source, "LICENSE")
+	files[bin] = &fstest.MapFile{Data: binary, Mode: 0o755, ModTime: archiveTime}
+	files["LICENSE"] = &fstest.MapFile{Data: license, Mode: 0o644, ModTime: archiveTime}
+	var archive bytes.Buffer
+	if err := errors.Join(binaryErr, licenseErr, pack(&archive, files)); err != nil {
+		return krewPlatform{}, err
+	}
+	name := plugin + "_" + r.version + "_" + platform + extension
+	entry := krewPlatform{
+		Selector: metav1.LabelSelector{MatchLabels: map[string]string{"os": system, "arch": architecture}},
+		URI:      name, SHA256: checksum(archive.Bytes()), Bin: bin,
+	}
+	if r.url != "" {
+		entry.URI = strings.TrimRight(r.url, "/") + "/" + name
+	}
+	return entry, errors.Join(r.write(name, archive.Bytes()), r.writeSBOM(name, entry.SHA256, binary))
+}
+
+func packTar(out *bytes.Buffer, files fs.FS) error {
+	compressed := gzip.NewWriter(out)
+	archive := tar.NewWriter(compressed)
+	return errors.Join(archive.AddFS(files), archive.Close(), compressed.Close())
+}
+
+func packZip(out *bytes.Buffer, files fs.FS) error {
+	archive := zip.NewWriter(out)
+	return errors.Join(archive.AddFS(files), archive.Close())
+}

@@ -1,0 +1,83 @@
+// Command release writes the files of a release for hack/release.sh.
+// It is a module of its own because OLM's validators import the API server.
+package main
+
+import (
+	"crypto/sha256"
+	"flag"
+	"fmt"
+	"io/fs"
+	"log"
+	"os"
+	"path/filepath"
+
+	"sigs.k8s.io/yaml"
+)
+
+type release struct {
+	source                                fs.FS
+	version, out, plugins, url, platforms string
+}
+
+func main() {
+	log.SetFlags(0)
+	r := release{source: os.DirFS(".")}
+	flag.StringVar(&r.version, "version", "", "version of the release")
+	flag.StringVar(&r.out, "out", "", "output directory, which holds images.txt")
+	flag.StringVar(&r.plugins, "plugins", "", "directory with the plugin's binaries in OS_ARCH subdirectories")
+	flag.StringVar(&r.url, "url", "", "URL at which the output directory will be served")
+	flag.StringVar(&r.platforms, "platforms", "", "platforms of the images, separated by spaces")
+	flag.Parse()
+	write := map[string]func() error{
+		"manifests": r.writeManifests, "olm": r.writeOLM, "archives": r.writeArchives, "checksums": r.writeChecksums,
+	}[flag.Arg(0)]
+	if write == nil || r.version == "" || r.out == "" {
+		log.Fatal("usage: release -version VERSION -out DIRECTORY manifests|olm|archives|checksums")
+	}
+	if err := write(); err != nil {
+		log.Fatal(err)
+	}
+}
+
+func (r release) read(name string) ([]byte, error) { return os.ReadFile(filepath.Join(r.out, name)) }
+
+func (r release) write(name string, data []byte) error {
+	file, mode := filepath.Join(r.out, name), fs.FileMode(0o644)
+	if filepath.Ext(name) == ".sh" {
+		mode = 0o755
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return err
+	}
+	return os.WriteFile(file, data, mode)
+}
+
+func writeYAML[T any](r release, name string, documents ...T) error {
+	var stream []byte
+	for _, document := range documents {
+		text, err := yaml.Marshal(document)
+		if err != nil {
+			return fmt.Errorf("encode %s: %w", name, err)
+		}
+		stream = fmt.Appendf(stream, "---\n%s", text)
+	}
+	return r.write(name, stream)
+}
+
+func checksum(data []byte) string { return fmt.Sprintf("%x", sha256.Sum256(data)) }
+
+func (r release) writeChecksums() error {
+	var list []byte
+	err := fs.WalkDir(os.DirFS(r.out), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return err
+		}
+		data, err := r.read(name)
+		list = fmt.Appendf(list, "%s  %s\n", checksum(data), name)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return r.write("checksums.txt", list)
+}

@@ -1,0 +1,109 @@
+package main
+
+import (
+	"io/fs"
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+)
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func image(name string) string {
+	return "registry.test:5000/" + name + ":v1.2.3@sha256:" + checksum([]byte(name)) + "\n"
+}
+
+// newRelease returns a release of this checkout, with its manifests written.
+func newRelease(t *testing.T, version string) release {
+	t.Helper()
+	r := release{source: os.DirFS("../.."), version: version, out: t.TempDir(), platforms: "linux/amd64 linux/arm64"}
+	must(t, r.write("images.txt", []byte(image("controller")+image("step")+image("steps"))))
+	must(t, r.writeManifests())
+	return r
+}
+
+func (r release) text(t *testing.T, name string) []byte {
+	t.Helper()
+	text, err := r.read(name)
+	must(t, err)
+	return text
+}
+
+func (r release) objects(t *testing.T, name string) []*object {
+	t.Helper()
+	objects, err := decode(r.text(t, name))
+	must(t, err)
+	return objects
+}
+
+func TestReleaseAppliesInOnePass(t *testing.T) {
+	r := newRelease(t, "v1.2.3")
+	namespaces := map[string]bool{"": true}
+	var crds []*object
+	for _, o := range r.objects(t, "release.yaml") {
+		switch o.GetKind() {
+		case "Namespace":
+			namespaces[o.GetName()] = true
+		case "CustomResourceDefinition":
+			crds = append(crds, o)
+		}
+		if !namespaces[o.GetNamespace()] {
+			t.Errorf("%s %s precedes its namespace", o.GetKind(), o.GetName())
+		}
+		if encoded, _ := o.MarshalJSON(); len(encoded) > 250<<10 {
+			t.Errorf("%s does not fit kubectl's last-applied annotation", o.GetName())
+		}
+		if got := o.GetLabels()[versionLabel]; got != r.version {
+			t.Errorf("%s has version %q", o.GetName(), got)
+		}
+	}
+	if diff := cmp.Diff(crds, r.objects(t, "crds.yaml")); diff != "" {
+		t.Errorf("crds.yaml (-want +got):\n%s", diff)
+	}
+}
+
+func TestNoFileNeedsKo(t *testing.T) {
+	r := newRelease(t, "v1.2.3")
+	must(t, fs.WalkDir(os.DirFS(r.out), ".", func(name string, entry fs.DirEntry, err error) error {
+		if err == nil && !entry.IsDir() && koReference.Match(r.text(t, name)) {
+			t.Errorf("%s has a ko:// reference", name)
+		}
+		return err
+	}))
+	for name, program := range map[string]string{"release.yaml": "controller", "lessee-tasks.yaml": "steps", "examples/custom-topology/boot-kubernetes.yaml": "step"} {
+		if !strings.Contains(string(r.text(t, name)), image(program)) {
+			t.Errorf("%s lacks the image of %s", name, program)
+		}
+	}
+}
+
+func TestUnusableImagesAreRefused(t *testing.T) {
+	r := newRelease(t, "v1.2.3")
+	for want, images := range map[string]string{
+		"was not built": image("controller"), "has no digest": "registry.test/steps:v1", "two images": image("a/step") + image("b/step"),
+	} {
+		must(t, r.write("images.txt", []byte(images)))
+		if err := r.writeManifests(); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("got %v, want %q", err, want)
+		}
+	}
+}
+
+func TestChecksumsDetectAChange(t *testing.T) {
+	r := newRelease(t, "v1.2.3")
+	must(t, r.writeChecksums())
+	t.Chdir(r.out)
+	must(t, exec.Command("sha256sum", "--strict", "-c", "checksums.txt").Run())
+	must(t, r.write("examples/crc/pool.yaml", nil))
+	if exec.Command("sha256sum", "-c", "checksums.txt").Run() == nil {
+		t.Error("sha256sum accepts a changed file")
+	}
+}

@@ -1,0 +1,99 @@
+package main
+
+import (
+	"bytes"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/operator-framework/api/pkg/manifests"
+	olm "github.com/operator-framework/api/pkg/operators/v1alpha1"
+	appsv1 "k8s.io/api/apps/v1"
+	rbacv1 "k8s.io/api/rbac/v1"
+)
+
+func newBundle(t *testing.T, version string) (release, *manifests.Bundle) {
+	t.Helper()
+	r := newRelease(t, version)
+	must(t, r.writeOLM())
+	bundle, err := manifests.GetBundleFromDir(filepath.Join(r.out, "olm/bundle"))
+	must(t, err)
+	return r, bundle
+}
+
+func byName(objects []*object) map[string]*object {
+	named := map[string]*object{}
+	for _, o := range objects {
+		named[o.GetKind()+"/"+o.GetNamespace()+"/"+o.GetName()] = o
+	}
+	return named
+}
+
+func take[T any](t *testing.T, objects map[string]*object, name string) (typed T) {
+	t.Helper()
+	if objects[name] == nil {
+		t.Fatalf("%s is missing", name)
+	}
+	must(t, convert(objects[name].Object, &typed))
+	delete(objects, name)
+	return typed
+}
+
+func TestOLMInstallsWhatReleaseYAMLDoes(t *testing.T) {
+	r, bundle := newBundle(t, "v1.2.3")
+	want := byName(r.objects(t, "release.yaml"))
+	got := byName(append(r.objects(t, "olm/resources.yaml"), bundle.Objects...))
+	strategy := take[olm.ClusterServiceVersion](t, got, "ClusterServiceVersion//guestcluster.v1.2.3").Spec.InstallStrategy.StrategySpec
+	delete(got, "ConfigMap/guestcluster-system/guestcluster-resources-v1.2.3")
+	container := &strategy.DeploymentSpecs[0].Spec.Template.Spec.Containers[0]
+	container.EnvFrom = nil
+
+	deployment := take[appsv1.Deployment](t, want, "Deployment/guestcluster-system/"+controller)
+	binding := take[rbacv1.ClusterRoleBinding](t, want, "ClusterRoleBinding//"+controller)
+	role := take[rbacv1.ClusterRole](t, want, "ClusterRole//"+binding.RoleRef.Name)
+	// No Permissions: OLM would grant them in every namespace.
+	wantStrategy := olm.StrategyDetailsDeployment{DeploymentSpecs: []olm.StrategyDeploymentSpec{{Name: deployment.Name, Label: deployment.Labels, Spec: deployment.Spec}}}
+	for _, subject := range binding.Subjects {
+		delete(want, subject.Kind+"/"+subject.Namespace+"/"+subject.Name)
+		wantStrategy.ClusterPermissions = append(wantStrategy.ClusterPermissions, olm.StrategyDeploymentPermissions{ServiceAccountName: subject.Name, Rules: role.Rules})
+	}
+	if diff := cmp.Diff(wantStrategy, strategy) + cmp.Diff(want, got); diff != "" {
+		t.Errorf("(-release.yaml +OLM):\n%s", diff)
+	}
+	for name, o := range got {
+		if strings.HasSuffix(o.GetKind(), "RoleBinding") && take[rbacv1.RoleBinding](t, got, name).RoleRef == binding.RoleRef {
+			t.Errorf("%s refers to a ClusterRole that OLM renames", name)
+		}
+	}
+	if len(bundle.Objects) != len(bundle.V1CRDs)+1 {
+		t.Error("the bundle holds more than CRDs and the ClusterServiceVersion")
+	}
+}
+
+func TestControllerWaitsForTheResourcesOfItsVersion(t *testing.T) {
+	applied := map[string]*object{}
+	for _, version := range []string{"v1.2.3-rc.1", "v1.2.3"} {
+		r, bundle := newBundle(t, version)
+		required := bundle.CSV.Spec.InstallStrategy.StrategySpec.DeploymentSpecs[0].Spec.Template.Spec.Containers[0].EnvFrom[0].ConfigMapRef
+		name := "ConfigMap/guestcluster-system/" + required.Name
+		if applied[name] != nil || required.Optional != nil {
+			t.Errorf("%s starts with the previous version's Tasks", version)
+		}
+		resources := r.objects(t, "olm/resources.yaml")
+		if applied = byName(resources); applied[name] != resources[len(resources)-1] {
+			t.Errorf("resources.yaml does not end with %s", name)
+		}
+	}
+}
+
+func TestValidatorsRefuseABrokenBundle(t *testing.T) {
+	r, _ := newBundle(t, "v1.2.3")
+	valid := r.text(t, csvFile)
+	for from, to := range map[string]string{"kind: ClusterInstance": "kind: Missing", "Basic Install": "Missing"} {
+		must(t, r.write(csvFile, bytes.ReplaceAll(valid, []byte(from), []byte(to))))
+		if err := validateBundle(filepath.Join(r.out, "olm/bundle")); err == nil || !strings.Contains(err.Error(), "Missing") {
+			t.Errorf("without %q: got %v", from, err)
+		}
+	}
+}
