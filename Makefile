@@ -47,6 +47,7 @@ TEST_RIG := $(if $(filter-out unit fuzz promql release compat,$(or $(STAGES),all
 .PHONY: test-all test-compat
 test test-all test-compat e2e: KUBEVIRT := played
 test test-all test-compat e2e: TEKTON := go.mod
+test test-all test-compat e2e: OPENSHIFT := yes
 test: $(TEST_RIG) ## set everything up and run the default tier of tests; STAGES="a b" selects stages
 	STAGES="$(STAGES)" hack/test.sh
 

@@ -3,6 +3,7 @@ RIG_CACHE ?= $(HOME)/.cache/guestcluster-rig
 RIG := $(RIG_CACHE)/rig
 KUBEVIRT ?=
 TEKTON ?=
+OPENSHIFT ?=
 export RIG_CACHE
 
 .PHONY: rig rig-up rig-hosts rig-down rig-shell rig-status
@@ -11,8 +12,8 @@ rig: ## compile the rig's own program
 	@hack/preflight.sh
 	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $(RIG) ./test/rig/cmd/rig
 
-rig-up: rig ## start the rig, building what is missing; KUBEVIRT=real runs real virtual machines, TEKTON=v1.3.1 another Tekton
-	@$(RIG) up --kubevirt=$(KUBEVIRT) --tekton=$(TEKTON)
+rig-up: rig ## start the rig, building what is missing; KUBEVIRT=real runs real virtual machines, TEKTON=v1.3.1 another Tekton, OPENSHIFT=no plain Kubernetes
+	@$(RIG) up --kubevirt=$(KUBEVIRT) --tekton=$(TEKTON) --openshift=$(OPENSHIFT)
 
 rig-hosts: rig-up ## prepare the rig for test hosts; HOSTS="10 11" also boots these
 	@$(RIG) hosts prepare

@@ -42,6 +42,8 @@ type Options struct {
 	// Identities is the folder with ca.crt and the stand-ins' certificate.
 	Identities string
 	Volumes    volumes.Place
+	// Plain omits the simulators of OpenShift.
+	Plain bool
 	// Machines says to play KubeVirt, with Images.
 	Machines bool
 	Images   kubevirt.Images
@@ -74,44 +76,62 @@ func Run(ctx context.Context, o Options) error {
 	if err != nil {
 		return fmt.Errorf("read the authority: %w", err)
 	}
-	listener, err := net.Listen("tcp", o.Listen)
-	if err != nil {
-		return fmt.Errorf("listen for routes: %w", err)
-	}
-	defer listener.Close()
-
-	router := newRouter(o.Domain, clients.Dynamic, clients.Watch, clients.Objects)
 	storage := volumes.New(o.Volumes, clients.Typed, clients.Watch)
 	importer := cdi.New(clients, o.Volumes, authority)
-	certificates, err := trust.New(clients.Typed, authority)
-	if err != nil {
-		return err
+	balancers := newLoadBalancers(clients.Typed, clients.Watch)
+	loops := []func(){
+		func() { loop.Run(ctx, storage.Changes, storage.Reconcile) },
+		func() { loop.Run(ctx, importer.Changes, importer.Reconcile) },
+		func() { loop.Run(ctx, balancers.changes, balancers.reconcile) },
 	}
-	var machines *kubevirt.Controller
 	if o.Machines {
-		machines = kubevirt.New(clients, inTheirName, o.Images)
+		machines := kubevirt.New(clients, inTheirName, o.Images)
+		loops = append(loops, func() { loop.Run(ctx, machines.Changes, machines.Reconcile) })
 	}
-	accounts := scc.NewAccounts(clients.Typed, clients.Watch)
-	o.Hosted.Domain = o.Domain
-	hosted := hypershift.New(clients, o.Hosted)
+	if !o.Plain {
+		more, err := openShiftLoops(ctx, o, clients, authority)
+		if err != nil {
+			return err
+		}
+		loops = append(loops, more...)
+	}
 	clients.Watch.Start(ctx.Done())
 	clients.Objects.Start(ctx.Done())
 	clients.Watch.WaitForCacheSync(ctx.Done())
 	clients.Objects.WaitForCacheSync(ctx.Done())
 
-	go router.serve(listener)
 	var group sync.WaitGroup
-	group.Go(func() { loop.Run(ctx, router.changes, router.reconcile) })
-	group.Go(func() { loop.Run(ctx, storage.Changes, storage.Reconcile) })
-	group.Go(func() { loop.Run(ctx, importer.Changes, importer.Reconcile) })
-	if machines != nil {
-		group.Go(func() { loop.Run(ctx, machines.Changes, machines.Reconcile) })
+	for _, run := range loops {
+		group.Go(run)
 	}
-	group.Go(func() { loop.Run(ctx, hosted.Changes, hosted.Reconcile) })
-	group.Go(func() { loop.Run(ctx, accounts.Changes, accounts.Reconcile) })
-	group.Go(func() { certificates.Run(ctx) })
 	defer group.Wait()
 	return serveAdmission(ctx, o, cdi.Admission{Client: clients.Typed}, scc.Webhook{Client: clients.Typed})
+}
+
+// openShiftLoops simulate what plain Kubernetes lacks.
+func openShiftLoops(ctx context.Context, o Options, clients cdi.Clients, authority []byte) ([]func(), error) {
+	certificates, err := trust.New(clients.Typed, authority)
+	if err != nil {
+		return nil, err
+	}
+	listener, err := net.Listen("tcp", o.Listen)
+	if err != nil {
+		return nil, fmt.Errorf("listen for routes: %w", err)
+	}
+	router := newRouter(o.Domain, clients.Dynamic, clients.Watch, clients.Objects)
+	accounts := scc.NewAccounts(clients.Typed, clients.Watch)
+	o.Hosted.Domain = o.Domain
+	hosted := hypershift.New(clients, o.Hosted)
+	return []func(){
+		func() {
+			defer listener.Close()
+			go router.serve(listener)
+			loop.Run(ctx, router.changes, router.reconcile)
+		},
+		func() { loop.Run(ctx, hosted.Changes, hosted.Reconcile) },
+		func() { loop.Run(ctx, accounts.Changes, accounts.Reconcile) },
+		func() { certificates.Run(ctx) },
+	}, nil
 }
 
 func connect(config *rest.Config) (cdi.Clients, error) {

@@ -10,10 +10,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
+	"strconv"
 	"strings"
 
-	"opdev.io/guestcluster/test/rig/builds"
 	"opdev.io/guestcluster/test/rig/confine"
 	"opdev.io/guestcluster/test/rig/standins/crds"
 )
@@ -76,34 +75,22 @@ func (r *rig) waitAPI(ctx context.Context, _ *compiling) error {
 }
 
 func (r *rig) applyManifests(ctx context.Context, _ *compiling) error {
-	dir, err := builds.ModuleDir(ctx, "", openshiftAPI)
-	if err != nil {
-		return err
-	}
-	parts := [][]byte{manifest("storage.yaml"), manifest("check-namespace.yaml")}
-	for _, kind := range openshiftKinds {
-		text, err := os.ReadFile(filepath.Join(dir, kind))
-		if err != nil {
-			return fmt.Errorf("read an OpenShift kind: %w", err)
-		}
-		parts = append(parts, text)
-	}
+	parts := [][]byte{manifest("storage.yaml"), r.checkNamespace()}
 	if err := r.applyOnce(ctx, "manifests", bytes.Join(parts, separator)); err != nil {
 		return err
 	}
 	if err := r.applyVirtualization(ctx); err != nil {
 		return err
 	}
-	return r.applyOnce(ctx, "ingress", manifest("ingress.yaml"))
+	return r.applyOpenShift(ctx)
 }
 
 // applyVirtualization applies the kinds of KubeVirt and CDI, and what their
 // stand-ins need. KubeVirt itself brings its kinds.
 func (r *rig) applyVirtualization(ctx context.Context) error {
-	wanted, more := []string{}, "kubevirt.yaml" // none named is all
+	wanted, more := []string{crds.DataVolumes, "virtualmachines", "virtualmachineinstances"}, "kubevirt.yaml"
 	if r.real() {
-		wanted, more = append(wanted, crds.DataVolumes), "cdi-kinds.yaml"
-		wanted = append(wanted, crds.HostedClusters...)
+		wanted, more = []string{crds.DataVolumes}, "cdi-kinds.yaml"
 	}
 	kinds, err := crds.Manifests(wanted...)
 	if err != nil {
@@ -118,10 +105,13 @@ func (r *rig) applyWebhooks(ctx context.Context, _ *compiling) error {
 	if err != nil {
 		return fmt.Errorf("read the authority: %w", err)
 	}
-	webhooks := strings.NewReplacer(
+	fill := strings.NewReplacer(
 		"ADMISSION_URL", admissionURL, "SCC_URL", sccURL, "CA_BUNDLE", base64.StdEncoding.EncodeToString(authority),
-	).Replace(string(slices.Concat(manifest("cdi.yaml"), separator, manifest("scc.yaml"))))
-	return r.applyOnce(ctx, "webhooks", []byte(webhooks))
+	).Replace
+	if err := r.applyOnce(ctx, "webhooks", []byte(fill(string(manifest("cdi.yaml"))))); err != nil {
+		return err
+	}
+	return r.applyUnlessPlain(ctx, "scc", []byte(fill(string(manifest("scc.yaml")))))
 }
 
 func (r *rig) startStandins(context.Context, *compiling) error {
@@ -131,7 +121,7 @@ func (r *rig) startStandins(context.Context, *compiling) error {
 	}
 	return r.state.Run(confine.Service{
 		Name: "standins", Path: program,
-		Args: []string{"rig", "serve-standins", string(r.state), r.kubevirt},
+		Args: []string{"rig", "serve-standins", string(r.state), r.kubevirt, strconv.FormatBool(r.plain())},
 	})
 }
 

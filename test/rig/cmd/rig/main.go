@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/signal"
 	"slices"
+	"strings"
 	"syscall"
 
 	"opdev.io/guestcluster/test/rig/confine"
@@ -25,6 +26,8 @@ const usage = `usage: rig COMMAND
   up [--kubevirt real]        build what is missing, start what does not run;
                               virtual machines are played, or KubeVirt runs them
      [--tekton VERSION]       a Tekton release in place of the one in go.mod
+     [--openshift no]         without OpenShift's CRDs, router and SCC admission
+  openshift yes|no            switch a running rig
   down [--keep-state]         stop everything; remove the state unless kept
   status                      show what runs, and the names to use
   exec -- COMMAND...          run a command inside the rig
@@ -55,7 +58,7 @@ func run(ctx context.Context, args []string) error {
 	case "serve-registry":
 		return serveRegistry(ctx, rest[0])
 	case "serve-standins":
-		return serveStandins(ctx, confine.State(rest[0]), rest[1])
+		return serveStandins(ctx, confine.State(rest[0]), rest[1], rest[2] == "true")
 	case "serve-mirror":
 		return serveMirror(ctx, confine.State(rest[0]))
 	case "serve-downloads":
@@ -80,6 +83,7 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 	case "up":
 		flags := flag.NewFlagSet("up", flag.ContinueOnError)
 		kubevirt := flags.String("kubevirt", "", "real, or played (the default); what runs stays")
+		openshift := flags.String("openshift", "", "yes or no; the default is the current mode, at first yes")
 		tekton := flags.String("tekton", "", "a release such as v1.3.1, or go.mod (the default)")
 		if err := flags.Parse(args); err != nil {
 			return err
@@ -90,7 +94,12 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		if err := r.chooseTekton(ctx, *tekton); err != nil {
 			return err
 		}
+		if err := r.chooseOpenShift(ctx, *openshift); err != nil {
+			return err
+		}
 		return r.up(ctx)
+	case "openshift":
+		return r.switchOpenShift(ctx, strings.Join(args, " "))
 	case "build":
 		return r.startBuilds(ctx, nil).wait(ctx)
 	case "bundle":
@@ -120,8 +129,9 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 	return fmt.Errorf("unknown command %q\n%s", command, usage)
 }
 
-func serveStandins(ctx context.Context, state confine.State, kubeVirt string) error {
+func serveStandins(ctx context.Context, state confine.State, kubeVirt string, plain bool) error {
 	return standins.Run(ctx, standins.Options{
+		Plain:      plain,
 		Machines:   kubeVirt != realKubeVirt,
 		Kubeconfig: state.Path("kubeconfig-inside"), Identities: state.Path("pki"),
 		Volumes: volumes.Place{Dir: state.Path("volumes"), Node: confine.NodeName},
