@@ -67,6 +67,10 @@ rules:
 - apiGroups: [route.openshift.io]
   resources: [routes]
   verbs: [list, watch]
+# The default of template.exposure.address.
+- apiGroups: [""]
+  resources: [nodes]
+  verbs: [list]
 # The networks that a hosted cluster must not overlap.
 - apiGroups: [config.openshift.io]
   resources: [networks]

@@ -12,7 +12,7 @@ metadata:
 rules:
 - apiGroups: [""]
   resources: [secrets]
-  # update and patch are only handed on: each instance's ServiceAccount may fill one named Secret.
+  # update sets a kubeconfig's server. patch is only handed on: each instance's ServiceAccount may fill one named Secret.
   verbs: [get, create, update, patch, delete]
 - apiGroups: [""]
   resources: [serviceaccounts]

@@ -934,7 +934,7 @@ spec:
             properties:
               apiEndpoint:
                 description: |-
-                  APIEndpoint is the external URL of the guest API, https://api-<part of the name>-<16 hex>.<ingress domain>;
+                  APIEndpoint is the URL of the guest API, with a Route https://api-<part of the name>-<16 hex>.<ingress domain>;
                   assigned before provisioning and kept for life. With exposure External, the server of the provisioned kubeconfig.
                 maxLength: 512
                 type: string

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 // Exposure holds the controller's settings that apply to the APIs of instances and SSHClusters alike.
@@ -53,4 +54,21 @@ func IngressDomain(ctx context.Context, client dynamic.Interface, override strin
 	}
 	return "", &WaitError{Reason: v1alpha1.ReasonIngressDomainMissing, After: RetryInterval,
 		Message: "ingresses.config.openshift.io/cluster names no spec.domain: set it, or start the controller with --ingress-domain"}
+}
+
+// ExposureWithoutRoutes returns the exposure of a new instance when discovery finds no Route API.
+func ExposureWithoutRoutes(ctx context.Context, client dynamic.Interface, i *v1alpha1.ClusterInstance) (v1alpha1.ExposureType, error) {
+	// OpenShift's ingress configuration is a CRD, so it outlasts an outage of the aggregated Route API.
+	_, err := client.Resource(ingressGVR).Get(ctx, "cluster", metav1.GetOptions{})
+	if err != nil && !apierrors.IsNotFound(err) {
+		return "", fmt.Errorf("read ingress configuration: %w", err)
+	}
+	exposure := plan.Exposure(i.Spec.Type, &i.Spec.Template, err == nil)
+	if exposure == v1alpha1.ExposureRoute {
+		return "", errRouteAPIMissing
+	}
+	if conflict := plan.ExposureConflict(exposure, &i.Spec.Template); conflict != "" {
+		return "", &WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Denied: true, Message: conflict}
+	}
+	return exposure, nil
 }

@@ -18,8 +18,11 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
-// Expose creates or repairs a Service and the Route to it.
+// Expose creates or repairs a Service and, with exposure Route, the Route to it.
 func (b *Base) Expose(ctx context.Context, i *v1alpha1.ClusterInstance, service *corev1.Service) error {
+	if i.Status.Exposure.IsService() {
+		return b.exposeService(ctx, i, service.Spec.Selector)
+	}
 	if err := b.EnsureService(ctx, i, service); err != nil {
 		return err
 	}
@@ -129,9 +132,9 @@ func recreateRoute(ctx context.Context, i metav1.Object, c plain, live, want *un
 	return nil
 }
 
-// EndpointHost is the hostname of the instance's API endpoint.
+// EndpointHost is the hostname in the certificate of the instance's API.
 func EndpointHost(i *v1alpha1.ClusterInstance) string {
-	u, err := url.Parse(i.Status.APIEndpoint)
+	u, err := url.Parse(i.ProvisioningEndpoint())
 	if err != nil {
 		return ""
 	}

@@ -28,16 +28,25 @@ type routeMetadata struct{ labels, annotations labels.Set }
 
 func (b *Base) routeMetadata(i *v1alpha1.ClusterInstance) (routeMetadata, error) {
 	m := routeMetadata{labels: b.RouteLabels}
-	if len(i.Spec.Template.AllowedSourceRanges) == 0 {
-		return m, nil
-	}
-	ranges, err := plan.SourceRanges(slices.Concat(i.Spec.Template.AllowedSourceRanges, b.RouteSourceRanges))
-	if err != nil {
-		return m, &RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: "template.allowedSourceRanges: " + err.Error()}
+	ranges, err := b.sourceRanges(i)
+	if len(ranges) == 0 {
+		return m, err
 	}
 	list := strings.Join(ranges, " ")
 	m.annotations = labels.Set{AllowlistAnnotation: list, WhitelistAnnotation: list}
 	return m, nil
+}
+
+// sourceRanges returns the CIDRs that may reach an instance's API; none if all may.
+func (b *Base) sourceRanges(i *v1alpha1.ClusterInstance) ([]string, error) {
+	if len(i.Spec.Template.AllowedSourceRanges) == 0 {
+		return nil, nil
+	}
+	ranges, err := plan.SourceRanges(slices.Concat(i.Spec.Template.AllowedSourceRanges, b.RouteSourceRanges))
+	if err != nil {
+		return nil, &RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: "template.allowedSourceRanges: " + err.Error()}
+	}
+	return ranges, nil
 }
 
 // apply reports whether it changed the Route.

@@ -2,25 +2,64 @@ package plan
 
 import (
 	"fmt"
+	"net"
+	"strings"
 
+	"k8s.io/apimachinery/pkg/util/validation"
+
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// Exposure returns how the API of a template's clusters is served.
-func Exposure(t *v1alpha1.ClusterTemplate) v1alpha1.ExposureType {
-	if t.Exposure == nil {
+// Exposure returns how the API of a new instance is served.
+func Exposure(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate, routesServed bool) v1alpha1.ExposureType {
+	switch {
+	case t.Exposure != nil:
+		return t.Exposure.Type
+	case routesServed || t.AppsRoutes != "" || topology.Of(kind).RoutesInAllNamespaces:
 		return v1alpha1.ExposureRoute
 	}
-	return t.Exposure.Type
+	return v1alpha1.ExposureClusterIP
+}
+
+// ExposureConflict returns the setting of a template that an exposure cannot honour, or "".
+func ExposureConflict(exposure v1alpha1.ExposureType, t *v1alpha1.ClusterTemplate) string {
+	switch restricted := len(t.AllowedSourceRanges) > 0; {
+	case exposure == v1alpha1.ExposureRoute:
+	case restricted && exposure == v1alpha1.ExposureExternal:
+		return "template.allowedSourceRanges has no effect with exposure External: remove it, and restrict access in the provisioning Pipeline"
+	case restricted && exposure != v1alpha1.ExposureLoadBalancer:
+		return fmt.Sprintf("template.allowedSourceRanges cannot be enforced with exposure %s: remove it, or set template.exposure.type to LoadBalancer", exposure)
+	case t.AppsRoutes != "":
+		return fmt.Sprintf("template.appsRoutes cannot be used with exposure %s: remove it, or set template.exposure.type to Route", exposure)
+	case exposure == v1alpha1.ExposureClusterIP && NodesUseEndpoint(t.Host):
+		return "template.host has several API servers, and its nodes cannot reach them through a ClusterIP: " +
+			"set template.exposure.type to LoadBalancer or NodePort, or set template.host.controlPlaneEndpoint"
+	}
+	return ""
+}
+
+// NodesUseEndpoint reports whether hosts reach their API servers through the instance's endpoint.
+func NodesUseEndpoint(t *v1alpha1.HostTemplate) bool {
+	return t != nil && t.ControlPlaneEndpoint == "" && SeveralAPIServers(t)
+}
+
+// SeveralAPIServers counts the temporary one.
+func SeveralAPIServers(t *v1alpha1.HostTemplate) bool {
+	return t.Pivots() || (t.ControlPlane != nil && t.ControlPlane.Replicas != nil && *t.ControlPlane.Replicas > 1)
 }
 
 func exposureProblem(t *v1alpha1.ClusterTemplate) string {
-	switch exposure := Exposure(t); {
-	case exposure == v1alpha1.ExposureRoute:
-	case exposure != v1alpha1.ExposureExternal:
-		return fmt.Sprintf("template.exposure.type %s is not supported by this controller: use Route, or External for type custom", exposure)
-	case len(t.AllowedSourceRanges) > 0:
-		return "template.allowedSourceRanges has no effect with exposure External: remove it, and restrict access in the provisioning Pipeline"
+	if t.Exposure == nil {
+		return ""
 	}
-	return ""
+	address := t.Exposure.Address
+	switch ip := net.ParseIP(address); {
+	case address == "":
+	case address == "localhost" || (ip != nil && !ip.IsGlobalUnicast()):
+		return fmt.Sprintf("template.exposure.address %q is a local address: use one that pods can reach, or use ClusterIP with kubectl port-forward", address)
+	case ip == nil && (len(validation.IsDNS1123Subdomain(address)) > 0 || strings.Trim(address, "0123456789.") == ""):
+		return fmt.Sprintf("template.exposure.address %q is invalid: write a lowercase DNS name or an IP address, without scheme, port or brackets", address)
+	}
+	return ExposureConflict(t.Exposure.Type, t)
 }

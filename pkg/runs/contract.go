@@ -217,7 +217,7 @@ func values(i *v1alpha1.ClusterInstance) map[string]string {
 		ParamInstance:         i.Name,
 		ParamNamespace:        i.Namespace,
 		ParamInstanceUID:      string(i.UID),
-		ParamAPIHost:          host(i.Status.APIEndpoint),
+		ParamAPIHost:          host(i.ProvisioningEndpoint()),
 		ParamKubeconfigSecret: i.KubeconfigSecretName(),
 		ParamIdentitySecret:   i.IdentitySecretName(),
 		ParamService:          i.DerivedName(),

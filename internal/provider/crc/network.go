@@ -45,6 +45,12 @@ func (p *Provider) ensureAPI(ctx context.Context, i *v1alpha1.ClusterInstance, s
 	if open {
 		return p.Expose(ctx, i, service)
 	}
+	if i.Status.Exposure.IsService() {
+		// The Service holds the address, so it stays and selects no pod.
+		closed := service.DeepCopy()
+		closed.Spec.Selector[guestcluster.EndpointLabel] += "-closed"
+		return p.Expose(ctx, i, closed)
+	}
 	if err := p.DeleteRoute(ctx, i); err != nil {
 		return err
 	}
@@ -69,11 +75,11 @@ func isolation(i *v1alpha1.ClusterInstance, service *corev1.Service) *networking
 }
 
 // serviceRule opens the port of a Service. With source ranges it admits only routers, or any pod
-// could bypass the ranges through the Service.
+// could bypass the ranges through the Service. No selector matches a load balancer.
 func serviceRule(i *v1alpha1.ClusterInstance, service *corev1.Service) networkingv1.NetworkPolicyIngressRule {
 	port := service.Spec.Ports[0]
 	rule := networkingv1.NetworkPolicyIngressRule{Ports: []networkingv1.NetworkPolicyPort{{Protocol: &port.Protocol, Port: &port.TargetPort}}}
-	if len(i.Spec.Template.AllowedSourceRanges) == 0 {
+	if len(i.Spec.Template.AllowedSourceRanges) == 0 || i.Status.Exposure.IsService() {
 		return rule
 	}
 	for _, group := range []string{"ingress", "host-network"} {

@@ -5,7 +5,9 @@ import (
 	"context"
 	"fmt"
 	"net/netip"
+	"net/url"
 	"slices"
+	"strings"
 
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -13,13 +15,13 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
-// severalAPIServers counts the temporary one.
-func severalAPIServers(t *v1alpha1.HostTemplate) bool {
-	return t.Pivots() || (t.ControlPlane != nil && t.ControlPlane.Replicas != nil && *t.ControlPlane.Replicas > 1)
-}
-
-func nodesUseRoute(t *v1alpha1.HostTemplate) bool {
-	return severalAPIServers(t) && t.ControlPlaneEndpoint == ""
+// nodeEndpoint returns the instance's endpoint as host:port.
+func nodeEndpoint(i *v1alpha1.ClusterInstance) (string, error) {
+	endpoint, err := url.Parse(i.Status.APIEndpoint)
+	if err != nil || strings.Contains(endpoint.Hostname(), ":") {
+		return "", invalid("nodes cannot use the endpoint %s: set template.host.controlPlaneEndpoint to a DNS name or an IPv4 address", i.Status.APIEndpoint)
+	}
+	return endpoint.Hostname() + ":" + cmp.Or(endpoint.Port(), "443"), nil
 }
 
 // EnsureNetwork routes to the API servers through a Service without a selector.
@@ -31,7 +33,7 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 	service := resources.Service(i)
 	service.Spec.Selector = nil
 	base := p.Base
-	if nodesUseRoute(i.Spec.Template.Host) {
+	if plan.NodesUseEndpoint(i.Spec.Template.Host) {
 		base.RouteSourceRanges = slices.Concat(base.RouteSourceRanges, sourceAddresses(hosts))
 	}
 	// A problem with the Route must not stop a failover.

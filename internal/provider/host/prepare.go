@@ -65,8 +65,10 @@ func (p *Provider) newJob(ctx context.Context, i *v1alpha1.ClusterInstance) (*ho
 		return nil, err
 	}
 	job.Progress = progressName(i)
-	if nodesUseRoute(i.Spec.Template.Host) {
-		job.Template.ControlPlaneEndpoint = provider.EndpointHost(i) + ":443"
+	if plan.NodesUseEndpoint(i.Spec.Template.Host) {
+		if job.Template.ControlPlaneEndpoint, err = nodeEndpoint(i); err != nil {
+			return nil, err
+		}
 	}
 	for _, h := range hosts {
 		job.Nodes = append(job.Nodes, hostjob.Node{Target: hostjob.NewTarget(inventory, h), Role: h.Spec.ConsumerRef.Role})

@@ -16,6 +16,7 @@ import (
 	"opdev.io/guestcluster/internal/hostjob"
 	"opdev.io/guestcluster/internal/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
@@ -33,7 +34,7 @@ type report struct {
 
 // Follow shows the step's stage, and moves the endpoint as control planes start and stop.
 func (p *Provider) Follow(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
-	if !severalAPIServers(i.Spec.Template.Host) {
+	if !plan.SeveralAPIServers(i.Spec.Template.Host) {
 		_, err := p.syncProgress(ctx, i)
 		return provider.RetryInterval, err
 	}

@@ -139,6 +139,9 @@ func (r *Reconciler) makeRun(ctx context.Context, b *v1alpha1.CRCBundle) error {
 	if err != nil {
 		return err
 	}
+	if want.Spec.TaskRunTemplate.PodTemplate.SecurityContext.FSGroup, err = r.fsGroup(); err != nil {
+		return err
+	}
 	run, err := r.ensureRun(ctx, b, want)
 	if err != nil {
 		return err

@@ -39,6 +39,9 @@ func (r *Reconciler) accept(ctx context.Context, i *v1alpha1.ClusterInstance) er
 		problem = resultsProblem(i, secret, results)
 	}
 	if problem == "" {
+		if err := r.redirectKubeconfig(ctx, i, secret); err != nil {
+			return err
+		}
 		if problem, err = r.provider(i).Verify(ctx, i, secret); err != nil {
 			return err
 		}
@@ -109,8 +112,8 @@ func handoffProblem(i *v1alpha1.ClusterInstance, secret *corev1.Secret) string {
 func resultsProblem(i *v1alpha1.ClusterInstance, secret *corev1.Secret, results map[string]string) string {
 	endpoint, wrote, said := results[runs.ResultAPIEndpoint], string(secret.Data[guestcluster.OCPVersionKey]), results[runs.ResultOCPVersion]
 	switch {
-	case endpoint != "" && !probe.SameEndpoint(endpoint, i.Status.APIEndpoint):
-		return fmt.Sprintf("result %s is %q, the assigned endpoint is %q", runs.ResultAPIEndpoint, v1alpha1.Truncate(endpoint, 256), i.Status.APIEndpoint)
+	case endpoint != "" && !probe.SameEndpoint(endpoint, i.ProvisioningEndpoint()):
+		return fmt.Sprintf("result %s is %q, the assigned endpoint is %q", runs.ResultAPIEndpoint, v1alpha1.Truncate(endpoint, 256), i.ProvisioningEndpoint())
 	case wrote != "" && said != "" && wrote != said:
 		return fmt.Sprintf("result %s is %q, key %s of the Secret is %q", runs.ResultOCPVersion, v1alpha1.Truncate(said, maxVersion), guestcluster.OCPVersionKey, v1alpha1.Truncate(wrote, maxVersion))
 	case version(secret, results) == "":

@@ -146,3 +146,11 @@ func (k *kinds) get(gvr schema.GroupVersionResource, namespace, name string) *un
 	seen, _ := object.(*unstructured.Unstructured)
 	return seen
 }
+
+// watches reports whether a kind was served at the last successful discovery.
+func (k *kinds) watches(gvr schema.GroupVersionResource) bool {
+	k.mu.RLock()
+	defer k.mu.RUnlock()
+	_, ok := k.watching[gvr]
+	return ok
+}

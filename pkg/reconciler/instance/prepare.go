@@ -46,13 +46,19 @@ func (r *Reconciler) assign(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if err := r.provider(i).Admit(ctx, i); err != nil {
 		return err
 	}
-	exposure := plan.Exposure(&i.Spec.Template)
+	exposure, err := r.chooseExposure(ctx, i)
+	if err != nil {
+		return err
+	}
 	endpoint, err := r.assignedEndpoint(ctx, i, exposure)
 	if err != nil {
 		return err
 	}
 	i.MarkAssigned(endpoint, i.KubeconfigSecretName())
 	i.MarkExposure(exposure, endpoint)
+	if exposure == v1alpha1.ExposureClusterIP {
+		i.MarkExposure(exposure, i.ProvisioningEndpoint())
+	}
 	i.MarkProvisioning(v1alpha1.ReasonPreparing, "the endpoint is assigned")
 	return nil
 }
@@ -64,6 +70,9 @@ func (r *Reconciler) prepare(ctx context.Context, i *v1alpha1.ClusterInstance) e
 	}
 	if err := r.catalog.CheckVirtualization(i.Spec.Type, r.clock.Now()); err != nil {
 		return waitForCatalog(err)
+	}
+	if i.Status.Exposure.IsService() && i.Status.APIEndpoint == "" {
+		return r.reserveEndpoint(ctx, i)
 	}
 	setup, err := r.provider(i).Prepare(ctx, i)
 	if err != nil {

@@ -47,6 +47,9 @@ func (c *RouteConfig) addSourceRanges(text string) error {
 
 // withRouteHint adds possible causes in the Route to a message about the instance's endpoint.
 func (r *Reconciler) withRouteHint(i *v1alpha1.ClusterInstance, message string) string {
+	if i.Status.Exposure.IsService() && len(i.Spec.Template.AllowedSourceRanges) > 0 && strings.Contains(message, i.Status.APIEndpoint) {
+		return message + "; template.allowedSourceRanges or --route-source-ranges must include the controller's address, and the load balancer must work without node ports"
+	}
 	for _, namespace := range []string{i.Namespace, i.ControlPlaneNamespace()} {
 		if route := r.kinds.get(provider.Routes, namespace, i.DerivedName()); route != nil && strings.Contains(message, provider.EndpointHost(i)) {
 			return message + provider.RouteHint(route)

@@ -118,7 +118,8 @@ func (r *Reconciler) probe(i *v1alpha1.ClusterInstance, guest plan.GuestPlan) ti
 func (r *Reconciler) target(i *v1alpha1.ClusterInstance, recovering bool) probe.Target {
 	i = i.DeepCopy()
 	return probe.Target{
-		UID: probed(i), Endpoint: i.Status.APIEndpoint, Full: i.Status.ReadyTime == nil || recovering, Rebooted: recovering,
+		UID: probed(i), Endpoint: i.Status.APIEndpoint, ServerName: i.TLSServerName(),
+		Full: i.Status.ReadyTime == nil || recovering, Rebooted: recovering,
 		Kubeconfig: func(ctx context.Context) ([]byte, error) { return r.kubeconfig(ctx, i) },
 	}
 }

@@ -149,7 +149,7 @@ func (r *Reconciler) kubeconfig(ctx context.Context, instance *v1alpha1.ClusterI
 	case instance.Status.Run == nil || string(source.Data[guestcluster.RunUIDKey]) != string(instance.Status.Run.UID):
 		return nil, lostKubeconfig(instance, "it was written for another run"), nil
 	}
-	if _, err := probe.Parse(source.Data[guestcluster.KubeconfigKey], instance.Status.APIEndpoint); err != nil {
+	if _, err := probe.ParseNamed(source.Data[guestcluster.KubeconfigKey], instance.Status.APIEndpoint, instance.TLSServerName()); err != nil {
 		return nil, lostKubeconfig(instance, "its kubeconfig was changed"), nil
 	}
 	return source, nil, nil

@@ -19,11 +19,18 @@ type Credentials struct {
 	// Cert and Key, or Token, authenticate the client.
 	Cert, Key []byte
 	Token     string
+	// ServerName is the name to verify; default is the endpoint's host.
+	ServerName string
 }
 
 // Parse takes the credentials from a kubeconfig whose server must be the
 // assigned endpoint. The error says what is refused and holds no secret.
 func Parse(kubeconfig []byte, endpoint string) (*Credentials, error) {
+	return ParseNamed(kubeconfig, endpoint, "")
+}
+
+// ParseNamed is Parse for a kubeconfig that may have serverName as its tls-server-name.
+func ParseNamed(kubeconfig []byte, endpoint, serverName string) (*Credentials, error) {
 	config, err := load(kubeconfig)
 	if err != nil {
 		return nil, err
@@ -32,12 +39,16 @@ func Parse(kubeconfig []byte, endpoint string) (*Credentials, error) {
 	if err != nil {
 		return nil, err
 	}
+	named := cluster.TLSServerName
+	if named == serverName {
+		cluster.TLSServerName = "" // checkCluster allows only the endpoint's host
+	}
 	if err := errors.Join(checkCluster(cluster, endpoint), checkUser(user)); err != nil {
 		return nil, err
 	}
 	return &Credentials{
 		CA: cluster.CertificateAuthorityData, Cert: user.ClientCertificateData,
-		Key: user.ClientKeyData, Token: user.Token,
+		Key: user.ClientKeyData, Token: user.Token, ServerName: named,
 	}, nil
 }
 

@@ -56,7 +56,7 @@ func newGuest(c *Credentials, endpoint string, dial DialFunc, clk clock.Clock) (
 }
 
 func (c *Credentials) tlsConfig() (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	config := &tls.Config{MinVersion: tls.VersionTLS12, ServerName: c.ServerName}
 	if len(c.CA) > 0 {
 		config.RootCAs = x509.NewCertPool()
 		if !config.RootCAs.AppendCertsFromPEM(c.CA) {

@@ -16,6 +16,8 @@ type Target struct {
 	UID types.UID
 	// Endpoint is the assigned https URL.
 	Endpoint string
+	// ServerName is the tls-server-name that the kubeconfig may have.
+	ServerName string
 	// Full also makes a namespace in the guest and waits for its ServiceAccount.
 	Full bool
 	// Rebooted adds readiness, node Lease, APIServices and OpenShift's operators to a full probe.
@@ -68,7 +70,7 @@ func Probe(ctx context.Context, kubeconfig []byte, endpoint string, o Options, f
 }
 
 func (t Target) check(ctx context.Context, kubeconfig []byte, o Options) error {
-	credentials, err := Parse(kubeconfig, t.Endpoint)
+	credentials, err := ParseNamed(kubeconfig, t.Endpoint, t.ServerName)
 	if err != nil {
 		return err
 	}

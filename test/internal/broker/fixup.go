@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"knative.dev/pkg/apis"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -52,6 +53,10 @@ func (p *Provisioner) fixUp(ctx context.Context, run *pipelinev1.PipelineRun, re
 	}
 	routes := p.server.Dynamic.Resource(schema.GroupVersionResource{Group: "route.openshift.io", Version: "v1", Resource: "routes"}).Namespace(run.Namespace)
 	return wait.PollUntilContextCancel(ctx, reconnect, true, func(ctx context.Context) (bool, error) {
+		if isService(param(run, runs.ParamAPIHost)) && result == corev1.ConditionTrue {
+			service, err := p.server.Kube.CoreV1().Services(run.Namespace).Get(ctx, name, metav1.GetOptions{})
+			return err == nil && service.Spec.Selector[guestcluster.EndpointLabel] == run.Labels[guestcluster.InstanceUIDLabel], nil
+		}
 		_, err := routes.Get(ctx, name, metav1.GetOptions{})
 		return err == nil || result != corev1.ConditionTrue, nil
 	})

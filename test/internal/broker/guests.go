@@ -57,7 +57,7 @@ func NewGuests(t testing.TB) *Guests {
 	cert, ca := certificate(t, "*."+Domain)
 	g := &Guests{ca: ca, silent: map[string]bool{}}
 	g.server = httptest.NewUnstartedServer(http.HandlerFunc(g.answer))
-	g.server.TLS = &tls.Config{Certificates: []tls.Certificate{cert}}
+	g.server.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, GetCertificate: serviceCertificates(cert)}
 	g.server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	g.server.StartTLS()
 	t.Cleanup(g.server.Close)
@@ -98,7 +98,7 @@ func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
 	case g.silenced(r.Host):
 		w.WriteHeader(http.StatusServiceUnavailable)
 	case r.URL.Path == "/readyz" && r.Header.Get("Authorization") == "": // public, through system:public-info-viewer
-	case r.Header.Get("Authorization") != "Bearer "+token(r.Host):
+	case r.Header.Get("Authorization") != "Bearer "+token(r.Host) && !(isService(r.TLS.ServerName) && r.Header.Get("Authorization") == "Bearer "+token(r.TLS.ServerName)):
 		w.WriteHeader(http.StatusUnauthorized)
 	case strings.HasPrefix(r.URL.Path, "/api/v1/nodes") && g.Nodes.Load() != nil:
 		g.Nodes.Load().ServeHTTP(w, r)
@@ -127,6 +127,24 @@ func (g *Guests) Kubeconfig(endpoint string) []byte {
 		panic(err)
 	}
 	return raw
+}
+
+func isService(name string) bool { return strings.HasSuffix(name, ".svc") }
+
+// serviceCertificates serves a Service's certificate only to clients that ask for it by SNI, as crc does.
+func serviceCertificates(ca tls.Certificate) func(*tls.ClientHelloInfo) (*tls.Certificate, error) {
+	return func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) {
+		if !isService(hello.ServerName) {
+			return nil, nil
+		}
+		parent, err := x509.ParseCertificate(ca.Certificate[0])
+		if err != nil {
+			return nil, err
+		}
+		leaf := &x509.Certificate{Subject: pkix.Name{CommonName: "service"}, DNSNames: []string{hello.ServerName}, NotBefore: parent.NotBefore, NotAfter: parent.NotAfter}
+		der, err := x509.CreateCertificate(rand.Reader, leaf, parent, parent.PublicKey, ca.PrivateKey)
+		return &tls.Certificate{Certificate: [][]byte{der}, PrivateKey: ca.PrivateKey}, err
+	}
 }
 
 func certificate(t testing.TB, host string) (tls.Certificate, []byte) {

@@ -119,7 +119,7 @@ type ClusterInstanceStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=16
 	Topology string `json:"topology,omitempty"`
-	// APIEndpoint is the external URL of the guest API, https://api-<part of the name>-<16 hex>.<ingress domain>;
+	// APIEndpoint is the URL of the guest API, with a Route https://api-<part of the name>-<16 hex>.<ingress domain>;
 	// assigned before provisioning and kept for life. With exposure External, the server of the provisioned kubeconfig.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512

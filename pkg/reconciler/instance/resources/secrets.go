@@ -2,6 +2,7 @@ package resources
 
 import (
 	"net"
+	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -26,7 +27,7 @@ func IdentitySecret(i *v1alpha1.ClusterInstance, host string, in Inputs, now tim
 	if !topology.Of(i.Spec.Type).ExternalHostOnly {
 		hosts, addresses = append(hosts, i.DerivedName()+"."+i.Namespace+".svc", "localhost"), []net.IP{net.IPv4(127, 0, 0, 1)}
 	}
-	data, err := newIdentity(hosts, addresses, in, now)
+	data, err := newIdentity(slices.Compact(hosts), addresses, in, now)
 	if err == nil && in != nil {
 		err = in.add(data)
 	}

@@ -1,0 +1,16 @@
+# Needs the namespace and the Pipeline of examples/custom-topology. See docs/exposure.md.
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterPool
+metadata:
+  name: node-port
+  namespace: clusters
+spec:
+  type: custom
+  maxSize: 1
+  provisioning:
+    pipeline: single-pod-kubernetes
+  template:
+    params:
+      image: registry.example.com/guest-kubernetes:latest
+    exposure:
+      type: NodePort
