@@ -85,6 +85,7 @@ func (a *acquirer) preflight(ctx context.Context, s *session, lease *v1alpha1.Cl
 
 func (a *acquirer) deliver(ctx context.Context, s *session, lease *v1alpha1.ClusterLease) error {
 	s.reportBound(lease)
+	s.reportInternal(ctx, lease)
 	connect := fmt.Sprintf("%s --file %s.kubeconfig", leaseCommand("kubeconfig", lease), lease.Name)
 	if a.file != "" {
 		access, err := s.credentials(ctx, lease)

@@ -93,7 +93,9 @@ func (s *session) collect(ctx context.Context, lease *v1alpha1.ClusterLease, f d
 	if err != nil {
 		return diagnostics.Summary{}, err
 	}
-	return diagnostics.Collect(ctx, access.kubeconfig, f.dir, diagnostics.Limits{Timeout: f.timeout.Duration, MaxBytes: int64(f.maxSize)})
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	return diagnostics.Collect(ctx, s.forwardIfNeeded(ctx, lease, access.kubeconfig), f.dir, diagnostics.Limits{Timeout: f.timeout.Duration, MaxBytes: int64(f.maxSize)})
 }
 
 // collectOrWarn precedes a release, which nothing here may prevent.

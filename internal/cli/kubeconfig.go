@@ -41,6 +41,7 @@ this plugin wrote and that has not changed since.`,
 			if err != nil {
 				return err
 			}
+			s.reportInternal(command.Context(), lease)
 			switch access, err := s.credentials(command.Context(), lease); {
 			case err != nil:
 				return err

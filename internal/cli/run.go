@@ -150,6 +150,9 @@ func (r *runner) execute(ctx context.Context, lease *v1alpha1.ClusterLease) (int
 	if err != nil {
 		return 0, err
 	}
+	forwarding, stop := context.WithCancel(context.WithoutCancel(ctx)) // the command may clean up after a signal
+	defer stop()
+	access.kubeconfig = r.forwardIfNeeded(forwarding, lease, access.kubeconfig)
 	if r.child.Env, err = commandEnvironment(r.dir, lease, access); err != nil {
 		return 0, err
 	}

@@ -16,6 +16,7 @@ import (
 	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 var (
@@ -34,13 +35,15 @@ type ingress struct {
 
 func (c *checker) exposure(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
 	t, hosted := spec.Template, spec.Type == v1alpha1.TypeHCP
-	needed := hosted || t.AppsRoutes != "" || (t.Exposure != nil && t.Exposure.Type == v1alpha1.ExposureRoute)
+	withoutRoutes := plan.Exposure(spec.Type, &t, false)
+	needed := withoutRoutes == v1alpha1.ExposureRoute
 	if !needed && t.Exposure != nil {
+		c.serviceExposure(spec, "Exposure", withoutRoutes, "")
 		return
 	}
 	err := c.served(ctx, routes)
 	if !needed && apierrors.IsNotFound(err) {
-		c.add(Pass, "Default exposure", "ClusterIP, because Routes are not served", "")
+		c.serviceExposure(spec, "Default exposure", withoutRoutes, ", because Routes are not served")
 		return
 	}
 	if !c.require("Route API", true, err, "it is not served; type hcp, appsRoutes and exposure Route need OpenShift or its router", "") {
@@ -53,6 +56,17 @@ func (c *checker) exposure(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
 	if spec.Type == v1alpha1.TypeCRC && len(t.AllowedSourceRanges) == 0 {
 		c.add(Warn, "Source ranges", "crc clusters trust public credentials, so whoever reaches the router can administer them", fmt.Sprintf(
 			`kubectl patch clusterpool POOL -n %s --type=merge -p '{"spec":{"template":{"allowedSourceRanges":["CIDR"]}}}'`, c.Namespace))
+	}
+}
+
+func (c *checker) serviceExposure(spec v1alpha1.ClusterPoolSpec, name string, exposure v1alpha1.ExposureType, why string) {
+	switch conflict := plan.ExposureConflict(exposure, &spec.Template); {
+	case conflict != "":
+		c.add(Fail, name, conflict, "")
+	case spec.Type == v1alpha1.TypeCRC && exposure != v1alpha1.ExposureClusterIP && len(spec.Template.AllowedSourceRanges) == 0:
+		c.add(Warn, name, "crc clusters trust public credentials, so whoever reaches them can administer them: use ClusterIP, or LoadBalancer with template.allowedSourceRanges", "")
+	default:
+		c.add(Pass, name, string(exposure)+why, "")
 	}
 }
 
