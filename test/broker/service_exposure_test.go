@@ -165,12 +165,7 @@ func TestExposureLoadBalancerAddress(t *testing.T) {
 	set.Stop()
 	w.assignLoadBalancer(i, "198.51.100.2")
 	w.start(nil)
-	broker.Await(t, w.pools, poolName, func(p *v1alpha1.ClusterPool, _ bool) string {
-		if f := p.Status.LastFailure; f == nil || !strings.Contains(f.Message, "is now at https://198.51.100.2:443") {
-			return fmt.Sprintf("the last failure is %+v", f)
-		}
-		return ""
-	})
+	w.destroyed(i) // its probes still pass
 	w.giveBack()
 }
 

@@ -54,7 +54,7 @@ func (c cluster) crc(t *testing.T) {
 }
 
 func (c cluster) host(t *testing.T) {
-	pool, err := c.HostPool("plain-hosts", 88)
+	pool, err := c.HostPool("plain-hosts", 98)
 	must(t, err)
 	pool.Pool.Spec.MinSize, pool.Pool.Spec.WarmSpares = 0, 0
 	t.Cleanup(func() { must(t, pool.Stop(t.Context())) })
