@@ -23,21 +23,21 @@ TOOL := go tool -modfile=hack/tools.mod
 help: ## show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18 | sort
 
-build: ## compile everything
+build: ## compile all packages
 	go build ./...
 
-generate: ## regenerate clients, deep copies and CRDs
+generate: ## regenerate clients, deep copies, CRDs and docs/reference
 	hack/update-codegen.sh
 
 fmt: ## format the sources
 	gofmt -w $$(git ls-files '*.go')
 
-lint: ## vet, staticcheck and format
+lint: ## run gofmt, go vet and staticcheck
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "lint: run make fmt"; exit 1; }
 	go vet -tags e2e,kubevirt ./...
 	$(TOOL) staticcheck -tags e2e,kubevirt $$(go list -tags e2e,kubevirt ./... | grep -v /pkg/client/)
 
-verify: ## regenerate and lint, and require that nothing changed
+verify: ## check generated files, lint and API compatibility
 	hack/verify.sh
 
 # STAGES="unit faults" runs only those stages of test or test-all; not all need the rig.
@@ -48,37 +48,37 @@ TEST_RIG := $(if $(filter-out unit fuzz promql release compat,$(or $(STAGES),all
 test test-all test-compat e2e: KUBEVIRT := played
 test test-all test-compat e2e: TEKTON := go.mod
 test test-all test-compat e2e: OPENSHIFT := yes
-test: $(TEST_RIG) ## set everything up and run the default tier of tests; STAGES="a b" selects stages
+test: $(TEST_RIG) ## start the rig and run the default tier of tests; STAGES="a b" selects stages
 	STAGES="$(STAGES)" hack/test.sh
 
-test-all: $(TEST_RIG) ## like test, with the slow tests, fuzzing and the race detector
+test-all: $(TEST_RIG) ## run all test stages, including slow tests, fuzzing and the race detector
 	STAGES="$(STAGES)" hack/test.sh all
 
 test-compat: $(TEST_RIG:rig-hosts=rig-up) ## compare the APIs with the last release, then upgrade from it on the rig; STAGES=compat needs no rig
 	STAGES="$(or $(STAGES),compat upgrade)" hack/test.sh all
 
-unit: ## only the tests that need no cluster
+unit: ## run the tests that need no cluster
 	@hack/unit.sh
 
-faults: ## the whole proof that nothing leaks, is booked twice or gets stuck: every call and every event fails once
+faults: ## inject a fault at every API write and watch event, then test the mutations
 	hack/faults.sh
 
-soak: ## random traces for SOAK, 10m by default
+soak: ## run random fault traces for SOAK, 10m by default
 	FAULTS=all SOAK=$(or $(SOAK),10m) go test -count=1 -timeout 24h -run TestRandomTraces ./test/faults
 
 fuzz: ## run each fuzz target for TIME, 10m by default
 	TIME=$(or $(TIME),10m) hack/fuzz.sh
 
-e2e: rig-hosts rig-deploy ## only the tests on the rig
+e2e: rig-hosts rig-deploy ## run the end-to-end tests on the rig
 	$(TOOL) gotestsum --format-hide-empty-pkg -- -count=1 -p 1 -parallel 6 -tags e2e -timeout 90m ./test/conformance ./test/e2e/...
 
-bench: ## print speeds; asserts nothing
+bench: ## benchmark pkg/plan and pkg/runs
 	go test -run '^$$' -bench . -benchmem ./pkg/plan/... ./pkg/runs/...
 
-bench-bind: ## print how fast leases are bound, beside bare writes, kube-scheduler and Boskos; SIZES="100 1000" is a quick run
+bench-bind: ## benchmark binding against plain writes, kube-scheduler and Boskos; SIZES="100 1000" is a quick run
 	@set -o pipefail; SIZES="$(SIZES)" go test -run '^$$' -bench Bind -benchtime 1x -timeout 90m ./test/bind | $(FIGURES)
 
-bench-bundle: ## print what preparing a bundle costs, beside curl, sha256sum, tar and qemu-img
+bench-bundle: ## benchmark bundle preparation against curl, sha256sum, tar and qemu-img
 	@hack/need.sh curl zstd qemu-img:qemu-utils
 	@set -o pipefail; SIZES="$(SIZES)" go test -run '^$$' -bench Bundle -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle | $(FIGURES)
 
@@ -86,7 +86,7 @@ bench-bundle: ## print what preparing a bundle costs, beside curl, sha256sum, ta
 cluster-bootstrap: ## build bin/cluster-bootstrap, for an OpenShift bootstrap node
 	GOOS=linux go build -ldflags "-s -w -X opdev.io/guestcluster/internal/version.version=$$(git describe --tags --always --dirty 2>/dev/null)" -o bin/ ./cmd/cluster-bootstrap
 
-bench-bootstrap: ## print how fast cluster-bootstrap creates 500 manifests, beside kubectl create
+bench-bootstrap: ## benchmark cluster-bootstrap against kubectl create, with 500 manifests
 	@set -o pipefail; go test -run '^$$' -bench Manifests -benchtime 1x -timeout 60m ./test/bootstrap | $(FIGURES)
 
 .PHONY: kubectl-guestcluster bench-cli
@@ -94,55 +94,55 @@ kubectl-guestcluster: ## build the kubectl plugin and its completion link into b
 	go build -ldflags "-s -w -X opdev.io/guestcluster/internal/version.version=$$(git describe --tags --always --dirty 2>/dev/null)" -o bin/ ./cmd/kubectl-guestcluster
 	ln -sf kubectl-guestcluster bin/kubectl_complete-guestcluster
 
-bench-cli: ## print the time of kubectl guestcluster run on a warm pool, beside a bare lease and kubectl
+bench-cli: ## benchmark kubectl guestcluster run against a plain lease and kubectl
 	@set -o pipefail; go test -run '^$$' -bench Run -benchtime $(or $(ROUNDS),15)x ./test/cli | $(FIGURES)
 
 .PHONY: bench-fixup
-bench-fixup: ## print the time and API roll-outs of a crc guest's fix-up, beside the serial order; CASE=plain or egress selects one
+bench-fixup: ## benchmark the crc fix-up against a serial one; CASE=plain or egress selects a case
 	@set -o pipefail; go test -run '^$$' -bench 'FixUp/$(CASE)' -benchtime 1x -timeout 60m ./pkg/steps/fixupguest | $(FIGURES)
 
 .PHONY: conformance
-conformance: rig-hosts rig-deploy ## Kubernetes' conformance tests on a leased host cluster; FOCUS=REGEXP selects some
+conformance: rig-hosts rig-deploy ## run Kubernetes conformance tests on a leased host cluster; FOCUS=REGEXP selects tests
 	@hack/need.sh curl dig:bind9-dnsutils nc.openbsd:netcat-openbsd
 	@go run ./test/hostconformance -focus "$$FOCUS"
 
 .PHONY: bench-host
-bench-host: rig-hosts rig-deploy ## print provisioning and reset times of three hosts, beside ssh and kubeadm; ROUNDS=1 is a quick run
+bench-host: rig-hosts rig-deploy ## benchmark host provisioning and reset against ssh and kubeadm; ROUNDS=1 is a quick run
 	@hack/need.sh ssh:openssh-client
 	@go test -run '^$$' -bench AllocateHosts ./pkg/plan
 	@go run ./test/hostbench -rounds $(or $(ROUNDS),3)
 
 .PHONY: bench-capi
-bench-capi: rig-capi-prepare rig-deploy ## print the time from Cluster API's bootstrap data to the provider ID, beside plain ssh; ROUNDS=1 is a quick run
+bench-capi: rig-capi-prepare rig-deploy ## benchmark the bootstrap of Cluster API Machines against plain ssh; ROUNDS=1 is a quick run
 	@hack/need.sh ssh:openssh-client
 	@go run ./test/hostbench -capi -rounds $(or $(ROUNDS),3)
 
-test-qcow2: ## compare the conversion of disks with qemu-img's, all kinds of images
+test-qcow2: ## compare disk conversion with qemu-img for all image variants
 	@hack/need.sh qemu-img:qemu-utils
 	QCOW2=all go test -count=1 -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
 
-demo: ## the main job: a pipeline leases a cluster, tests on it and releases it; TOPOLOGY=crc, hcp, host, host-ha, capi or custom (the quickest)
+demo: ## run a pipeline on a leased cluster; TOPOLOGY=crc, hcp, host, host-ha, capi or custom (the quickest)
 	@hack/demo.sh $(TOPOLOGY)
 
 deploy: ## install on the current cluster
 	@$(ON) bash -c 'command -v $(KO)' >/dev/null || { echo "deploy: ko is missing: go install github.com/google/ko@v0.19.1; for the rig use make rig-deploy"; exit 2; }
 	$(ON) $(KO) apply $(MANIFESTS)
 
-rig-deploy: rig-up ## install on the rig
+rig-deploy: rig-up ## install on the rig, the local test cluster
 	@hack/rig-deploy.sh
 
-undeploy: ## give every cluster back, wait, then remove the installation
+undeploy: ## delete ALL pools and clusters, including leased ones, and uninstall from the current cluster
 	ON="$(ON)" hack/undeploy.sh
 
 test-kubevirt: KUBEVIRT := real
-test-kubevirt: rig-deploy ## machines and a leased cluster on real KubeVirt; another rig must be down
+test-kubevirt: rig-deploy ## test VMs and a lease on real KubeVirt; run make rig-down before and after
 	go test -count=1 -tags e2e,kubevirt -timeout 40m ./test/conformance
 	go test -count=1 -tags e2e -timeout 40m -run 'TestCRC/^a_leased_guest' ./test/e2e
 
 .PHONY: test-tekton
 test-tekton: KUBEVIRT := played
 test-tekton: TEKTON := v1.3.1
-test-tekton: rig-deploy ## the main job, holders and killed pods on the oldest supported Tekton; another rig must be down
+test-tekton: rig-deploy ## test leases on the oldest supported Tekton, or TEKTON=VERSION; run make rig-down before and after
 	$(TOOL) gotestsum --format testname -- -count=1 -parallel 6 -tags e2e -timeout 60m \
 		-run '^TestCRC$$/^a_pipeline|^TestLeases$$|^TestKilledPods$$|^TestReleaseNeedsNoTekton$$' ./test/e2e
 

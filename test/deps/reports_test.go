@@ -11,17 +11,17 @@ import (
 )
 
 var (
-	reportRow   = regexp.MustCompile(`(?m)^\| ([RT]\d+) \|.*\| ([^|]+) \|$`)
+	reportRow   = regexp.MustCompile(`(?m)^([RT]\d+)\t(.+)\t.+\thttps://.+$`)
 	reportID    = regexp.MustCompile(`\b[RT]\d+\b`)
-	namedTest   = regexp.MustCompile("^`([a-zA-Z0-9_/]+\\.\\w+)`$")
+	namedTest   = regexp.MustCompile(`^([a-zA-Z0-9_/]+\.\w+)$`)
 	testFunc    = regexp.MustCompile(`(?m)^((?://.*\n)*)func (\w+)\(t \*testing\.T\)`)
 	reportsLine = regexp.MustCompile(`(?m)^// Public reports: (.*)\.$`)
 )
 
-// Each report of docs/public-reports.md names tests that are there and name it,
+// Each report of testdata/public-reports.tsv names tests that are there and name it,
 // and each report that a test names stands there with the test.
 func TestReportsAreCovered(t *testing.T) {
-	text, err := os.ReadFile(filepath.Join("..", "..", "docs", "public-reports.md"))
+	text, err := os.ReadFile(filepath.Join("testdata", "public-reports.tsv"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,7 +41,7 @@ func TestReportsAreCovered(t *testing.T) {
 		}
 	}
 	if len(claimed) < 100 {
-		t.Errorf("the document names only %d tests", len(claimed))
+		t.Errorf("the index names only %d tests", len(claimed))
 	}
 	told := reportsOfTests(t)
 	for name, ids := range claimed {
@@ -58,7 +58,7 @@ func TestReportsAreCovered(t *testing.T) {
 	for name, ids := range told {
 		for _, id := range ids {
 			if !slices.Contains(claimed[name], id) {
-				t.Errorf("%s names report %s, and docs/public-reports.md has no such row with it", name, id)
+				t.Errorf("%s names report %s, and testdata/public-reports.tsv has no such row with it", name, id)
 			}
 		}
 	}

@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -28,9 +29,12 @@ func leaseDocs(t *testing.T, heading, ns string) (manifest, script string) {
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
 	section = regexp.MustCompile(`\bci\b`).ReplaceAllString(strings.ReplaceAll(section, "crc-pool", poolName), ns)
-	before, rest, _ := strings.Cut(section, "```yaml\n")
-	manifest, after, _ := strings.Cut(rest, "```")
-	return manifest, strings.Join(regexp.MustCompile(`(?m)^    .*\n`).FindAllString(before+after, -1), "")
+	_, rest, _ := strings.Cut(section, "```yaml\n")
+	manifest, _, _ = strings.Cut(rest, "```")
+	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
+		script += block[1]
+	}
+	return manifest, script
 }
 
 func runScript(t *testing.T, dir, script string) {
@@ -47,15 +51,19 @@ func documentedNamespace(t *testing.T) string {
 	ns, err := namespaces.Create(t.Context(), &corev1.Namespace{ObjectMeta: meta}, metav1.CreateOptions{})
 	noError(t, err)
 	t.Cleanup(func() { noError(t, namespaces.Delete(context.Background(), ns.Name, metav1.DeleteOptions{})) })
-	_, script := leaseDocs(t, "Once in each CI namespace", ns.Name)
-	runScript(t, rig.Root, script+"kubectl wait --for=create serviceaccount/pipeline -n "+ns.Name)
+	_, script := leaseDocs(t, "Prepare a CI namespace", ns.Name)
+	bin := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", rig.Root, "-o", bin, "./cmd/kubectl-guestcluster").CombinedOutput(); err != nil {
+		t.Fatalf("build the plugin: %v\n%s", err, out)
+	}
+	runScript(t, bin, "PATH=$PWD:$PATH\n"+script)
 	return ns.Name
 }
 
 func documentedPipelineRuns(t *testing.T) {
 	t.Parallel()
 	ns := documentedNamespace(t)
-	manifest, _ := leaseDocs(t, "In the pipeline", ns)
+	manifest, _ := leaseDocs(t, "Lease from a pipeline", ns)
 	waitSucceeded(t, ns, runPipeline(t, ns, "first-test", manifest).Name)
 	checkSCC(t, ns, "tekton.dev/pipelineTask=test", "pipelines-scc")
 	if logs := podLogs(t, ns); !strings.Contains(logs, "  namespace: default\n") {
@@ -66,8 +74,9 @@ func documentedPipelineRuns(t *testing.T) {
 func documentedLeaseWorks(t *testing.T) {
 	t.Parallel()
 	ns := documentedNamespace(t)
-	manifest, script := leaseDocs(t, "Without Tekton", ns)
-	noError(t, rig.ApplyText(t.Context(), "", manifest))
-	runScript(t, t.TempDir(), script+"test -s kubeconfig")
+	manifest, script := leaseDocs(t, "Lease with kubectl", ns)
+	dir := t.TempDir()
+	noError(t, os.WriteFile(filepath.Join(dir, "lease.yaml"), []byte(manifest), 0o600))
+	runScript(t, dir, script+"test -s kubeconfig")
 	waitLease(t, ns, "a released lease", func(l *v1alpha1.ClusterLease) bool { return l.Status.BoundReason() == v1alpha1.ReasonReleased })
 }

@@ -1,0 +1,10 @@
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterLease
+metadata:
+  name: mine
+  namespace: ci
+spec:
+  poolRef: {name: crc-pool, namespace: clusters}
+  ttl: 2h
+  acquireTimeout: 20m
+  requestedBy: me

@@ -1,0 +1,41 @@
+apiVersion: tekton.dev/v1
+kind: PipelineRun
+metadata: {name: first-test, namespace: ci}
+spec:
+  timeouts: {pipeline: 1h, tasks: 50m, finally: 10m}
+  taskRunTemplate: {serviceAccountName: pipeline}
+  pipelineSpec:
+    tasks:
+      - name: acquire
+        taskRef: {name: acquire-cluster}
+        timeout: 25m
+        params:
+          - {name: pool, value: crc-pool}
+          - {name: pool-namespace, value: clusters}
+          - {name: acquire-timeout, value: 20m}
+          - {name: ttl, value: 1h}
+      - name: test
+        timeout: 20m
+        params:
+          - {name: kubeconfig-secret, value: $(tasks.acquire.results.kubeconfig-secret)}
+        taskSpec:
+          params: [{name: kubeconfig-secret}]
+          volumes:
+            - {name: cluster, secret: {secretName: $(params.kubeconfig-secret)}}
+            - {name: tmp, emptyDir: {}}
+          steps:
+            - name: test
+              image: ghcr.io/fluxcd/flux-cli:v2.7.2   # or any image with kubectl and a shell
+              env: [{name: KUBECONFIG, value: /tmp/kubeconfig}, {name: HOME, value: /tmp}]
+              volumeMounts: [{name: cluster, mountPath: /cluster}, {name: tmp, mountPath: /tmp}]
+              command: [sh, -ec]
+              args:
+                - |
+                  cp /cluster/kubeconfig "$KUBECONFIG"
+                  kubectl create configmap x --output=yaml
+                  kubectl create namespace demo
+                  kubectl config set-context --current --namespace=demo
+    finally:
+      - name: release
+        taskRef: {name: release-cluster}
+        timeout: 5m
