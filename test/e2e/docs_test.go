@@ -28,7 +28,7 @@ func leaseDocs(t *testing.T, heading, ns string) (manifest, script string) {
 		t.Fatalf("docs/leases.md has no section %q", heading)
 	}
 	section, _, _ = strings.Cut(section, "\n## ")
-	section = regexp.MustCompile(`\bci\b`).ReplaceAllString(strings.ReplaceAll(section, "crc-pool", poolName), ns)
+	section = regexp.MustCompile(` ci\b`).ReplaceAllString(strings.ReplaceAll(section, "crc-pool", poolName), " "+ns)
 	_, rest, _ := strings.Cut(section, "```yaml\n")
 	manifest, _, _ = strings.Cut(rest, "```")
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
