@@ -11,6 +11,7 @@ import (
 	"net/url"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -82,6 +83,9 @@ type collector struct {
 	limits Limits
 	out    *output
 	logs   []containerLog
+	// lists are saved while the logs are: slow events must not use up the time.
+	lists    sync.WaitGroup
+	logBytes atomic.Int64
 }
 
 func newCollector(kubeconfig []byte, limits Limits) (*collector, error) {
@@ -107,12 +111,12 @@ func (c *collector) collect(ctx context.Context, dir string) (Summary, error) {
 	if c.out, err = openOutput(dir, c.limits.MaxBytes); err != nil {
 		return Summary{}, fmt.Errorf("create the directory for diagnostics: %w", err)
 	}
-	var lists sync.WaitGroup
-	for _, r := range c.resources() {
-		lists.Go(func() { c.out.report(r.name, c.saveList(ctx, r)) })
+	for _, r := range clusterResources {
+		c.lists.Go(func() { c.out.report(r.name, c.saveList(ctx, r)) })
 	}
-	lists.Wait()
+	c.out.report("pods", c.saveList(ctx, resource{group: "api/v1", name: "pods", decode: c.decodePod}))
 	c.out.report("logs", c.saveLogs(ctx))
+	c.lists.Wait()
 	return c.out.close()
 }
 

@@ -24,8 +24,10 @@ const (
 	pageSize     = "100"
 	maxPageBytes = 8 << 20
 	maxListBytes = 8 << 20
-	maxRows      = 20000
+	maxPages     = 200
 )
+
+const cellPadding = 3
 
 // resource is a list that is saved as a table and as YAML.
 type resource struct {
@@ -35,13 +37,11 @@ type resource struct {
 	decode   func([]byte) (item, error)
 }
 
-func (c *collector) resources() []resource {
-	return []resource{
-		{group: "api/v1", name: "nodes", decode: decodeObject},
-		{group: "api/v1", name: "events", decode: decodeEvent},
-		{group: "api/v1", name: "pods", decode: c.decodePod},
-		{group: "apis/config.openshift.io/v1", name: "clusteroperators", optional: true, decode: decodeObject},
-	}
+// clusterResources are the lists that the logs do not depend on.
+var clusterResources = []resource{
+	{group: "api/v1", name: "nodes", decode: decodeObject},
+	{group: "api/v1", name: "events", decode: decodeEvent},
+	{group: "apis/config.openshift.io/v1", name: "clusteroperators", optional: true, decode: decodeObject},
 }
 
 // table is a page of a list, with the columns that kubectl get prints.
@@ -56,8 +56,10 @@ type table struct {
 
 // listing accumulates the pages of one resource.
 type listing struct {
-	header    string
-	rows      []row
+	header string
+	rows   []row
+	// widths has the size of the widest cell of each column, with padding.
+	widths    []int
 	documents []byte
 	// maxBytes bounds the table and the documents, each.
 	maxBytes  int
@@ -81,7 +83,7 @@ func (c *collector) saveList(ctx context.Context, r resource) error {
 
 func (c *collector) readPages(ctx context.Context, r resource, l *listing) error {
 	query := url.Values{"limit": {pageSize}, "includeObject": {"Object"}}
-	for len(l.rows) < maxRows {
+	for range maxPages {
 		body, err := c.get(ctx, r.group+"/"+r.name, "application/json;as=Table;v=v1;g=meta.k8s.io", query)
 		if err != nil {
 			return err
@@ -115,11 +117,35 @@ func (l *listing) add(r resource, page table) error {
 		}
 		l.header = cmp.Or(l.header, strings.Join(header, "\t"))
 		l.rows = append(l.rows, row{object.order, strings.Join(cells, "\t")})
+		l.widen(header)
+		l.widen(cells)
 		if err := l.addDocument(object); err != nil {
 			return err
 		}
 	}
+	l.trimRows()
 	return nil
+}
+
+func (l *listing) widen(cells []string) {
+	for i, cell := range cells {
+		if i == len(l.widths) {
+			l.widths = append(l.widths, 0)
+		}
+		l.widths[i] = max(l.widths[i], len(cell)+cellPadding)
+	}
+}
+
+// trimRows sorts the rows and keeps the last that fit: for events, the newest.
+func (l *listing) trimRows() {
+	slices.SortStableFunc(l.rows, func(a, b row) int { return cmp.Compare(a.order, b.order) })
+	lineBytes := 1
+	for _, width := range l.widths {
+		lineBytes += width
+	}
+	if excess := len(l.rows) - max(l.maxBytes/lineBytes-1, 0); excess > 0 {
+		l.rows, l.truncated = slices.Delete(l.rows, 0, excess), errSizeLimit
+	}
 }
 
 func (l *listing) addDocument(object item) error {
@@ -144,22 +170,16 @@ func cellText(raw json.RawMessage) string {
 	return fmt.Sprintf("%.200s", strings.Join(strings.Fields(redact.Text(text)), " "))
 }
 
-// table keeps the last rows if not all fit: for events, the newest.
 func (l *listing) table() []byte {
-	slices.SortStableFunc(l.rows, func(a, b row) int { return cmp.Compare(a.order, b.order) })
-	var text bytes.Buffer
-	for rows := l.rows; len(rows) > 0; rows = rows[(len(rows)+1)/2:] {
-		text.Reset()
-		w := tabwriter.NewWriter(&text, 0, 0, 3, ' ', 0)
-		fmt.Fprintln(w, l.header)
-		for _, r := range rows {
-			fmt.Fprintln(w, r.text)
-		}
-		w.Flush()
-		if text.Len() <= l.maxBytes {
-			return text.Bytes()
-		}
-		l.truncated = errSizeLimit
+	if len(l.rows) == 0 {
+		return nil
 	}
-	return nil
+	var text bytes.Buffer
+	w := tabwriter.NewWriter(&text, 0, 0, cellPadding, ' ', 0)
+	fmt.Fprintln(w, l.header)
+	for _, r := range l.rows {
+		fmt.Fprintln(w, r.text)
+	}
+	w.Flush()
+	return text.Bytes()
 }

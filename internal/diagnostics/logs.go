@@ -108,7 +108,26 @@ func (c *collector) saveLog(ctx context.Context, l containerLog) error {
 	// The option limitBytes would keep the start of the log, not its end.
 	end := &tail{limit: int(min(c.limits.MaxBytes/16, maxLogBytes))}
 	_, err = io.Copy(end, body)
-	return cmp.Or(c.out.write(l.file(), []byte(redact.Text(end.String()))), err)
+	data := redactLog(end.String())
+	if c.logBytes.Add(int64(len(data))) > c.limits.MaxBytes/3 {
+		c.lists.Wait() // they may need the other two thirds
+	}
+	return cmp.Or(c.out.write(l.file(), data), err)
+}
+
+// redactLog redacts each line or PEM block separately, so that most lines need no regular expression.
+func redactLog(log string) []byte {
+	data := make([]byte, 0, len(log))
+	start, end, inPEM := 0, 0, false
+	for line := range strings.Lines(log) {
+		if opens, closes := strings.LastIndex(line, "-----BEGIN "), strings.LastIndex(line, "-----END "); opens != closes {
+			inPEM = opens > closes
+		}
+		if end += len(line); !inPEM || end == len(log) {
+			data, start = append(data, redact.Text(log[start:end])...), end
+		}
+	}
+	return data
 }
 
 // tail keeps the last whole lines written to it.

@@ -5,6 +5,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -73,7 +74,7 @@ func (c *collector) decodePod(raw []byte) (item, error) {
 	return item{namespace: pod.Namespace, json: data}, err
 }
 
-var credentialFlag = regexp.MustCompile(`(?i)^-[a-z-]*(password|token|secret|key)$`)
+var credentialFlag = regexp.MustCompile(`(?i)^-[\w.-]*(password|token|secret|key)$`)
 
 // redactContainer removes values that are stored apart from their names, which
 // redact.Text cannot recognize. It changes the container's slices in place.
@@ -83,11 +84,45 @@ func redactContainer(c corev1.Container) {
 			c.Env[i].Value = redact.Mark
 		}
 	}
-	for _, args := range [][]string{c.Command, c.Args} {
-		for i := 1; i < len(args); i++ {
-			if credentialFlag.MatchString(args[i-1]) {
+	redactArgs(c.Command, c.Args)
+	for _, probe := range []*corev1.Probe{c.StartupProbe, c.ReadinessProbe, c.LivenessProbe} {
+		if probe != nil {
+			redactHandler(probe.Exec, probe.HTTPGet)
+		}
+	}
+	if c.Lifecycle == nil {
+		return
+	}
+	for _, hook := range []*corev1.LifecycleHandler{c.Lifecycle.PostStart, c.Lifecycle.PreStop} {
+		if hook != nil {
+			redactHandler(hook.Exec, hook.HTTPGet)
+		}
+	}
+}
+
+func redactHandler(exec *corev1.ExecAction, get *corev1.HTTPGetAction) {
+	if exec != nil {
+		redactArgs(exec.Command)
+	}
+	if get != nil {
+		for i := range get.HTTPHeaders {
+			get.HTTPHeaders[i].Value = redact.Mark
+		}
+	}
+}
+
+// redactArgs treats its arguments as one command line.
+func redactArgs(parts ...[]string) {
+	previous := ""
+	for _, args := range parts {
+		for i, arg := range args {
+			switch flag, _, joined := strings.Cut(arg, "="); {
+			case credentialFlag.MatchString(previous):
 				args[i] = redact.Mark
+			case joined && credentialFlag.MatchString(flag):
+				args[i] = flag + "=" + redact.Mark
 			}
+			previous = arg
 		}
 	}
 }

@@ -9,19 +9,23 @@ import (
 const Mark = "[redacted]"
 
 // In each pattern, group 1 is what stands before the credential. It is kept.
-var secrets = []*regexp.Regexp{
-	regexp.MustCompile(`(?s)()-----BEGIN [A-Z0-9 ]+-----.*?(-----END [A-Z0-9 ]+-----|$)`),
-	regexp.MustCompile(`(?i)\b((?:bearer|basic)\s+)[A-Za-z0-9._~+/=-]{8,}`),
-	regexp.MustCompile(`()\beyJ[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*`),
-	regexp.MustCompile(`()\bsha256~[A-Za-z0-9_-]+`),
-	regexp.MustCompile(`()\$2[abxy]\$\d\d\$[./A-Za-z0-9]+`),
-	regexp.MustCompile(`(?i)\b([a-z_-]*(?:password|passwd|passphrase|token|token-secret|api-?key|[a-z]+-key-data)\\?["']?\s*[:=]\s*)(\\?"[^"]*"|'[^']*'|\S+)`),
-	regexp.MustCompile(`(?i)(\\?["']?\bauth\\?["']?\s*[:=]\s*)(\\?"[^"]*"|'[^']*'|[A-Za-z0-9+/]{4,}={0,2})`),
+var secrets = []struct {
+	hint    hint
+	pattern *regexp.Regexp
+}{
+	{containsAny("-----begin "), regexp.MustCompile(`(?s)()-----BEGIN [A-Z0-9 ]+-----.*?(-----END [A-Z0-9 ]+-----|$)`)},
+	{containsAny("bearer", "basic"), regexp.MustCompile(`(?i)\b((?:bearer|basic)\s+)[A-Za-z0-9._~+/=-]{8,}`)},
+	{containsAny("eyj"), regexp.MustCompile(`()\beyJ[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*`)},
+	{containsAny("sha256~"), regexp.MustCompile(`()\bsha256~[A-Za-z0-9_-]+`)},
+	{containsAny("$2"), regexp.MustCompile(`()\$2[abxy]\$\d\d\$[./A-Za-z0-9]+`)},
+	{containsAny("pass", "token", "key", "secret"),
+		regexp.MustCompile(`(?i)\b([a-z_-]*(?:password|passwd|passphrase|token|token-secret|api[-_]?key|client[-_]?secret|secret[-_]?access[-_]?key|[a-z]+-key-data)\\?["']?\s*[:=]\s*)(\\?"[^"]*"|'[^']*'|\S+)`)},
+	{containsAny("auth"), regexp.MustCompile(`(?i)(\\?["']?\bauth\\?["']?\s*[:=]\s*)(\\?"[^"]*"|'[^']*'|[A-Za-z0-9+/]{4,}={0,2})`)},
 	// A kubeadmin password stands alone in logs of installers.
-	regexp.MustCompile(`()\b[A-Za-z0-9]{5}(-[A-Za-z0-9]{5}){3}\b`),
+	{hasDashedGroups, regexp.MustCompile(`()\b[A-Za-z0-9]{5}(-[A-Za-z0-9]{5}){3}\b`)},
 	// kubeadm's bootstrap token and certificate key.
-	regexp.MustCompile(`(\\[nt]|\b)[a-z0-9]{6}\.[a-z0-9]{16}\b`),
-	regexp.MustCompile(`(?i)(certificate[-_ ]?key\W+)[0-9a-f]{64}`),
+	{func(text string) bool { return hasBase64Run(text, 16) }, regexp.MustCompile(`(\\[nt]|\b)[a-z0-9]{6}\.[a-z0-9]{16}\b`)},
+	{containsAny("certificate"), regexp.MustCompile(`(?i)(certificate[-_ ]?key\W+)[0-9a-f]{64}`)},
 }
 
 // prose is how a wrapped error or a sentence continues after a word such as
@@ -30,6 +34,9 @@ var prose = regexp.MustCompile(`^((Get|Post|Put|Patch|Delete) \\?"http|(open|rea
 	`connection (refused|reset|closed|lost)|context (deadline|canceled)|permission denied|no (such|route|space)|not found|(unexpected )?EOF|` +
 	`(dial|read|write) (tcp|udp|unix)|i/o timeout|timed out|(failed|unable) to|could not|the server|[Uu]nauthorized|[Ff]orbidden|x509|tls|` +
 	`[Aa]uthentication|[Aa]uthorization|credentials)[:;,.]?(\s|$))`)
+
+// longRun is the shortest match of long.
+const longRun = 41
 
 var (
 	long = regexp.MustCompile(`[A-Za-z0-9+/]{41,}={0,2}`)
@@ -53,6 +60,9 @@ var (
 // URLs that were signed in advance carry their credential in the query.
 // A query that has only options of the Kubernetes API stays.
 func URLs(text string) string {
+	if !strings.Contains(text, "://") {
+		return text
+	}
 	return address.ReplaceAllStringFunc(text, func(url string) string {
 		url = userinfo.ReplaceAllString(url, "://"+Mark+"@")
 		if harmless.MatchString(query.FindString(url)) {
@@ -65,8 +75,11 @@ func URLs(text string) string {
 // Text removes what may be a credential from a text.
 func Text(text string) string {
 	text = URLs(text)
-	for _, pattern := range secrets {
-		text = remove(pattern, text)
+	lower := fold(text)
+	for _, secret := range secrets {
+		if secret.hint(lower) {
+			text = remove(secret.pattern, text)
+		}
 	}
 	var out strings.Builder
 	for line := range strings.Lines(text) {
@@ -89,6 +102,9 @@ func remove(pattern *regexp.Regexp, text string) string {
 
 // removeLong removes long runs of base64 characters, except paths and checksums.
 func removeLong(line string) string {
+	if !hasBase64Run(line, longRun) {
+		return line
+	}
 	sums := aboutChecksums.MatchString(line)
 	return long.ReplaceAllStringFunc(line, func(word string) string {
 		for segment := range strings.SplitSeq(word, "/") {
