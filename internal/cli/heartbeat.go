@@ -12,7 +12,9 @@ import (
 )
 
 const (
-	defaultHeartbeatTimeout = 5 * time.Minute
+	// defaultHeartbeatTimeout outlasts an outage of two minutes. It frees a killed run's
+	// cluster within ten, even if the controller restarts and counts it again.
+	defaultHeartbeatTimeout = 4 * time.Minute
 	// minHeartbeatTimeout keeps heartbeats a second apart, which is the resolution of renewTime.
 	minHeartbeatTimeout  = heartbeatsPerTimeout * time.Second
 	heartbeatsPerTimeout = 10
@@ -23,7 +25,7 @@ func (s *session) heartbeat(ctx context.Context, lease *v1alpha1.ClusterLease, t
 	var warnings sync.WaitGroup // a blocked stderr must not delay a heartbeat
 	defer warnings.Wait()
 	for failing := false; sleep(ctx, timeout/heartbeatsPerTimeout); {
-		attempt, cancel := context.WithTimeout(ctx, requestTimeout)
+		attempt, cancel := context.WithTimeout(ctx, min(requestTimeout, timeout/4))
 		_, err := s.patch(attempt, lease, leaseChange{RenewTime: new(metav1.Now())})
 		cancel()
 		if err != nil && !failing && ctx.Err() == nil {

@@ -67,7 +67,7 @@ func TestReleaseDuringAnOutage(t *testing.T) {
 
 	p = w.plugin("run --pool p" + untilInput).start().prints("started")
 	w.outage()
-	p.send("0\n").prints("warning: release lease").signal(syscall.SIGINT).exits(0, "after 5m without a heartbeat")
+	p.send("0\n").prints("warning: release lease").signal(syscall.SIGINT).exits(0, "after 4m without a heartbeat")
 }
 
 func TestLostLeaseStopsTheCommand(t *testing.T) {
