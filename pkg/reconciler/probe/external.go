@@ -4,7 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strings"
@@ -46,6 +46,7 @@ func ExternalEndpoint(kubeconfig []byte) (string, error) {
 
 // isLocal matches the addresses that tools such as kind and k3s write by default.
 func isLocal(host string) bool {
-	ip := net.ParseIP(host)
-	return strings.EqualFold(host, "localhost") || (ip != nil && !ip.IsGlobalUnicast())
+	host = strings.TrimSuffix(strings.ToLower(host), ".")
+	ip, err := netip.ParseAddr(host)
+	return strings.HasSuffix("."+host, ".localhost") || (err == nil && !ip.IsGlobalUnicast())
 }

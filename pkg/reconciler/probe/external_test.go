@@ -25,6 +25,8 @@ func TestExternalEndpoint(t *testing.T) {
 		"a query":                  {"c-1", "c-1?token=hunter2", "is invalid"},
 		"a long URL":               {"c-1", strings.Repeat("c", 512), "is invalid"},
 		"the default of kind":      {"cloud.test", "127.0.0.1:6443", "local address"},
+		"a name below localhost":   {"cloud.test", "k3d.localhost.", "local address"},
+		"an address with a zone":   {"cloud.test", "[fe80::1%25eth0]", "local address"},
 		"a CA file":                {"{server", "{certificate-authority: ca.crt, server", "names a file"},
 		"an exec plugin":           {"token: hunter2", "exec: {command: aws}", "embed a token"},
 		"a plugin of another user": {"users: [", "users: [{name: v, user: {exec: {command: aws}}}, ", "embed a token"},
