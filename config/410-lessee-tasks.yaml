@@ -102,6 +102,7 @@ data:
             - --pipeline-run=$(PIPELINE_RUN)
             - --pipeline-run-uid=$(PIPELINE_RUN_UID)
             - --pipeline-task=$(PIPELINE_TASK)
+            - --task-run=$(TASK_RUN)
             - --task-run-uid=$(TASK_RUN_UID)
             - --write-kubeconfig=$(workspaces.kubeconfig.bound)
             - --kubeconfig-dir=$(workspaces.kubeconfig.path)
@@ -124,6 +125,8 @@ data:
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRunUID']"}}
             - name: PIPELINE_TASK
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineTask']"}}
+            - name: TASK_RUN
+              valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRun']"}}
             - name: TASK_RUN_UID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
           computeResources:

@@ -93,6 +93,7 @@ spec:
         - --pipeline-run=$(PIPELINE_RUN)
         - --pipeline-run-uid=$(PIPELINE_RUN_UID)
         - --pipeline-task=$(PIPELINE_TASK)
+        - --task-run=$(TASK_RUN)
         - --task-run-uid=$(TASK_RUN_UID)
         - --write-kubeconfig=$(workspaces.kubeconfig.bound)
         - --kubeconfig-dir=$(workspaces.kubeconfig.path)
@@ -115,6 +116,8 @@ spec:
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRunUID']"}}
         - name: PIPELINE_TASK
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineTask']"}}
+        - name: TASK_RUN
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRun']"}}
         - name: TASK_RUN_UID
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
       computeResources:

@@ -20,6 +20,8 @@ type Holder struct {
 	Slot string
 	// PipelineTask is the run's task in the Pipeline. The runs of a matrix share it.
 	PipelineTask string
+	// RunName tells the runs of a matrix apart. A retried or recreated run keeps it.
+	RunName string
 	// PoolSuffix distinguishes the leases of a matrix over pools. Order.Find sets it.
 	PoolSuffix string
 }

@@ -9,6 +9,9 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
+// runAnnotation on a lease names the TaskRun or CustomRun that created it.
+const runAnnotation = guestcluster.GroupName + "/acquired-by"
+
 // Find returns the order's lease, or nil if it is yet to be created, and sets
 // o.Holder so that LeaseName is its name. get returns nil for an absent lease.
 //
@@ -32,6 +35,24 @@ func (o *Order) Find(get func(name string) (*v1alpha1.ClusterLease, error)) (*v1
 	}
 	o.Holder.PoolSuffix = o.poolSuffix()
 	return suffixed, nil
+}
+
+// sharing describes a lease that another run of the same matrix created; empty for any other.
+func (h *Holder) sharing(lease *v1alpha1.ClusterLease) string {
+	creator := lease.Annotations[runAnnotation]
+	if creator == "" || creator == h.RunName || lease.Annotations[guestcluster.PipelineTaskAnnotation] != h.PipelineTask {
+		return ""
+	}
+	return fmt.Sprintf("run %s of this matrix already has lease %s on pool %s: for one cluster each, give runs with the same pool different slots",
+		creator, lease.Name, lease.PoolKey())
+}
+
+// BoundMessage is the lease's message, with a warning if runs of a matrix share the cluster.
+func (h *Holder) BoundMessage(lease *v1alpha1.ClusterLease) string {
+	if text := h.sharing(lease); text != "" {
+		return lease.Status.BoundMessage() + "\nwarning: " + text
+	}
+	return lease.Status.BoundMessage()
 }
 
 // LeaseNames are the names that Find chooses from, the plain one first.

@@ -67,3 +67,34 @@ func TestMatrixBesideOtherTasks(t *testing.T) {
 		t.Errorf("a retry after the first lease was deleted got %s, want %s", name, second)
 	}
 }
+
+func TestMatrixOverPoolAndAnotherParam(t *testing.T) {
+	store := leaseStore{}
+	for _, tc := range []struct {
+		run, pool, slot string
+		conflict        bool
+	}{
+		{run: "0", pool: "a"},
+		{run: "1", pool: "b"},
+		{run: "1", pool: "b"}, // a retry
+		{run: "2", pool: "a"},
+		{run: "3", pool: "b", conflict: true},
+		{run: "4", pool: "a", slot: "x"},
+		{run: "5", pool: "b", slot: "x"},
+		{run: "6", pool: "b", slot: "y"},
+	} {
+		o := Order{Pool: tc.pool, Holder: Holder{
+			Namespace: "ci", PipelineRun: "build", PipelineRunUID: "uid", PipelineTask: "acquire", RunName: tc.run, Slot: tc.slot}}
+		lease, _ := o.Find(func(name string) (*v1alpha1.ClusterLease, error) { return store[name], nil })
+		if lease == nil {
+			lease = o.Lease()
+			store[lease.Name] = lease
+		}
+		if problem := o.Conflict(lease); (problem != nil) != tc.conflict {
+			t.Errorf("%+v: problem %v", tc, problem)
+		}
+	}
+	if lease := store["run-uid-y"]; len(store) != 5 || lease == nil || lease.AccessSecretName() != "run-uid-y-access" {
+		t.Errorf("want five leases, and no suffix for a slot with one pool: %v", store)
+	}
+}

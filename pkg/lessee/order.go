@@ -138,6 +138,7 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 	}
 	if o.Holder.PipelineTask != "" {
 		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, guestcluster.PipelineTaskAnnotation, o.Holder.PipelineTask)
+		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, runAnnotation, o.Holder.RunName)
 	}
 	return lease
 }
@@ -150,6 +151,10 @@ func (o *Order) Conflict(lease *v1alpha1.ClusterLease) *Problem {
 	}
 	if wanted := o.poolKey(); lease.PoolKey() != wanted {
 		return conflict("this run already has a lease on pool %s: to take one on %s too, give each acquire and release its own slot", lease.PoolKey(), wanted)
+	}
+	// A matrix with one pool may share its lease, because existing Pipelines can rely on that.
+	if text := o.Holder.sharing(lease); text != "" && o.Holder.PoolSuffix != "" {
+		return conflict("%s", text)
 	}
 	return nil
 }

@@ -188,7 +188,7 @@ func (f CustomRunFacts) judge() CustomRunPlan {
 	case verdict.Problem != nil:
 		return f.fail(verdict.Problem)
 	case verdict.Bound:
-		return CustomRunPlan{Step: CustomRunSucceed, Reason: v1alpha1.ReasonCustomRunSucceeded, Message: l.Status.BoundMessage(), Results: lessee.Results(l)}
+		return CustomRunPlan{Step: CustomRunSucceed, Reason: v1alpha1.ReasonCustomRunSucceeded, Message: f.Order.Holder.BoundMessage(l), Results: lessee.Results(l)}
 	case reason == "" || reason == v1alpha1.ReasonClaiming: // it ends in a moment: not worth a write
 		return CustomRunPlan{}
 	}

@@ -69,7 +69,7 @@ func CustomRunRequest(run *v1beta1.CustomRun) Request {
 
 // holderOf is the PipelineRun that controls the CustomRun.
 func holderOf(run *v1beta1.CustomRun) lessee.Holder {
-	h := lessee.Holder{Namespace: run.Namespace, RunUID: string(run.UID), PipelineTask: run.Labels[pipeline.PipelineTaskLabelKey]}
+	h := lessee.Holder{Namespace: run.Namespace, RunUID: string(run.UID), RunName: run.Name, PipelineTask: run.Labels[pipeline.PipelineTaskLabelKey]}
 	owner := metav1.GetControllerOf(run)
 	if owner == nil || owner.Kind != "PipelineRun" {
 		return h

@@ -33,7 +33,7 @@ func bare(run *v1beta1.CustomRun) { run.OwnerReferences = nil }
 
 // Public reports: R47.
 func TestCustomRunRequest(t *testing.T) {
-	held := lessee.Holder{Namespace: "ci", PipelineRun: "build", PipelineRunUID: "pr", RunUID: "cr"}
+	held := lessee.Holder{Namespace: "ci", PipelineRun: "build", PipelineRunUID: "pr", RunUID: "cr", RunName: "build-acquire"}
 	all := customRun(KindAcquire, map[string]string{"pool": "p", "pool-namespace": "clusters", "ttl": "2h", "acquire-timeout": "20m",
 		"priority": "5", "requested-by": "me", "slot": "hub"}, nil)
 	want := lessee.Order{Holder: held, Pool: "p", PoolNamespace: "clusters", TTL: "2h", AcquireTimeout: 20 * time.Minute, Priority: 5, RequestedBy: "me"}

@@ -93,7 +93,7 @@ func (a *Acquirer) Run(ctx context.Context) error {
 	if err := a.writeKubeconfig(ctx, lease); err != nil {
 		return err
 	}
-	a.say("%s", lease.Status.BoundMessage())
+	a.say("%s", a.Holder.BoundMessage(lease))
 	if hold := lease.Spec.HoldOnFailure; hold != nil { // a run that times out skips the release Task
 		a.say("If this run fails, the cluster is held for %s, within the pool's limits.\n%s", hold.Duration.Duration, lessee.HoldInstructions(lease))
 	}

@@ -32,3 +32,15 @@ func TestSecondPoolOfAMatrixWithAHold(t *testing.T) {
 		t.Errorf("results: lease %q, console-url %q", b.result("lease"), b.result("console-url"))
 	}
 }
+
+func TestMatrixThatSharesAClusterWarns(t *testing.T) {
+	b := newBench(t)
+	b.step.Holder.PipelineTask, b.step.Holder.RunName = "acquire", "build-acquire-0"
+	first := b.step.Lease()
+	first.Status.Phase = v1alpha1.LeaseBound
+	b.api.Put(leasePath, first)
+	b.step.Holder.RunName = "build-acquire-1"
+	b.start()
+	b.ends(0, "")
+	b.prints("warning: run build-acquire-0 of this matrix")
+}

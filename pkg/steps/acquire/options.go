@@ -35,6 +35,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	})
 	step.OptionalFunc(flags, "hold-on-failure", "how long a failed run keeps the cluster", func(value string) error { o.HoldOnFailure = value; return nil })
 	step.OptionalFunc(flags, "pipeline-task", "name of the pod's pipeline task", func(value string) error { o.Holder.PipelineTask = value; return nil })
+	step.OptionalFunc(flags, "task-run", "name of the pod's TaskRun", func(value string) error { o.Holder.RunName = value; return nil })
 	flags.IntVar(&o.Priority, "priority", 0, "a higher one is served first")
 	flags.StringVar(&o.RequestedBy, "requested-by", "", "who asks, for people")
 	step.OptionalFunc(flags, "labels", "labels of the lease", func(value string) error { o.Labels = value; return nil })
