@@ -21,7 +21,6 @@ func TestClusterAPI(t *testing.T) {
 	t.Cleanup(func() { noError(t, cluster.Stop(t.Context())) })
 	runInOrder(t, cluster, []testCase{
 		{"create a cluster with Cluster API installed after the controller started", world.create},
-		{"clusterctl generate provider keeps the components", world.generateProvider},
 		{"scale and share the inventory with a pool", world.shareInventory},
 		{"deletion during bootstrap resets the host", world.deleteDuringBootstrap},
 		{"a MachineHealthCheck replaces a worker after a power cut", world.cutPower},
@@ -30,6 +29,7 @@ func TestClusterAPI(t *testing.T) {
 		{"delete the cluster", world.deleteCluster},
 		{"a ClusterClass with unsupported bootstrap data takes no host", world.clusterClass},
 		{"a forced move resets no host", world.forcedMove},
+		{"clusterctl generate provider keeps the components", world.generateProvider},
 	})
 }
 

@@ -33,7 +33,7 @@ func (w world) generateProvider() {
 	}
 }
 
-// objects maps names to objects in JSON, without labels.
+// objects maps names to objects in JSON, without the fields that clusterctl adds.
 func (w world) objects(manifests string) map[string]string {
 	all := map[string]string{}
 	for decoder := yaml.NewYAMLToJSONDecoder(strings.NewReader(manifests)); ; {
@@ -45,6 +45,8 @@ func (w world) objects(manifests string) map[string]string {
 		noError(w, err)
 		if o.GetKind() != "" {
 			o.SetLabels(nil)
+			unstructured.RemoveNestedField(o.Object, "status")
+			unstructured.RemoveNestedField(o.Object, "spec", "strategy")
 			text, err := json.Marshal(o.Object)
 			noError(w, err)
 			all[o.GetKind()+"/"+o.GetNamespace()+"/"+o.GetName()] = string(text)
