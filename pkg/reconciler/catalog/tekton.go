@@ -3,6 +3,7 @@ package catalog
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -72,8 +73,14 @@ func (o *outage) notify() {
 
 func (c *Catalog) tolerate(informer cache.SharedIndexInformer) cache.SharedIndexInformer {
 	optional := &optionalInformer{SharedIndexInformer: informer}
+	// An installation by clusterctl has no namespace for bundles, so a denial there can be permanent.
+	ofBundles := slices.Contains(c.bundles.informers, informer)
+	var denied atomic.Bool
 	// This fails only for an informer that has started.
 	_ = informer.SetWatchErrorHandlerWithContext(func(ctx context.Context, r *cache.Reflector, err error) {
+		if ofBundles && apierrors.IsForbidden(err) && denied.Swap(true) {
+			return
+		}
 		if !apierrors.IsNotFound(err) {
 			cache.DefaultWatchErrorHandler(ctx, r, err)
 			return
