@@ -23,7 +23,8 @@ func Install(ctx context.Context, rig *rigtest.Rig) error {
 		return err
 	}
 	_, err := rig.Exec(ctx, "", "sh", "-ec", `make clusterctl-layout OUT="$RIG_STATE/clusterctl" VERSION=`+version+`
-clusterctl init --wait-providers --infrastructure `+Provider)
+clusterctl init --infrastructure `+Provider+`
+kubectl rollout status deployment/guestcluster-controller --namespace=guestcluster-system --timeout=5m`)
 	return err
 }
 
