@@ -8,6 +8,6 @@ rig=${RIG_CACHE:-$HOME/.cache/guestcluster-rig}/rig
 go build -o /dev/null ./cmd/controller ./cmd/steps
 "$rig" exec -- ko apply -f config/ -f tasks/ -f pipelines/
 # The rig's mirror signs its lists with a key of its own.
-"$rig" exec -- bash -c 'kubectl -n guestcluster-bundles create configmap trusted-keys --from-file=/var/lib/guestcluster-rig/bundle/signing-key.asc \
+"$rig" exec -- bash -c 'kubectl -n guestcluster-bundles create configmap trusted-keys --from-file=$RIG_STATE/bundle/signing-key.asc \
   --dry-run=client -o yaml | kubectl apply -f -'
 "$rig" exec -- kubectl -n guestcluster-system rollout status deployment/guestcluster-controller --timeout=180s

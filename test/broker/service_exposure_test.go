@@ -50,6 +50,15 @@ func (w *world) assignLoadBalancer(i *v1alpha1.ClusterInstance, ip string) {
 	}
 }
 
+// kubeconfigOf is what the instance's lessee must get.
+func (w *world) kubeconfigOf(i *v1alpha1.ClusterInstance) []byte {
+	published := string(w.guests.Kubeconfig(i.ProvisioningEndpoint()))
+	if name := i.TLSServerName(); name != "" {
+		published = strings.Replace(published, "https://"+name, i.Status.APIEndpoint+"\n    tls-server-name: "+name, 1)
+	}
+	return []byte(published)
+}
+
 // leasedAt checks the status and the kubeconfig of the lease job.
 func (w *world) leasedAt(want string) {
 	w.t.Helper()

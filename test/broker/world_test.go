@@ -261,7 +261,7 @@ func (w *world) bound(name string) (*v1alpha1.ClusterLease, *v1alpha1.ClusterIns
 		w.t.Fatal(err)
 	}
 	want := map[string][]byte{
-		guestcluster.KubeconfigKey: w.guests.Kubeconfig(instance.Status.APIEndpoint),
+		guestcluster.KubeconfigKey: w.kubeconfigOf(instance),
 		guestcluster.OCPVersionKey: []byte(broker.Version), guestcluster.KubeadminPasswordKey: []byte(broker.Password),
 	}
 	if !metav1.IsControlledBy(secret, lease) || !equality.Semantic.DeepEqual(secret.Data, want) {

@@ -133,7 +133,7 @@ func (c cluster) lease(t *testing.T, ns, pool string, want v1alpha1.ExposureType
 // useInPod uses the lease's kubeconfig as a CI task does.
 func (c cluster) useInPod(t *testing.T, i *v1alpha1.ClusterInstance) {
 	t.Helper()
-	name := i.Spec.ClaimRef.Name
+	name := i.Spec.PoolRef.Name
 	must(t, c.ApplyText(t.Context(), i.Namespace, fmt.Sprintf(`
 apiVersion: tekton.dev/v1
 kind: TaskRun
@@ -154,5 +154,5 @@ spec:
 func (c cluster) kubectl(t *testing.T, i *v1alpha1.ClusterInstance) (command, hint string) {
 	t.Helper()
 	file := filepath.Join(t.TempDir(), "kubeconfig")
-	return "kubectl --request-timeout=10s --kubeconfig=" + file, c.sh(t, "$0 kubeconfig -n %s %s --file %s", i.Namespace, i.Spec.ClaimRef.Name, file)
+	return "kubectl --request-timeout=10s --kubeconfig=" + file, c.sh(t, "$0 kubeconfig -n %s %s --file %s", i.Namespace, i.Spec.PoolRef.Name, file)
 }
