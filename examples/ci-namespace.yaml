@@ -1,10 +1,10 @@
-# A namespace where CI runs and takes clusters from a pool elsewhere.
+# A namespace where CI runs and leases clusters from a pool in another namespace.
 apiVersion: v1
 kind: Namespace
 metadata:
   name: ci
 ---
-# The controller may keep the kubeconfig Secrets of leases here.
+# Allows the controller to manage the kubeconfig Secrets of leases here.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
@@ -19,14 +19,14 @@ subjects:
     name: guestcluster-controller
     namespace: guestcluster-system
 ---
-# For plain Kubernetes. OpenShift Pipelines creates it by itself.
+# For plain Kubernetes. OpenShift Pipelines creates it automatically.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: pipeline
   namespace: ci
 ---
-# Runs of ServiceAccount pipeline may take and give back leases.
+# Allows runs of ServiceAccount pipeline to create and release leases.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:

@@ -1,4 +1,4 @@
-# Takes a cluster, tests on it, gives it back. Needs the Tasks of tasks/lessee in
+# Leases a cluster, tests on it, releases it. Needs the Tasks of tasks/lessee in
 # this namespace: ko apply -f tasks/lessee -- -n ci
 apiVersion: tekton.dev/v1
 kind: Pipeline
@@ -6,7 +6,7 @@ metadata:
   name: test-on-a-cluster
   namespace: ci
 spec:
-  description: Take a cluster, test on it, give it back.
+  description: Lease a cluster, test on it and release it.
   params:
     - name: pool
       description: Name of the ClusterPool.
@@ -108,8 +108,8 @@ metadata:
 spec:
   pipelineRef:
     name: test-on-a-cluster
-  # All three, or a run that takes too long ends without finally. The cluster
-  # is freed even then, but its release is what frees it at once.
+  # Set all three, so that finally also runs after a timeout. Otherwise the
+  # cluster is released only when the controller sees that the run has ended.
   timeouts:
     pipeline: 1h0m0s
     tasks: 50m0s

@@ -1,4 +1,4 @@
-# Two clusters in one run: a slot tells them apart. Each acquire has a release
+# Two clusters in one run, distinguished by slot. Each acquire has a release
 # with the same slot.
 apiVersion: tekton.dev/v1
 kind: Pipeline
@@ -6,7 +6,7 @@ metadata:
   name: test-on-two-clusters
   namespace: ci
 spec:
-  description: Take two clusters, test across them, give both back.
+  description: Lease two clusters, test across them and release both.
   params:
     - name: pool
       description: Name of the hub's ClusterPool.
@@ -150,8 +150,8 @@ metadata:
 spec:
   pipelineRef:
     name: test-on-two-clusters
-  # All three, or a run that takes too long ends without finally. The cluster
-  # is freed even then, but its release is what frees it at once.
+  # Set all three, so that finally also runs after a timeout. Otherwise the
+  # cluster is released only when the controller sees that the run has ended.
   timeouts:
     pipeline: 1h0m0s
     tasks: 50m0s

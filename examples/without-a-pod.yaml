@@ -1,12 +1,12 @@
-# Takes a cluster and gives it back by CustomRuns: acquire and release start no
-# pod, and the run's ServiceAccount needs no rights on leases.
+# Leases and releases a cluster with CustomRuns: acquire and release start no
+# pod, and the run's ServiceAccount needs no RBAC permissions on leases.
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:
   name: test-without-a-pod
   namespace: ci
 spec:
-  description: Take a cluster without a pod, test on it, give it back.
+  description: Lease a cluster without a pod, test on it and release it.
   params:
     - name: pool
       description: Name of the ClusterPool.
@@ -92,8 +92,8 @@ metadata:
 spec:
   pipelineRef:
     name: test-without-a-pod
-  # All three, or a run that takes too long ends without finally. The cluster
-  # is freed even then, but its release is what frees it at once.
+  # Set all three, so that finally also runs after a timeout. Otherwise the
+  # cluster is released only when the controller sees that the run has ended.
   timeouts:
     pipeline: 1h0m0s
     tasks: 50m0s

@@ -12,7 +12,7 @@ spec:
     - name: namespace
       description: Namespace of the Host and its state ConfigMap.
     - name: job
-      description: The host, its claim and the software, as JSON; the controller fills it.
+      description: The host, its claim and the software, as JSON; set by the controller.
   workspaces:
     - name: credentials
       description: SSH credentials, as files <Secret name>/<key>.

@@ -7,9 +7,9 @@ metadata:
     app.kubernetes.io/part-of: guestcluster
 spec:
   description: >-
-    Prepares a CRC bundle: downloads it, checks it and writes its disk to a
-    golden volume, which instances clone. Needs only a version. A run of a
-    bundle that is prepared already does nothing and has the same results.
+    Downloads and verifies a CRC bundle and writes its disk to a golden volume,
+    which instances clone. Only version is required. If the bundle is already
+    prepared, the run changes nothing and returns the same results.
   params:
     - name: version
       description: Version of the bundle, such as 4.22.7.
@@ -20,19 +20,19 @@ spec:
       description: URL of the bundle, https or oci; empty for the public mirror's.
       default: ""
     - name: sha256-url
-      description: URL of the list of checksums; empty for sha256sum.txt beside the bundle. A signed one, with .sig behind its name, wins.
+      description: URL of the list of checksums; empty for sha256sum.txt beside the bundle. A signed list, with .sig appended to the name, takes precedence.
       default: ""
     - name: sha256
-      description: Checksum of the bundle; wins over the list.
+      description: Checksum of the bundle; overrides the list of checksums.
       default: ""
     - name: storage-class
       description: StorageClass of the golden volume; empty for the default for virtualization, else the cluster's default.
       default: ""
     - name: golden-volume-size
-      description: Size of the golden volume, such as 35Gi; empty for what the disk needs.
+      description: Size of the golden volume, such as 35Gi; empty to fit the bundle's disk.
       default: ""
     - name: bundle-uid
-      description: UID of the CRCBundle that is to own what is made; the controller fills it.
+      description: UID of the CRCBundle that owns the created objects; set by the controller.
       default: ""
     - name: allow-expired-bundle
       description: Set to true to prepare a bundle that is not expected to renew its certificates.
@@ -45,7 +45,7 @@ spec:
       description: UID of the golden volume.
       value: $(tasks.create-golden-volume.results.golden-volume-uid)
     - name: ssh-key-secret
-      description: Name of the Secret with the bundle's boot key.
+      description: Name of the Secret with the bundle SSH key.
       value: $(tasks.publish-bundle.results.ssh-key-secret)
     - name: ocp-version
       description: OpenShift version in the bundle.
@@ -54,7 +54,7 @@ spec:
       description: Checksum of the bundle.
       value: $(tasks.fetch-bundle.results.sha256)
     - name: build-time
-      description: When the bundle was built, RFC 3339; empty if it does not tell.
+      description: When the bundle was built, RFC 3339; empty if unknown.
       value: $(tasks.publish-bundle.results.build-time)
   tasks:
     - name: create-golden-volume

@@ -11,9 +11,9 @@ metadata:
     guestcluster.opdev.io/step-cluster-role: guestcluster-provision-crc
 spec:
   description: >-
-    Makes an OpenShift Local (CRC) cluster in a virtual machine: its disk, its
-    machine, its own keys and certificates. Each task can be run again after it
-    was killed at any point.
+    Creates an OpenShift Local (CRC) cluster in a VM, with its own disk, keys
+    and certificates. Each task can be retried after an interruption at any
+    point.
   params:
     - name: instance
       description: Name of the ClusterInstance.
@@ -26,7 +26,7 @@ spec:
     - name: api-host
       description: External host of the guest API.
     - name: kubeconfig-secret
-      description: Secret to fill.
+      description: Secret that receives the kubeconfig.
     - name: identity-secret
       description: Secret with the guest's keys, certificates and pull secret.
     - name: source-namespace
@@ -44,11 +44,11 @@ spec:
     - name: cores
       description: CPU cores of the VM.
     - name: node-selector
-      description: Labels of the nodes, key=value,key=value; may be empty.
+      description: Node selector of the VM, as key=value,key=value; may be empty.
     - name: arch
-      description: amd64 or arm64.
+      description: Architecture of the VM, amd64 or arm64.
     - name: step-deadline
-      description: When steps give up and say what they waited for; a time or a duration. The controller fills it.
+      description: Time or duration after which steps fail and report what they were waiting for; set by the controller.
       default: 54m
   results:
     - name: api-endpoint
@@ -105,7 +105,7 @@ spec:
         - name: arch
           value: $(params.arch)
         - name: schedule-grace
-          value: 5m # another guest may be going
+          value: 5m # another VM may still be terminating
         - name: timeout
           value: $(params.step-deadline)
     - name: fix-up-guest

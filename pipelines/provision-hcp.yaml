@@ -11,8 +11,8 @@ metadata:
     guestcluster.opdev.io/step-cluster-role: guestcluster-provision-hcp
 spec:
   description: >-
-    Makes a HyperShift hosted cluster whose nodes are VMs on KubeVirt. Each task
-    can be run again after it was killed at any point.
+    Creates a HyperShift hosted cluster whose nodes are KubeVirt VMs. Each task
+    can be retried after an interruption at any point.
   params:
     - name: instance
       description: Name of the ClusterInstance.
@@ -27,7 +27,7 @@ spec:
     - name: serving-secret
       description: Secret with the certificate for that host.
     - name: kubeconfig-secret
-      description: Secret to fill.
+      description: Secret that receives the kubeconfig.
     - name: identity-secret
       description: Secret with serving CA, pull secret, SSH key and mirrors.
     - name: ssh-key
@@ -35,7 +35,7 @@ spec:
     - name: release-image
       description: Image of the OpenShift release.
     - name: availability-policy
-      description: SingleReplica or HighlyAvailable, of the control plane.
+      description: Availability of the control plane, SingleReplica or HighlyAvailable.
     - name: replicas
       description: Number of nodes.
     - name: memory
@@ -47,11 +47,11 @@ spec:
     - name: storage-class
       description: StorageClass of root volumes and etcd; empty is the cluster's default.
     - name: node-selector
-      description: Labels of the nodes that the VMs run on, key=value,key=value; may be empty.
+      description: Node selector of the VMs, as key=value,key=value; may be empty.
     - name: arch
       description: Architecture of the nodes.
     - name: step-deadline
-      description: When steps give up and say what they waited for; a time or a duration. The controller fills it.
+      description: Time or duration after which steps fail and report what they were waiting for; set by the controller.
       default: 54m
   results:
     - name: api-endpoint
@@ -88,8 +88,8 @@ spec:
           value: $(params.availability-policy)
         - name: storage-class
           value: $(params.storage-class)
-        # Beside what OpenShift gives a management cluster by default, 10.128.0.0/14
-        # and 172.30.0.0/16. Change them where that has other networks.
+        # These do not overlap OpenShift's default networks, 10.128.0.0/14
+        # and 172.30.0.0/16. Change them if they overlap the management cluster's.
         - name: cluster-network
           value: 10.132.0.0/14
         - name: service-network

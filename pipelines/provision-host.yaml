@@ -17,11 +17,11 @@ spec:
     - name: api-host
       description: External host of the guest API.
     - name: kubeconfig-secret
-      description: Secret to fill. It exists and the ClusterInstance owns it.
+      description: Existing Secret, owned by the ClusterInstance, that receives the kubeconfig.
     - name: identity-secret
       description: Secret whose key host-job.json lists the hosts, the template and the software.
     - name: step-deadline
-      description: When steps give up and say what they waited for; a time or a duration. The controller fills it.
+      description: Time or duration after which steps fail and report what they were waiting for; set by the controller.
       default: 54m
   workspaces:
     - name: credentials

@@ -9,16 +9,16 @@ metadata:
     tekton.dev/displayName: Boot VM
 spec:
   description: >-
-    Makes the VirtualMachine for the DataVolume of the same name and waits until
-    the disk is filled, the machine runs and KubeVirt knows its address. A
-    VirtualMachine that is there is adopted if it is the instance's.
+    Creates the VirtualMachine for the DataVolume of the same name and waits
+    until the disk is populated, the VM is running and KubeVirt reports its
+    address. An existing VirtualMachine is adopted if the instance owns it.
   params:
     - name: instance
       description: Name of the ClusterInstance.
     - name: namespace
       description: Namespace of the ClusterInstance.
     - name: instance-uid
-      description: UID of the ClusterInstance; it owns what is made here.
+      description: UID of the ClusterInstance, which owns the objects that this Task creates.
     - name: name
       description: Name of the VirtualMachine and of its DataVolume.
     - name: memory
@@ -26,16 +26,16 @@ spec:
     - name: cores
       description: CPU cores of the guest.
     - name: node-selector
-      description: Labels of the nodes, key=value,key=value; may be empty.
+      description: Node selector of the VM, as key=value,key=value; may be empty.
     - name: arch
-      description: amd64 or arm64, of guest and node.
+      description: Architecture of the guest and its node, amd64 or arm64.
     - name: schedule-grace
-      description: How long to tolerate that no node fits; a cluster that adds nodes on demand needs longer.
+      description: How long the VM may be unschedulable; a cluster that adds nodes on demand needs longer.
     - name: timeout
       description: How long to wait for the address; shorter than the timeout of the pipeline task.
   results:
     - name: vmi-uid
-      description: UID of the VirtualMachineInstance that runs.
+      description: UID of the running VirtualMachineInstance.
     - name: failure
       description: Why the step failed, if it did.
   steps:

@@ -15,9 +15,9 @@ spec:
     - name: namespace
       description: Namespace of the Hosts and their state ConfigMaps.
     - name: job
-      description: The hosts to check, as JSON; the controller fills it.
+      description: The hosts to check, as JSON; set by the controller.
     - name: reconnect
-      description: How long an unreachable host is dialed again, per outage.
+      description: How long to retry connecting to an unreachable host, per outage.
       default: 3s
     - name: timeout
       description: Time limit for one host.

@@ -9,17 +9,17 @@ metadata:
     tekton.dev/displayName: Create DataVolume
 spec:
   description: >-
-    Makes the root disk of an instance: a DataVolume that clones a golden volume
-    or imports a disk image. Ends when a VM can use it: with storage that waits
-    for its first consumer that is before it is filled. A DataVolume that is
-    there is adopted if it is the instance's and of the same source.
+    Creates the root disk of an instance: a DataVolume that clones a golden
+    volume or imports a disk image. Finishes when a VM can use it, which with
+    WaitForFirstConsumer storage is before it is populated. An existing
+    DataVolume is adopted if the instance owns it and it has the same source.
   params:
     - name: instance
       description: Name of the ClusterInstance.
     - name: namespace
       description: Namespace of the ClusterInstance.
     - name: instance-uid
-      description: UID of the ClusterInstance; it owns what is made here.
+      description: UID of the ClusterInstance, which owns the objects that this Task creates.
     - name: name
       description: Name of the DataVolume.
     - name: source-namespace

@@ -9,9 +9,9 @@ metadata:
     tekton.dev/displayName: Create golden volume
 spec:
   description: >-
-    Looks at the head of a CRC bundle, refuses what cannot work, then makes or
-    adopts the golden volume, as large as the disk in the bundle needs, and
-    locks it for this run.
+    Inspects the start of a CRC bundle and rejects an unsupported one. Then
+    creates or adopts the golden volume, sized for the bundle's disk, and locks
+    it for this run.
   params:
     - name: version
       description: Version of the bundle, such as 4.22.7.
@@ -24,15 +24,15 @@ spec:
     - name: storage-class
       description: StorageClass of the golden volume; empty for the default for virtualization, else the cluster's default.
     - name: golden-volume-size
-      description: Size of the golden volume, such as 35Gi; empty for what the disk needs.
+      description: Size of the golden volume, such as 35Gi; empty to fit the bundle's disk.
     - name: bundle-uid
-      description: UID of the CRCBundle that is to own what is made; empty for none.
+      description: UID of the CRCBundle that owns the created objects; empty for none.
     - name: run-name
       description: Name of the PipelineRun, $(context.pipelineRun.name).
     - name: run-uid
       description: UID of the PipelineRun, $(context.pipelineRun.uid), which locks the golden volume.
     - name: max-bundle-size
-      description: Largest download that is accepted, such as 20Gi.
+      description: Download size limit, such as 20Gi.
     - name: timeout
       description: How long the step may take; shorter than the timeout of the pipeline task.
     - name: allow-expired-bundle
@@ -50,7 +50,7 @@ spec:
       configMap:
         name: trusted-ca
         optional: true
-    # For bundles in images; where it is missing the registry must be open to all.
+    # For bundles in images; without it, the registry must allow anonymous pulls.
     - name: pull-secret
       secret:
         secretName: pull-secret

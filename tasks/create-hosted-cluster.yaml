@@ -9,17 +9,17 @@ metadata:
     tekton.dev/displayName: Create HostedCluster
 spec:
   description: >-
-    Makes a HostedCluster on platform KubeVirt and waits until its control plane
-    is available. One that is there is adopted if it is the instance's and of
-    the same release. Ends early when HyperShift refuses it, or when its API
-    server gets no load balancer for five minutes.
+    Creates a HostedCluster on platform KubeVirt and waits until its control
+    plane is available. An existing one is adopted if the instance owns it and
+    it has the same release. Fails early if HyperShift rejects it, or if its API
+    server has no load balancer after five minutes.
   params:
     - name: instance
       description: Name of the ClusterInstance.
     - name: namespace
       description: Namespace of the ClusterInstance.
     - name: instance-uid
-      description: UID of the ClusterInstance; it owns what is made here.
+      description: UID of the ClusterInstance, which owns the objects that this Task creates.
     - name: hosted-cluster
       description: Name of the HostedCluster; <namespace>-<this> has 63 characters at most.
     - name: release-image
@@ -33,13 +33,13 @@ spec:
     - name: ssh-key
       description: true when the identity Secret has an SSH key for the nodes, else empty.
     - name: availability-policy
-      description: SingleReplica or HighlyAvailable, of the control plane.
+      description: Availability of the control plane, SingleReplica or HighlyAvailable.
     - name: storage-class
       description: StorageClass of etcd; empty is the cluster's default.
     - name: cluster-network
       description: Network of the guest's pods; it must not overlap any network of the management cluster.
     - name: service-network
-      description: Network of the guest's Services; likewise.
+      description: Network of the guest's Services; it must not overlap any network of the management cluster.
     - name: timeout
       description: How long to wait; shorter than the timeout of the pipeline task.
   results:

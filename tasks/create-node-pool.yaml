@@ -9,17 +9,17 @@ metadata:
     tekton.dev/displayName: Create NodePool
 spec:
   description: >-
-    Gives a HostedCluster its nodes, VMs on KubeVirt, and waits until all are
-    healthy and the release is installed on them. A NodePool that is there is
-    adopted if it is the instance's and has the same release and size. Ends
-    early when HyperShift refuses it.
+    Creates a HostedCluster's NodePool of KubeVirt VMs and waits until all nodes
+    are healthy and the release is installed. An existing NodePool is adopted if
+    the instance owns it and it has the same release and size. Fails early if
+    HyperShift rejects it.
   params:
     - name: instance
       description: Name of the ClusterInstance.
     - name: namespace
       description: Namespace of the ClusterInstance.
     - name: instance-uid
-      description: UID of the ClusterInstance; it owns what is made here.
+      description: UID of the ClusterInstance, which owns the objects that this Task creates.
     - name: hosted-cluster
       description: Name of the HostedCluster and of its NodePool.
     - name: release-image
@@ -35,9 +35,9 @@ spec:
     - name: storage-class
       description: StorageClass of the root volumes; empty is the cluster's default.
     - name: node-selector
-      description: Labels of the nodes that the VMs run on, key=value,key=value; may be empty.
+      description: Node selector of the VMs, as key=value,key=value; may be empty.
     - name: arch
-      description: Architecture of the nodes; HyperShift knows amd64 on KubeVirt.
+      description: Architecture of the nodes; HyperShift supports amd64 on KubeVirt.
     - name: timeout
       description: How long to wait for nodes and release; shorter than the timeout of the pipeline task.
   results:

@@ -9,9 +9,9 @@ metadata:
     tekton.dev/displayName: Fetch bundle
 spec:
   description: >-
-    Downloads a CRC bundle, checks its checksum and content, writes its disk to
-    the golden volume as the raw image /disk.img, and its boot key to a Secret.
-    All in one pass: nothing else is stored.
+    Downloads a CRC bundle, verifies its checksum and content, and writes its
+    disk to the golden volume as the raw image /disk.img and its SSH key to a
+    Secret. The download is streamed, so nothing else is stored.
   params:
     - name: version
       description: Version of the bundle, such as 4.22.7.
@@ -20,19 +20,19 @@ spec:
     - name: bundle-url
       description: URL of the bundle, https or oci; empty for the public mirror's. Its host is trusted.
     - name: sha256-url
-      description: URL of the list of checksums; empty for sha256sum.txt beside the bundle. A signed one, with .sig behind its name, wins.
+      description: URL of the list of checksums; empty for sha256sum.txt beside the bundle. A signed list, with .sig appended to the name, takes precedence.
     - name: sha256
-      description: Checksum of the bundle; wins over the list.
+      description: Checksum of the bundle; overrides the list of checksums.
     - name: golden-volume
       description: Name of the golden volume.
     - name: golden-volume-uid
       description: UID of the golden volume.
     - name: bundle-uid
-      description: UID of the CRCBundle that is to own what is made; empty for none.
+      description: UID of the CRCBundle that owns the created objects; empty for none.
     - name: run-uid
       description: UID of the PipelineRun, $(context.pipelineRun.uid), which locks the golden volume.
     - name: max-bundle-size
-      description: Largest download that is accepted, such as 20Gi.
+      description: Download size limit, such as 20Gi.
     - name: timeout
       description: How long the step may take; shorter than the timeout of the pipeline task.
   results:
@@ -52,7 +52,7 @@ spec:
       configMap:
         name: trusted-keys
         optional: true
-    # For bundles in images; where it is missing the registry must be open to all.
+    # For bundles in images; without it, the registry must allow anonymous pulls.
     - name: pull-secret
       secret:
         secretName: pull-secret

@@ -9,9 +9,9 @@ metadata:
     tekton.dev/displayName: Fix up guest
 spec:
   description: >-
-    Makes a cluster of its own of a CRC disk that has booted: own SSH key,
-    names, kubelet, certificates, pull secret, users, egress, ingress and serving
-    certificates and admin CA. Goes on where an earlier attempt was killed.
+    Configures a booted CRC guest as a unique cluster: SSH key, DNS names,
+    kubelet, certificates, pull secret, users, egress, ingress and serving
+    certificates, and admin CA. Another attempt resumes an interrupted one.
   params:
     - name: instance
       description: Name of the ClusterInstance.
@@ -22,7 +22,7 @@ spec:
     - name: api-host
       description: External host of the guest API.
     - name: kubeconfig-secret
-      description: Secret that keeps the pinned SSH host key. It exists and the ClusterInstance owns it.
+      description: Secret that stores the pinned SSH host key. It exists and the ClusterInstance owns it.
     - name: identity-secret
       description: Secret with the guest's keys, certificates, pull secret and password.
     - name: timeout

@@ -9,10 +9,10 @@ metadata:
     tekton.dev/displayName: Gather
 spec:
   description: >-
-    Keeps what can be known of a guest whose run failed: conditions and events
-    of its VM and disk, journal, operators and certificate requests of the
-    guest as far as it answers. Bounded, without credentials, in one ConfigMap
-    that the ClusterInstance owns.
+    Collects diagnostics from a guest whose run failed: the conditions and
+    events of its VM and disk and, if it is reachable, its journal, operators
+    and certificate requests. Stores them, limited in size and with credentials
+    redacted, in one ConfigMap that the ClusterInstance owns.
   params:
     - name: instance
       description: Name of the ClusterInstance.
@@ -23,9 +23,9 @@ spec:
     - name: name
       description: Name of the VirtualMachine and the DataVolume.
     - name: kubeconfig-secret
-      description: Secret that keeps the pinned SSH host key.
+      description: Secret that stores the pinned SSH host key.
     - name: identity-secret
-      description: Secret with the keys that open the guest.
+      description: Secret with the credentials for the guest.
     - name: configmap
       description: ConfigMap to write.
     - name: timeout

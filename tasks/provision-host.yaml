@@ -22,11 +22,11 @@ spec:
     - name: api-host
       description: External host of the guest API.
     - name: kubeconfig-secret
-      description: Secret to fill. It exists and the ClusterInstance owns it.
+      description: Existing Secret, owned by the ClusterInstance, that receives the kubeconfig.
     - name: identity-secret
       description: Secret whose key host-job.json lists the hosts, the template and the software.
     - name: run-uid
-      description: UID of the PipelineRun. The controller refuses another run's Secret.
+      description: UID of the PipelineRun. The controller rejects another run's Secret.
     - name: timeout
       description: Deadline of the step; shorter than the timeout of the pipeline task.
     - name: ready-timeout
@@ -36,7 +36,7 @@ spec:
       description: How long a host may be unreachable, for example during a reboot.
       default: 5m
     - name: parallel
-      description: Number of hosts that are worked on at once.
+      description: Number of hosts to provision in parallel.
       default: "16"
   workspaces:
     - name: credentials

@@ -9,8 +9,8 @@ metadata:
     tekton.dev/displayName: Publish bundle
 spec:
   description: >-
-    Seals the golden volume, which from then on is cloned and never written,
-    and says what was prepared. It does not mount the volume.
+    Seals the golden volume and reports what was prepared. A sealed volume is
+    cloned and never written again. This Task does not mount the volume.
   params:
     - name: version
       description: Version of the bundle, such as 4.22.7.
@@ -28,11 +28,11 @@ spec:
       description: How long the step may take; shorter than the timeout of the pipeline task.
   results:
     - name: ssh-key-secret
-      description: Name of the Secret with the bundle's boot key.
+      description: Name of the Secret with the bundle SSH key.
     - name: ocp-version
       description: OpenShift version in the bundle.
     - name: build-time
-      description: When the bundle was built, RFC 3339; empty if it does not tell.
+      description: When the bundle was built, RFC 3339; empty if unknown.
     - name: failure
       description: Why the step failed, if it did.
   steps:

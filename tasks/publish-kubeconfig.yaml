@@ -9,9 +9,9 @@ metadata:
     tekton.dev/displayName: Publish kubeconfig
 spec:
   description: >-
-    Ends a provisioning run: waits until the guest API answers at its external
-    address with the instance's identity, and fills the instance's kubeconfig
-    Secret. The controller accepts the instance only after this.
+    The last Task of a provisioning run. Waits until the guest API responds at
+    its external address with the instance's identity, then writes the
+    instance's kubeconfig Secret. The instance cannot become Ready before that.
   params:
     - name: instance
       description: Name of the ClusterInstance.
@@ -20,14 +20,14 @@ spec:
     - name: api-host
       description: External host of the guest API, as the controller assigned it.
     - name: kubeconfig-secret
-      description: Secret to fill. It exists and the ClusterInstance owns it.
+      description: Existing Secret, owned by the ClusterInstance, that receives the kubeconfig.
     - name: identity-secret
       description: Secret with the serving CA and the admin's certificate and key; a kubeadmin-password in it is published too.
     - name: hosted-cluster
-      description: HostedCluster whose admin kubeconfig has certificate and key instead; empty for all other guests.
+      description: HostedCluster whose admin kubeconfig provides the client certificate and key instead; empty for all other guests.
       default: ""
     - name: run-uid
-      description: UID of the PipelineRun, $(context.pipelineRun.uid). The controller refuses another run's Secret.
+      description: UID of the PipelineRun, $(context.pipelineRun.uid). The controller rejects another run's Secret.
     - name: timeout
       description: How long to wait for the guest API; shorter than the timeout of the pipeline task.
   results:

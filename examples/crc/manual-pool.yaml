@@ -1,5 +1,5 @@
-# Without a public bundle: the disk image comes from your web server, the key
-# that opens it from your Secret. Each instance imports the disk anew.
+# Without a public bundle: the disk image comes from your web server and its
+# SSH key from your Secret. Each instance imports the disk separately.
 apiVersion: guestcluster.opdev.io/v1alpha1
 kind: ClusterPool
 metadata:
@@ -16,7 +16,7 @@ spec:
     defaultTTL: 2h
     maxTTL: 8h
   template:
-    # crc.qcow2 of a bundle, at a place that CDI reaches.
+    # crc.qcow2 of a bundle, at a URL that CDI can reach.
     releaseImage: https://files.example.com/crc.qcow2
     bundleSSHKeyRef:
       name: crc-bundle-ssh-key

@@ -15,7 +15,7 @@ spec:
     defaultTTL: 2h
     maxTTL: 8h
   template:
-    # The bundle's version, which is OpenShift's: it is prepared once and shared.
+    # The bundle's OpenShift version. A bundle is prepared once and shared.
     crcVersion: "4.22.7"
     pullSecretRef:
       name: pull-secret

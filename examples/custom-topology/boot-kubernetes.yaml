@@ -7,18 +7,18 @@ spec:
   description: >-
     Boots a Kubernetes control plane in one pod of the instance's namespace and
     waits until its API is ready. The pod belongs to the ClusterInstance and
-    goes with it.
+    is deleted with it.
   params:
     - name: instance
       description: Name of the ClusterInstance.
     - name: namespace
       description: Namespace of the ClusterInstance.
     - name: instance-uid
-      description: UID of the ClusterInstance; it owns all that is made here.
+      description: UID of the ClusterInstance, which owns the objects that this Task creates.
     - name: service
-      description: Name of the instance's Service; pod and ConfigMap take it too.
+      description: Name of the instance's Service, also used for the pod and the ConfigMap.
     - name: api-host
-      description: External host of the guest API, which its certificate is good for.
+      description: External host of the guest API, for which its certificate is valid.
     - name: identity-secret
       description: Secret with the guest's certificates.
     - name: image

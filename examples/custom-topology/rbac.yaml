@@ -1,4 +1,4 @@
-# What the steps of single-pod-kubernetes may do in the instance's namespace.
+# RBAC permissions of the steps of single-pod-kubernetes in the instance's namespace.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -8,8 +8,8 @@ rules:
     resources: [pods, configmaps]
     verbs: [create, get]
 ---
-# The controller hands that role to the instance's ServiceAccount. Without this
-# it may not: it holds no such rights itself.
+# Allows the controller to bind that role to the instance's ServiceAccount,
+# although the controller does not have those permissions itself.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -8,7 +8,7 @@ metadata:
     # in the instance's namespace, before it starts the run.
     guestcluster.opdev.io/step-cluster-role: single-pod-kubernetes-steps
 spec:
-  description: A Kubernetes control plane in one pod, as an example of a topology of one's own.
+  description: A Kubernetes control plane in one pod, as an example of a custom topology.
   params:
     - name: instance
       description: Name of the ClusterInstance.
@@ -21,7 +21,7 @@ spec:
     - name: api-host
       description: External host of the guest API.
     - name: kubeconfig-secret
-      description: Secret to fill.
+      description: Secret that receives the kubeconfig.
     - name: identity-secret
       description: Secret with the guest's certificates.
     - name: image

@@ -13,7 +13,7 @@ spec:
     - name: service
       description: Name that is unique to the instance.
     - name: kubeconfig-secret
-      description: Secret to fill.
+      description: Secret that receives the kubeconfig.
     - name: identity-secret
       description: Secret with certificates for the cluster.
     - name: credentials

@@ -1,5 +1,5 @@
-# For hosted clusters the controller makes Routes in namespaces of HyperShift: an
-# admin allows it once, in the whole cluster.
+# For hosted clusters the controller creates Routes in HyperShift's namespaces.
+# An administrator grants this once, cluster-wide.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRoleBinding
 metadata:

@@ -6,7 +6,7 @@ metadata:
 spec:
   type: host
   minSize: 1
-  # Each cluster takes three hosts.
+  # Each cluster uses three hosts.
   maxSize: 1
   allowedNamespaces:
     matchLabels:

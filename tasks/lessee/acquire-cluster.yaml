@@ -11,11 +11,11 @@ metadata:
     tekton.dev/tags: openshift, cluster, lease
 spec:
   description: >-
-    Takes a lease on a cluster of a pool and waits until it is bound. The lease
-    belongs to the PipelineRun and ends with it, unless it is held on failure; run
-    release-cluster in finally to give the cluster back earlier. A repeated run
-    of this Task finds its own lease. Give the pipeline task a timeout that is
-    longer than acquire-timeout.
+    Creates a lease on a cluster of a pool and waits until it is bound. The
+    lease is owned by the PipelineRun and ends with it, unless it is held on
+    failure; run release-cluster in finally to release it earlier. A retry of
+    this Task reuses its lease. Set the pipeline task's timeout higher than
+    acquire-timeout.
   params:
     - name: pool
       description: Name of the ClusterPool.
@@ -23,19 +23,19 @@ spec:
       description: Namespace of the ClusterPool; empty means the run's own.
       default: ""
     - name: ttl
-      description: How long the cluster may be held, such as 2h or 2d; empty leaves it to the pool. Needed outside a PipelineRun.
+      description: Maximum duration of the lease, such as 2h or 2d; empty for the pool's default. Required outside a PipelineRun.
       default: ""
     - name: acquire-timeout
       description: How long to wait for a cluster.
       default: 50m
     - name: priority
-      description: A higher one is served first, up to the pool's maximum.
+      description: Leases with a higher priority are bound first. Capped at the pool's maximum.
       default: "0"
     - name: requested-by
-      description: Who asks, for people who look at the lease.
+      description: Who requests the cluster. Informational only.
       default: ""
     - name: slot
-      description: Tells the clusters of one run apart; give the same to release-cluster. At most 20 lower case letters, digits and dashes.
+      description: Distinguishes the leases of one run; pass the same value to release-cluster. At most 20 lower case letters, digits and dashes.
       default: ""
     - name: labels
       description: Labels of the lease and its Secret, as key=value, separated by commas or lines.
@@ -49,10 +49,10 @@ spec:
   workspaces:
     - name: kubeconfig
       description: >-
-        Gets the file kubeconfig. The run's ServiceAccount then needs ClusterRole
-        guestcluster-lessee-kubeconfig too. An emptyDir is not shared between
-        tasks: bind a volumeClaimTemplate. Simpler, without a workspace: mount the
-        Secret that result kubeconfig-secret names.
+        Receives the file kubeconfig. The run's ServiceAccount then also needs
+        ClusterRole guestcluster-lessee-kubeconfig. Bind a volumeClaimTemplate,
+        because an emptyDir is not shared between tasks. To avoid a workspace,
+        mount the Secret named in the result kubeconfig-secret.
       optional: true
   results:
     - name: lease
@@ -70,7 +70,7 @@ spec:
     - name: console-url
       description: URL of the OpenShift web console; empty if it is not exposed.
     - name: failure
-      description: Why there is no cluster, if the step failed.
+      description: Why no cluster was acquired, if the step failed.
   steps:
     - name: acquire
       image: ko://opdev.io/guestcluster/cmd/steps
@@ -103,7 +103,7 @@ spec:
         - --expires-at-path=$(results.expires-at.path)
         - --console-url-path=$(results.console-url.path)
         - --failure-path=$(results.failure.path)
-      # The run's UID is no Tekton variable of a Task: it comes from the pod's
+      # A Task has no Tekton variable for the run's UID: it comes from the pod's
       # labels, and the kubelet puts it into the args.
       env:
         - name: POD_NAMESPACE

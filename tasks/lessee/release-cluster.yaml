@@ -11,13 +11,13 @@ metadata:
     tekton.dev/tags: openshift, cluster, lease
 spec:
   description: >-
-    Gives the cluster of this PipelineRun's lease back. Made for finally: it
-    needs no result of acquire-cluster, and nothing to release is success. A run
-    that ends without it loses its lease all the same. A bound lease with
-    hold-on-failure is left to the outcome of the run.
+    Releases this PipelineRun's lease. Use it in finally: it needs no result of
+    acquire-cluster and succeeds if there is nothing to release. Without this
+    Task, the lease is released when the run ends. A bound lease with
+    hold-on-failure is held or released according to the outcome of the run.
   params:
     - name: slot
-      description: The slot that was given to acquire-cluster.
+      description: The slot that was passed to acquire-cluster.
       default: ""
     - name: all
       description: With "true", releases every lease of the PipelineRun, such as those of a matrix.

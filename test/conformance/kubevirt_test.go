@@ -108,7 +108,7 @@ func TestKubeVirtIsRemoved(t *testing.T) {
 	})
 	b.meanwhile("Starting", "delete kubevirt -n kubevirt kubevirt")
 	if _, err = b.boot(nil); err != nil { // it may have been quicker
-		b.expect(err, step.ExitInfra, "deleted by somebody")
+		b.expect(err, step.ExitInfra, "was deleted while it")
 	}
 	b.locate("the end of the machine", step.Final)
 }

@@ -246,8 +246,8 @@ func TestSomebodyInterferes(t *testing.T) {
 	for title, tt := range map[string]struct {
 		command, says string
 	}{
-		"by stopping it": {strategy("Halted"), `was stopped by somebody \(runStrategy Halted\)`},
-		"by deleting it": {"delete vm " + name + " --wait=false", "was deleted by somebody"},
+		"by stopping it": {strategy("Halted"), `was stopped \(runStrategy Halted\)`},
+		"by deleting it": {"delete vm " + name + " --wait=false", "was deleted while it booted"},
 	} {
 		t.Run(title, func(t *testing.T) {
 			t.Parallel()

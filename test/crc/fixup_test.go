@@ -124,7 +124,7 @@ func TestGuestsThatCannotBeEnteredSayWhy(t *testing.T) {
 		code   int
 		text   string
 	}{
-		{[]string{"ssh-hang"}, steps.ExitTimeout, "does not answer"},
+		{[]string{"ssh-hang"}, steps.ExitTimeout, "does not respond"},
 		{[]string{"ssh-refuse"}, steps.ExitTimeout, "connection refused"},
 		{[]string{"ssh-other-key"}, steps.ExitUser, "bundleSSHKeyRef"},
 		{[]string{"sudo-denied"}, steps.ExitUser, "may not use sudo"},
@@ -148,7 +148,7 @@ func TestGuestsThatDoNotBecomeAClusterSayWhy(t *testing.T) {
 	w := newWorld(t, "certs=expired", "api-never")
 	for _, row := range []struct{ fault, phase, text, file, holds string }{
 		{"api-never", "wait for the guest API", "Connection refused", "clusteroperators.txt", "not gathered"},
-		{"csr-never", "renew the certificates", "no certificate request of the kubelet", "certificaterequests.txt", ""},
+		{"csr-never", "renew the certificates", "the kubelet sent no certificate request", "certificaterequests.txt", ""},
 		{"mco-never", "wait for the node's pull secret", "stale leader lease", "machineconfigpools.txt", "master Updated=True"},
 		{"operators-never", "wait for the operators", "authentication (not Available)", "clusteroperators.txt", "authentication Degraded=True"},
 	} {
@@ -195,5 +195,5 @@ func TestAHostKeyThatChangesIsRefused(t *testing.T) {
 	if err := w.guest.Reboot(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	w.run(w.fixer(enough), steps.ExitInfra, "another SSH host key")
+	w.run(w.fixer(enough), steps.ExitInfra, "a different SSH host key")
 }

@@ -88,7 +88,7 @@ func (d *demo) runPipeline(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := rigtest.Wait(ctx, "the run of an earlier demo to be gone", time.Minute, d.earlierRunGone); err != nil {
+	if err := rigtest.Wait(ctx, "the run of an earlier demo to be deleted", time.Minute, d.earlierRunGone); err != nil {
 		return err
 	}
 	if err := d.ApplyText(ctx, "", strings.ReplaceAll(string(text), "value: "+examplePool, "value: "+d.scene.pool)); err != nil {
@@ -169,7 +169,7 @@ func (d *demo) checkRun(run *pipelinev1.PipelineRun) error {
 func (d *demo) checkReplaced(ctx context.Context) error {
 	old := d.lease.Status.InstanceRef
 	instances := d.Guest.GuestclusterV1alpha1().ClusterInstances(old.Namespace)
-	err := rigtest.Wait(ctx, "destruction of instance "+old.Name, 3*time.Minute, func(ctx context.Context) (bool, string, error) {
+	err := rigtest.Wait(ctx, "deletion of instance "+old.Name, 3*time.Minute, func(ctx context.Context) (bool, string, error) {
 		i, err := instances.Get(ctx, old.Name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) || (err == nil && i.UID != old.UID) {
 			return true, "", nil
@@ -179,13 +179,13 @@ func (d *demo) checkReplaced(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	d.mark(fmt.Sprintf("instance %s (UID %s): destroyed", old.Name, old.UID))
+	d.mark(fmt.Sprintf("instance %s (UID %s): deleted", old.Name, old.UID))
 	if !d.slow {
 		if err := d.waitForSpare(ctx); err != nil {
 			return err
 		}
 	}
-	return rigtest.Wait(ctx, "a successor", time.Minute, func(ctx context.Context) (bool, string, error) {
+	return rigtest.Wait(ctx, "a replacement instance", time.Minute, func(ctx context.Context) (bool, string, error) {
 		list, err := d.instances(ctx)
 		if err != nil {
 			return false, "", err

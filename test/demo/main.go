@@ -34,7 +34,7 @@ func main() {
 func run(ctx context.Context, began time.Time, topology string) (err error) {
 	scene, ok := scenes[topology]
 	if !ok {
-		return fmt.Errorf("no topology is named %q: say TOPOLOGY=crc, hcp, host, host-ha, capi or custom", topology)
+		return fmt.Errorf("no topology is named %q: set TOPOLOGY=crc, hcp, host, host-ha, capi or custom", topology)
 	}
 	rig, err := rigtest.Connect()
 	if err != nil {

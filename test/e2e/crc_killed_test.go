@@ -27,7 +27,7 @@ type kill struct{ task, after string }
 // ends its run, and the next attempt goes on. test/crc kills after more phases.
 func TestKilledPods(t *testing.T) {
 	everyTask := []kill{
-		{"create-datavolume", ""}, {"boot-vm", "made VirtualMachine"},
+		{"create-datavolume", ""}, {"boot-vm", "created VirtualMachine"},
 		{"fix-up-guest", "swap the SSH keys: done"}, {"fix-up-guest", "replace the admin CA: done"},
 		{"publish-kubeconfig", ""},
 	}

@@ -122,7 +122,7 @@ func serversThatFail(t *testing.T) {
 	}{
 		"no such bundle":                      {version: "4.97.1", task: "create-golden-volume", code: 10, says: []string{"404", "the mirror has no such bundle"}},
 		"a list without the bundle":           {version: "4.97.3", task: "fetch-bundle", code: 10, says: []string{"sha256sum.txt"}},
-		"cut at one place again and again":    {version: "4.97.5", task: "fetch-bundle", code: 11, says: []string{"gave up after 10 tries", "cut after"}},
+		"cut at one place again and again":    {version: "4.97.5", task: "fetch-bundle", code: 11, says: []string{"gave up after 10 tries", "download interrupted after"}},
 		"redirected to plain http":            {version: "4.97.9", task: "create-golden-volume", code: 10, says: []string{"only https is allowed"}},
 		"redirected to itself":                {version: "4.97.13", task: "create-golden-volume", code: 10, says: []string{"more than 5 redirects"}},
 		"always 503, with a query in the URL": {version: "4.97.12", url: signed, task: "create-golden-volume", code: 11, says: []string{"gave up after 10 tries", "503"}},

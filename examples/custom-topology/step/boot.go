@@ -15,7 +15,7 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-const hint = "the Pipeline's annotation guestcluster.opdev.io/step-cluster-role must name a ClusterRole with these rights"
+const hint = "the Pipeline's annotation guestcluster.opdev.io/step-cluster-role must name a ClusterRole with these RBAC permissions"
 
 // store is what the step does with pods and with ConfigMaps.
 type store[T metav1.Object] interface {
@@ -60,7 +60,7 @@ func ensure[T metav1.Object](ctx context.Context, b *booter, objects store[T], w
 	return step.Retry(ctx, b.pause, b.progress, func(ctx context.Context) error {
 		_, err := objects.Create(ctx, wanted, metav1.CreateOptions{})
 		if err == nil {
-			fmt.Fprintf(b.progress, "made %s %s/%s\n", kind, b.namespace, b.service)
+			fmt.Fprintf(b.progress, "created %s %s/%s\n", kind, b.namespace, b.service)
 			return nil
 		}
 		if !apierrors.IsAlreadyExists(err) {

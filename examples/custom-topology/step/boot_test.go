@@ -43,7 +43,7 @@ func TestMakesAndAdoptsItsPod(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if !strings.Contains(out.String(), "made Pod") || !strings.Contains(out.String(), "adopting Pod") {
+	if !strings.Contains(out.String(), "created Pod") || !strings.Contains(out.String(), "adopting Pod") {
 		t.Errorf("output %q", out)
 	}
 	pod := &corev1.Pod{}

@@ -41,7 +41,7 @@ func command() step.Command {
 func (b *booter) connect(config *rest.Config) error {
 	client, err := core.NewForConfig(config)
 	if err != nil {
-		return step.InfraError("make a client: %w", err)
+		return step.InfraError("create a client: %w", err)
 	}
 	b.pods, b.configMaps = client.Pods(b.namespace), client.ConfigMaps(b.namespace)
 	return nil

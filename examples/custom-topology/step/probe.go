@@ -27,11 +27,11 @@ func newProbe(dir, host string) (*probe, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(ca) {
-		return nil, step.InfraError("identity: %s holds no certificate", guestcluster.ServingCAKey)
+		return nil, step.InfraError("identity: %s contains no certificate", guestcluster.ServingCAKey)
 	}
 	admin, err := tls.LoadX509KeyPair(filepath.Join(dir, guestcluster.AdminCertKey), filepath.Join(dir, guestcluster.AdminKeyKey))
 	if err != nil {
-		return nil, step.InfraError("identity: %s and %s are no key pair", guestcluster.AdminCertKey, guestcluster.AdminKeyKey)
+		return nil, step.InfraError("identity: %s and %s are not a key pair", guestcluster.AdminCertKey, guestcluster.AdminKeyKey)
 	}
 	// The certificate is good for the host, the request goes to the pod.
 	config := &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool, Certificates: []tls.Certificate{admin}, ServerName: host}

@@ -35,7 +35,7 @@ func broken(pod *corev1.Pod, now time.Time) error {
 				c.Name, c.Image, w.Reason, v1alpha1.Truncate(w.Message, 400))
 		}
 		if last := c.LastTerminationState.Terminated; last != nil && c.RestartCount >= maxRestarts {
-			return step.InfraError("container %s ended %d times, last with exit code %d: %s",
+			return step.InfraError("container %s exited %d times, last with exit code %d: %s",
 				c.Name, c.RestartCount, last.ExitCode, v1alpha1.Truncate(last.Message, 400))
 		}
 	}

@@ -59,7 +59,7 @@ type Acquirer struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "acquire",
-		Short: "take a lease on a cluster and wait until it is bound",
+		Short: "create a lease on a cluster and wait until it is bound",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			a := &Acquirer{Progress: progress, Grace: time.Minute, HintAfter: time.Minute, Pause: step.Backoff()}
 			a.Bind(flags)

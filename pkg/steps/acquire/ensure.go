@@ -67,14 +67,14 @@ func (a *Acquirer) create(ctx context.Context) (*v1alpha1.ClusterLease, error) {
 	if err != nil {
 		return nil, a.classify("create lease", err)
 	}
-	a.say("made lease %s/%s on pool %s", lease.Namespace, lease.Name, lease.PoolKey())
+	a.say("created lease %s/%s on pool %s", lease.Namespace, lease.Name, lease.PoolKey())
 	return lease, nil
 }
 
 // replace deletes a lease that failed in an earlier attempt; the next round
 // makes it anew.
 func (a *Acquirer) replace(ctx context.Context, lease *v1alpha1.ClusterLease) error {
-	a.say("replacing lease %s/%s, which failed before: %s", lease.Namespace, lease.Name, lease.Status.BoundMessage())
+	a.say("replacing lease %s/%s, which failed earlier: %s", lease.Namespace, lease.Name, lease.Status.BoundMessage())
 	err := a.delete(ctx, lease, nil)
 	if err != nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 		return a.classify("delete lease", err)
@@ -95,11 +95,11 @@ func (a *Acquirer) abandon() {
 		case lease == nil || a.Conflict(lease) != nil || !lessee.Pending(lease):
 			return nil
 		}
-		a.say("removing lease %s/%s, which still waits", lease.Namespace, lease.Name)
+		a.say("deleting lease %s/%s, which is still pending", lease.Namespace, lease.Name)
 		return a.delete(ctx, lease, &lease.ResourceVersion)
 	})
 	if err != nil {
-		a.say("lease not removed: %v; the controller ends it", err)
+		a.say("the lease was not deleted: %v; the controller will end it", err)
 	}
 }
 
@@ -121,5 +121,5 @@ func (a *Acquirer) classify(doing string, err error) error {
 	}
 	return kube.Classify(doing, err, fmt.Sprintf(
 		"an admin can run: kubectl create rolebinding guestcluster-lessee -n %s --clusterrole=guestcluster-lessee --serviceaccount=%s; "+
-			"or let the run use a ServiceAccount that has this (taskRunTemplate.serviceAccountName)", a.Holder.Namespace, account))
+			"or use a ServiceAccount that has this role (taskRunTemplate.serviceAccountName)", a.Holder.Namespace, account))
 }

@@ -76,7 +76,7 @@ func (a *Acquirer) look(ctx context.Context, lease *v1alpha1.ClusterLease) (bool
 		return false, step.OfProblem(problem)
 	}
 	if lease.DeletionTimestamp != nil {
-		a.tell("lease is being deleted; waiting until it is gone", "")
+		a.tell("lease is being deleted; waiting for the deletion to finish", "")
 		return false, nil
 	}
 	a.followed = lease.UID
@@ -102,7 +102,7 @@ func (a *Acquirer) remove(ctx context.Context, lease *v1alpha1.ClusterLease, why
 	case apierrors.IsConflict(err):
 		return step.ErrAgain
 	case err != nil && !apierrors.IsNotFound(err):
-		a.say("lease not removed: %v; the controller ends it", err)
+		a.say("the lease was not deleted: %v; the controller will end it", err)
 	}
 	return why
 }
@@ -136,7 +136,7 @@ func (a *Acquirer) tell(line, detail string) {
 // doubt tells a person where to look when nobody has touched the lease.
 func (a *Acquirer) doubt(lease *v1alpha1.ClusterLease) {
 	if lease.Status.Phase == "" && lease.Status.ObservedGeneration == 0 {
-		a.say("nothing has looked at lease %s/%s for %s: the Guestcluster controller may be down (kubectl get pods -n guestcluster-system)",
+		a.say("lease %s/%s has not been reconciled for %s: the Guestcluster controller may be down (kubectl get pods -n guestcluster-system)",
 			lease.Namespace, lease.Name, a.HintAfter)
 	}
 }

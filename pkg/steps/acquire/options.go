@@ -28,7 +28,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	step.BindFailure(flags)
 	flags.StringVar(&o.Pool, "pool", "", "name of the ClusterPool")
 	flags.StringVar(&o.PoolNamespace, "pool-namespace", "", "namespace of the ClusterPool")
-	flags.StringVar(&o.TTL, "ttl", "", "how long the cluster may be held")
+	flags.StringVar(&o.TTL, "ttl", "", "maximum duration of the lease")
 	flags.Func("acquire-timeout", "how long to wait for a cluster", func(value string) (err error) {
 		o.AcquireTimeout, err = lessee.ParseDuration(value)
 		return err
@@ -36,8 +36,8 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	step.OptionalFunc(flags, "hold-on-failure", "how long a failed run keeps the cluster", func(value string) error { o.HoldOnFailure = value; return nil })
 	step.OptionalFunc(flags, "pipeline-task", "name of the pod's pipeline task", func(value string) error { o.Holder.PipelineTask = value; return nil })
 	step.OptionalFunc(flags, "task-run", "name of the pod's TaskRun", func(value string) error { o.Holder.RunName = value; return nil })
-	flags.IntVar(&o.Priority, "priority", 0, "a higher one is served first")
-	flags.StringVar(&o.RequestedBy, "requested-by", "", "who asks, for people")
+	flags.IntVar(&o.Priority, "priority", 0, "leases with a higher priority are bound first")
+	flags.StringVar(&o.RequestedBy, "requested-by", "", "who requests the cluster; informational")
 	step.OptionalFunc(flags, "labels", "labels of the lease", func(value string) error { o.Labels = value; return nil })
 	step.OptionalFunc(flags, "annotations", "annotations of the lease", func(value string) error { o.Annotations = value; return nil })
 	flags.BoolVar(&o.WriteKubeconfig, "write-kubeconfig", false, "write the kubeconfig to --kubeconfig-dir")

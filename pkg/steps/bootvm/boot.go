@@ -107,7 +107,7 @@ func (b *Booter) tell(s state) {
 // bear says whether what is wrong has lasted too long.
 func (b *Booter) bear(vm *virtv1.VirtualMachine, disk virt.Disk, s state) error {
 	if disk.Missing {
-		return step.InfraError("DataVolume %s/%s is missing: create-datavolume makes it before, or somebody deleted it", b.Owner.Namespace, b.Name)
+		return step.InfraError("DataVolume %s/%s is missing: create-datavolume has not created it, or it was deleted", b.Owner.Namespace, b.Name)
 	}
 	for _, err := range []error{stopped(vm), b.ofDisk.Bear(disk.Trouble), b.ofVM.Bear(s.trouble)} {
 		if err != nil {
@@ -122,7 +122,7 @@ func (b *Booter) machine(ctx context.Context) (*virtv1.VirtualMachine, error) {
 	vm, err := b.Clients.Machines.Get(ctx, b.Name)
 	switch {
 	case apierrors.IsNotFound(err) && b.seen:
-		return nil, step.InfraError("VirtualMachine %s/%s was deleted by somebody while it booted, or because there is no ClusterInstance %s with UID %s",
+		return nil, step.InfraError("VirtualMachine %s/%s was deleted while it booted, either directly or because there is no ClusterInstance %s with UID %s",
 			b.Owner.Namespace, b.Name, b.Owner.Name, b.Owner.UID)
 	case apierrors.IsNotFound(err):
 		return b.create(ctx)
@@ -143,7 +143,7 @@ func (b *Booter) create(ctx context.Context) (*virtv1.VirtualMachine, error) {
 	if err != nil {
 		return nil, virt.Made("create VirtualMachine", err)
 	}
-	fmt.Fprintf(b.Progress, "made VirtualMachine %s/%s with %d cores and %s\n", b.Owner.Namespace, b.Name, b.Cores, b.Memory)
+	fmt.Fprintf(b.Progress, "created VirtualMachine %s/%s with %d cores and %s\n", b.Owner.Namespace, b.Name, b.Cores, b.Memory)
 	b.seen = true
 	return vm, nil
 }

@@ -77,13 +77,13 @@ func TestWhatEndsTheWait(t *testing.T) {
 		"it crashes, and an event tells why": {[]frame{{warning: "SyncFailed: server error. command SyncVMI failed"}, {vm: "status: {printableStatus: CrashLoopBackOff, startFailure: {consecutiveFailCount: 3}}"}},
 			step.ExitInfra, "last seen: warning on VirtualMachineInstance: SyncFailed: server error. command SyncVMI failed"},
 		"its disk has an error": {[]frame{status("DataVolumeError"), {wait: 3 * time.Minute}},
-			step.ExitInfra, "error of its DataVolume"},
+			step.ExitInfra, "error for its DataVolume"},
 		"its disk fails": {[]frame{{volume: "status: {phase: Failed}"}, {wait: 3 * time.Minute}},
-			step.ExitInfra, "Failed: CDI does not say why"},
+			step.ExitInfra, "Failed: CDI reports no reason"},
 		"its import fails": {[]frame{{volume: "status: {phase: ImportInProgress, restartCount: 4, conditions: [{type: Running, status: 'False', reason: Error, message: 'no space left'}]}"}},
 			step.ExitInfra, "restarted 4 times: no space left"},
 		"its claim is gone": {[]frame{status("ErrorPvcNotFound"), {wait: 3 * time.Minute}},
-			step.ExitInfra, "PersistentVolumeClaim of its disk is gone"},
+			step.ExitInfra, "PersistentVolumeClaim of its disk no longer exists"},
 		// kubevirt/kubevirt, pkg/virt-controller/watch/vmi/lifecycle.go, updateStatus.
 		"its claim is gone, which KubeVirt calls unschedulable": {[]frame{{vm: "status: {printableStatus: ErrorPvcNotFound}", vmi: noClaim}, {wait: 3 * time.Minute}},
 			step.ExitInfra, "PersistentVolumeClaim of its disk is missing"},
@@ -98,15 +98,15 @@ func TestWhatEndsTheWait(t *testing.T) {
 		"it does not synchronize": {[]frame{{vmi: oddSpec}, {wait: 3 * time.Minute}},
 			step.ExitInfra, "cannot find UEFI firmware"},
 		"KubeVirt cannot make it": {[]frame{{vm: "status: {conditions: [{type: Failure, status: 'True', reason: FailedCreate, message: 'violates PodSecurity'}]}"}, {wait: 3 * time.Minute}},
-			step.ExitInfra, "KubeVirt cannot make it: violates PodSecurity"},
+			step.ExitInfra, "KubeVirt cannot create it: violates PodSecurity"},
 		"its storage is full": {[]frame{{vmi: fullDisk}, {wait: 3 * time.Minute}},
-			step.ExitInfra, "it is paused: VMI was paused, low-level IO error detected; after an IO error make room"},
+			step.ExitInfra, "it is paused: VMI was paused, low-level IO error detected; after an I/O error, free up space"},
 		"somebody stops it": {[]frame{{vm: "spec: {runStrategy: Halted}"}},
-			step.ExitInfra, "was stopped by somebody (runStrategy Halted)"},
+			step.ExitInfra, "was stopped (runStrategy Halted)"},
 		"somebody stops it the old way": {[]frame{{vm: "spec: {runStrategy: null, running: false}"}},
-			step.ExitInfra, "was stopped by somebody"},
+			step.ExitInfra, "was stopped (runStrategy"},
 		"somebody deletes it": {[]frame{{}, {do: func(b *bench) { b.api.Remove(machinePath) }}},
-			step.ExitInfra, "was deleted by somebody"},
+			step.ExitInfra, "was deleted while it booted"},
 	} {
 		t.Run(name, func(t *testing.T) { newBench(t, tc.script...).expect(tc.code, tc.text) })
 	}
@@ -117,9 +117,9 @@ func TestTheDeadlineSaysWhatWasSeenLast(t *testing.T) {
 		script []frame
 		text   string
 	}{
-		"no address":           {[]frame{{vmi: "status: {phase: Running, interfaces: [{name: default}]}"}}, "vm: Running, but KubeVirt reports no address of its interface"},
-		"another's address":    {[]frame{{vmi: "status: {phase: Running, interfaces: [{name: other, ipAddress: 10.0.0.1}]}"}}, "no address of its interface"},
-		"no KubeVirt":          {nil, "vm: not looked at by KubeVirt yet"},
+		"no address":           {[]frame{{vmi: "status: {phase: Running, interfaces: [{name: default}]}"}}, "vm: Running, but KubeVirt reports no address for its interface"},
+		"another's address":    {[]frame{{vmi: "status: {phase: Running, interfaces: [{name: other, ipAddress: 10.0.0.1}]}"}}, "no address for its interface"},
+		"no KubeVirt":          {nil, "vm: not reconciled by KubeVirt yet"},
 		"a paused guest":       {[]frame{status("Paused")}, "vm: Paused"},
 		"an unfilled disk":     {[]frame{{volume: "status: {phase: CloneInProgress}", vmi: runs}}, "disk: CloneInProgress; vm: "},
 		"a stuck launcher":     {[]frame{{vm: "status: {printableStatus: Starting}", warning: "FailedAttachVolume: Multi-Attach error"}}, "vm: Starting; warning on VirtualMachineInstance: FailedAttachVolume: Multi-Attach error"},
@@ -136,9 +136,9 @@ func TestProgressIsToldWhenItChanges(t *testing.T) {
 	b := newBench(t, frame{volume: "status: {phase: CloneInProgress, progress: 41%}", vm: "status: {printableStatus: Provisioning}"}, status("Provisioning"),
 		frame{volume: "status: {phase: Succeeded, progress: 100.0%}", vm: "status: {printableStatus: Starting}"}, running)
 	b.expect(0, "")
-	want := `made VirtualMachine clusters/gc-crc-pool-0-0123456789abcdef with 4 cores and 14Gi
+	want := `created VirtualMachine clusters/gc-crc-pool-0-0123456789abcdef with 4 cores and 14Gi
 disk: Succeeded (0s)
-vm: not looked at by KubeVirt yet (0s)
+vm: not reconciled by KubeVirt yet (0s)
 disk: CloneInProgress 40% (15s)
 vm: Provisioning (15s)
 disk: Succeeded (45s)
@@ -207,11 +207,11 @@ func TestWhatIsNotOursIsRefused(t *testing.T) {
 		prepare func(*bench)
 		text    string
 	}{
-		"a machine of nobody": {func(b *bench) { b.put("metadata: {ownerReferences: null}") }, "VirtualMachine clusters/" + name + " exists and does not belong to ClusterInstance crc-pool-0"},
+		"a machine of nobody": {func(b *bench) { b.put("metadata: {ownerReferences: null}") }, "VirtualMachine clusters/" + name + " exists and is not owned by ClusterInstance crc-pool-0"},
 		"a machine of the last instance": {func(b *bench) {
 			b.put("metadata: {ownerReferences: [{kind: ClusterInstance, name: crc-pool-0, uid: last}]}")
-		}, "does not belong"},
-		"a disk of another": {func(b *bench) { b.api.Merge(volumePath, "metadata: {ownerReferences: null}") }, "DataVolume clusters/" + name + " exists and does not belong"},
+		}, "is not owned"},
+		"a disk of another": {func(b *bench) { b.api.Merge(volumePath, "metadata: {ownerReferences: null}") }, "DataVolume clusters/" + name + " exists and is not owned"},
 		"a claim of another": {func(b *bench) {
 			b.api.Remove(volumePath)
 			b.api.Put(claimPath, &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: name}})

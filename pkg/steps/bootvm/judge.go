@@ -41,12 +41,12 @@ type state struct {
 
 // judge reads a machine and its instance, which is nil while there is none.
 func judge(vm *virtv1.VirtualMachine, vmi *virtv1.VirtualMachineInstance, scheduleGrace time.Duration) state {
-	s := state{said: string(cmp.Or(vm.Status.PrintableStatus, "not looked at by KubeVirt yet"))}
+	s := state{said: string(cmp.Or(vm.Status.PrintableStatus, "not reconciled by KubeVirt yet"))}
 	paused := message(vmi, virtv1.VirtualMachineInstancePaused, corev1.ConditionTrue)
 	if vmi != nil && vmi.Status.Phase == virtv1.Running && paused == "" {
 		s.address = address(vmi)
 		if s.address == "" {
-			s.said = "Running, but KubeVirt reports no address of its interface: look at its virt-launcher pod's network and at the VM's console (virtctl console)"
+			s.said = "Running, but KubeVirt reports no address for its interface: check its virt-launcher pod's network and the VM's console (virtctl console)"
 		}
 	}
 	if s.address == "" {
@@ -73,7 +73,7 @@ func stopped(vm *virtv1.VirtualMachine) error {
 	if strategy == virtv1.RunStrategyAlways {
 		return nil
 	}
-	return step.InfraError("VirtualMachine %s/%s was stopped by somebody (runStrategy %s) while it booted", vm.Namespace, vm.Name, strategy)
+	return step.InfraError("VirtualMachine %s/%s was stopped (runStrategy %s) while it booted", vm.Namespace, vm.Name, strategy)
 }
 
 // trouble returns the first that fits, most telling first.
@@ -88,13 +88,13 @@ func trouble(vm *virtv1.VirtualMachine, vmi *virtv1.VirtualMachineInstance, sche
 	scheduled := message(vmi, virtv1.VirtualMachineInstanceConditionType(corev1.PodScheduled), corev1.ConditionFalse, corev1.PodReasonUnschedulable)
 	synchronized := message(vmi, virtv1.VirtualMachineInstanceSynchronized, corev1.ConditionFalse)
 	if scheduled == "" && status == virtv1.VirtualMachineStatusUnschedulable {
-		scheduled = "the scheduler does not say why"
+		scheduled = "the scheduler reports no reason"
 	}
 	if failure := failure(vm); failure != "" {
-		return infra("failure", patience(failure), "KubeVirt cannot make it: "+failure)
+		return infra("failure", patience(failure), "KubeVirt cannot create it: "+failure)
 	}
 	if paused := message(vmi, virtv1.VirtualMachineInstancePaused, corev1.ConditionTrue); paused != "" {
-		return infra("paused", pull, "it is paused: "+paused+"; after an IO error make room on the storage of its disk")
+		return infra("paused", pull, "it is paused: "+paused+"; after an I/O error, free up space on the storage of its disk")
 	}
 	if scheduled != "" && status == virtv1.VirtualMachineStatusPvcNotFound { // set by KubeVirt, not by the scheduler
 		return infra(schedule, scheduleGrace, "the PersistentVolumeClaim of its disk is missing: "+scheduled)
@@ -111,9 +111,9 @@ func trouble(vm *virtv1.VirtualMachine, vmi *virtv1.VirtualMachineInstance, sche
 	case virtv1.VirtualMachineStatusErrImagePull, virtv1.VirtualMachineStatusImagePullBackOff:
 		return infra("image", pull, "an image of KubeVirt cannot be pulled: "+cmp.Or(synchronized, string(status)))
 	case virtv1.VirtualMachineStatusPvcNotFound:
-		return infra("claim", flap, "the PersistentVolumeClaim of its disk is gone")
+		return infra("claim", flap, "the PersistentVolumeClaim of its disk no longer exists")
 	case virtv1.VirtualMachineStatusDataVolumeError:
-		return infra("disk", pull, "KubeVirt reports an error of its DataVolume")
+		return infra("disk", pull, "KubeVirt reports an error for its DataVolume")
 	}
 	if synchronized != "" {
 		return infra("synchronized", patience(synchronized), "KubeVirt cannot start it: "+synchronized)
@@ -133,7 +133,7 @@ func crash(vm *virtv1.VirtualMachine, infra func(string, time.Duration, string) 
 	if vm.Status.StartFailure != nil {
 		starts = vm.Status.StartFailure.ConsecutiveFailCount
 	}
-	text := fmt.Sprintf("it failed to start %d times: %s", starts, cmp.Or(why, "KubeVirt does not say why"))
+	text := fmt.Sprintf("it failed to start %d times: %s", starts, cmp.Or(why, "KubeVirt reports no reason"))
 	if starts >= maxStarts {
 		return infra("crashed", 0, text)
 	}

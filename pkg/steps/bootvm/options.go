@@ -38,7 +38,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.UintVar(&o.Cores, "cores", 0, "CPU cores of the guest")
 	flags.StringVar(&o.NodeSelector, "node-selector", "", "labels of the nodes: key=value,key=value")
 	flags.StringVar(&o.Arch, "arch", "", "architecture of guest and node")
-	flags.DurationVar(&o.ScheduleGrace, "schedule-grace", 0, "how long to tolerate that no node fits")
+	flags.DurationVar(&o.ScheduleGrace, "schedule-grace", 0, "how long the VM may be unschedulable")
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long to wait for the guest's address")
 	flags.StringVar(&o.VMIUIDPath, "vmi-uid-path", "", "result file")
 	step.BindFailure(flags)

@@ -60,7 +60,7 @@ func OpenArchive(source io.Reader) (*Archive, error) {
 	}
 	for magic, name := range formats {
 		if bytes.HasPrefix(head, []byte(magic)) {
-			return nil, step.UserError("the bundle is packed with %s, not zstd: its version is too old", name)
+			return nil, step.UserError("the bundle is compressed with %s, not zstd: its version is too old", name)
 		}
 	}
 	if a.zstd, err = newDecoder(buffered); err != nil {
@@ -108,7 +108,7 @@ func (u unpacked) Read(p []byte) (int, error) {
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
 		return n, step.UserError("the bundle needs a zstd window larger than %s", size(maxWindow))
 	case u.total.n > maxUnpacked, u.total.n > freeRatio && u.total.n/maxRatio > u.packed.n:
-		return n, step.UserError("the bundle unpacks to more than a bundle can hold: %s from %s", size(u.total.n), size(u.packed.n))
+		return n, step.UserError("the unpacked bundle exceeds the size limit: %s from %s compressed", size(u.total.n), size(u.packed.n))
 	}
 	return n, err
 }
@@ -146,9 +146,9 @@ func (a *Archive) place(header *tar.Header) (string, error) {
 	case !directory && header.Typeflag != tar.TypeReg && header.Typeflag != tar.TypeGNUSparse:
 		return "", step.UserError("member %q of the bundle is neither a file nor a directory", header.Name)
 	case !memberPattern.MatchString(top), top != a.top, directory != (name == ""), !directory && !memberPattern.MatchString(name):
-		return "", step.UserError("member %q of the bundle is not a file in its one directory", header.Name)
+		return "", step.UserError("member %q of the bundle is not a file in its single top-level directory", header.Name)
 	case a.seen[name]:
-		return "", step.UserError("member %q is twice in the bundle", header.Name)
+		return "", step.UserError("member %q appears twice in the bundle", header.Name)
 	case header.Size < 0 || header.Size > maxUnpacked:
 		return "", step.UserError("member %q of the bundle is too large", header.Name)
 	}

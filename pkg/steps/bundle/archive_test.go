@@ -162,19 +162,19 @@ func TestWhatHasNoBusinessInABundle(t *testing.T) {
 		packed []byte
 		text   string
 	}{
-		"a way out":             {add(bundletest.Member{Name: "../../etc/passwd"}), "not a file in its one directory"},
-		"a path":                {add(bundletest.Member{Name: "a/b"}), "not a file in its one directory"},
+		"a way out":             {add(bundletest.Member{Name: "../../etc/passwd"}), "not a file in its single top-level directory"},
+		"a path":                {add(bundletest.Member{Name: "a/b"}), "not a file in its single top-level directory"},
 		"a symbolic link":       {add(bundletest.Member{Name: "l", Type: tar.TypeSymlink, Data: []byte("/etc/passwd")}), "neither a file nor a directory"},
 		"a hard link":           {add(bundletest.Member{Name: "l", Type: tar.TypeLink, Data: []byte("oc")}), "neither a file nor a directory"},
 		"a device":              {add(bundletest.Member{Name: "d", Type: tar.TypeBlock}), "neither a file nor a directory"},
 		"the same twice":        {add(bundletest.Member{Name: "oc"}), "twice"},
 		"a second disk":         {add(bundletest.Member{Name: "b.qcow2", Data: bundletest.Disk()}), "two disks: crc.qcow2 and b.qcow2"},
-		"an absolute path":      {alone("", bundletest.Member{Name: "/etc/passwd"}), "not a file in its one directory"},
-		"no directory":          {alone("..", bundletest.Member{Name: "passwd"}), "not a file in its one directory"},
+		"an absolute path":      {alone("", bundletest.Member{Name: "/etc/passwd"}), "not a file in its single top-level directory"},
+		"no directory":          {alone("..", bundletest.Member{Name: "passwd"}), "not a file in its single top-level directory"},
 		"too many members":      {add(many...), "more than 64 members"},
 		"a window that is huge": {bundletest.ZstdWindow(bundletest.Tar(bundletest.Top), 28), "zstd window larger than 128.0 MiB"},
 		"a window of 144 MiB":   {wide, "zstd window larger than 128.0 MiB"},
-		"a bomb":                {alone("x", bundletest.Member{Name: "y", Data: make([]byte, freeRatio+1<<20)}), "unpacks to more"},
+		"a bomb":                {alone("x", bundletest.Member{Name: "y", Data: make([]byte, freeRatio+1<<20)}), "unpacked bundle exceeds the size limit"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := unpackAll(tt.packed, &[]byte{})
@@ -190,7 +190,7 @@ func TestOtherPackersAreNamed(t *testing.T) {
 	_ = w.Close()
 	for name, raw := range map[string][]byte{"gzip": packed.Bytes(), "xz": []byte("\xfd7zXZ\x00....")} {
 		_, err := OpenArchive(bytes.NewReader(raw))
-		wants(t, err, step.ExitUser, "packed with "+name)
+		wants(t, err, step.ExitUser, "compressed with "+name)
 	}
 }
 

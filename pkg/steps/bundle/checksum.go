@@ -48,9 +48,9 @@ func (m *Mirror) Checksum(ctx context.Context) (Checksum, error) {
 		}
 		fmt.Fprintf(m.Progress, "%s is signed with key %s\n", list.url, origin)
 	case list.foreignHost != "":
-		return Checksum{}, step.UserError("%s is not signed, so its redirect to host %s is not allowed: give the bundle's sha256, or a sha256URL on that host", list.url, list.foreignHost)
+		return Checksum{}, step.UserError("%s is not signed, so its redirect to host %s is not allowed: set the bundle's sha256, or a sha256URL on that host", list.url, list.foreignHost)
 	default:
-		fmt.Fprintf(m.Progress, "%s is not signed: only sha256 protects from a mirror that you do not trust\n", list.url)
+		fmt.Fprintf(m.Progress, "%s is not signed: only sha256 protects against an untrusted mirror\n", list.url)
 	}
 	sum, err := find(list.text, list.url, m.Source.fileName())
 	return Checksum{sum, origin}, err
@@ -75,7 +75,7 @@ func (m *Mirror) chooseList(ctx context.Context) (checksumList, error) {
 	case err == nil:
 		err = fmt.Errorf("%s is not a signed message", list.url)
 	}
-	return list, step.UserError("the public mirror's signed list of checksums cannot be read (%w): give the bundle's sha256", err)
+	return list, step.UserError("the public mirror's signed list of checksums cannot be read (%w): set the bundle's sha256", err)
 }
 
 // digest leaves the checksum to that of the image, which binds the bundle: its
@@ -88,7 +88,7 @@ func (m *Mirror) digest() (Checksum, error) {
 	if _, pinned := ref.(name.Digest); pinned {
 		return Checksum{Origin: guestcluster.OriginSpec}, nil
 	}
-	fmt.Fprintf(m.Progress, "tags can be moved: only a trusted signature, sha256, or a digest in place of tag %s, protects from a registry that you do not trust\n", ref.Identifier())
+	fmt.Fprintf(m.Progress, "tags can be moved: only a trusted signature, sha256, or a digest in place of tag %s, protects against an untrusted registry\n", ref.Identifier())
 	return Checksum{Origin: guestcluster.OriginUnsigned}, nil
 }
 
@@ -141,7 +141,7 @@ func bounded(tries *int, err error) error {
 
 // Mismatch says that a bundle is not the one that its publisher made.
 func Mismatch(url, got, want string) error {
-	return step.UserError("checksum of %s is %s, not %s: the bundle was damaged or replaced; nothing of it was kept", url, got, want)
+	return step.UserError("checksum of %s is %s, not %s: the bundle was damaged or replaced; the download was discarded", url, got, want)
 }
 
 // size prints a number of bytes for people.

@@ -60,7 +60,7 @@ func TestThePublicMirrorMustSignItsList(t *testing.T) {
 			return signed
 		})
 		_, err := b.client().Checksum(t.Context())
-		wants(t, err, step.ExitUser, "sha256sum.txt.sig", "give the bundle's sha256")
+		wants(t, err, step.ExitUser, "sha256sum.txt.sig", "set the bundle's sha256")
 	}
 }
 

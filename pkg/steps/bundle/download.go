@@ -93,7 +93,7 @@ func (d *Download) Read(p []byte) (int, error) {
 	}
 	d.report.line(d)
 	if d.offset > d.mirror.max {
-		d.err = step.UserError("%s: larger than %s, the most that is accepted", d.url, size(d.mirror.max))
+		d.err = step.UserError("%s: larger than %s, the download size limit", d.url, size(d.mirror.max))
 	}
 	return n, d.err
 }
@@ -119,9 +119,9 @@ func (d *Download) try(p []byte) (int, error) {
 		return n, step.ErrAgain // Read sees that this is all
 	}
 	if d.cuts++; d.cuts > maxCuts {
-		return 0, step.InfraError("%s: cut %d times: %w", d.url, d.cuts, err)
+		return 0, step.InfraError("%s: download interrupted %d times: %w", d.url, d.cuts, err)
 	}
-	return n, fmt.Errorf("%s: cut after %s: %w", d.url, size(read), err)
+	return n, fmt.Errorf("%s: download interrupted after %s: %w", d.url, size(read), err)
 }
 
 // connect asks for what is missing yet. A server that starts anew although
@@ -150,14 +150,14 @@ func (d *Download) begin(response *http.Response) error {
 	if response.StatusCode == http.StatusPartialContent {
 		var err error
 		if from, total, err = contentRange(response.Header.Get("Content-Range")); err != nil || from != d.offset {
-			return step.InfraError("%s: the server sent another part of the file than asked for", d.url)
+			return step.InfraError("%s: the server sent a different byte range than requested", d.url)
 		}
 	}
 	switch {
 	case total > d.mirror.max:
-		return step.UserError("%s: %s is larger than %s, the most that is accepted", d.url, size(total), size(d.mirror.max))
+		return step.UserError("%s: %s is larger than %s, the download size limit", d.url, size(total), size(d.mirror.max))
 	case total >= 0 && d.total >= 0 && total != d.total:
-		return step.InfraError("%s: the file changed while it was read: %d bytes, before %d", d.url, total, d.total)
+		return step.InfraError("%s: the file changed while it was read: %d bytes, previously %d", d.url, total, d.total)
 	}
 	d.total, d.etag = max(total, d.total), response.Header.Get("ETag")
 	if strings.HasPrefix(d.etag, "W/") {
@@ -168,7 +168,7 @@ func (d *Download) begin(response *http.Response) error {
 	}
 	fmt.Fprintf(d.mirror.Progress, "the server cannot resume: reading %s again\n", size(d.offset))
 	if _, err := io.CopyN(io.Discard, d.body, d.offset); err != nil {
-		return fmt.Errorf("%s: cut while reading again: %w", d.url, err)
+		return fmt.Errorf("%s: the restarted download was interrupted: %w", d.url, err)
 	}
 	return nil
 }

@@ -106,7 +106,7 @@ func (m *Mirror) layer(ctx context.Context, ref name.Reference, trip http.RoundT
 		return v1.Descriptor{}, err
 	}
 	if len(manifest.Layers) != 1 {
-		return v1.Descriptor{}, step.UserError("%s has %d layers, not 1: it is no image of a bundle", ref, len(manifest.Layers))
+		return v1.Descriptor{}, step.UserError("%s has %d layers, not 1: it is not a bundle image", ref, len(manifest.Layers))
 	}
 	return manifest.Layers[0], nil
 }
@@ -140,7 +140,7 @@ func (m *Mirror) explainImage(err error) error {
 	}
 	switch answer.StatusCode {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return step.UserError("%s: the registry refuses: put a pull secret for it into Secret pull-secret: %w", m.Source.BundleURL, err)
+		return step.UserError("%s: the registry denied access: add its credentials to Secret pull-secret: %w", m.Source.BundleURL, err)
 	case http.StatusNotFound:
 		return step.UserError("%s: there is no such image for linux/%s: %w", m.Source.BundleURL, m.Source.Arch, err)
 	}
@@ -184,7 +184,7 @@ type capped struct {
 func (c *capped) Read(p []byte) (int, error) {
 	n, err := c.Reader.Read(p)
 	if c.left -= int64(n); c.left < 0 {
-		return 0, step.UserError("the image unpacks to more than a bundle may have")
+		return 0, step.UserError("the unpacked image exceeds the size limit for bundles")
 	}
 	return n, err
 }
@@ -213,7 +213,7 @@ func findBundle(layer io.Reader, most int64) (*tar.Reader, error) {
 			return files, nil
 		}
 	}
-	return nil, step.UserError("the image holds no file *%s", ending)
+	return nil, step.UserError("the image contains no file *%s", ending)
 }
 
 // Sum reads what is left, checks the layer and returns the checksum of the
@@ -229,9 +229,9 @@ func (s *imageStream) Sum() (string, error) {
 	case failed != nil:
 		return "", failed
 	case layer != s.digest.Hex:
-		return "", step.InfraError("%s: the registry sent a layer with SHA-256 %s: nothing of it was kept", s.URL(), layer)
+		return "", step.InfraError("%s: the registry sent a layer with SHA-256 %s: it does not match its digest and was discarded", s.URL(), layer)
 	case err != nil:
-		return "", step.UserError("%s: the bundle in the image is cut short: %w", s.URL(), err)
+		return "", step.UserError("%s: the bundle in the image is truncated: %w", s.URL(), err)
 	}
 	sum := hex.EncodeToString(s.sums[crypto.SHA256].Sum(nil))
 	if s.origin = guestcluster.OriginUnsigned; len(s.sums) > 1 && signature != nil {

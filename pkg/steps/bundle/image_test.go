@@ -124,10 +124,10 @@ func TestBundlesInImagesAreSigned(t *testing.T) {
 		"with SHA-512":               {who.signFile(t, bundletest.Default(), crypto.SHA512), nil, fingerprint(who.Entity), ""},
 		"with SHA-256":               {who.signFile(t, bundletest.Default(), crypto.SHA256), nil, fingerprint(who.Entity), ""},
 		"with SHA-384":               {who.signFile(t, bundletest.Default(), crypto.SHA384), nil, "", "SHA-384 is not supported"},
-		"another bundle":             {who.signFile(t, []byte("another"), crypto.SHA512), nil, "", "signature beside the bundle is wrong"},
+		"another bundle":             {who.signFile(t, []byte("another"), crypto.SHA512), nil, "", "signature beside the bundle is invalid"},
 		"another, but with a sha256": {who.signFile(t, []byte("another"), crypto.SHA512), func(s *Source) { s.SHA256 = bundletest.SHA256(bundletest.Default()) }, guestcluster.OriginUnsigned, ""},
 		"by a stranger":              {other.signFile(t, bundletest.Default(), crypto.SHA512), nil, guestcluster.OriginUnsigned, ""},
-		"with noise":                 {[]byte("noise"), nil, "", "signature beside the bundle is wrong"},
+		"with noise":                 {[]byte("noise"), nil, "", "signature beside the bundle is invalid"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
@@ -145,7 +145,7 @@ func TestBundlesInImagesAreSigned(t *testing.T) {
 			}
 			sum, err := download.Sum()
 			if tt.text != "" {
-				wants(t, err, step.ExitUser, tt.text, "give the bundle's sha256")
+				wants(t, err, step.ExitUser, tt.text, "set the bundle's sha256")
 				return
 			}
 			if err != nil || sum != bundletest.SHA256(bundletest.Default()) || download.Origin() != tt.signer {
@@ -244,10 +244,10 @@ func TestImagesThatAreRefused(t *testing.T) {
 		change func(*Source)
 		text   string
 	}{
-		"no bundle in it": {[]map[string][]byte{{"etc/passwd": []byte("x")}}, "4.22.7", nil, "the image holds no file *.crcbundle"},
+		"no bundle in it": {[]map[string][]byte{{"etc/passwd": []byte("x")}}, "4.22.7", nil, "the image contains no file *.crcbundle"},
 		"two layers":      {[]map[string][]byte{inImage(), {"x": nil}}, "4.22.7", nil, "has 2 layers, not 1"},
 		"no such tag":     {[]map[string][]byte{inImage()}, "4.22.8", nil, "there is no such image for linux/amd64"},
-		"a bomb":          {[]map[string][]byte{{"zeros": make([]byte, 2<<20)}}, "4.22.7", func(s *Source) { s.MaxBundleSize = "1Mi" }, "unpacks to more than a bundle may have"},
+		"a bomb":          {[]map[string][]byte{{"zeros": make([]byte, 2<<20)}}, "4.22.7", func(s *Source) { s.MaxBundleSize = "1Mi" }, "unpacked image exceeds the size limit"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)

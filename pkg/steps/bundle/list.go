@@ -34,7 +34,7 @@ func find(list, url, file string) (string, error) {
 	}
 	switch sums = slices.Compact(sums); {
 	case len(sums) == 0:
-		return "", step.UserError("%s: no line for %s: give its sha256", url, file)
+		return "", step.UserError("%s: no line for %s: set its sha256", url, file)
 	case len(sums) > 1 || !sumPattern.MatchString(sums[0]):
 		return "", step.UserError("%s: the checksum of %s is malformed or ambiguous", url, file)
 	}

@@ -177,7 +177,7 @@ func (m *Members) complete(all bool) error {
 	}
 	for _, name := range []string{m.Info.Key, m.Info.Kubeconfig} {
 		if len(m.small[name]) == 0 {
-			return step.UserError("%s, which %s names, is not in the bundle or no such file", name, InfoName)
+			return step.UserError("%s, which %s names, is not in the bundle or is empty or invalid", name, InfoName)
 		}
 	}
 	return nil
@@ -192,7 +192,7 @@ func (m *Members) diskIsNamed() error {
 	case m.disk != m.Info.Disk:
 		return step.UserError("the bundle's disk is %s, but %s names %s", m.disk, InfoName, m.Info.Disk)
 	case m.size != m.Info.DiskSize:
-		return step.UserError("unexpected disk image size: %s has %d bytes, not the %d that %s tells", m.disk, m.size, m.Info.DiskSize, InfoName)
+		return step.UserError("unexpected disk image size: %s has %d bytes, not the %d that %s specifies", m.disk, m.size, m.Info.DiskSize, InfoName)
 	}
 	return nil
 }

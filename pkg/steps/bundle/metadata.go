@@ -109,9 +109,9 @@ func checkKind(doc *document, source *Source) error {
 	case strings.TrimSuffix(doc.Type, "_custom") != "snc":
 		return refuse("type", doc.Type, "snc: only bundles of preset openshift are supported")
 	case arch != source.Arch:
-		return refuse("arch", arch, source.Arch+" as asked for")
+		return refuse("arch", arch, source.Arch+" as requested")
 	case doc.DriverInfo.Name != "libvirt":
-		return refuse("driverInfo.name", doc.DriverInfo.Name, "libvirt: take the libvirt bundle")
+		return refuse("driverInfo.name", doc.DriverInfo.Name, "libvirt: use the libvirt bundle")
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func checkCluster(doc *document, source *Source) error {
 	c := doc.ClusterInfo
 	switch {
 	case c.OpenShiftVersion != source.Version:
-		return refuse("clusterInfo.openshiftVersion", c.OpenShiftVersion, source.Version+" as asked for")
+		return refuse("clusterInfo.openshiftVersion", c.OpenShiftVersion, source.Version+" as requested")
 	case c.ClusterName+"."+c.BaseDomain != "crc.testing":
 		return refuse("clusterInfo.clusterName and baseDomain", c.ClusterName+"."+c.BaseDomain, "crc.testing")
 	case c.AppsDomain != "apps-crc.testing": // crc-org/snc snc-library.sh, create_json_description
@@ -146,7 +146,7 @@ func checkNames(doc *document, _ *Source) error {
 		{"clusterInfo.kubeConfig", doc.ClusterInfo.KubeConfig},
 	} {
 		if !memberPattern.MatchString(f.name) || slices.Contains(seen, f.name) {
-			return refuse(f.field, f.name, "the plain name of a file of its own")
+			return refuse(f.field, f.name, "a unique file name without a directory")
 		}
 		seen = append(seen, f.name)
 	}

@@ -107,7 +107,7 @@ func trust(file string) (*x509.CertPool, error) {
 	case err != nil:
 		return nil, step.InfraError("read trusted CAs: %w", err)
 	case !pool.AppendCertsFromPEM(savedtext.Normalize(raw)):
-		return nil, step.UserError("ConfigMap trusted-ca: ca-bundle.crt holds no PEM certificate")
+		return nil, step.UserError("ConfigMap trusted-ca: ca-bundle.crt contains no PEM certificate")
 	}
 	return pool, nil
 }
@@ -144,7 +144,7 @@ func (m *Mirror) get(ctx context.Context, url string, offset int64, etag string)
 	case step.Final(formerErr):
 		return nil, err
 	}
-	return nil, fmt.Errorf("%s was not found, and its former place failed: %w", url, formerErr)
+	return nil, fmt.Errorf("%s was not found, and its previous location failed: %w", url, formerErr)
 }
 
 var errMissing = errors.New("the mirror has no such bundle")
@@ -200,17 +200,17 @@ func classify(err error) error {
 	case step.Final(err):
 		return err
 	case errors.As(err, &untrusted):
-		return step.UserError("%w; if the server is right, put its CA into ConfigMap trusted-ca, key ca-bundle.crt", err)
+		return step.UserError("%w; if the server is trusted, add its CA to ConfigMap trusted-ca, key ca-bundle.crt", err)
 	}
 	return err
 }
 
 // errNoRange: the server has no such part, or knows no open ends.
-var errNoRange = errors.New("the server does not send the rest alone")
+var errNoRange = errors.New("the server rejected the range request")
 
 // Refuse says which bundle a complaint is about, and what helps.
 func (m *Mirror) Refuse(err error) error {
-	return step.UserError("%s: %w: take another bundle, such as those at %s, or mend this one", m.Source.URL(), err, mirror)
+	return step.UserError("%s: %w: use another bundle, such as those at %s, or fix this one", m.Source.URL(), err, mirror)
 }
 
 func (m *Mirror) judge(url string, response *http.Response) error {
@@ -218,12 +218,12 @@ func (m *Mirror) judge(url string, response *http.Response) error {
 	case code == http.StatusOK, code == http.StatusPartialContent:
 		return nil
 	case code == http.StatusNotFound, code == http.StatusGone:
-		return step.UserError("%s: %s: %w; which versions exist is seen at %s", url, response.Status, errMissing, m.Source.versionsURL())
+		return step.UserError("%s: %s: %w; available versions are listed at %s", url, response.Status, errMissing, m.Source.versionsURL())
 	case code >= 500, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout:
 		return fmt.Errorf("%s: %s", url, response.Status)
 	case code == http.StatusRequestedRangeNotSatisfiable:
 		return errNoRange
 	default:
-		return step.UserError("%s: %s: give a URL that this cluster may read without a login", url, response.Status)
+		return step.UserError("%s: %s: use a URL that this cluster can read without authentication", url, response.Status)
 	}
 }

@@ -213,7 +213,7 @@ func TestWhatMirrorsAnswer(t *testing.T) {
 		parts   []string
 	}{
 		"a version that is not there": {func(b *bench) { b.source.Version = "4.16.0" }, step.ExitUser,
-			[]string{"openshift/4.16.0/crc_libvirt_4.16.0_amd64.crcbundle: 404", "no such bundle", "seen at https://mirror.openshift.com/pub/cgw/crc/bundles/openshift/"}},
+			[]string{"openshift/4.16.0/crc_libvirt_4.16.0_amd64.crcbundle: 404", "no such bundle", "listed at https://mirror.openshift.com/pub/cgw/crc/bundles/openshift/"}},
 		"no right":                      {status(403), step.ExitUser, []string{"403"}},
 		"an error that stays":           {status(503), step.ExitInfra, []string{"503", "gave up after 10 tries"}},
 		"too much":                      {func(b *bench) { b.source.MaxBundleSize = "1Ki" }, step.ExitUser, []string{"larger than 1024 bytes"}},

@@ -39,13 +39,13 @@ func (b *body) Read(p []byte) (int, error) {
 	n, err := b.ReadCloser.Read(p)
 	b.waited, b.got = b.waited+b.now().Sub(began), b.got+int64(n)
 	if err != nil && b.silent.Load() {
-		err = fmt.Errorf("the server was silent for %s", stallTimeout)
+		err = fmt.Errorf("the server sent no data for %s", stallTimeout)
 	}
 	if b.waited < stallTimeout {
 		return n, err
 	}
 	if err == nil && b.got < int64(leastRate*b.waited.Seconds()) {
-		err = fmt.Errorf("the server sends less than %s in a second", size(leastRate))
+		err = fmt.Errorf("the server sends less than %s per second", size(leastRate))
 	}
 	b.waited, b.got = 0, 0
 	return n, err

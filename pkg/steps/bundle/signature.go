@@ -53,7 +53,7 @@ func signers(folder string) (openpgp.EntityList, error) {
 		}
 		more, err := readKeys(raw)
 		if err != nil {
-			return nil, step.UserError("ConfigMap trusted-keys: %s holds no armored OpenPGP public key, nor a binary one: %w", filepath.Base(file), err)
+			return nil, step.UserError("ConfigMap trusted-keys: %s contains no OpenPGP public key, armored or binary: %w", filepath.Base(file), err)
 		}
 		keys = append(keys, more...)
 	}
@@ -103,9 +103,9 @@ func (m *Mirror) verify(message *clearsign.Block) (text, signer string, err erro
 // unverified says what to do about a list whose signature is no good.
 func unverified(url string, err error) error {
 	if errors.Is(err, pgperrors.ErrUnknownIssuer) {
-		return step.UserError("%s is signed with a key that is not trusted: put its public key into ConfigMap trusted-keys, or give the bundle's sha256", url)
+		return step.UserError("%s is signed with a key that is not trusted: add its public key to ConfigMap trusted-keys, or set the bundle's sha256", url)
 	}
-	return step.UserError("%s: its signature is wrong: %w: the list was damaged or changed; give the bundle's sha256 if you know it", url, err)
+	return step.UserError("%s: its signature is invalid: %w: the list was damaged or changed; set the bundle's sha256 if you know it", url, err)
 }
 
 // signedBy returns the fingerprint of the key that made the armored signature
@@ -118,7 +118,7 @@ func (m *Mirror) signedBy(signature []byte, sums map[crypto.Hash]hash.Hash) (str
 	}
 	keys := m.signers.KeysByIdUsage(*made.IssuerKeyId, packet.KeyFlagSign)
 	if len(keys) == 0 {
-		fmt.Fprintf(m.Progress, "the bundle is signed with key %X, which is not trusted: put its public key into ConfigMap trusted-keys if you do\n", *made.IssuerKeyId)
+		fmt.Fprintf(m.Progress, "the bundle is signed with key %X, which is not trusted: to trust it, add its public key to ConfigMap trusted-keys\n", *made.IssuerKeyId)
 		return guestcluster.OriginUnsigned, nil
 	}
 	signed := sums[made.Hash]
@@ -134,7 +134,7 @@ func (m *Mirror) signedBy(signature []byte, sums map[crypto.Hash]hash.Hash) (str
 }
 
 func wrong(err error) error {
-	return step.UserError("the signature beside the bundle is wrong: %w: the image was damaged or changed; give the bundle's sha256 if you know it", err)
+	return step.UserError("the signature beside the bundle is invalid: %w: the image was damaged or changed; set the bundle's sha256 if you know it", err)
 }
 
 // detached reads a signature of a file as it is, not as text.
@@ -160,7 +160,7 @@ func spent(key openpgp.Key, made *packet.Signature, now time.Time) error {
 	case key.Entity.Revoked(now), key.Revoked(now), key.PublicKey.KeyExpired(key.SelfSignature, now):
 		return errors.New("the key was revoked or has expired")
 	case made.SigExpired(now):
-		return errors.New("it has expired, or was made later than now")
+		return errors.New("it has expired, or is dated in the future")
 	}
 	return nil
 }

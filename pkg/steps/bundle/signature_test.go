@@ -175,13 +175,13 @@ func TestSignedListsWin(t *testing.T) {
 		"a modern key":                  {modern.sign(t, text), modern.folder(t), ""},
 		"an old signature":              {old.signOld(t, text, plain), old.folder(t), ""},
 		"a message behind a line":       {"\n" + modern.sign(t, text), modern.folder(t), ""},
-		"a key that was revoked":        {stolen.sign(t, text), stolen.folder(t), "signature is wrong"},
+		"a key that was revoked":        {stolen.sign(t, text), stolen.folder(t), "signature is invalid"},
 		"the same with the old packet":  {stolen.signOld(t, text, plain), stolen.folder(t), "revoked"},
 		"a signature of something else": {old.signOld(t, text, packet.SigTypeGenericCert), old.folder(t), "not supported"},
-		"an old signature of more text": {strings.Replace(old.signOld(t, text, plain), "\n\n", "\n\n00  other\n", 1), old.folder(t), "signature is wrong"},
-		"a key that nobody trusts":      {modern.sign(t, text), "", "put its public key into ConfigMap trusted-keys"},
-		"an old one that nobody trusts": {old.signOld(t, text, plain), modern.folder(t), "put its public key into ConfigMap trusted-keys"},
-		"a list that was changed":       {strings.Replace(modern.sign(t, text), sum[:8], "00000000", 1), modern.folder(t), "signature is wrong"},
+		"an old signature of more text": {strings.Replace(old.signOld(t, text, plain), "\n\n", "\n\n00  other\n", 1), old.folder(t), "signature is invalid"},
+		"a key that nobody trusts":      {modern.sign(t, text), "", "add its public key to ConfigMap trusted-keys"},
+		"an old one that nobody trusts": {old.signOld(t, text, plain), modern.folder(t), "add its public key to ConfigMap trusted-keys"},
+		"a list that was changed":       {strings.Replace(modern.sign(t, text), sum[:8], "00000000", 1), modern.folder(t), "signature is invalid"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
@@ -238,5 +238,5 @@ func TestAKeyThatIsNone(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := signers(dir)
-	wants(t, err, step.ExitUser, "trusted-keys: mine holds no armored OpenPGP public key")
+	wants(t, err, step.ExitUser, "trusted-keys: mine contains no OpenPGP public key")
 }

@@ -45,7 +45,7 @@ func (s *Source) Bind(flags *flag.FlagSet) {
 	s.BindName(flags)
 	flags.StringVar(&s.BundleURL, "bundle-url", "", "URL of the bundle; empty for the public mirror's")
 	flags.StringVar(&s.CABundle, "ca-bundle", "", "optional file of certificates to trust")
-	flags.StringVar(&s.MaxBundleSize, "max-bundle-size", "", "largest download that is accepted")
+	flags.StringVar(&s.MaxBundleSize, "max-bundle-size", "", "download size limit")
 }
 
 // BindName declares the flags that name a bundle.
@@ -57,8 +57,8 @@ func (s *Source) BindName(flags *flag.FlagSet) {
 // BindChecksum declares the flags that say what the bundle's checksum is.
 func (s *Source) BindChecksum(flags *flag.FlagSet) {
 	flags.StringVar(&s.SHA256URL, "sha256-url", "", "URL of the list of checksums; empty for the one beside the bundle")
-	flags.StringVar(&s.SHA256, "sha256", "", "checksum of the bundle; wins over the list")
-	flags.StringVar(&s.KeysDir, "trusted-keys", "", "optional folder of OpenPGP public keys that may sign the list")
+	flags.StringVar(&s.SHA256, "sha256", "", "checksum of the bundle; overrides the list")
+	flags.StringVar(&s.KeysDir, "trusted-keys", "", "optional directory of OpenPGP public keys that may sign the list")
 }
 
 var (
@@ -95,13 +95,13 @@ func (s *Source) Validate() error {
 				return step.UserError("bundle-url %q is not an image such as oci://quay.io/crcont/openshift-bundle:4.22.7: %w", value, err)
 			}
 			if s.SHA256URL != "" {
-				return step.UserError("sha256-url is of no use for an image: give sha256, or the image's digest")
+				return step.UserError("sha256-url does not apply to an image: set sha256, or the image's digest")
 			}
 			continue
 		}
 		switch {
 		case err == nil && u.User != nil:
-			return step.UserError("%s holds credentials, which all who may read the bundle would see: serve it without", name)
+			return step.UserError("%s contains credentials, which anyone who can read the CRCBundle would see: use a URL without credentials", name)
 		case err != nil || u.Scheme != "https" || u.Hostname() == "":
 			return step.UserError("%s %q is not a URL such as https://host/path", name, value)
 		}

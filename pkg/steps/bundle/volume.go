@@ -68,7 +68,7 @@ func (v *Volumes) Find(ctx context.Context, name string) (*corev1.PersistentVolu
 	case err != nil:
 		return nil, Classify("read golden volume", err)
 	case claim.Labels[guestcluster.BundleLabel] != name:
-		return nil, step.UserError("PersistentVolumeClaim %s/%s is not a golden volume: it lacks label %s=%s; delete it, or label it if it is of no other use",
+		return nil, step.UserError("PersistentVolumeClaim %s/%s is not a golden volume: it lacks label %s=%s; delete it, or label it if nothing else uses it",
 			v.namespace, name, guestcluster.BundleLabel, name)
 	}
 	return claim, nil
@@ -86,7 +86,7 @@ func (v *Volumes) RefuseIfLocked(ctx context.Context, claim *corev1.PersistentVo
 		return nil
 	}
 	if name == "" {
-		return step.UserError("golden volume %s/%s is locked by the run with UID %s, which has no name: delete the volume to prepare it anew", v.namespace, claim.Name, holder)
+		return step.UserError("golden volume %s/%s is locked by the run with UID %s, which has no name: delete the volume to prepare it again", v.namespace, claim.Name, holder)
 	}
 	run, err := v.runs.Get(ctx, name)
 	switch {
@@ -97,7 +97,7 @@ func (v *Volumes) RefuseIfLocked(ctx context.Context, claim *corev1.PersistentVo
 	case string(run.Metadata.UID) != holder || run.Status.CompletionTime != nil:
 		return nil
 	}
-	return step.InfraError("golden volume %s/%s is being written by PipelineRun %s: wait until that has ended, or cancel it", v.namespace, claim.Name, name)
+	return step.InfraError("golden volume %s/%s is being written by PipelineRun %s: wait for that run to finish, or cancel it", v.namespace, claim.Name, name)
 }
 
 // Mine reads the volume that a run works on and checks that it still is the
@@ -108,7 +108,7 @@ func (v *Volumes) Mine(ctx context.Context, name, uid, runUID string) (*corev1.P
 	case err != nil:
 		return nil, err
 	case claim == nil || string(claim.UID) != uid:
-		return nil, step.InfraError("golden volume %s/%s with UID %s is gone: start the run again", v.namespace, name, uid)
+		return nil, step.InfraError("golden volume %s/%s with UID %s no longer exists: start the run again", v.namespace, name, uid)
 	case !Sealed(claim) && claim.Annotations[guestcluster.PrepareRunAnnotation] != runUID:
 		return nil, step.InfraError("golden volume %s/%s was taken over by the run with UID %s", v.namespace, name, claim.Annotations[guestcluster.PrepareRunAnnotation])
 	}

@@ -44,7 +44,7 @@ type Creator struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "create-datavolume",
-		Short: "make the root disk of an instance and wait until a VM can use it",
+		Short: "create the root disk of an instance and wait until a VM can use it",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			c := &Creator{Progress: progress, Pause: virt.Pause(), Now: time.Now}
 			c.Bind(flags)
@@ -74,7 +74,7 @@ func (c *Creator) Run(ctx context.Context) error {
 	c.patience.Now = c.Now
 	c.log.Say("source", origin(c.source()))
 	if strings.HasPrefix(c.SourceURL, "http://") {
-		fmt.Fprintln(c.Progress, "warning: http:// has no integrity: anybody on the way may put another disk in its place; serve it by https://")
+		fmt.Fprintln(c.Progress, "warning: http:// has no integrity protection, so the disk image can be replaced in transit; use https://")
 	}
 	err := step.Retry(ctx, c.Pause, c.Progress, c.look)
 	return c.log.Explain(ctx, err, warnings)
@@ -87,7 +87,7 @@ func (c *Creator) look(ctx context.Context) error {
 	case err != nil:
 		return err
 	case disk.Missing && c.seen:
-		return step.InfraError("DataVolume %s/%s was deleted by somebody while it was filled, or because there is no ClusterInstance %s with UID %s",
+		return step.InfraError("DataVolume %s/%s was deleted while it was being populated, either directly or because there is no ClusterInstance %s with UID %s",
 			c.Owner.Namespace, c.Name, c.Owner.Name, c.Owner.UID)
 	case disk.Missing:
 		golden, err := c.golden(ctx)
@@ -99,7 +99,7 @@ func (c *Creator) look(ctx context.Context) error {
 	if disk.Volume != nil && !disk.Leaving {
 		c.seen = true
 		if found, wanted := origin(disk.Volume.Spec.Source), origin(c.source()); found != wanted {
-			return step.UserError("DataVolume %s/%s exists and is made from %s, not from %s: delete it", c.Owner.Namespace, c.Name, found, wanted)
+			return step.UserError("DataVolume %s/%s exists and was created from %s, not from %s: delete it", c.Owner.Namespace, c.Name, found, wanted)
 		}
 	}
 	c.log.Say("disk", disk.Words())
@@ -128,7 +128,7 @@ func (c *Creator) golden(ctx context.Context) (*corev1.PersistentVolumeClaim, er
 	case err != nil && !missing:
 		return nil, kube.Classify("read the golden volume", err, virt.Hint)
 	case c.SourceNamespace == guestcluster.BundleNamespace && (missing || claim.DeletionTimestamp != nil || !bundle.Sealed(claim)):
-		return nil, step.InfraError("golden volume %s/%s is missing or not finished: its CRCBundle was deleted since the run began; make the instance again when the new one is Ready (a pool does so by itself)",
+		return nil, step.InfraError("golden volume %s/%s is missing or not finished: its CRCBundle was deleted after the run started; recreate the instance when the new one is Ready (a pool does so automatically)",
 			c.SourceNamespace, c.SourceVolume)
 	case missing:
 		return nil, nil
@@ -151,12 +151,12 @@ func (c *Creator) create(ctx context.Context, golden *corev1.PersistentVolumeCla
 	_, err := c.Clients.DataVolumes.Create(ctx, volume)
 	if err == nil {
 		c.seen = true
-		fmt.Fprintf(c.Progress, "made DataVolume %s/%s of %s\n", c.Owner.Namespace, c.Name, c.Size)
+		fmt.Fprintf(c.Progress, "created DataVolume %s/%s of size %s\n", c.Owner.Namespace, c.Name, c.Size)
 		return step.ErrAgain
 	}
 	if strings.Contains(err.Error(), "clone source namespace") { // CDI's webhook answers 422, not 403
 		return step.UserError("create DataVolume: %w; the ServiceAccount of the run needs create on datavolumes/source (cdi.kubevirt.io) for %s in namespace %s: "+
-			"a run of the controller has it by RoleBinding %s-clone there", err, c.SourceVolume, c.SourceNamespace, c.Name)
+			"for its own runs, the controller grants this with RoleBinding %s-clone there", err, c.SourceVolume, c.SourceNamespace, c.Name)
 	}
 	return virt.Made("create DataVolume", err)
 }

@@ -85,13 +85,13 @@ func TestWhatEndsTheWait(t *testing.T) {
 			step.ExitInfra, "Claim Lost"},
 		"somebody who deletes the DataVolume": {
 			[]frame{phase("CloneInProgress"), {do: func(b *bench) { b.api.Remove(volumePath) }}},
-			step.ExitInfra, "was deleted by somebody"},
+			step.ExitInfra, "was deleted while it was being populated"},
 		"an owner that is gone": {
 			[]frame{{do: func(b *bench) { b.api.Remove(volumePath) }}},
 			step.ExitInfra, "no ClusterInstance crc-pool-0 with UID instance-uid"},
 		"somebody who makes another one": {
 			[]frame{phase("CloneInProgress"), {volume: "metadata: {ownerReferences: [{kind: ClusterInstance, uid: other}]}"}},
-			step.ExitUser, "does not belong to ClusterInstance crc-pool-0"},
+			step.ExitUser, "is not owned by ClusterInstance crc-pool-0"},
 	} {
 		t.Run(name, func(t *testing.T) { newBench(t, tc.script...).expect(tc.code, tc.text) })
 	}
@@ -103,13 +103,13 @@ func TestTheDeadlineSaysWhatWasSeenLast(t *testing.T) {
 		script []frame
 		text   string
 	}{
-		"a source in use":   {[]frame{{volume: "status: {phase: CloneScheduled}", warning: "CloneSourceInUse: pod x uses it"}}, "disk: CloneScheduled; the disk is not filled: CloneSourceInUse: pod x uses it; a pod still mounts the golden volume"},
+		"a source in use":   {[]frame{{volume: "status: {phase: CloneScheduled}", warning: "CloneSourceInUse: pod x uses it"}}, "disk: CloneScheduled; the disk is not populated: CloneSourceInUse: pod x uses it; a pod still mounts the golden volume"},
 		"a quota":           {[]frame{{volume: "status: {phase: Pending}", warning: "ErrExceededQuota: exceeded quota: q"}}, "ErrExceededQuota: exceeded quota: q; raise the ResourceQuota"},
 		"a stuck clone":     {[]frame{{volume: "status: {phase: CSICloneInProgress}", warning: "ProvisioningFailed: storage is full"}}, "disk: CSICloneInProgress; warning on PersistentVolumeClaim: ProvisioningFailed: storage is full"},
 		"no node":           {[]frame{{volume: "status: {phase: ImportScheduled, conditions: [{type: Running, status: 'False', reason: Unschedulable, message: 'Importer pod cannot be scheduled'}]}"}}, "Importer pod cannot be scheduled"},
-		"no CDI":            {nil, "not looked at by CDI yet"},
+		"no CDI":            {nil, "not reconciled by CDI yet"},
 		"a slow clone":      {[]frame{{volume: "status: {phase: CloneInProgress, progress: 49.99%}"}}, "disk: CloneInProgress 40%"},
-		"an import's error": {[]frame{{volume: "status: {phase: ImportInProgress, conditions: [{type: Running, status: 'False', reason: Error, message: 'no route'}]}"}}, "is tried again: no route"},
+		"an import's error": {[]frame{{volume: "status: {phase: ImportInProgress, conditions: [{type: Running, status: 'False', reason: Error, message: 'no route'}]}"}}, "is being retried: no route"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			newBench(t, tc.script...).expectTimeout(tc.text)
@@ -122,7 +122,7 @@ func TestProgressIsToldWhenItChanges(t *testing.T) {
 		frame{volume: "status: {phase: CloneInProgress, progress: 41%}"}, frame{volume: "status: {progress: 44%}"}, frame{volume: "status: {progress: 57%}"}, phase("Succeeded"))
 	b.expect(0, "")
 	want := `source: volume guestcluster-bundles/crc-4.22.7-amd64 (0s)
-made DataVolume clusters/gc-crc-pool-0-0123456789abcdef of 80Gi
+created DataVolume clusters/gc-crc-pool-0-0123456789abcdef of size 80Gi
 disk: CloneScheduled (15s)
 disk: CloneInProgress 40% (45s)
 disk: CloneInProgress 50% (75s)
@@ -200,13 +200,13 @@ func TestWhatIsNotOursIsRefused(t *testing.T) {
 		prepare func(*bench)
 		text    string
 	}{
-		"a DataVolume of nobody": {func(b *bench) { b.put("metadata: {ownerReferences: null}") }, "DataVolume clusters/" + name + " exists and does not belong"},
+		"a DataVolume of nobody": {func(b *bench) { b.put("metadata: {ownerReferences: null}") }, "DataVolume clusters/" + name + " exists and is not owned"},
 		"a DataVolume of the last instance": {func(b *bench) {
 			b.put("metadata: {ownerReferences: [{kind: ClusterInstance, name: crc-pool-0, uid: last}]}")
-		}, "does not belong"},
-		"a DataVolume of another source":     {func(b *bench) { b.put("spec: {source: {pvc: {name: crc-4.18.2-amd64}}}") }, "is made from volume guestcluster-bundles/crc-4.18.2-amd64"},
-		"an imported one instead of a clone": {func(b *bench) { b.put("spec: {source: {pvc: null, http: {url: 'https://x/y'}}}") }, "is made from https://x/y"},
-		"a claim of another":                 {func(b *bench) { b.claim("Deployment", "other", corev1.ClaimBound) }, "PersistentVolumeClaim clusters/" + name + " exists and does not belong"},
+		}, "is not owned"},
+		"a DataVolume of another source":     {func(b *bench) { b.put("spec: {source: {pvc: {name: crc-4.18.2-amd64}}}") }, "was created from volume guestcluster-bundles/crc-4.18.2-amd64"},
+		"an imported one instead of a clone": {func(b *bench) { b.put("spec: {source: {pvc: null, http: {url: 'https://x/y'}}}") }, "was created from https://x/y"},
+		"a claim of another":                 {func(b *bench) { b.claim("Deployment", "other", corev1.ClaimBound) }, "PersistentVolumeClaim clusters/" + name + " exists and is not owned"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
@@ -341,10 +341,10 @@ func TestFlagsThatMakeNoSense(t *testing.T) {
 		"timeout must be":             func(o *Options) { o.Timeout = 0 },
 		"not both":                    func(o *Options) { o.SourceURL = "https://x/y" },
 		"needs a source-namespace":    func(o *Options) { o.SourceNamespace = "" },
-		"nothing to make the disk":    func(o *Options) { o.SourceVolume = "" },
+		"the disk has no source":      func(o *Options) { o.SourceVolume = "" },
 		"must be an https://":         func(o *Options) { o.SourceVolume, o.SourceURL = "", "file:///etc/passwd" },
-		"holds credentials":           func(o *Options) { o.SourceVolume, o.SourceURL = "", "https://me:secret@x/y" },
-		"is a bundle and no disk":     func(o *Options) { o.SourceVolume, o.SourceURL = "", "https://x/crc_libvirt_4.22.7_amd64.crcbundle" },
+		"contains credentials":        func(o *Options) { o.SourceVolume, o.SourceURL = "", "https://me:secret@x/y" },
+		"is a bundle, not a disk":     func(o *Options) { o.SourceVolume, o.SourceURL = "", "https://x/crc_libvirt_4.22.7_amd64.crcbundle" },
 	} {
 		t.Run(text, func(t *testing.T) {
 			b := newBench(t)

@@ -63,5 +63,5 @@ func origin(source *cdiv1.DataVolumeSource) string {
 	case source.Registry != nil && source.Registry.URL != nil:
 		return *source.Registry.URL
 	}
-	return "something else"
+	return "another source"
 }

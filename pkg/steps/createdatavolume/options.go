@@ -55,22 +55,22 @@ func (o *Options) validate() error {
 func (o *Options) validateSource() error {
 	switch clone := o.SourceVolume != ""; {
 	case clone && o.SourceURL != "":
-		return step.UserError("give a volume to clone or an image to import, not both")
+		return step.UserError("specify a volume to clone or an image to import, not both")
 	case clone && o.SourceNamespace == "":
 		return step.UserError("source-volume %s needs a source-namespace", o.SourceVolume)
 	case clone:
 		return nil
 	case o.SourceURL == "":
-		return step.UserError("there is nothing to make the disk from: set template.crcVersion, or template.releaseImage to the URL of a disk image")
+		return step.UserError("the disk has no source: set template.crcVersion, or template.releaseImage to the URL of a disk image")
 	}
 	u, err := url.Parse(o.SourceURL)
 	switch {
 	case err != nil || u.Host == "" || (u.Scheme != "https" && u.Scheme != "http" && u.Scheme != "docker"):
 		return step.UserError("the disk image must be an https://, http:// or docker:// URL")
 	case u.User != nil:
-		return step.UserError("the URL of the disk image holds credentials, which all who may read the pool would see: serve it without")
+		return step.UserError("the URL of the disk image contains credentials, which anyone who can read the pool would see: use a URL without credentials")
 	case strings.HasSuffix(u.Path, ".crcbundle"):
-		return step.UserError("%s is a bundle and no disk image: set template.crcVersion, or serve the crc.qcow2 that is in it", o.SourceURL)
+		return step.UserError("%s is a bundle, not a disk image: set template.crcVersion, or serve the crc.qcow2 that it contains", o.SourceURL)
 	}
 	return nil
 }

@@ -26,7 +26,7 @@ func (c *Creator) peek(ctx context.Context) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	fmt.Fprintf(c.Progress, "looking at %s\n", c.URL())
+	fmt.Fprintf(c.Progress, "inspecting %s\n", c.URL())
 	download, err := mirror.Open(ctx)
 	if err != nil {
 		return 0, err
@@ -37,7 +37,7 @@ func (c *Creator) peek(ctx context.Context) (int64, error) {
 		return 0, failed
 	}
 	if bundle.IsDamaged(err) {
-		err = fmt.Errorf("it is no bundle: %w", err)
+		err = fmt.Errorf("the file is not a bundle: %w", err)
 	}
 	if err != nil {
 		return 0, mirror.Refuse(err)
@@ -88,7 +88,7 @@ type head struct{ bundle.Stream }
 
 func (h *head) Read(p []byte) (int, error) {
 	if h.Offset() > maxPeek {
-		return 0, step.UserError("%s: %s and a disk are not at the start of the bundle: it is none that Red Hat made", h.URL(), bundle.InfoName)
+		return 0, step.UserError("%s: %s and a disk are not at the start of the bundle: it is not an official Red Hat bundle", h.URL(), bundle.InfoName)
 	}
 	return h.Stream.Read(p)
 }
@@ -129,7 +129,7 @@ func (c *Creator) adopt(ctx context.Context, claim, wanted *corev1.PersistentVol
 		return nil, err
 	}
 	if mode := claim.Spec.VolumeMode; mode != nil && *mode != corev1.PersistentVolumeFilesystem {
-		return nil, step.UserError("golden volume %s/%s has no file system but volumeMode %s: delete it and start again", c.Namespace, claim.Name, *mode)
+		return nil, step.UserError("golden volume %s/%s has volumeMode %s, not Filesystem: delete it and start again", c.Namespace, claim.Name, *mode)
 	}
 	if class := claim.Spec.StorageClassName; c.StorageClass != "" && class != nil && *class != c.StorageClass {
 		fmt.Fprintf(c.Progress, "golden volume %s/%s stays in storage class %s\n", c.Namespace, claim.Name, *class)

@@ -50,7 +50,7 @@ type Creator struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "create-golden-volume",
-		Short: "look at a bundle and make the volume that its disk needs",
+		Short: "inspect a bundle and create the golden volume for its disk",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			c := &Creator{Progress: progress, Pause: step.Backoff(), DeletionWait: 2 * time.Minute, Now: time.Now}
 			c.Bind(flags)
@@ -100,9 +100,9 @@ func (c *Creator) look(ctx context.Context) (claim *corev1.PersistentVolumeClaim
 	}
 	sum := claim.Annotations[guestcluster.BundleSHA256Annotation]
 	if c.SHA256 != "" && c.SHA256 != sum {
-		return nil, step.UserError("golden volume %s/%s was made of a bundle with checksum %s, not %s: delete CRCBundle and volume to prepare it anew", c.Namespace, claim.Name, sum, c.SHA256)
+		return nil, step.UserError("golden volume %s/%s was prepared from a bundle with checksum %s, not %s: delete the CRCBundle and the volume to prepare it again", c.Namespace, claim.Name, sum, c.SHA256)
 	}
-	fmt.Fprintf(c.Progress, "golden volume %s/%s is complete already\n", c.Namespace, claim.Name)
+	fmt.Fprintf(c.Progress, "golden volume %s/%s is already complete\n", c.Namespace, claim.Name)
 	return claim, nil
 }
 
@@ -112,7 +112,7 @@ func (c *Creator) find(ctx context.Context) (*corev1.PersistentVolumeClaim, erro
 		return nil, err
 	}
 	if claim.DeletionTimestamp != nil {
-		return nil, fmt.Errorf("golden volume %s/%s is being deleted (finalizers: %s): waiting until it is gone", c.Namespace, claim.Name, strings.Join(claim.Finalizers, ", "))
+		return nil, fmt.Errorf("golden volume %s/%s is being deleted (finalizers: %s): waiting for the deletion to finish", c.Namespace, claim.Name, strings.Join(claim.Finalizers, ", "))
 	}
 	if c.BundleUID != "" && len(claim.OwnerReferences) > 0 && string(claim.OwnerReferences[0].UID) != c.BundleUID {
 		return nil, fmt.Errorf("golden volume %s/%s belongs to an earlier CRCBundle: waiting until it is deleted", c.Namespace, claim.Name)

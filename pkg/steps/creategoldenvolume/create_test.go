@@ -151,8 +151,8 @@ func TestRefusesBeforeItMakesAnything(t *testing.T) {
 			i["storage"].(bundletest.Object)["diskImages"].([]any)[0].(bundletest.Object)["size"] = "7"
 		}), []string{"unexpected disk image size"}},
 		"a size that is too small":   {func(b *bench) { b.step.GoldenVolumeSize = "3Mi" }, []string{"golden-volume-size 3Mi is too small", "1Gi"}},
-		"a page instead of a bundle": {func(b *bench) { b.mirror.Publish([]byte("<html>maintenance</html>")) }, []string{"is no bundle"}},
-		"a bundle that is cut early": {func(b *bench) { b.mirror.Publish(bundletest.Default()[:100]) }, []string{"is no bundle"}},
+		"a page instead of a bundle": {func(b *bench) { b.mirror.Publish([]byte("<html>maintenance</html>")) }, []string{"is not a bundle"}},
+		"a bundle that is cut early": {func(b *bench) { b.mirror.Publish(bundletest.Default()[:100]) }, []string{"is not a bundle"}},
 		"a size that is none":        {func(b *bench) { b.step.GoldenVolumeSize = "big" }, []string{"golden-volume-size"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -190,7 +190,7 @@ func TestASealedVolumeIsLeftAsItIs(t *testing.T) {
 		t.Errorf("%v, %q", claim.Annotations, b.mirror.Calls())
 	}
 	b.step.SHA256 = bundletest.SHA256([]byte("another"))
-	b.run(step.ExitUser, "was made of a bundle with checksum "+bundletest.SHA256(nil), "delete")
+	b.run(step.ExitUser, "was prepared from a bundle with checksum "+bundletest.SHA256(nil), "delete")
 }
 
 func TestVolumesThatExist(t *testing.T) {

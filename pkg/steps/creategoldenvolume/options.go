@@ -52,7 +52,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	kube.BindTemplate(flags, &o.Template)
 	step.OptionalFunc(flags, "allow-expired-bundle", "true to accept an expired bundle", func(value string) (err error) {
 		if o.AllowExpiredBundle, err = strconv.ParseBool(value); err != nil {
-			return errors.New("write true or false")
+			return errors.New("must be true or false")
 		}
 		return nil
 	})

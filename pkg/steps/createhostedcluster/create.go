@@ -46,7 +46,7 @@ type Creator struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "create-hosted-cluster",
-		Short: "make a HostedCluster and wait for its control plane",
+		Short: "create a HostedCluster and wait for its control plane",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			c := &Creator{Progress: progress, Pause: virt.Pause(), Now: time.Now}
 			c.Bind(flags)
@@ -107,7 +107,7 @@ func (c *Creator) create(ctx context.Context, want *hyperv1.HostedCluster) error
 		return hosted.Made("create HostedCluster", err)
 	}
 	c.seen = true
-	fmt.Fprintf(c.Progress, "made HostedCluster %s/%s of %s\n", c.Owner.Namespace, c.HostedCluster, c.ReleaseImage)
+	fmt.Fprintf(c.Progress, "created HostedCluster %s/%s with release %s\n", c.Owner.Namespace, c.HostedCluster, c.ReleaseImage)
 	return step.ErrAgain
 }
 

@@ -65,17 +65,17 @@ func TestWhatEndsTheWait(t *testing.T) {
 		text   string
 	}{
 		"a release that is not supported": {[]frame{says("ValidReleaseImage=False InvalidImage: the latest version supported is 4.20"), later(3 * time.Minute)},
-			step.ExitUser, "is refused by HyperShift: ValidReleaseImage is False: InvalidImage: the latest version supported is 4.20; set template.releaseImage"},
+			step.ExitUser, "was rejected by HyperShift: ValidReleaseImage is False: InvalidImage: the latest version supported is 4.20; set template.releaseImage"},
 		"a configuration that is not valid": {[]frame{says("ValidConfiguration=False InvalidConfiguration: needs KubeVirt 1.0.0"), later(2 * time.Minute)},
 			step.ExitUser, "ValidConfiguration is False: InvalidConfiguration: needs KubeVirt 1.0.0; correct"},
 		"an operator for other platforms": {[]frame{says("SupportedHostedCluster=False UnsupportedHostedCluster: "), later(2 * time.Minute)},
-			step.ExitUser, "no message; set the HyperShift operator up"},
+			step.ExitUser, "no message; configure the HyperShift operator"},
 		"no load balancer": {[]frame{says("InfrastructureReady=False X: load balancer is not provisioned; 1m since creation"), later(6 * time.Minute)},
-			step.ExitInfra, "waits for its load balancer: InfrastructureReady is False: X: load balancer is not provisioned; 1m since creation; Service kube-apiserver in namespace clusters-" + hostedtest.Name + " needs an address"},
+			step.ExitInfra, "is waiting for its load balancer: InfrastructureReady is False: X: load balancer is not provisioned; 1m since creation; Service kube-apiserver in namespace clusters-" + hostedtest.Name + " needs an address"},
 		"somebody who deletes it": {[]frame{{}, {Do: func(b *hostedtest.Bench) { b.API.Remove(hostedtest.ClusterPath) }}},
-			step.ExitInfra, "was deleted by somebody"},
+			step.ExitInfra, "was deleted during provisioning"},
 		"somebody who makes another one": {[]frame{{}, {Cluster: "metadata: {ownerReferences: [{kind: ClusterInstance, uid: other}]}"}},
-			step.ExitUser, "does not belong to ClusterInstance hcp-0"},
+			step.ExitUser, "is not owned by ClusterInstance hcp-0"},
 	} {
 		t.Run(name, func(t *testing.T) { b := bench(t, tc.script...); b.Expect(creator(b), tc.code, tc.text) })
 	}
@@ -86,15 +86,15 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 		script []frame
 		text   string
 	}{
-		"nobody looks at it":   {nil, "Available is Unknown: HyperShift has not said anything of it yet: see that its operator runs"},
-		"etcd":                 {[]frame{says("EtcdAvailable=False EtcdWaitingForQuorum: Waiting for etcd to reach quorum")}, "waits for etcd: EtcdAvailable is False: EtcdWaitingForQuorum: Waiting for etcd to reach quorum; see pods and PersistentVolumeClaims"},
-		"the API server":       {[]frame{says("EtcdAvailable=True X: ", "KubeAPIServerAvailable=False NotFound: no pod")}, "waits for its API server: KubeAPIServerAvailable is False: NotFound: no pod"},
+		"nobody looks at it":   {nil, "Available is Unknown: HyperShift has not reported this condition yet: check that its operator is running"},
+		"etcd":                 {[]frame{says("EtcdAvailable=False EtcdWaitingForQuorum: Waiting for etcd to reach quorum")}, "is waiting for etcd: EtcdAvailable is False: EtcdWaitingForQuorum: Waiting for etcd to reach quorum; see pods and PersistentVolumeClaims"},
+		"the API server":       {[]frame{says("EtcdAvailable=True X: ", "KubeAPIServerAvailable=False NotFound: no pod")}, "is waiting for its API server: KubeAPIServerAvailable is False: NotFound: no pod"},
 		"the operator":         {[]frame{says("ReconciliationSucceeded=False ReconcileError: namespace is taken")}, "ReconcileError: namespace is taken"},
-		"an earlier one":       {[]frame{{Cluster: "metadata: {deletionTimestamp: '2030-01-01T00:00:00Z', finalizers: [hypershift.openshift.io/finalizer]}"}}, "is being deleted; its finalizers hold it: hypershift.openshift.io/finalizer"},
-		"a release with holes": {[]frame{says("ValidReleaseInfo=False MissingReleaseImages: etcd", "EtcdAvailable=False X: "), later(time.Hour)}, "room on a node; also ValidReleaseInfo is False: MissingReleaseImages: etcd"},
+		"an earlier one":       {[]frame{{Cluster: "metadata: {deletionTimestamp: '2030-01-01T00:00:00Z', finalizers: [hypershift.openshift.io/finalizer]}"}}, "is being deleted; waiting for its finalizers: hypershift.openshift.io/finalizer"},
+		"a release with holes": {[]frame{says("ValidReleaseInfo=False MissingReleaseImages: etcd", "EtcdAvailable=False X: "), later(time.Hour)}, "a node with free capacity; also ValidReleaseInfo is False: MissingReleaseImages: etcd"},
 		"the operator, after it read the release": {[]frame{says("ValidReleaseImage=True X: ", "ReconciliationSucceeded=False X: busy"), later(time.Hour)}, "busy; see the log"},
 		"an operator's error behind another wait": {[]frame{says("ValidReleaseImage=True X: ", "EtcdAvailable=False X: ", "ReconciliationSucceeded=False X: denied")}, "; also ReconciliationSucceeded is False: X: denied"},
-		"something else": {[]frame{says("Available=False KubeconfigWaitingForCreate: Waiting for hosted control plane kubeconfig to be created")}, "waits for its control plane: Available is False: KubeconfigWaitingForCreate"},
+		"something else": {[]frame{says("Available=False KubeconfigWaitingForCreate: Waiting for hosted control plane kubeconfig to be created")}, "is waiting for its control plane: Available is False: KubeconfigWaitingForCreate"},
 	} {
 		t.Run(name, func(t *testing.T) { b := bench(t, tc.script...); b.ExpectTimeout(creator(b), tc.text) })
 	}
@@ -104,9 +104,9 @@ func TestProgressIsToldWhenItChanges(t *testing.T) {
 	b := bench(t, says("InfrastructureReady=False InfraStatusFailure: 1s since creation"), says("InfrastructureReady=False InfraStatusFailure: 16s since creation"),
 		says("EtcdAvailable=False EtcdWaitingForQuorum: "), available)
 	b.Expect(creator(b), 0, "")
-	want := `made HostedCluster clusters/gc-hcp-0-0123456789abcdef of quay.io/openshift-release-dev/ocp-release:4.20.5-multi
-hosted cluster: waits for its load balancer: InfrastructureReady is False: InfraStatusFailure (0s)
-hosted cluster: waits for etcd: EtcdAvailable is False: EtcdWaitingForQuorum (30s)
+	want := `created HostedCluster clusters/gc-hcp-0-0123456789abcdef with release quay.io/openshift-release-dev/ocp-release:4.20.5-multi
+hosted cluster: is waiting for its load balancer: InfrastructureReady is False: InfraStatusFailure (0s)
+hosted cluster: is waiting for etcd: EtcdAvailable is False: EtcdWaitingForQuorum (30s)
 hosted cluster: its control plane is available (45s)
 `
 	if diff := cmp.Diff(want, b.Out.String()); diff != "" {
@@ -132,8 +132,8 @@ func TestWhatIsNotOursIsRefused(t *testing.T) {
 	for name, tc := range map[string]struct {
 		patch, text string
 	}{
-		"another owner's":         {"metadata: {ownerReferences: [{kind: ClusterInstance, name: hcp-0, uid: earlier}]}", "does not belong to ClusterInstance hcp-0: delete it"},
-		"a person's":              {"metadata: {ownerReferences: null}", "does not belong to ClusterInstance hcp-0"},
+		"another owner's":         {"metadata: {ownerReferences: [{kind: ClusterInstance, name: hcp-0, uid: earlier}]}", "is not owned by ClusterInstance hcp-0: delete it"},
+		"a person's":              {"metadata: {ownerReferences: null}", "is not owned by ClusterInstance hcp-0"},
 		"one of another release":  {"spec: {release: {image: 'quay.io/other:1'}}", "has release quay.io/other:1, not quay.io/openshift-release-dev/ocp-release:4.20.5-multi: delete it"},
 		"ours, which is adopted":  {"{}", ""},
 		"ours, which is leaving":  {"metadata: {deletionTimestamp: '2030-01-01T00:00:00Z'}", ""},
@@ -184,7 +184,7 @@ func TestOptionsThatMakeNoSense(t *testing.T) {
 		"must be true or empty":            func(o *Options) { o.SSHKey = "yes" },
 		"networks such as 10.132.0.0/14":   func(o *Options) { o.ServiceNetwork = "172.31.0.0" },
 		"timeout must be":                  func(o *Options) { o.Timeout = 0 },
-		"which has 64 characters and may have 63: use a namespace": func(o *Options) {
+		"which has 64 characters (the limit is 63): use a namespace": func(o *Options) {
 			o.Owner.Namespace = "a-namespace-that-is-too-long-by-a-letter"[:64-1-len(o.HostedCluster)]
 		},
 	} {

@@ -15,28 +15,28 @@ import (
 // missing because nobody makes any, or has no address left.
 const balancerGrace = 5 * time.Minute
 
-const refused = "is refused by HyperShift"
+const refused = "was rejected by HyperShift"
 
 // judge says what the control plane waits for; the most telling comes first.
 func judge(cluster *hyperv1.HostedCluster) hosted.State {
 	bad, namespace := metav1.ConditionFalse, "namespace "+cluster.Namespace+"-"+cluster.Name
 	return hosted.Judge("HostedCluster "+cluster.Namespace+"/"+cluster.Name, cluster.Status.Conditions, []hosted.Rule{
 		{Condition: string(hyperv1.ValidReleaseImage), Bad: bad, Says: refused, Grace: hosted.Pull, Code: step.ExitUser,
-			Advice: "set template.releaseImage to a release that the HyperShift operator supports and the pull secret opens"},
+			Advice: "set template.releaseImage to a release that the HyperShift operator supports and the pull secret can pull"},
 		{Condition: string(hyperv1.SupportedHostedCluster), Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
-			Advice: "set the HyperShift operator up for platform KubeVirt"},
+			Advice: "configure the HyperShift operator for platform KubeVirt"},
 		{Condition: string(hyperv1.ValidHostedClusterConfiguration), Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
-			Advice: "correct the pool's template or the management cluster, as it says"},
+			Advice: "correct the pool's template or the management cluster accordingly"},
 		{Condition: string(hyperv1.ValidHostedControlPlaneConfiguration), Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
-			Advice: "correct the pool's template or the management cluster, as it says"},
-		{Condition: string(hyperv1.InfrastructureReady), Bad: bad, Says: "waits for its load balancer", Grace: balancerGrace, Code: step.ExitInfra,
-			Advice: "Service kube-apiserver in " + namespace + " needs an address: install MetalLB or another maker of load balancers, or give it more addresses"},
-		{Condition: string(hyperv1.EtcdAvailable), Bad: bad, Says: "waits for etcd", Grace: virt.Forever, Code: step.ExitInfra,
-			Advice: "see pods and PersistentVolumeClaims of etcd in " + namespace + ": it needs a StorageClass and room on a node"},
-		{Condition: string(hyperv1.KubeAPIServerAvailable), Bad: bad, Says: "waits for its API server", Grace: virt.Forever, Code: step.ExitInfra,
-			Advice: "see pod kube-apiserver in " + namespace + ": it needs room on a node"},
+			Advice: "correct the pool's template or the management cluster accordingly"},
+		{Condition: string(hyperv1.InfrastructureReady), Bad: bad, Says: "is waiting for its load balancer", Grace: balancerGrace, Code: step.ExitInfra,
+			Advice: "Service kube-apiserver in " + namespace + " needs an address: install MetalLB or another load balancer provider, or give it more addresses"},
+		{Condition: string(hyperv1.EtcdAvailable), Bad: bad, Says: "is waiting for etcd", Grace: virt.Forever, Code: step.ExitInfra,
+			Advice: "see pods and PersistentVolumeClaims of etcd in " + namespace + ": it needs a StorageClass and a node with free capacity"},
+		{Condition: string(hyperv1.KubeAPIServerAvailable), Bad: bad, Says: "is waiting for its API server", Grace: virt.Forever, Code: step.ExitInfra,
+			Advice: "see pod kube-apiserver in " + namespace + ": it needs a node with free capacity"},
 		reconcileError(cluster),
-		{Condition: string(hyperv1.HostedClusterAvailable), Says: "waits for its control plane", Grace: virt.Forever, Code: step.ExitInfra,
+		{Condition: string(hyperv1.HostedClusterAvailable), Says: "is waiting for its control plane", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "see the pods in " + namespace},
 	}).Warn(cluster.Status.Conditions, []hosted.Rule{
 		{Condition: string(hyperv1.ValidReleaseInfo), Bad: bad, Advice: "the release lacks these images"},
@@ -48,7 +48,7 @@ func judge(cluster *hyperv1.HostedCluster) hosted.State {
 // report a release that they cannot read only there, and never set ValidReleaseImage.
 func reconcileError(cluster *hyperv1.HostedCluster) hosted.Rule {
 	rule := hosted.Rule{
-		Condition: string(hyperv1.ReconciliationSucceeded), Bad: metav1.ConditionFalse, Says: "waits for HyperShift's operator",
+		Condition: string(hyperv1.ReconciliationSucceeded), Bad: metav1.ConditionFalse, Says: "is waiting for HyperShift's operator",
 		Grace: virt.Forever, Code: step.ExitInfra, Advice: "see the log of Deployment operator in namespace hypershift",
 	}
 	if hosted.Find(cluster.Status.Conditions, string(hyperv1.ValidReleaseImage)).Status == "" {

@@ -61,7 +61,7 @@ func (o *Options) validate() error {
 		return step.UserError("there is no release to install: set template.releaseImage")
 	}
 	if name := o.controlPlane(); len(name) > maxNamespace {
-		return step.UserError("HyperShift would run the control plane in namespace %s, which has %d characters and may have %d: use a namespace or a hosted-cluster with a shorter name",
+		return step.UserError("HyperShift would run the control plane in namespace %s, which has %d characters (the limit is %d): use a namespace or a hosted-cluster with a shorter name",
 			name, len(name), maxNamespace)
 	}
 	if o.SSHKey != "" && o.SSHKey != "true" {

@@ -37,7 +37,7 @@ type Creator struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "create-node-pool",
-		Short: "give a HostedCluster its nodes and wait until its release is installed",
+		Short: "create a HostedCluster's NodePool and wait until its release is installed",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			c := &Creator{Progress: progress, Pause: virt.Pause(), Now: time.Now}
 			c.Bind(flags)
@@ -89,7 +89,7 @@ func (c *Creator) cluster(ctx context.Context) (*hyperv1.HostedCluster, error) {
 	cluster, err := c.Clients.Clusters.Get(ctx, c.HostedCluster)
 	switch {
 	case apierrors.IsNotFound(err), err == nil && cluster.DeletionTimestamp != nil:
-		return nil, step.InfraError("HostedCluster %s/%s is missing: create-hosted-cluster makes it before, or somebody deleted it", c.Owner.Namespace, c.HostedCluster)
+		return nil, step.InfraError("HostedCluster %s/%s is missing: create-hosted-cluster has not created it, or it was deleted", c.Owner.Namespace, c.HostedCluster)
 	case err != nil:
 		return nil, kube.Classify("read HostedCluster", err, hosted.Hint)
 	case !c.Owner.Owns(cluster):
@@ -126,6 +126,6 @@ func (c *Creator) create(ctx context.Context) (*hyperv1.NodePool, error) {
 		return nil, hosted.Made("create NodePool", err)
 	}
 	c.seen = true
-	fmt.Fprintf(c.Progress, "made NodePool %s/%s of %d nodes with %d cores and %s\n", c.Owner.Namespace, c.HostedCluster, c.Replicas, c.Cores, c.Memory)
+	fmt.Fprintf(c.Progress, "created NodePool %s/%s of %d nodes with %d cores and %s\n", c.Owner.Namespace, c.HostedCluster, c.Replicas, c.Cores, c.Memory)
 	return pool, nil
 }

@@ -82,7 +82,7 @@ func TestWhatEndsTheWait(t *testing.T) {
 		"machines that cannot be made": {[]frame{says("ValidMachineTemplate=False InvalidKubevirtMachineTemplate: no such class"), later(2 * time.Minute)},
 			step.ExitUser, "no such class; correct the pool's template"},
 		"somebody who deletes the nodes": {[]frame{{}, {Do: func(b *hostedtest.Bench) { b.API.Remove(hostedtest.PoolPath) }}},
-			step.ExitInfra, "NodePool clusters/" + hostedtest.Name + " was deleted by somebody"},
+			step.ExitInfra, "NodePool clusters/" + hostedtest.Name + " was deleted during provisioning"},
 		"somebody who deletes the cluster": {[]frame{{}, {Do: func(b *hostedtest.Bench) { b.API.Remove(hostedtest.ClusterPath) }}},
 			step.ExitInfra, "HostedCluster clusters/" + hostedtest.Name + " is missing"},
 	} {
@@ -97,19 +97,19 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 		script []frame
 		text   string
 	}{
-		"no HyperShift": {nil, "waits for its nodes to join: AllNodesHealthy is Unknown: HyperShift has not said anything of it yet"},
-		"no room":       {[]frame{says("AllMachinesReady=False VMNotReady: 0/3 nodes are available")}, "waits for the VMs of its nodes: AllMachinesReady is False: VMNotReady: 0/3 nodes are available; see VirtualMachines"},
+		"no HyperShift": {nil, "is waiting for its nodes to join: AllNodesHealthy is Unknown: HyperShift has not reported this condition yet"},
+		"no room":       {[]frame{says("AllMachinesReady=False VMNotReady: 0/3 nodes are available")}, "is waiting for the VMs of its nodes: AllMachinesReady is False: VMNotReady: 0/3 nodes are available; see VirtualMachines"},
 		"no ignition":   {[]frame{says("AllMachinesReady=True X: ", "ReachedIgnitionEndpoint=False ignitionNotReached: ")}, "must reach Route ignition-server of namespace clusters-" + hostedtest.Name},
-		"no node joins": {[]frame{says("AllMachinesReady=True X: ", "AllNodesHealthy=False NodeProvisioning: no node")}, "waits for its nodes to join: AllNodesHealthy is False: NodeProvisioning: no node"},
+		"no node joins": {[]frame{says("AllMachinesReady=True X: ", "AllNodesHealthy=False NodeProvisioning: no node")}, "is waiting for its nodes to join: AllNodesHealthy is False: NodeProvisioning: no node"},
 		"networks that overlap": {[]frame{says("ClusterNetworkCIDRConflict=True X: 10.132.0.7 collides", "AllMachinesReady=False X: "), later(time.Hour)},
-			"quota and storage; also ClusterNetworkCIDRConflict is True: X: 10.132.0.7 collides"},
+			"matches vmNodeSelector; also ClusterNetworkCIDRConflict is True: X: 10.132.0.7 collides"},
 		"no ignition server":                    {[]frame{says("IgnitionEndpointAvailable=False X: no endpoint")}, "no endpoint; see Route and pod ignition-server"},
 		"no payload, reported without a status": {[]frame{says("ValidGeneratedPayload= InvalidConfig: x509")}, "; also ValidGeneratedPayload is Unknown: InvalidConfig: x509"},
 		"a node too few":                        {[]frame{nodes("1")}, "has 1 of 2 nodes; see VirtualMachines"},
 		"no ingress": {[]frame{nodes("2"), {Cluster: hostedtest.Conditions("Available=True X: ", "ClusterVersionSucceeding=False ClusterOperatorNotAvailable: Cluster operator ingress is not available")}},
 			"ClusterOperatorNotAvailable: Cluster operator ingress is not available; see the guest's ClusterOperators; its ingress needs wildcard Routes"},
 		"an installation that goes on": {[]frame{nodes("2"), {Cluster: hostedtest.Conditions("ClusterVersionSucceeding=True X: ", "ClusterVersionProgressing=True X: Working towards 4.20.5: 590 of 613 done")}},
-			"waits for the operators of its release: ClusterVersionProgressing is True: X: Working towards 4.20.5: 590 of 613 done"},
+			"is waiting for the operators of its release: ClusterVersionProgressing is True: X: Working towards 4.20.5: 590 of 613 done"},
 		"a control plane that went": {[]frame{nodes("2"), {Cluster: hostedtest.Conditions("Available=False X: etcd")}}, "lost its control plane: Available is False: X: etcd"},
 	} {
 		t.Run(name, func(t *testing.T) { b := bench(t, tc.script...); b.ExpectTimeout(creator(b), tc.text) })
@@ -120,13 +120,13 @@ func TestProgressIsToldWhenItChanges(t *testing.T) {
 	b := bench(t, says("AllMachinesReady=False VMNotReady: 1 of 2"), says("AllMachinesReady=False VMNotReady: 2 of 2"), nodes("1"), nodes("2"),
 		frame{Cluster: hostedtest.Conditions("ClusterVersionProgressing=True X: 5%")}, frame{Cluster: hostedtest.Conditions("ClusterVersionProgressing=True X: 6%")}, done)
 	b.Expect(creator(b), 0, "")
-	want := `made NodePool clusters/gc-hcp-0-0123456789abcdef of 2 nodes with 4 cores and 8Gi
-nodes: waits for its nodes to join: AllNodesHealthy is Unknown (0s)
-nodes: waits for the VMs of its nodes: AllMachinesReady is False: VMNotReady (15s)
+	want := `created NodePool clusters/gc-hcp-0-0123456789abcdef of 2 nodes with 4 cores and 8Gi
+nodes: is waiting for its nodes to join: AllNodesHealthy is Unknown (0s)
+nodes: is waiting for the VMs of its nodes: AllMachinesReady is False: VMNotReady (15s)
 nodes: has 1 of 2 nodes (45s)
 nodes: all healthy (60s)
-release: waits for the operators of its release: ClusterVersionAvailable is Unknown (60s)
-release: waits for the operators of its release: ClusterVersionProgressing is True: X (90s)
+release: is waiting for the operators of its release: ClusterVersionAvailable is Unknown (60s)
+release: is waiting for the operators of its release: ClusterVersionProgressing is True: X (90s)
 release: 4.20.5 is installed (105s)
 `
 	if diff := cmp.Diff(want, b.Out.String()); diff != "" {
@@ -152,8 +152,8 @@ func TestWhatIsNotOursIsRefused(t *testing.T) {
 	for name, tc := range map[string]struct {
 		cluster, pool, text string
 	}{
-		"another's cluster":        {"metadata: {ownerReferences: null}", "{}", "HostedCluster clusters/" + hostedtest.Name + " exists and does not belong"},
-		"another's nodes":          {"{}", "metadata: {ownerReferences: [{kind: ClusterInstance, name: hcp-0, uid: earlier}]}", "NodePool clusters/" + hostedtest.Name + " exists and does not belong"},
+		"another's cluster":        {"metadata: {ownerReferences: null}", "{}", "HostedCluster clusters/" + hostedtest.Name + " exists and is not owned"},
+		"another's nodes":          {"{}", "metadata: {ownerReferences: [{kind: ClusterInstance, name: hcp-0, uid: earlier}]}", "NodePool clusters/" + hostedtest.Name + " exists and is not owned"},
 		"another number of nodes":  {"{}", "spec: {replicas: 3}", "has 3 nodes of release " + release + ", not 2 of " + release + ": delete it"},
 		"nodes of another release": {"{}", "spec: {release: {image: 'quay.io/other:1'}}", "has 2 nodes of release quay.io/other:1"},
 		"ours, which is adopted":   {"{}", "{}", ""},

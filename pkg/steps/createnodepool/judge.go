@@ -12,7 +12,7 @@ import (
 	"opdev.io/guestcluster/pkg/steps/virt/hosted"
 )
 
-const refused = "is refused by HyperShift"
+const refused = "was rejected by HyperShift"
 
 var warnings = []hosted.Rule{
 	// HyperShift leaves the status empty when the ignition server reports an error.
@@ -32,24 +32,24 @@ func judgeNodes(pool *hyperv1.NodePool, wanted uint) hosted.State {
 	bad, subject, namespace := metav1.ConditionFalse, "NodePool "+pool.Namespace+"/"+pool.Name, "namespace "+pool.Namespace+"-"+pool.Name
 	state := hosted.Judge(subject, hosted.OfPool(pool), []hosted.Rule{
 		{Condition: hyperv1.NodePoolValidReleaseImageConditionType, Bad: bad, Says: refused, Grace: hosted.Pull, Code: step.ExitUser,
-			Advice: "set template.releaseImage to a release that the HyperShift operator supports and the pull secret opens"},
+			Advice: "set template.releaseImage to a release that the HyperShift operator supports and the pull secret can pull"},
 		{Condition: hyperv1.NodePoolValidPlatformImageType, Bad: bad, Says: refused, Grace: hosted.Pull, Code: step.ExitUser,
-			Advice: "the release needs a KubeVirt image of its operating system, which a mirror must hold too (oc-mirror: kubeVirtContainer: true)"},
+			Advice: "the release needs a KubeVirt image of its operating system, which a mirror must also contain (oc-mirror: kubeVirtContainer: true)"},
 		{Condition: hyperv1.NodePoolValidMachineConfigConditionType, Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
-			Advice: "correct the mirrors of template.idmsRef or imageMirrors, or the SSH key, as it says"},
+			Advice: "correct the mirrors of template.idmsRef or imageMirrors, or the SSH key, accordingly"},
 		{Condition: hyperv1.NodePoolValidPlatformConfigConditionType, Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
-			Advice: "correct the pool's template, as it says"},
+			Advice: "correct the pool's template accordingly"},
 		{Condition: hyperv1.NodePoolValidMachineTemplateConditionType, Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
-			Advice: "correct the pool's template, as it says"},
+			Advice: "correct the pool's template accordingly"},
 		{Condition: hyperv1.NodePoolValidArchPlatform, Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
 			Advice: "set template.releaseImage to a -multi or -x86_64 release"},
-		{Condition: string(hyperv1.IgnitionEndpointAvailable), Bad: bad, Says: "waits for its ignition server", Grace: virt.Forever, Code: step.ExitInfra,
+		{Condition: string(hyperv1.IgnitionEndpointAvailable), Bad: bad, Says: "is waiting for its ignition server", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "see Route and pod ignition-server in " + namespace},
-		{Condition: hyperv1.NodePoolAllMachinesReadyConditionType, Bad: bad, Says: "waits for the VMs of its nodes", Grace: virt.Forever, Code: step.ExitInfra,
-			Advice: "see VirtualMachines and DataVolumes in " + namespace + ": a VM needs room on a node that vmNodeSelector allows, quota and storage"},
-		{Condition: hyperv1.NodePoolReachedIgnitionEndpoint, Bad: bad, Says: "waits for its nodes to fetch their configuration", Grace: virt.Forever, Code: step.ExitInfra,
+		{Condition: hyperv1.NodePoolAllMachinesReadyConditionType, Bad: bad, Says: "is waiting for the VMs of its nodes", Grace: virt.Forever, Code: step.ExitInfra,
+			Advice: "see VirtualMachines and DataVolumes in " + namespace + ": a VM needs quota, storage and free capacity on a node that matches vmNodeSelector"},
+		{Condition: hyperv1.NodePoolReachedIgnitionEndpoint, Bad: bad, Says: "is waiting for its nodes to fetch their configuration", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "the VMs must reach Route ignition-server of " + namespace + ": see DNS, NetworkPolicies and the VMs' consoles (virtctl console)"},
-		{Condition: hyperv1.NodePoolAllNodesHealthyConditionType, Says: "waits for its nodes to join", Grace: virt.Forever, Code: step.ExitInfra,
+		{Condition: hyperv1.NodePoolAllNodesHealthyConditionType, Says: "is waiting for its nodes to join", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "see the consoles of the VMs in " + namespace + " (virtctl console): nodes must pull images (template.proxy, trustedCARef, imageMirrors) and reach the load balancer of Service kube-apiserver (proxy.noProxy)"},
 	})
 	if state.Kind != "" {
@@ -75,7 +75,7 @@ func installed(cluster *hyperv1.HostedCluster) string {
 // judgeRelease says what the release on healthy nodes waits for.
 func judgeRelease(cluster *hyperv1.HostedCluster) hosted.State {
 	const advice = "see the guest's ClusterOperators; its ingress needs wildcard Routes: in the management cluster set routeAdmission.wildcardPolicy of IngressController default to WildcardsAllowed"
-	says, grace := "waits for the operators of its release", virt.Forever
+	says, grace := "is waiting for the operators of its release", virt.Forever
 	return hosted.Judge("HostedCluster "+cluster.Namespace+"/"+cluster.Name, cluster.Status.Conditions, []hosted.Rule{
 		{Condition: string(hyperv1.HostedClusterAvailable), Bad: metav1.ConditionFalse, Says: "lost its control plane", Grace: grace, Code: step.ExitInfra,
 			Advice: "see the pods in namespace " + cluster.Namespace + "-" + cluster.Name},

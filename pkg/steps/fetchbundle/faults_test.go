@@ -71,7 +71,7 @@ func TestServersThatMisbehave(t *testing.T) {
 		code   int
 		parts  []string
 	}{
-		"tells too long a length":  {tells(len(whole) + 1000), step.ExitInfra, []string{"gave up after 10 tries", "cut after"}},
+		"tells too long a length":  {tells(len(whole) + 1000), step.ExitInfra, []string{"gave up after 10 tries", "download interrupted after"}},
 		"tells too short a length": {tells(len(whole) - 1000), step.ExitUser, []string{bundletest.SHA256(whole), bundletest.SHA256(whole[:len(whole)-1000])}},
 		"is busy for a second": {func(_ *bench, w http.ResponseWriter, _ *http.Request) bool {
 			if busy++; busy == 1 {

@@ -64,7 +64,7 @@ func (f *Fetcher) Run(ctx context.Context) error {
 	}
 	sum := claim.Annotations[guestcluster.BundleSHA256Annotation]
 	if bundle.Sealed(claim) {
-		fmt.Fprintf(f.Progress, "golden volume %s/%s is complete already\n", f.Namespace, claim.Name)
+		fmt.Fprintf(f.Progress, "golden volume %s/%s is already complete\n", f.Namespace, claim.Name)
 	} else if sum, err = f.fill(ctx); err != nil {
 		return err
 	}
@@ -132,12 +132,12 @@ func (f *Fetcher) download(ctx context.Context, disk *disk) (*bundle.Members, bu
 	case want.SHA256 != "" && sum != want.SHA256:
 		return nil, want, bundle.Mismatch(download.URL(), sum, want.SHA256)
 	case unpacked != nil:
-		return nil, want, mirror.Refuse(fmt.Errorf("it is no bundle although its checksum is right: %w", unpacked))
+		return nil, want, mirror.Refuse(fmt.Errorf("the file is not a bundle, although its checksum matches: %w", unpacked))
 	}
 	if err := checkKey(members); err != nil {
 		return nil, want, mirror.Refuse(err)
 	}
-	fmt.Fprintf(f.Progress, "checksum is right: SHA-256 %s\n", sum)
+	fmt.Fprintf(f.Progress, "checksum verified: SHA-256 %s\n", sum)
 	if want.SHA256 = sum; want.Origin == guestcluster.OriginUnsigned {
 		want.Origin = download.Origin()
 	}

@@ -186,9 +186,9 @@ func TestAVolumeOfAnotherRunIsNotTouched(t *testing.T) {
 	b.claim(map[string]string{guestcluster.PrepareRunAnnotation: "run-2"})
 	b.run(step.ExitInfra, "taken over by the run with UID run-2")
 	b.step.GoldenVolumeUID = "an older one"
-	b.run(step.ExitInfra, "is gone")
+	b.run(step.ExitInfra, "no longer exists")
 	b.api.Remove(claimPath)
-	b.run(step.ExitInfra, "is gone")
+	b.run(step.ExitInfra, "no longer exists")
 	b.empty()
 }
 
@@ -214,7 +214,7 @@ func TestBadBundlesLeaveNothing(t *testing.T) {
 		"a checksum in the list that is another":   {func(b *bench) { b.mirror.PutList(bundletest.SHA256(nil) + "  " + bundletest.FileName) }, step.ExitUser, []string{good, bundletest.SHA256(nil)}},
 		"truncated": {func(b *bench) { b.mirror.Put(bundletest.Dir+bundletest.FileName, bundletest.Default()[:2500]) }, step.ExitUser,
 			[]string{good, bundletest.SHA256(bundletest.Default()[:2500])}},
-		"truncated before it was summed": {func(b *bench) { b.mirror.Publish(bundletest.Default()[:2500]) }, step.ExitUser, []string{"no bundle although its checksum is right"}},
+		"truncated before it was summed": {func(b *bench) { b.mirror.Publish(bundletest.Default()[:2500]) }, step.ExitUser, []string{"not a bundle, although its checksum matches"}},
 		"no line in the list":            {func(b *bench) { b.mirror.PutList("00  other\n") }, step.ExitUser, []string{"no line for " + bundletest.FileName}},
 		"no list":                        {func(b *bench) { b.step.SHA256URL = "https://mirror.openshift.com/nowhere" }, step.ExitUser, []string{"nowhere: 404"}},
 		"without key":                    {without("id_ecdsa_crc"), step.ExitUser, []string{"id_ecdsa_crc"}},
@@ -233,7 +233,7 @@ func TestBadBundlesLeaveNothing(t *testing.T) {
 		}), step.ExitUser, []string{"disk of the bundle"}},
 		"a way out": {publish(func(_ *testing.T, m []bundletest.Member) []bundletest.Member {
 			return append(m, bundletest.Member{Name: "../disk.img", Data: []byte("x")})
-		}), step.ExitUser, []string{"not a file in its one directory"}},
+		}), step.ExitUser, []string{"not a file in its single top-level directory"}},
 		"a server that hangs up": {func(b *bench) {
 			b.mirror.Before(func(w http.ResponseWriter, r *http.Request) bool {
 				if strings.HasSuffix(r.URL.Path, ".crcbundle") {
@@ -269,7 +269,7 @@ func TestACutDownloadIsResumed(t *testing.T) {
 func TestForeignSecretsAreNotWritten(t *testing.T) {
 	b := newBench(t)
 	b.api.Put(keyPath, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name + "-boot-key"}})
-	b.run(step.ExitUser, "is not a boot key")
+	b.run(step.ExitUser, "is not a bundle SSH key")
 }
 
 func TestAnOldKeyOfTheBundleIsReplaced(t *testing.T) {

@@ -46,7 +46,7 @@ func (f *Fetcher) keepKey(ctx context.Context, members *bundle.Members, sum bund
 		if apierrors.IsAlreadyExists(err) || apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
 			return step.ErrAgain
 		}
-		return bundle.Classify("write boot key", err)
+		return bundle.Classify("write bundle SSH key", err)
 	})
 	if err == nil {
 		fmt.Fprintf(f.Progress, "wrote Secret %s/%s\n", f.Namespace, secret.Name)
@@ -65,9 +65,9 @@ func (f *Fetcher) write(ctx context.Context, secret *corev1.Secret) error {
 	}
 	switch {
 	case seen.Labels[guestcluster.BundleLabel] != f.Name():
-		return step.UserError("Secret %s/%s is not a boot key: it lacks label %s=%s; delete it if it is of no use", f.Namespace, seen.Name, guestcluster.BundleLabel, f.Name())
+		return step.UserError("Secret %s/%s is not a bundle SSH key: it lacks label %s=%s; delete it if nothing uses it", f.Namespace, seen.Name, guestcluster.BundleLabel, f.Name())
 	case seen.DeletionTimestamp != nil:
-		return fmt.Errorf("an old one is being deleted")
+		return fmt.Errorf("the previous Secret is being deleted")
 	}
 	patch, err := bundle.Patch(seen.ObjectMeta, secret.ObjectMeta, secret.Data)
 	if err != nil {

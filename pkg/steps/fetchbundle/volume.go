@@ -78,14 +78,14 @@ func (d *disk) fail(doing string, err error) error {
 func (d *disk) write(ctx context.Context, about bundle.Disk, image io.Reader) error {
 	raw, err := os.CreateTemp(d.dir, partialName)
 	if err != nil {
-		return d.fail("make disk", err)
+		return d.fail("create disk", err)
 	}
 	d.raw = raw
 	if err := d.fits(about.VirtualSize); err != nil {
 		return err
 	}
 	if err := errors.Join(raw.Chmod(diskMode), raw.Truncate(about.VirtualSize)); err != nil {
-		return d.fail("make disk", err)
+		return d.fail("create disk", err)
 	}
 	if about.QCOW2 == nil {
 		return d.classify(ctx, d.copy(ctx, image))
@@ -97,7 +97,7 @@ func (d *disk) write(ctx context.Context, about bundle.Disk, image io.Reader) er
 func (d *disk) fits(virtual int64) error {
 	var all unix.Statfs_t
 	if err := unix.Fstatfs(int(d.raw.Fd()), &all); err != nil {
-		return explain("look at golden volume", err)
+		return explain("inspect golden volume", err)
 	}
 	if has := int64(all.Blocks) * all.Bsize; has < virtual {
 		d.failed = syscall.ENOSPC
@@ -133,11 +133,11 @@ func (d *disk) copy(ctx context.Context, image io.Reader) error {
 func (d *disk) convert(ctx context.Context, header qcow2.Header, image io.Reader) error {
 	spool, err := os.CreateTemp(d.dir, spoolName)
 	if err != nil {
-		return d.fail("make spool", err)
+		return d.fail("create spool", err)
 	}
 	defer spool.Close()
 	if err := os.Remove(spool.Name()); err != nil {
-		return d.fail("make spool", err)
+		return d.fail("create spool", err)
 	}
 	conversion := qcow2.Conversion{
 		Header: header, Raw: &target{File: d.raw, disk: d}, Spool: &target{File: spool, disk: d}, Budget: budget,

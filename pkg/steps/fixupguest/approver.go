@@ -28,7 +28,7 @@ func (a *approvals) text() string {
 	if n := a.n.Load(); n > 0 {
 		return fmt.Sprintf("%d certificate requests were approved", n)
 	}
-	return "no certificate request of the kubelet came that could be approved"
+	return "the kubelet sent no certificate request that could be approved"
 }
 
 // writePolls is how many polls the approver skips at most for the writes. A

@@ -72,7 +72,7 @@ func (f *fixup) stale(ctx context.Context) ([]string, error) {
 			return nil, fmt.Errorf("read %s: %w", c.file, err)
 		}
 		if end.Before(f.Now().Add(margin)) {
-			found = append(found, fmt.Sprintf("%s (%s) is good until %s only", c.name, c.file, end.UTC().Format(time.RFC3339)))
+			found = append(found, fmt.Sprintf("%s (%s) is valid only until %s", c.name, c.file, end.UTC().Format(time.RFC3339)))
 		}
 	}
 	return found, nil
@@ -82,7 +82,7 @@ func (f *fixup) stale(ctx context.Context) ([]string, error) {
 func expiry(raw []byte) (time.Time, error) {
 	block, _ := pem.Decode(raw)
 	if block == nil {
-		return time.Time{}, errors.New("no certificate in it")
+		return time.Time{}, errors.New("it contains no certificate")
 	}
 	certificate, err := x509.ParseCertificate(block.Bytes)
 	if err != nil {

@@ -45,7 +45,7 @@ type Fixer struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "fix-up-guest",
-		Short: "make a booted CRC disk a cluster of its own, over SSH",
+		Short: "configure a booted CRC guest as a unique cluster, over SSH",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			f := newFixer(progress)
 			f.Bind(flags)
@@ -133,7 +133,7 @@ func (f *fixup) perform(ctx context.Context, p phase) error {
 	if f.Limit != nil && f.Limit(p.name) > 0 {
 		limit = min(limit, f.Limit(p.name))
 	}
-	fmt.Fprintf(f.out, "%s: begins\n", p.name)
+	fmt.Fprintf(f.out, "%s: started\n", p.name)
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	err := step.Retry(ctx, f.Pause, f.out, func(ctx context.Context) error { return p.run(f, ctx) })

@@ -229,7 +229,7 @@ func TestNameServersOfBothFamiliesAreKept(t *testing.T) {
 			if !strings.Contains(said, "ipv4.dns "+fakeguest.Address+","+fakeguest.Upstream+" ") || !strings.Contains(said, "ipv6.dns 2001:db8::53") || strings.Contains(said, "tee "+resolvConf) {
 				t.Errorf("NetworkManager was not told by family:\n%s", said)
 			}
-			if told := strings.Contains(b.out.String(), "takes no IPv6 name servers"); told != none {
+			if told := strings.Contains(b.out.String(), "rejected the IPv6 name servers"); told != none {
 				t.Errorf("told of IPv6: %v", told)
 			}
 		})
@@ -241,7 +241,7 @@ func TestAKeyThatComesBackIsRemovedAgain(t *testing.T) {
 	b.guest.OldKeyReturns = true
 	b.run(0)
 	b.converged()
-	if !strings.Contains(b.out.String(), "came back") {
+	if !strings.Contains(b.out.String(), "is accepted again") {
 		t.Error("nobody noticed")
 	}
 }

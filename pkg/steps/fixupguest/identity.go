@@ -83,7 +83,7 @@ func (id *identity) readIngress(dir string) error {
 		return step.InfraError("read identity: %w", err)
 	}
 	if _, err := tls.X509KeyPair(cert, key); err != nil {
-		return step.InfraError("identity: %s and %s are no key pair", topology.IngressCertKey, topology.IngressKeyKey)
+		return step.InfraError("identity: %s and %s are not a key pair", topology.IngressCertKey, topology.IngressKeyKey)
 	}
 	id.ingressChain, id.ingressKey = appendLine(cert, id.servingCAPEM), key
 	return nil
@@ -92,13 +92,13 @@ func (id *identity) readIngress(dir string) error {
 func (id *identity) parseKeys(files map[string][]byte) error {
 	own, err := ssh.ParsePrivateKey(files[guestcluster.SSHPrivateKeyKey])
 	if err != nil {
-		return step.InfraError("identity: %s is no private key", guestcluster.SSHPrivateKeyKey)
+		return step.InfraError("identity: %s is not a private key", guestcluster.SSHPrivateKeyKey)
 	}
 	boot, err := ssh.ParsePrivateKey(files[guestcluster.BootSSHPrivateKeyKey])
 	if err != nil {
-		return step.UserError("identity: %s is no private key, or an encrypted one: check the Secret of template.bundleSSHKeyRef", guestcluster.BootSSHPrivateKeyKey)
+		return step.UserError("identity: %s is not a private key, or is encrypted: check the Secret of template.bundleSSHKeyRef", guestcluster.BootSSHPrivateKeyKey)
 	}
-	id.instanceKey, id.bootKey = guest.Key{Name: "the instance's key", Signer: own}, guest.Key{Name: "the boot key", Signer: boot}
+	id.instanceKey, id.bootKey = guest.Key{Name: "the instance's key", Signer: own}, guest.Key{Name: "the bundle SSH key", Signer: boot}
 	id.authorized = ssh.MarshalAuthorizedKey(own.PublicKey())
 	return nil
 }
@@ -106,7 +106,7 @@ func (id *identity) parseKeys(files map[string][]byte) error {
 func (id *identity) parseAdmin(files map[string][]byte) (err error) {
 	id.adminCA, id.adminCert, id.adminKey = files[guestcluster.AdminCAKey], files[guestcluster.AdminCertKey], files[guestcluster.AdminKeyKey]
 	if id.admin, err = tls.X509KeyPair(id.adminCert, id.adminKey); err != nil {
-		return step.InfraError("identity: %s and %s are no key pair", guestcluster.AdminCertKey, guestcluster.AdminKeyKey)
+		return step.InfraError("identity: %s and %s are not a key pair", guestcluster.AdminCertKey, guestcluster.AdminKeyKey)
 	}
 	return nil
 }
@@ -115,11 +115,11 @@ func (id *identity) parseServing(files map[string][]byte) error {
 	cert, ca := files[guestcluster.ServingCertKey], files[guestcluster.ServingCAKey]
 	pair, err := tls.X509KeyPair(cert, files[guestcluster.ServingKeyKey])
 	if err != nil {
-		return step.InfraError("identity: %s and %s are no key pair", guestcluster.ServingCertKey, guestcluster.ServingKeyKey)
+		return step.InfraError("identity: %s and %s are not a key pair", guestcluster.ServingCertKey, guestcluster.ServingKeyKey)
 	}
 	id.servingCA, id.servingCAPEM = x509.NewCertPool(), ca
 	if !id.servingCA.AppendCertsFromPEM(ca) {
-		return step.InfraError("identity: %s holds no certificate", guestcluster.ServingCAKey)
+		return step.InfraError("identity: %s contains no certificate", guestcluster.ServingCAKey)
 	}
 	id.servingLeaf, id.servingKey = pair.Certificate[0], files[guestcluster.ServingKeyKey]
 	id.servingChain = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: id.servingLeaf}) // the leaf first, then its CA
@@ -131,7 +131,7 @@ func (id *identity) parsePullSecret(files map[string][]byte) error {
 	id.pullSecret = files[guestcluster.PullSecretKey]
 	auths, err := parseAuths(id.pullSecret)
 	if err != nil {
-		return step.UserError("the pull secret is of no use: %w; check the Secret of template.pullSecretRef", err)
+		return step.UserError("the pull secret is invalid: %w; check the Secret of template.pullSecretRef", err)
 	}
 	id.auths = auths
 	return nil

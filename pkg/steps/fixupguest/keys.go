@@ -92,7 +92,7 @@ func (f *fixup) proveBootKeyDead(ctx context.Context) error {
 	if f.alive++; f.alive < stubborn {
 		return errors.New("the guest still accepts the bundle's SSH key after the swap")
 	}
-	return step.InfraError("the guest still accepts the bundle's public SSH key after the swap: its SSH server reads keys from a place that this version does not know")
+	return step.InfraError("the guest still accepts the bundle's public SSH key after the swap: its SSH server reads keys from a location that this version does not support")
 }
 
 func appendLine(content, line []byte) []byte {

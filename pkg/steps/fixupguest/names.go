@@ -39,7 +39,7 @@ func (f *fixup) configureDNSMasq(ctx context.Context) error {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	running, err := f.link.Try(ctx, guest.Command{Doing: "look at dnsmasq", Line: "systemctl is-active dnsmasq.service && systemctl is-enabled dnsmasq.service"})
+	running, err := f.link.Try(ctx, guest.Command{Doing: "check dnsmasq", Line: "systemctl is-active dnsmasq.service && systemctl is-enabled dnsmasq.service"})
 	if err != nil || bytes.Equal(present, wanted) && running.Code == 0 {
 		return err
 	}
@@ -71,7 +71,7 @@ func (f *fixup) restartDNSMasq(ctx context.Context) error {
 	}
 	if enabled.Code != 0 {
 		if strings.Contains(enabled.Stderr, "not exist") || strings.Contains(enabled.Stderr, "not found") {
-			return step.UserError("the guest has no dnsmasq.service: bundles before 4.14.4 are not supported; take a newer crcVersion")
+			return step.UserError("the guest has no dnsmasq.service: bundles before 4.14.4 are not supported; use a newer crcVersion")
 		}
 		return fmt.Errorf("enable dnsmasq: exit code %d in the guest: %.200s", enabled.Code, enabled.Stderr)
 	}

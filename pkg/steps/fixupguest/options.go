@@ -30,7 +30,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	step.Required(flags, &o.Namespace, "namespace", "namespace of the ClusterInstance")
 	step.Required(flags, &o.Name, "name", "name of the VirtualMachine")
 	step.Required(flags, &o.IdentityDir, "identity-dir", "where the identity Secret is mounted")
-	step.Required(flags, &o.KubeconfigSecret, "kubeconfig-secret", "Secret that keeps the pinned host key")
+	step.Required(flags, &o.KubeconfigSecret, "kubeconfig-secret", "Secret that stores the pinned host key")
 	flags.StringVar(&o.APIHost, "api-host", "", "external host of the guest API")
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long the step may take")
 	step.BindFailure(flags)

@@ -16,7 +16,7 @@ type phase struct {
 }
 
 const (
-	hintSSH     = "look at the VM's console (virtctl console) and at the NetworkPolicies between the run's pods and the VM"
+	hintSSH     = "check the VM's console (virtctl console) and the NetworkPolicies between the run's pods and the VM"
 	hintGuest   = "see the guest's journal in the gathered ConfigMap"
 	hintBundle  = "the bundle may be too old or too new for this version of guestcluster: try another crcVersion"
 	hintCluster = "see the operators in the gathered ConfigMap; give the VM more memory or cores if it is starved"

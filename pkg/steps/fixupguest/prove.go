@@ -19,7 +19,7 @@ func (f *fixup) prove(ctx context.Context) error {
 			return err
 		}
 	}
-	fmt.Fprintln(f.out, "the bundle's SSH key and kubeconfig are dead, the kubelet is enabled")
+	fmt.Fprintln(f.out, "the bundle's SSH key and kubeconfig are revoked, and the kubelet is enabled")
 	return nil
 }
 
@@ -30,7 +30,7 @@ func (f *fixup) proveKeys(ctx context.Context) error {
 		return err
 	}
 	if alive {
-		fmt.Fprintln(f.out, "the bundle's SSH key came back: swapping again")
+		fmt.Fprintln(f.out, "the bundle's SSH key is accepted again: replacing it again")
 	}
 	return f.swapKeys(ctx)
 }
@@ -42,7 +42,7 @@ func (f *fixup) proveAdmin(ctx context.Context) error {
 		return err
 	}
 	if seen.Data[adminCAKey] != string(f.id.adminCA) {
-		return step.InfraError("ConfigMap %s of the guest was changed after it was set: something else sets the guest up too", adminCAName)
+		return step.InfraError("ConfigMap %s of the guest was changed after it was set: something else is also configuring the guest", adminCAName)
 	}
 	if f.door.HasOwn() {
 		return nil // it was seen dead before the guest's kubeconfig was rewritten
@@ -51,9 +51,9 @@ func (f *fixup) proveAdmin(ctx context.Context) error {
 }
 
 func (f *fixup) proveKubelet(ctx context.Context) error {
-	out, err := f.link.Try(ctx, guest.Command{Doing: "look whether the kubelet is enabled", Line: "systemctl is-enabled kubelet"})
+	out, err := f.link.Try(ctx, guest.Command{Doing: "check whether the kubelet is enabled", Line: "systemctl is-enabled kubelet"})
 	if err == nil && (out.Code != 0 || strings.TrimSpace(string(out.Stdout)) != "enabled") {
-		err = fmt.Errorf("the kubelet is %.40q, not enabled: the cluster would not come back after a reboot", out.Stdout)
+		err = fmt.Errorf("the kubelet is %.40q, not enabled: the cluster would not start after a reboot", out.Stdout)
 	}
 	return err
 }

@@ -36,7 +36,7 @@ func parseAuths(raw []byte) (map[string]json.RawMessage, error) {
 			Store string `json:"credsStore"`
 		}
 		if json.Unmarshal(entry, &login) != nil || login.Auth == "" && login.Store == "" {
-			return nil, fmt.Errorf("it has no login for registry %.100q", registry)
+			return nil, fmt.Errorf("it has no credentials for registry %.100q", registry)
 		}
 	}
 	return file.Auths, nil
@@ -90,7 +90,7 @@ func (f *fixup) waitForNodePullSecret(ctx context.Context) error {
 		return fmt.Errorf("%s is not the pull secret yet: %w", nodePullSecret, err)
 	}
 	if registry := lacks(auths, f.id.auths); registry != "" {
-		return fmt.Errorf("%s lacks the login for registry %.100q", nodePullSecret, registry)
+		return fmt.Errorf("%s lacks the credentials for registry %.100q", nodePullSecret, registry)
 	}
 	return nil
 }

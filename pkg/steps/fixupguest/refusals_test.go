@@ -20,7 +20,7 @@ func TestBadGuests(t *testing.T) {
 		texts []string
 	}{
 		"SSH refuses":      {func(b *bench) { b.guest.Refuse = true }, step.ExitTimeout, []string{`"wait for SSH"`, "connection refused", "console"}},
-		"SSH hangs":        {func(b *bench) { b.guest.Hang, b.handshake = true, 100*time.Millisecond }, step.ExitTimeout, []string{`"wait for SSH"`, "does not answer"}},
+		"SSH hangs":        {func(b *bench) { b.guest.Hang, b.handshake = true, 100*time.Millisecond }, step.ExitTimeout, []string{`"wait for SSH"`, "does not respond"}},
 		"another key":      {func(b *bench) { b.guest.SetFile(authorizedKeys, ""); b.guest.SetFile(ignitionKeys, "") }, step.ExitUser, []string{`"wait for SSH"`, "bundleSSHKeyRef"}},
 		"sudo is denied":   {func(b *bench) { b.guest.SudoDenied = true }, step.ExitUser, []string{`"lock user core"`, "sudo", "official bundle"}},
 		"two file systems": {func(b *bench) { b.guest.TwoXFS = true }, step.ExitUser, []string{`"grow the root file system"`, "2 XFS"}},
@@ -44,12 +44,12 @@ func TestBadGuests(t *testing.T) {
 
 func TestAChangedHostKeyIsRefused(t *testing.T) {
 	b := newBench(t)
-	if err := b.until("lock user core: begins"); err == nil {
+	if err := b.until("lock user core: started"); err == nil {
 		t.Fatal("not killed")
 	}
 	b.guest.NewHostKey()
 	b.guest.Forget()
-	b.run(step.ExitInfra, "another SSH host key", "vmi-1", "nothing was sent")
+	b.run(step.ExitInfra, "a different SSH host key", "vmi-1", "nothing was sent")
 	if said := b.guest.Said(); len(said) > 0 {
 		t.Errorf("commands were sent: %q", said)
 	}
@@ -58,7 +58,7 @@ func TestAChangedHostKeyIsRefused(t *testing.T) {
 func TestASecretThatIsNotTheInstancesIsNotWritten(t *testing.T) {
 	b := newBench(t)
 	b.api.Put(secretPath, &corev1.Secret{})
-	b.run(step.ExitUser, "does not belong to ClusterInstance demo")
+	b.run(step.ExitUser, "is not owned by ClusterInstance demo")
 	if said := b.guest.Said(); len(said) > 0 {
 		t.Errorf("commands were sent: %q", said)
 	}
@@ -73,12 +73,12 @@ func TestBadIdentities(t *testing.T) {
 		"no boot key":       {guestcluster.BootSSHPrivateKeyKey, "nonsense", step.ExitUser, "bundleSSHKeyRef"},
 		"no pull secret":    {guestcluster.PullSecretKey, "{}", step.ExitUser, "pullSecretRef"},
 		"a login without":   {guestcluster.PullSecretKey, `{"auths":{"quay.io":{}}}`, step.ExitUser, "quay.io"},
-		"not its key":       {guestcluster.AdminKeyKey, "nonsense", step.ExitInfra, "no key pair"},
+		"not its key":       {guestcluster.AdminKeyKey, "nonsense", step.ExitInfra, "not a key pair"},
 		"no ingress key":    {"ingress.key", "nonsense", step.ExitInfra, "ingress.key"},
 		"broken mirrors":    {"image-mirrors.json", "nonsense", step.ExitInfra, "image-mirrors.json"},
 		"no serving CA":     {guestcluster.ServingCAKey, "nonsense", step.ExitInfra, "no certificate"},
-		"no serving key":    {guestcluster.ServingKeyKey, "nonsense", step.ExitInfra, "no key pair"},
-		"no instance's key": {guestcluster.SSHPrivateKeyKey, "nonsense", step.ExitInfra, "no private key"},
+		"no serving key":    {guestcluster.ServingKeyKey, "nonsense", step.ExitInfra, "not a key pair"},
+		"no instance's key": {guestcluster.SSHPrivateKeyKey, "nonsense", step.ExitInfra, "not a private key"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)

@@ -37,7 +37,7 @@ func (f *fixup) configureResolver(ctx context.Context) error {
 	}
 	wanted := append([]string{f.address}, without(present, f.address)...)
 	if len(wanted) == 1 {
-		fmt.Fprintln(f.out, "the guest has no name server of its own: it resolves nothing but its own names")
+		fmt.Fprintln(f.out, "the guest has no upstream name server: it resolves only its own names")
 	}
 	kept, err := f.keepServers(ctx, wanted)
 	if err != nil || kept && slices.Equal(present, wanted) {
@@ -54,11 +54,11 @@ func (f *fixup) configureResolver(ctx context.Context) error {
 // startOVS starts the unit that makes the bridge of OVN bundles; false when
 // the bundle has none.
 func (f *fixup) startOVS(ctx context.Context) (bool, error) {
-	out, err := f.link.Try(ctx, guest.Command{Doing: "look for OVN's bridge", Line: "systemctl status --no-pager ovs-configuration.service"})
+	out, err := f.link.Try(ctx, guest.Command{Doing: "check for OVN's bridge", Line: "systemctl status --no-pager ovs-configuration.service"})
 	if err != nil || out.Code == noSuchUnit || strings.Contains(out.Stderr, "could not be found") {
 		return false, err
 	}
-	_, err = f.link.Run(ctx, guest.Command{Doing: "make OVN's bridge", Line: "sudo -n systemctl start ovs-configuration.service", Timeout: ovsTimeout})
+	_, err = f.link.Run(ctx, guest.Command{Doing: "create OVN's bridge", Line: "sudo -n systemctl start ovs-configuration.service", Timeout: ovsTimeout})
 	return true, err
 }
 
@@ -96,7 +96,7 @@ func (f *fixup) keepServers(ctx context.Context, servers []string) (bool, error)
 	if string(present) == wanted {
 		return true, nil
 	}
-	_, err = f.link.Run(ctx, guest.Command{Doing: "make NetworkManager's folder", Line: "sudo -n mkdir -p /etc/NetworkManager/conf.d"})
+	_, err = f.link.Run(ctx, guest.Command{Doing: "create NetworkManager's directory", Line: "sudo -n mkdir -p /etc/NetworkManager/conf.d"})
 	if err != nil {
 		return false, err
 	}
@@ -110,22 +110,22 @@ func (f *fixup) tellManager(ctx context.Context, servers []string) (bool, error)
 	four, six := families(servers)
 	modify := "sudo -n nmcli con modify --temporary ovs-if-br-ex "
 	out, err := f.link.Try(ctx, guest.Command{
-		Doing: "tell NetworkManager the name servers", Line: modify + "ipv4.dns " + strings.Join(four, ",") + " ipv4.dns-search " + searchName,
+		Doing: "set the name servers in NetworkManager", Line: modify + "ipv4.dns " + strings.Join(four, ",") + " ipv4.dns-search " + searchName,
 	})
 	if err != nil {
 		return false, err
 	}
 	if out.Code != 0 {
-		fmt.Fprintln(f.out, "NetworkManager does not know ovs-if-br-ex: writing "+resolvConf)
+		fmt.Fprintln(f.out, "NetworkManager has no connection ovs-if-br-ex: writing "+resolvConf)
 		return false, nil
 	}
 	if len(six) > 0 {
-		out, err := f.link.Try(ctx, guest.Command{Doing: "tell NetworkManager the name servers of IPv6", Line: modify + "ipv6.dns " + strings.Join(six, ",")})
+		out, err := f.link.Try(ctx, guest.Command{Doing: "set the IPv6 name servers in NetworkManager", Line: modify + "ipv6.dns " + strings.Join(six, ",")})
 		if err != nil {
 			return false, err
 		}
 		if out.Code != 0 {
-			fmt.Fprintln(f.out, "NetworkManager takes no IPv6 name servers for ovs-if-br-ex: they stand in "+managerConf)
+			fmt.Fprintln(f.out, "NetworkManager rejected the IPv6 name servers for ovs-if-br-ex: they are set in "+managerConf)
 		}
 	}
 	_, err = f.link.Run(ctx, guest.Command{

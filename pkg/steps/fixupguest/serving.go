@@ -94,7 +94,7 @@ func (f *fixup) showsBoth(ctx context.Context) error {
 		return fmt.Errorf("the API does not serve %s yet: %w", f.APIHost, err)
 	}
 	if !bytes.Equal(leaf, f.id.servingLeaf) {
-		return fmt.Errorf("the API shows another certificate for %s", f.APIHost)
+		return fmt.Errorf("the API presents a different certificate for %s", f.APIHost)
 	}
 	authorities, err := f.door.Authorities(ctx)
 	if err != nil {

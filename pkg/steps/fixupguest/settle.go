@@ -43,7 +43,7 @@ func notReady(node *corev1.Node) string {
 			return c.Reason + " " + c.Message
 		}
 	}
-	return "its kubelet has not said anything"
+	return "its kubelet has not posted a status"
 }
 
 // operator is a ClusterOperator as far as it matters here.
@@ -143,7 +143,7 @@ func (f *fixup) lookAtOperators(ctx context.Context) error {
 	case len(list.Items) == 0:
 		return fmt.Errorf("there are no cluster operators")
 	case len(troubled) > 0:
-		return fmt.Errorf("%d of %d operators do not settle: %.600s", len(troubled), len(list.Items), strings.Join(troubled, ", "))
+		return fmt.Errorf("%d of %d operators are not stable: %.600s", len(troubled), len(list.Items), strings.Join(troubled, ", "))
 	}
 	return nil
 }

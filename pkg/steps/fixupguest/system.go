@@ -20,7 +20,7 @@ const crcEnv = "/etc/sysconfig/crc-env"
 // with what is done here.
 func (f *fixup) switchOff(ctx context.Context) error {
 	out, err := f.link.Try(ctx, guest.Command{
-		Doing: "look for the bundle's own set-up",
+		Doing: "check for the bundle's own setup",
 		Line: "test -d /etc/sysconfig && { test -e /etc/sysconfig/crc-env || test -e /usr/local/bin/crc-self-sufficient-env.sh ||" +
 			" test -e /usr/local/bin/crc-check-cloud-env.sh || test -e /etc/systemd/system/crc-custom.target; }",
 	})
@@ -76,7 +76,7 @@ func (f *fixup) growRoot(ctx context.Context) error {
 		return err
 	}
 	if grown.Code > 1 || grown.Code == 1 && !bytes.Contains(grown.Stdout, []byte("NOCHANGE")) && !strings.Contains(grown.Stderr, "NOCHANGE") {
-		return fmt.Errorf("grow the root partition: growpart ended with %d in the guest: %.200s", grown.Code, grown.Stderr)
+		return fmt.Errorf("grow the root partition: growpart exited with code %d in the guest: %.200s", grown.Code, grown.Stderr)
 	}
 	for _, line := range []string{"sudo -n mount -o remount,rw /sysroot", "sudo -n xfs_growfs /sysroot"} {
 		if _, err := f.link.Run(ctx, guest.Command{Doing: "grow the root file system", Line: line, Timeout: growTimeout}); err != nil {

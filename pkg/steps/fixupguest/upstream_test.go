@@ -54,7 +54,7 @@ func TestTheMachineConfigDaemonDoesNotRestoreTheBundleKey(t *testing.T) {
 	b.guest.MCONever = true
 	other := authorizedKeys + ".d/other"
 	b.guest.SetFile(other, "ssh-ed25519 AAAA")
-	if err := b.until("wait for the node's pull secret: begins"); step.ExitCode(err) != step.ExitInterrupted {
+	if err := b.until("wait for the node's pull secret: started"); step.ExitCode(err) != step.ExitInterrupted {
 		t.Fatal(err)
 	}
 	if b.guest.Accepts(b.guest.BootKey) || !b.guest.Accepts([]byte(b.identity(guestcluster.SSHPrivateKeyKey))) || b.guest.File(other) != "" {

@@ -38,7 +38,7 @@ type Gatherer struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "gather",
-		Short: "keep what can be known of a guest whose run failed",
+		Short: "collect diagnostics from a guest whose run failed",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			g := &Gatherer{Progress: progress, Dial: (&net.Dialer{Timeout: 5 * time.Second}).DialContext, Part: partTimeout}
 			g.Bind(flags)

@@ -169,7 +169,7 @@ func TestFillsWhatTheControllerMade(t *testing.T) {
 func TestAConfigMapOfAnotherIsNotWritten(t *testing.T) {
 	b := newBench(t)
 	b.api.Put(mapPath, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "gc-demo-gather"}})
-	if err := b.step.Run(context.Background()); step.ExitCode(err) != step.ExitUser || !strings.Contains(err.Error(), "does not belong to ClusterInstance demo") {
+	if err := b.step.Run(context.Background()); step.ExitCode(err) != step.ExitUser || !strings.Contains(err.Error(), "is not owned by ClusterInstance demo") {
 		t.Errorf("%v", err)
 	}
 }

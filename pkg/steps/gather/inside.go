@@ -43,13 +43,13 @@ func readKeys(dir string) ([]guest.Key, tls.Certificate, error) {
 		}
 		signer, err := ssh.ParsePrivateKey(raw)
 		if err != nil {
-			return nil, tls.Certificate{}, step.InfraError("identity: %s is no private key", name)
+			return nil, tls.Certificate{}, step.InfraError("identity: %s is not a private key", name)
 		}
 		keys = append(keys, guest.Key{Name: name, Signer: signer})
 	}
 	admin, err := tls.LoadX509KeyPair(filepath.Join(dir, guestcluster.AdminCertKey), filepath.Join(dir, guestcluster.AdminKeyKey))
 	if err != nil {
-		err = step.InfraError("identity: %s and %s are no key pair", guestcluster.AdminCertKey, guestcluster.AdminKeyKey)
+		err = step.InfraError("identity: %s and %s are not a key pair", guestcluster.AdminCertKey, guestcluster.AdminKeyKey)
 	}
 	return keys, admin, err
 }

@@ -31,7 +31,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	o.Owner.Bind(flags)
 	step.Required(flags, &o.Name, "name", "name of the VirtualMachine and the DataVolume")
 	flags.StringVar(&o.IdentityDir, "identity-dir", "", "where the identity Secret is mounted")
-	step.Required(flags, &o.KubeconfigSecret, "kubeconfig-secret", "Secret that keeps the pinned host key")
+	step.Required(flags, &o.KubeconfigSecret, "kubeconfig-secret", "Secret that stores the pinned host key")
 	step.Required(flags, &o.ConfigMap, "configmap", "ConfigMap to write")
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long the step may take")
 	flags.StringVar(&o.ConfigMapPath, "configmap-path", "", "result file")

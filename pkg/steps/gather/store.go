@@ -34,13 +34,13 @@ func (s *store) save(ctx context.Context, data map[string]string) error {
 			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
 			ObjectMeta: s.owner.Meta(s.name), Data: data,
 		})
-		return kube.Classify("make ConfigMap "+s.name, err, virt.Hint)
+		return kube.Classify("create ConfigMap "+s.name, err, virt.Hint)
 	}
 	if err != nil {
 		return kube.Classify("read ConfigMap "+s.name, err, virt.Hint)
 	}
 	if !s.owner.Owns(seen) {
-		return step.UserError("ConfigMap %s does not belong to ClusterInstance %s: not written", s.name, s.owner.Name)
+		return step.UserError("ConfigMap %s is not owned by ClusterInstance %s and was not written", s.name, s.owner.Name)
 	}
 	patch, err := kube.Guarded(seen.UID, seen.ResourceVersion, map[string]any{"data": data})
 	if err != nil {

@@ -38,7 +38,7 @@ type API struct{ client *http.Client }
 func NewAPI(dial Dial, ca []byte, certificate tls.Certificate) (*API, error) {
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(ca) {
-		return nil, errors.New("the guest's kubeconfig holds no CA certificate")
+		return nil, errors.New("the guest's kubeconfig contains no CA certificate")
 	}
 	transport := &http.Transport{
 		TLSClientConfig: &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool, ServerName: APIName, Certificates: []tls.Certificate{certificate}},
@@ -98,7 +98,7 @@ func (a *API) do(ctx context.Context, verb, path, kind string, body, into any) e
 	case err != nil:
 		return fmt.Errorf("guest API: %s %s: %w", verb, path, err)
 	case len(raw) > maxAnswer:
-		return fmt.Errorf("guest API: %s %s: answer of more than %d bytes", verb, path, maxAnswer)
+		return fmt.Errorf("guest API: %s %s: response of more than %d bytes", verb, path, maxAnswer)
 	case response.StatusCode > 299:
 		return refusal(verb, path, response, raw)
 	case into == nil:
@@ -121,7 +121,7 @@ func newRequest(ctx context.Context, verb, path, kind string, body any) (*http.R
 	}
 	request, err := http.NewRequestWithContext(ctx, verb, "https://"+APIName+":6443"+path, content)
 	if err != nil {
-		return nil, fmt.Errorf("make request: %w", err)
+		return nil, fmt.Errorf("create request: %w", err)
 	}
 	request.Header.Set("Accept", "application/json")
 	request.Header.Set("User-Agent", "guestcluster-steps")

@@ -70,8 +70,8 @@ type Output struct {
 // errBroken says that the connection is of no more use, errIdle that it was
 // before anything was asked of it.
 var (
-	errBroken = errors.New("the SSH connection broke")
-	errIdle   = errors.New("it broke while it was idle")
+	errBroken = errors.New("the SSH connection was lost")
+	errIdle   = errors.New("it was closed while it was idle")
 )
 
 // run executes a command line. An exit code is no error; an error means that
@@ -103,7 +103,7 @@ func (c *Conn) run(ctx context.Context, line string, stdin []byte) (Output, erro
 func (c *Conn) broken(ctx context.Context, err error) error {
 	c.Close()
 	if ctx.Err() != nil {
-		err = errors.New("no answer in time")
+		err = errors.New("timed out waiting for a response")
 	}
 	return fmt.Errorf("%w: %w", errBroken, err)
 }

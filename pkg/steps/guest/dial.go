@@ -148,9 +148,9 @@ func (h *hostKey) explain(ctx context.Context, err error) error {
 	case err != nil && refused.MatchString(err.Error()):
 		return ErrKeysRefused
 	case ctx.Err() != nil:
-		return errors.New("the guest's SSH server accepts connections and does not answer")
+		return errors.New("the guest's SSH server accepts connections but does not respond")
 	}
-	return fmt.Errorf("speak SSH with the guest: %w", err)
+	return fmt.Errorf("SSH handshake with the guest: %w", err)
 }
 
 // algorithms asks for the type of the pinned key first, so that a server with

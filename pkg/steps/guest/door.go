@@ -51,7 +51,7 @@ func (d *Door) API(ctx context.Context) (*API, error) {
 			return candidate, nil
 		}
 	}
-	return nil, errors.New("the guest API admits neither the instance's certificate nor that of " + Kubeconfig)
+	return nil, errors.New("the guest API accepts neither the instance's certificate nor that of " + Kubeconfig)
 }
 
 // prepare reads the guest's kubeconfig once.
@@ -159,7 +159,7 @@ func (d *Door) Authorities(ctx context.Context) (*x509.CertPool, error) {
 	cluster, _ := Current(d.config)
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(cluster.CertificateAuthorityData) {
-		return nil, errors.New("the guest's kubeconfig holds no CA certificate")
+		return nil, errors.New("the guest's kubeconfig contains no CA certificate")
 	}
 	return pool, nil
 }

@@ -96,7 +96,7 @@ func TestAPinOfAnotherWriterIsKept(t *testing.T) {
 	if err := b.dialer.Pins.Pin(t.Context(), "vmi-1", first); err != nil {
 		t.Errorf("the same key: %v", err)
 	}
-	if err := b.dialer.Pins.Pin(t.Context(), "vmi-1", second); step.ExitCode(err) != step.ExitInfra || !strings.Contains(err.Error(), "another SSH host key") {
+	if err := b.dialer.Pins.Pin(t.Context(), "vmi-1", second); step.ExitCode(err) != step.ExitInfra || !strings.Contains(err.Error(), "a different SSH host key") {
 		t.Errorf("another key: %v", err)
 	}
 	if _, err := b.link.Run(t.Context(), guest.Command{Doing: "try", Line: "exit 0"}); step.ExitCode(err) != step.ExitInfra || len(b.guest.Said()) > 0 {

@@ -14,7 +14,7 @@ const Kubeconfig = "/opt/kubeconfig"
 func ParseKubeconfig(raw []byte) (*v1.Config, error) {
 	config := &v1.Config{}
 	if err := yaml.Unmarshal(raw, config); err != nil {
-		return nil, fmt.Errorf("%s of the guest is no kubeconfig", Kubeconfig)
+		return nil, fmt.Errorf("%s of the guest is not a kubeconfig", Kubeconfig)
 	}
 	if cluster, user := Current(config); cluster == nil || user == nil {
 		return nil, fmt.Errorf("%s of the guest has no current context", Kubeconfig)

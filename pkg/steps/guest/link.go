@@ -130,7 +130,7 @@ func (l *Link) open(ctx context.Context) (*Conn, error) {
 	if l.refused++; l.refused < patience || l.opened {
 		return nil, err
 	}
-	return nil, step.UserError("%w: the boot key does not fit the disk; check the Secret of template.bundleSSHKeyRef or the bundle's boot key", err)
+	return nil, step.UserError("%w: the bundle SSH key does not match the disk; check the Secret of template.bundleSSHKeyRef or the CRCBundle's SSH key Secret", err)
 }
 
 // drop forgets a connection that broke; a newer one stays.
@@ -149,7 +149,7 @@ func said(text string) string {
 		text = text[:300] + "..."
 	}
 	if text == "" {
-		return "it printed nothing"
+		return "no output"
 	}
 	return text
 }

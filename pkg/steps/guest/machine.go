@@ -65,15 +65,15 @@ func (v *VMI) Locate(ctx context.Context) (Machine, error) {
 	seen, err := v.instances.Get(ctx, v.name)
 	if apierrors.IsNotFound(err) {
 		if _, err := v.machines.Get(ctx, v.name); apierrors.IsNotFound(err) {
-			return Machine{}, step.InfraError("VirtualMachine %s was deleted by somebody, or with KubeVirt", v.name)
+			return Machine{}, step.InfraError("VirtualMachine %s was deleted, or KubeVirt was uninstalled", v.name)
 		}
-		return Machine{}, fmt.Errorf("VirtualMachineInstance %s does not exist: the VM is stopped or starts anew", v.name)
+		return Machine{}, fmt.Errorf("VirtualMachineInstance %s does not exist: the VM is stopped or restarting", v.name)
 	}
 	if err != nil {
 		return Machine{}, kube.Classify("read VirtualMachineInstance", err, "see ClusterRole guestcluster-provision-crc")
 	}
 	if paused := meta.FindStatusCondition(seen.Status.Conditions, "Paused"); paused != nil && paused.Status == metav1.ConditionTrue {
-		return Machine{}, fmt.Errorf("VirtualMachineInstance %s is paused: %s; after an IO error make room on the storage of its disk", v.name, paused.Message)
+		return Machine{}, fmt.Errorf("VirtualMachineInstance %s is paused: %s; after an I/O error, free up space on the storage of its disk", v.name, paused.Message)
 	}
 	for _, i := range seen.Status.Interfaces {
 		if address, err := netip.ParseAddr(i.IP); err == nil && seen.Status.Phase == "Running" {

@@ -44,7 +44,7 @@ func pinned(secret *corev1.Secret, uid string) (ssh.PublicKey, error) {
 	}
 	key, _, _, _, err := ssh.ParseAuthorizedKey(line)
 	if err != nil {
-		return nil, step.InfraError("Secret %s: %s is no SSH key: delete the instance to start over", secret.Name, guestcluster.SSHHostKeyKey)
+		return nil, step.InfraError("Secret %s: %s is not an SSH key: delete the instance to start over", secret.Name, guestcluster.SSHHostKeyKey)
 	}
 	return key, nil
 }
@@ -78,11 +78,11 @@ func (p *Pins) read(ctx context.Context) (*corev1.Secret, error) {
 			return secret, nil
 		}
 	}
-	return nil, step.UserError("Secret %s does not belong to ClusterInstance %s: not written", p.Secret, p.Instance)
+	return nil, step.UserError("Secret %s is not owned by ClusterInstance %s and was not written", p.Secret, p.Instance)
 }
 
 func (p *Pins) classify(doing string, err error) error {
-	return kube.Classify(doing, err, "the instance's ServiceAccount may get and patch this one Secret: see its Role")
+	return kube.Classify(doing, err, "the instance's ServiceAccount needs get and patch on this Secret: check its Role")
 }
 
 // sameKey refuses a machine that shows another key than before.
@@ -90,7 +90,7 @@ func sameKey(uid string, before, now ssh.PublicKey) error {
 	if bytes.Equal(before.Marshal(), now.Marshal()) {
 		return nil
 	}
-	return step.InfraError("the guest shows another SSH host key (%s) than at first contact (%s) though it is the same VirtualMachineInstance %s: "+
+	return step.InfraError("the guest presents a different SSH host key (%s) than at first contact (%s) though it is the same VirtualMachineInstance %s: "+
 		"something else answers at its address, or its disk was changed; nothing was sent to it; delete the instance", fingerprint(now), fingerprint(before), uid)
 }
 

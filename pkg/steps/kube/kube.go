@@ -21,7 +21,7 @@ import (
 func InCluster() (*rest.Config, error) {
 	config, err := rest.InClusterConfig()
 	if err != nil {
-		return nil, step.UserError("a step runs in a pod with a ServiceAccount: %w", err)
+		return nil, step.UserError("a step must run in a pod with a ServiceAccount: %w", err)
 	}
 	config.UserAgent = "guestcluster-steps"
 	return config, nil
@@ -55,7 +55,7 @@ func (c connected) Run(ctx context.Context) error {
 func Leases(config *rest.Config, namespace string) (client.ClusterLeaseInterface, error) {
 	c, err := client.NewForConfig(config)
 	if err != nil {
-		return nil, step.InfraError("make a client: %w", err)
+		return nil, step.InfraError("create a client: %w", err)
 	}
 	return c.ClusterLeases(namespace), nil
 }
@@ -70,14 +70,14 @@ type Secrets struct {
 func NewSecrets(config *rest.Config, namespace string) (*Secrets, error) {
 	scheme := runtime.NewScheme()
 	if err := corev1.AddToScheme(scheme); err != nil {
-		return nil, step.InfraError("make a client: %w", err)
+		return nil, step.InfraError("create a client: %w", err)
 	}
 	c := rest.CopyConfig(config)
 	c.APIPath, c.GroupVersion = "/api", &corev1.SchemeGroupVersion
 	c.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	made, err := rest.RESTClientFor(c)
 	if err != nil {
-		return nil, step.InfraError("make a client: %w", err)
+		return nil, step.InfraError("create a client: %w", err)
 	}
 	return &Secrets{rest: made, namespace: namespace}, nil
 }

@@ -41,7 +41,7 @@ func NewObjects[T any](config *rest.Config, resource schema.GroupVersionResource
 	c.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
 	made, err := rest.RESTClientFor(c)
 	if err != nil {
-		return nil, step.InfraError("make a client: %w", err)
+		return nil, step.InfraError("create a client: %w", err)
 	}
 	return &Objects[T]{rest: made, namespace: namespace, resource: resource.Resource, config: config}, nil
 }
@@ -86,7 +86,7 @@ func decode[T any](result rest.Result) (*T, error) {
 	}
 	into := new(T)
 	if err := json.Unmarshal(raw, into); err != nil {
-		return nil, fmt.Errorf("decode answer: %w", err)
+		return nil, fmt.Errorf("decode response: %w", err)
 	}
 	return into, nil
 }

@@ -46,6 +46,6 @@ func (o Owner) Owns(object metav1.Object) bool {
 
 // Foreign is the error of an object of another owner that stands where the instance's should.
 func (o Owner) Foreign(kind, name string) error {
-	return step.UserError("%s %s/%s exists and does not belong to ClusterInstance %s: delete it, or move the pool to a namespace without it",
+	return step.UserError("%s %s/%s exists and is not owned by ClusterInstance %s: delete it, or move the pool to a namespace without it",
 		kind, o.Namespace, name, o.Name)
 }

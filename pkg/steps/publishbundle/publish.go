@@ -70,7 +70,7 @@ type Publisher struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "publish-bundle",
-		Short: "seal the golden volume and say what was prepared",
+		Short: "seal the golden volume and report what was prepared",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			p := &Publisher{Progress: progress, Pause: step.Backoff()}
 			p.Bind(flags)
@@ -141,16 +141,16 @@ func (p *Publisher) key(ctx context.Context) (*corev1.Secret, error) {
 	problem := ""
 	switch {
 	case apierrors.IsNotFound(err):
-		problem = "is gone"
+		problem = "no longer exists"
 	case err != nil:
-		return nil, bundle.Classify("read boot key", err)
+		return nil, bundle.Classify("read bundle SSH key", err)
 	case key.Labels[guestcluster.BundleLabel] != p.Name() || len(key.Data[guestcluster.BootKeyKey]) == 0:
-		problem = "is not the boot key of bundle " + p.Name()
+		problem = "is not the SSH key of bundle " + p.Name()
 	case key.Annotations[guestcluster.BundleSHA256Annotation] != p.SHA256:
-		problem = "is of another bundle than the golden volume"
+		problem = "belongs to a different bundle than the golden volume"
 	}
 	if problem != "" {
-		return nil, step.UserError("Secret %s/%s %s: delete the golden volume (kubectl -n %s delete pvc %s) and prepare the bundle anew",
+		return nil, step.UserError("Secret %s/%s %s: delete the golden volume (kubectl -n %s delete pvc %s) and prepare the bundle again",
 			p.Namespace, p.keyName(), problem, p.Namespace, p.GoldenVolume)
 	}
 	return key, nil

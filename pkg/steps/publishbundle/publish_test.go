@@ -129,11 +129,11 @@ func TestWhatIsNotSealed(t *testing.T) {
 		parts  []string
 	}{
 		"a volume of another run":       {func(b *bench) { b.claim.Annotations[guestcluster.PrepareRunAnnotation] = "run-2" }, step.ExitInfra, []string{"taken over", "run-2"}},
-		"another volume of that name":   {func(b *bench) { b.claim.UID = "new" }, step.ExitInfra, []string{"is gone"}},
+		"another volume of that name":   {func(b *bench) { b.claim.UID = "new" }, step.ExitInfra, []string{"no longer exists"}},
 		"a volume of somebody else":     {func(b *bench) { b.claim.Labels = nil }, step.ExitUser, []string{"not a golden volume"}},
-		"one whose key is of another":   {func(b *bench) { b.key.Annotations[guestcluster.BundleSHA256Annotation] = "def" }, step.ExitUser, []string{"another bundle", "delete pvc"}},
-		"one whose key is somebody's":   {func(b *bench) { b.key.Labels = nil }, step.ExitUser, []string{"not the boot key"}},
-		"one whose key is an empty one": {func(b *bench) { b.key.Data = nil }, step.ExitUser, []string{"not the boot key"}},
+		"one whose key is of another":   {func(b *bench) { b.key.Annotations[guestcluster.BundleSHA256Annotation] = "def" }, step.ExitUser, []string{"a different bundle", "delete pvc"}},
+		"one whose key is somebody's":   {func(b *bench) { b.key.Labels = nil }, step.ExitUser, []string{"not the SSH key"}},
+		"one whose key is an empty one": {func(b *bench) { b.key.Data = nil }, step.ExitUser, []string{"not the SSH key"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
@@ -147,7 +147,7 @@ func TestWhatIsNotSealed(t *testing.T) {
 	t.Run("one without key", func(t *testing.T) {
 		b := newBench(t)
 		b.api.Put(claimPath, b.claim)
-		b.run(step.ExitUser, "is gone", "prepare the bundle anew")
+		b.run(step.ExitUser, "no longer exists", "prepare the bundle again")
 	})
 }
 

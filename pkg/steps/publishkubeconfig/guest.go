@@ -58,7 +58,7 @@ func (g *guest) version(ctx context.Context) (string, error) {
 	}
 	version = strings.TrimPrefix(version, "v")
 	if version == "" || len(version) > 63 {
-		return "", fmt.Errorf("the guest does not tell its version yet")
+		return "", fmt.Errorf("the guest does not report its version yet")
 	}
 	return version, nil
 }
@@ -84,7 +84,7 @@ func (v *clusterVersion) completed() (string, error) {
 			return r.Version, nil
 		}
 	}
-	return "", fmt.Errorf("the guest's ClusterVersion has no Completed entry in its history: version %q is on its way, or failing: see the guest's operators",
+	return "", fmt.Errorf("the guest's ClusterVersion has no Completed entry in its history: version %q is still being installed, or failing: see the guest's operators",
 		v.Status.Desired.Version)
 }
 

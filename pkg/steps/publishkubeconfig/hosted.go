@@ -34,7 +34,7 @@ func (p *Publisher) admin(ctx context.Context, id *identity) (*identity, error) 
 		return nil, kube.Classify("read HostedCluster", err, hosted.Hint)
 	}
 	if !ownedBy(cluster, p.Instance) {
-		return nil, step.UserError("HostedCluster %s/%s does not belong to ClusterInstance %s: its credentials are not published", p.Namespace, p.HostedCluster, p.Instance)
+		return nil, step.UserError("HostedCluster %s/%s is not owned by ClusterInstance %s: its credentials are not published", p.Namespace, p.HostedCluster, p.Instance)
 	}
 	raw, err := p.source(ctx, "kubeconfig", cluster.Status.KubeConfig, sourceKubeconfigKey)
 	if err != nil {
@@ -75,7 +75,7 @@ func (p *Publisher) source(ctx context.Context, what string, ref *corev1.LocalOb
 func credentials(kubeconfig []byte) (cert, key, ca []byte, err error) {
 	config := &api.Config{}
 	if err := yaml.Unmarshal(kubeconfig, config); err != nil {
-		return nil, nil, nil, fmt.Errorf("it holds no kubeconfig")
+		return nil, nil, nil, fmt.Errorf("it contains no kubeconfig")
 	}
 	cluster, user := inside.Current(config)
 	if user == nil || len(user.ClientCertificateData) == 0 || len(user.ClientKeyData) == 0 {

@@ -103,7 +103,7 @@ func TestWhatHyperShiftHasNotMadeIsWaitedFor(t *testing.T) {
 		"no kubeconfig is named":   {clusterPath, "status: {kubeconfig: null}", "names no kubeconfig yet"},
 		"the Secret is empty":      {adminPath, "data: {kubeconfig: null}", "gc-demo-admin-kubeconfig has no kubeconfig yet"},
 		"the password is missing":  {passwordPath, "data: {password: null}", "gc-demo-kubeadmin-password has no kubeadmin password yet"},
-		"it is no kubeconfig":      {adminPath, "data: {kubeconfig: W10=}", "it holds no kubeconfig"},
+		"it is no kubeconfig":      {adminPath, "data: {kubeconfig: W10=}", "it contains no kubeconfig"},
 		"there are no credentials": {adminPath, "data: {kubeconfig: e30=}", "its kubeconfig has no client certificate"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -163,7 +163,7 @@ func TestCredentialsThatChangeMeanwhileAreReadAgain(t *testing.T) {
 func TestAnothersHostedClusterIsRefused(t *testing.T) {
 	b, _ := hostedBench(t)
 	b.api.Merge(clusterPath, "metadata: {ownerReferences: null}")
-	b.run(step.ExitUser, "HostedCluster clusters/gc-demo does not belong to ClusterInstance demo-0")
+	b.run(step.ExitUser, "HostedCluster clusters/gc-demo is not owned by ClusterInstance demo-0")
 	b.api.Remove(clusterPath)
 	b.run(step.ExitUser, "read HostedCluster")
 }

@@ -57,11 +57,11 @@ func (o *Options) readIdentity() (*identity, error) {
 func (id *identity) tlsConfig() (*tls.Config, error) {
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(id.servingCA) {
-		return nil, step.InfraError("identity: %s holds no certificate", guestcluster.ServingCAKey)
+		return nil, step.InfraError("identity: %s contains no certificate", guestcluster.ServingCAKey)
 	}
 	admin, err := tls.X509KeyPair(id.adminCert, id.adminKey)
 	if err != nil {
-		return nil, step.InfraError("identity: the admin's certificate and key are no pair")
+		return nil, step.InfraError("identity: the admin's certificate and key do not match")
 	}
 	return &tls.Config{MinVersion: tls.VersionTLS12, RootCAs: pool, Certificates: []tls.Certificate{admin}}, nil
 }

@@ -44,7 +44,7 @@ type Publisher struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "publish-kubeconfig",
-		Short: "wait for the guest API and hand its kubeconfig to the controller",
+		Short: "wait for the guest API and publish its kubeconfig",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			p := &Publisher{Progress: progress, Pause: step.Backoff()}
 			p.Bind(flags)
@@ -132,7 +132,7 @@ func (p *Publisher) publish(ctx context.Context, id *identity, version string) e
 			return p.classify("read Secret", err)
 		}
 		if !ownedBy(secret, p.Instance) {
-			return step.UserError("Secret %s/%s does not belong to ClusterInstance %s: not written", p.Namespace, p.KubeconfigSecret, p.Instance)
+			return step.UserError("Secret %s/%s is not owned by ClusterInstance %s and was not written", p.Namespace, p.KubeconfigSecret, p.Instance)
 		}
 		return p.classify("write Secret", p.Secrets.SetData(ctx, secret, data))
 	})
@@ -150,5 +150,5 @@ func ownedBy(object metav1.Object, instance string) bool {
 }
 
 func (p *Publisher) classify(doing string, err error) error {
-	return kube.Classify(doing, err, "the instance's ServiceAccount may read and patch its own Secrets: see its Role")
+	return kube.Classify(doing, err, "the instance's ServiceAccount needs get and patch on its own Secrets: check its Role")
 }

@@ -210,7 +210,7 @@ func TestAVersionThatIsNotInstalledIsNotTold(t *testing.T) {
 	}))
 	b.secret("demo-0")
 	b.step.Timeout = time.Second
-	b.run(step.ExitTimeout, `no Completed entry in its history: version "4.20.0" is on its way`)
+	b.run(step.ExitTimeout, `no Completed entry in its history: version "4.20.0" is still being installed`)
 }
 
 func tellsVersion(t *testing.T, answer string) {
@@ -238,7 +238,7 @@ func TestRefusesASecretThatIsNotTheInstances(t *testing.T) {
 	for _, owner := range []string{"", "demo-1"} {
 		b := newBench(t, http.HandlerFunc(kubernetes))
 		b.secret(owner)
-		b.run(step.ExitUser, "does not belong to ClusterInstance demo-0")
+		b.run(step.ExitUser, "is not owned by ClusterInstance demo-0")
 	}
 }
 

@@ -55,7 +55,7 @@ type Releaser struct {
 func Command() step.Command {
 	return step.Command{
 		Name:  "release",
-		Short: "give the cluster of this run's lease back",
+		Short: "release this run's lease",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			r := &Releaser{Progress: progress, Pause: step.Backoff()}
 			step.BindHolder(flags, &r.Holder)

@@ -14,7 +14,7 @@ func BindHolder(flags *flag.FlagSet, h *lessee.Holder) {
 	flags.StringVar(&h.PipelineRun, "pipeline-run", "", "name of the pod's PipelineRun")
 	flags.StringVar(&h.PipelineRunUID, "pipeline-run-uid", "", "UID of the pod's PipelineRun")
 	flags.StringVar(&h.RunUID, "task-run-uid", "", "UID of the pod's TaskRun")
-	flags.StringVar(&h.Slot, "slot", "", "tells several leases of one run apart")
+	flags.StringVar(&h.Slot, "slot", "", "distinguishes the leases of one run")
 }
 
 // OfProblem is the error that ends a step with a problem; nil for none.

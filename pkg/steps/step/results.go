@@ -17,7 +17,7 @@ const maxFailure = 640
 
 // BindFailure declares the flag for the result that says why a step failed.
 func BindFailure(flags *flag.FlagSet) {
-	flags.String(failurePath, "", "result file for why the step failed")
+	flags.String(failurePath, "", "result file for the failure message")
 }
 
 // explain is best effort: the error itself is what counts.

@@ -58,7 +58,7 @@ func Retry(ctx context.Context, pause wait.Backoff, progress io.Writer, do func(
 func Interrupted(ctx context.Context, last error) error {
 	after := ""
 	if last != nil {
-		after = "; before that: " + last.Error()
+		after = "; last error: " + last.Error()
 	}
 	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
 		return TimeoutError("deadline reached%s", after)

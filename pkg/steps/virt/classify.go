@@ -24,7 +24,7 @@ func Made(doing string, err error) error {
 	case apierrors.IsForbidden(err) && strings.Contains(err.Error(), "exceeded quota"):
 		return step.InfraError("%s: %w; raise the ResourceQuota of the namespace, or lower maxSize of the pool", doing, err)
 	case apierrors.IsNotFound(err):
-		return step.UserError("%s: %w; install OpenShift Virtualization (KubeVirt and CDI), and see that the namespace exists", doing, err)
+		return step.UserError("%s: %w; install OpenShift Virtualization (KubeVirt and CDI), and check that the namespace exists", doing, err)
 	case apierrors.IsAlreadyExists(err):
 		return step.ErrAgain // by an attempt that was killed, or still runs: it is looked at next
 	}

@@ -120,7 +120,7 @@ func waiting(volume *cdiv1.DataVolume) bool {
 func said(volume *cdiv1.DataVolume) string {
 	phase := string(volume.Status.Phase)
 	if phase == "" {
-		phase = "not looked at by CDI yet"
+		phase = "not reconciled by CDI yet"
 	}
 	percent, err := percentDone(volume)
 	if err != nil || volume.Status.Phase == cdiv1.Succeeded {

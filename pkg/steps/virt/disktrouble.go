@@ -26,8 +26,8 @@ var known = map[string]Trouble{
 	"ErrIncompatiblePVC":    {Code: step.ExitUser, Grace: moment, Text: "raise template.rootVolumeSize: the disk cannot be smaller than its source"},
 	"CloneValidationFailed": {Code: step.ExitUser, Grace: moment, Text: "raise template.rootVolumeSize: the disk cannot be smaller than its source"},
 	"ErrClaimNotValid":      {Code: step.ExitUser, Grace: flap, Text: "set template.storageClassName to a class whose StorageProfile has claimPropertySets"},
-	"ErrResourceExists":     {Code: step.ExitUser, Grace: flap, Text: "a PersistentVolumeClaim of that name is in the way: delete it"},
-	"CloneWithoutSource":    {Code: step.ExitInfra, Grace: flap, Text: "the golden volume is gone: delete its CRCBundle to have it prepared anew"},
+	"ErrResourceExists":     {Code: step.ExitUser, Grace: flap, Text: "a PersistentVolumeClaim of that name already exists: delete it"},
+	"CloneWithoutSource":    {Code: step.ExitInfra, Grace: flap, Text: "the golden volume no longer exists: delete its CRCBundle to have it prepared again"},
 	"ErrClaimLost":          {Code: step.ExitInfra, Grace: flap, Text: "the storage lost the volume"},
 	"ClaimLost":             {Code: step.ExitInfra, Grace: flap, Text: "the storage lost the volume"},
 	"Unschedulable":         {Code: step.ExitInfra, Grace: Forever, Text: "check the nodes' capacity and CDI's workload placement"},
@@ -41,14 +41,14 @@ func explain(reason, message string) Trouble {
 	if !ok {
 		return Trouble{}
 	}
-	t.Kind, t.Text = reason, fmt.Sprintf("the disk is not filled: %s: %s; %s", reason, Brief(message), t.Text)
+	t.Kind, t.Text = reason, fmt.Sprintf("the disk is not populated: %s: %s; %s", reason, Brief(message), t.Text)
 	return t
 }
 
 // ownTrouble is what the DataVolume's own status says is wrong.
 func ownTrouble(volume *cdiv1.DataVolume) Trouble {
 	running, bound := condition(volume, cdiv1.DataVolumeRunning), condition(volume, cdiv1.DataVolumeBound)
-	why := Brief(cmp.Or(running.Message, running.Reason, bound.Message, "CDI does not say why"))
+	why := Brief(cmp.Or(running.Message, running.Reason, bound.Message, "CDI reports no reason"))
 	switch {
 	case volume.Status.RestartCount >= maxRestarts:
 		return Trouble{Kind: "restarts", Code: step.ExitInfra, Text: fmt.Sprintf(
@@ -60,7 +60,7 @@ func ownTrouble(volume *cdiv1.DataVolume) Trouble {
 	case running.Status == corev1.ConditionFalse && known[running.Reason].Text != "":
 		return explain(running.Reason, running.Message)
 	case running.Status == corev1.ConditionFalse && running.Reason == "Error":
-		return Trouble{Kind: "error", Code: step.ExitInfra, Grace: Forever, Text: "the transfer failed and is tried again: " + why}
+		return Trouble{Kind: "error", Code: step.ExitInfra, Grace: Forever, Text: "the transfer failed and is being retried: " + why}
 	}
 	return Trouble{}
 }

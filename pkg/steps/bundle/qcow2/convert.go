@@ -154,7 +154,7 @@ func (s *stream) collectL1() error {
 	for n := range s.l1Entries {
 		at := s.place(int32(n))
 		if at%s.clusterSize() != 0 {
-			return fmt.Errorf("L2 table at %#x is out of place", at)
+			return fmt.Errorf("L2 table at %#x has an invalid offset", at)
 		}
 		if at != 0 {
 			s.order = append(s.order, int32(n))
@@ -226,7 +226,7 @@ func (s *stream) write(data []byte, guest int64) error {
 }
 
 func twice(host int64) error {
-	return fmt.Errorf("cluster at %#x has two uses: the image is damaged, see qemu-img check", host)
+	return fmt.Errorf("cluster at %#x is referenced twice: the image is damaged, see qemu-img check", host)
 }
 
 // gatherNew begins a packed cluster, with what is spooled of it.

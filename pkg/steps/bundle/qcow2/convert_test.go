@@ -199,7 +199,7 @@ func TestAClusterWithTwoUsesIsRefused(t *testing.T) {
 	put(2*size, 3*size)
 	put(900*size, 3*size)
 	_, err := convert(t, raw, &spool{}, nil)
-	if err == nil || !strings.Contains(err.Error(), "two uses") {
+	if err == nil || !strings.Contains(err.Error(), "referenced twice") {
 		t.Error(err)
 	}
 }
@@ -213,7 +213,7 @@ func TestAPackedClusterThatIsFreeIsNotReadAgain(t *testing.T) {
 	table := image[len(image)-8-64<<10:]
 	copy(table[199*8:200*8], table)
 	_, err := convert(t, image, &spool{}, nil)
-	if err == nil || !strings.Contains(err.Error(), "two uses") {
+	if err == nil || !strings.Contains(err.Error(), "referenced twice") {
 		t.Error(err)
 	}
 }

@@ -120,7 +120,7 @@ func (h *Header) geometry(clusterBits uint32, size uint64, l1Entries uint32, l1O
 	case int64(l1Entries) < int64(h.l1Entries):
 		return fmt.Errorf("L1 table has %d entries where the virtual size needs %d", l1Entries, h.l1Entries)
 	case l1Offset == 0 || l1Offset%uint64(h.clusterSize()) != 0 || l1Offset > 1<<56:
-		return fmt.Errorf("L1 table at %#x is out of place", l1Offset)
+		return fmt.Errorf("L1 table at %#x has an invalid offset", l1Offset)
 	}
 	h.l1Offset = int64(l1Offset)
 	return nil

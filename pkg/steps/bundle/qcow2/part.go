@@ -77,7 +77,7 @@ func (h *Header) cluster(guest int64, raw []byte, add func(part) error) error {
 		host = int64(descriptor & (1<<shift - 1))
 		return add(part{host: host, guest: guest, length: int64(descriptor>>shift+1)*sector - host%sector, packed: true})
 	case host%size != 0:
-		return fmt.Errorf("cluster of %#x at %#x is out of place", guest, host)
+		return fmt.Errorf("cluster of %#x at %#x has an invalid offset", guest, host)
 	case host == 0:
 		return nil
 	case h.extended:

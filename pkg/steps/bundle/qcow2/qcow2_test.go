@@ -155,7 +155,7 @@ func TestRefusesByName(t *testing.T) {
 		"no size":                   {put(28, 0), "virtual size"},
 		"a giant size":              {put(24, 1<<30), "virtual size"},
 		"an L1 table that is short": {put(36, 0), "L1 table has 0"},
-		"an L1 table out of place":  {put(44, 513), "out of place"},
+		"an L1 table out of place":  {put(44, 513), "invalid offset"},
 		"an L1 table beyond":        {put(40, 1), "read table"},
 	}
 	for name, tt := range tests {

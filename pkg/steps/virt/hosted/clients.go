@@ -34,7 +34,7 @@ func NewClients(config *rest.Config, namespace string) (c Clients, err error) {
 func Made(doing string, err error) error {
 	switch {
 	case apierrors.IsNotFound(err):
-		return step.UserError("%s: %w; install the HyperShift operator (multicluster engine for Kubernetes), and see that the namespace exists", doing, err)
+		return step.UserError("%s: %w; install the HyperShift operator (multicluster engine for Kubernetes), and check that the namespace exists", doing, err)
 	case apierrors.IsForbidden(err) && !strings.Contains(err.Error(), "exceeded quota"):
 		return kube.Classify(doing, err, Hint)
 	}
@@ -43,6 +43,6 @@ func Made(doing string, err error) error {
 
 // Deleted is the error of an object that was there and is not any more.
 func Deleted(kind string, owner kube.Owner, name string) error {
-	return step.InfraError("%s %s/%s was deleted by somebody while it was waited for, or because there is no ClusterInstance %s with UID %s",
+	return step.InfraError("%s %s/%s was deleted during provisioning, either directly or because there is no ClusterInstance %s with UID %s",
 		kind, owner.Namespace, name, owner.Name, owner.UID)
 }

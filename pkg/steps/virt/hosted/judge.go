@@ -68,7 +68,7 @@ func (r *Rule) applies(c metav1.Condition) bool {
 
 func (r *Rule) state(subject string, c metav1.Condition) State {
 	if c.Status == "" {
-		c.Status, c.Message = metav1.ConditionUnknown, "HyperShift has not said anything of it yet: see that its operator runs"
+		c.Status, c.Message = metav1.ConditionUnknown, "HyperShift has not reported this condition yet: check that its operator is running"
 	}
 	said := fmt.Sprintf("%s: %s is %s", r.Says, c.Type, c.Status)
 	if c.Reason != "" {
@@ -80,7 +80,7 @@ func (r *Rule) state(subject string, c metav1.Condition) State {
 
 // Leaving is the state of an object that must be gone before it is made anew.
 func Leaving(kind string, object metav1.Object) State {
-	text := fmt.Sprintf("%s %s/%s is being deleted; its finalizers hold it: %s", kind, object.GetNamespace(), object.GetName(), strings.Join(object.GetFinalizers(), ", "))
+	text := fmt.Sprintf("%s %s/%s is being deleted; waiting for its finalizers: %s", kind, object.GetNamespace(), object.GetName(), strings.Join(object.GetFinalizers(), ", "))
 	return State{Said: "is being deleted", Trouble: virt.Trouble{Kind: "leaving", Text: text, Grace: virt.Forever}}
 }
 

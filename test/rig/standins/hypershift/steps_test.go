@@ -104,7 +104,7 @@ func TestStepsConfigureEgress(t *testing.T) {
 func TestStepsWaitForAnUnreadyNode(t *testing.T) {
 	p := newProvisioning(t, faults.LoseNode, egress.Config{})
 	p.Expect(p.cluster, 0, "")
-	p.ExpectTimeout(p.pool, "waits for its nodes to join: AllNodesHealthy is False: NodeConditionsFailed")
+	p.ExpectTimeout(p.pool, "is waiting for its nodes to join: AllNodesHealthy is False: NodeConditionsFailed")
 }
 
 func TestUndersizedNodesNeverJoin(t *testing.T) {
