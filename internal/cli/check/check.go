@@ -22,7 +22,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-const installCommand = "ko apply -f config/ -f tasks/ -f pipelines/"
+const installCommand = "kubectl apply -f release.yaml"
 
 // Request adds to what the namespace already uses.
 type Request struct {

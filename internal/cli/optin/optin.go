@@ -113,6 +113,10 @@ func (in Installer) apply(ctx context.Context, c change, dryRun bool) (Result, e
 		live, result.Action = c.empty(), Unread
 	case apierrors.IsNotFound(err):
 		live = c.empty()
+		if c.resource == kubeapi.ServiceAccounts {
+			// uninstall.sh deletes only the accounts that init created.
+			live.SetLabels(map[string]string{partOfLabel: "guestcluster"})
+		}
 	case err != nil:
 		return result, err
 	case live.GetDeletionTimestamp() != nil:
