@@ -57,6 +57,11 @@ test-all: $(TEST_RIG) ## run all test stages, including slow tests, fuzzing and 
 test-compat: $(TEST_RIG:rig-hosts=rig-up) ## compare the APIs with the last release, then upgrade from it on the rig; STAGES=compat needs no rig
 	STAGES="$(or $(STAGES),compat upgrade)" hack/test.sh all
 
+.PHONY: test-install
+test-install: rig-up ## install from a release and from a clone, run the quickstart, uninstall; deletes all pools on the rig
+	STAGES=install hack/test.sh all
+	@echo "install: passed"
+
 unit: ## run the tests that need no cluster
 	@hack/unit.sh
 

@@ -7,7 +7,7 @@ cd "$(dirname "$0")/.."
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults e2e) ;;
-all) stages=(unit fuzz promql release compat rig apiserver faults race guests hosts conformance capi e2e plain upgrade) ;;
+all) stages=(unit fuzz promql release compat rig apiserver faults race guests hosts conformance capi e2e plain install upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -68,6 +68,7 @@ stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e
 stage_capi() { hack/rig-deploy.sh && go_test -count=1 -tags e2e ./test/capi; }
 stage_e2e() { hack/rig-deploy.sh && only default_e2e -count=1 -p 1 -parallel 6 -tags e2e ./test/e2e/...; }
 stage_plain() { hack/rig-deploy.sh && go_test -count=1 -parallel 3 -tags e2e ./test/plain; }
+stage_install() { hack/need.sh git && go_test -count=1 -tags e2e ./test/install; }
 stage_upgrade() { go_test -count=1 -tags e2e ./test/compat/upgrade; }
 
 source hack/stages.sh

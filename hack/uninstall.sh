@@ -11,6 +11,7 @@ Lists what it will destroy, asks, destroys all clusters and removes Guestcluster
   --context NAME    kubeconfig context (default: the current one)
   --timeout N[smh]  limit of each wait (default: 25m)
   --clusters-only   leave the installation for OLM or clusterctl to remove
+  --keep-opt-ins    leave the labels, RBAC and Tasks that you added, for a reinstall
   --purge           delete the namespaces guestcluster-system, guestcluster-bundles
                     and guestcluster-quickstart even if they hold your own objects
 
@@ -27,7 +28,7 @@ shipped=" acquire-cluster release-cluster smoke-test boot-vm bootstrap-machine c
 create-golden-volume create-hosted-cluster create-node-pool fetch-bundle fix-up-guest gather prepare-bundle \
 provision-crc provision-hcp provision-host publish-bundle publish-kubeconfig reset-host "
 
-dry_run='' yes='' clusters_only='' purge='' context='' timeout=25m
+dry_run='' yes='' clusters_only='' keep_opt_ins='' purge='' context='' timeout=25m
 # Lines of "apiVersion kind namespace name"; the namespace of a cluster-scoped object is "-".
 doomed='' purged='' kept=''
 
@@ -42,6 +43,7 @@ parse() {
     --dry-run) dry_run=1 ;;
     --yes | -y) yes=1 ;;
     --clusters-only) clusters_only=1 ;;
+    --keep-opt-ins) keep_opt_ins=1 ;;
     --purge) purge=1 ;;
     --context=* | --timeout=*) set -- - "${1%%=*}" "${1#*=}" "${@:2}" ;;
     --context | --timeout)
@@ -62,7 +64,9 @@ parse() {
 connect() {
   # The context is pinned, because it could be switched in another terminal.
   [ -n "$context" ] || context=$(k config current-context 2>/dev/null) || true
-  crds=$(k get crd -o 'jsonpath={.items[*].metadata.name}') || fail "cannot list CRDs, so nothing was removed; check kubectl's context and your permissions"
+  # A table, because every other format downloads all schemas.
+  crds=$(k get crd --no-headers --ignore-not-found | while read -r name _; do printf '%s ' "$name"; done) ||
+    fail "cannot list CRDs, so nothing was removed; check kubectl's context and your permissions"
   echo "Context: ${context:-none}"
   [ -z "$context" ] || echo "Server:  $(k config view --minify -o 'jsonpath={.clusters[0].cluster.server}')"
 }
@@ -185,6 +189,7 @@ plan_installation() {
   found=$(objects "$scattered" --all-namespaces)
   while read -r version kind namespace name labelled; do
     [[ " $namespaces " != *" $namespace "* ]] || continue
+    [[ ! $keep_opt_ins || ($namespace == - && $labelled) ]] || continue
     case $kind/$name in
     ClusterRole* | */guestcluster-* | ServiceAccount/pipeline | Task/acquire-cluster | Task/release-cluster)
       ! ours "$kind" "$namespace" "$name" "$labelled" || doomed+="$version $kind $namespace $name"$'\n'
@@ -196,7 +201,7 @@ plan_installation() {
     *.$group | sshclusters.$capi | sshclustertemplates.$capi | sshmachines.$capi | sshmachinetemplates.$capi) own_crds+=${own_crds:+$'\n'}$name ;;
     esac
   done
-  enabled=$(k get namespaces -l "$group/enabled" -o name)
+  [ -n "$keep_opt_ins" ] || enabled=$(k get namespaces -l "$group/enabled" -o name)
   section "CRDs to delete" "$own_crds"
   section "Objects to delete" "$(describe "$doomed")"
   section "Namespaces that lose the label $group/enabled" "$enabled"
@@ -288,10 +293,10 @@ main() {
   parse "$@"
   connect
   list_clusters
+  refuse_if_blocked
   [ -n "$clusters_only" ] || plan_installation
   echo
   [ -n "$listed$own_crds$doomed$enabled" ] || { say "nothing to remove"; return; }
-  refuse_if_blocked
   [ -z "$dry_run" ] || { say "dry run, nothing was removed"; return; }
   confirm
   destroy_clusters

@@ -1,0 +1,153 @@
+//go:build e2e
+
+package install
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"testing"
+	"time"
+
+	"opdev.io/guestcluster/test/rigtest"
+)
+
+const (
+	guestNamespaces = `^NAME.*\ndefault .*\n(kube-.*\n){3}$`
+	boundLease      = `first +Bound`
+)
+
+// user has one empty directory inside the rig's network.
+type user struct {
+	shell
+	rig *rigtest.Rig
+	dir string
+}
+
+func TestInstall(t *testing.T) {
+	rig, err := rigtest.Connect()
+	must(t, err)
+	dist := filepath.Join(t.TempDir(), "dist")
+	maintainer := func(t *testing.T) shell {
+		return inRepository(t, "--unset=KO_DOCKER_REPO", "RIG="+rig.Program(), "DIST="+dist)
+	}
+	const reset = `"$RIG" exec -- hack/uninstall.sh --yes --purge; "$RIG" exec -- kubectl delete namespace ci clusters --ignore-not-found; "$RIG" openshift `
+	maintainer(t).run("make release VERSION=v0.1.0 PLATFORMS=linux/amd64")
+	t.Cleanup(func() { maintainer(t).run(reset + "yes") })
+	for _, c := range []struct {
+		name, openShift string
+		scenario        func(user)
+	}{
+		{"release", "no", func(u user) { u.withOnly(dist).fromRelease() }},
+		{"clone", "no", user.fromClone},
+		{"OpenShift and kubectl delete", "yes", func(u user) { u.withOnly(dist).recoverOnOpenShift() }},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			maintainer(t).run(reset + c.openShift)
+			dir := t.TempDir()
+			c.scenario(user{shell{t, []string{rig.Program(), "exec", "--", "env", "--chdir=" + dir}}, rig, dir})
+		})
+	}
+}
+
+// withOnly leaves the user the files of a release, kubectl and a few standard programs.
+func (u user) withOnly(dist string) user {
+	must(u.t, os.CopyFS(u.dir, os.DirFS(dist)))
+	home, kubectl := u.t.TempDir(), strings.TrimSpace(u.run("command -v kubectl"))
+	path := onlyPrograms(u.t, kubectl, "bash", "sleep", "sha256sum", "mkdir", "tar", "gzip")
+	u.prefix = append(u.prefix, "HOME="+home, "PATH="+path+":"+home+"/.local/bin")
+	u.expect(1, "", "command -v go ko git")
+	return u
+}
+
+// doc returns the sh blocks of a section of the manual.
+func (u user) doc(page, heading string) (blocks []string) {
+	u.t.Helper()
+	text, err := os.ReadFile(filepath.Join(u.rig.Root, "docs", page+".md"))
+	must(u.t, err)
+	_, section, _ := strings.Cut(string(text), "\n## "+heading+"\n")
+	section, _, _ = strings.Cut(section, "\n## ")
+	for _, match := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
+		blocks = append(blocks, match[1])
+	}
+	if len(blocks) == 0 {
+		u.t.Fatalf("docs/%s.md has no commands under %q", page, heading)
+	}
+	return blocks
+}
+
+func (u user) fromRelease() {
+	u.expect(1, "", "kubectl get crd routes.route.openshift.io", "NotFound")
+	u.run(`kubectl create namespace ci; kubectl create namespace clusters
+		kubectl create serviceaccount pipeline -n ci; kubectl create secret generic mine -n clusters --from-literal=a=b`)
+	assertRestored := remember(u.t, u.rig)
+	verify, _, _ := strings.Cut(u.doc("install", "Install a release")[0], "\n")
+	u.run(strings.Replace(verify, "--quiet", "", 1), "release.yaml: OK", "quickstart.yaml: OK", "uninstall.sh: OK")
+	u.run(u.doc("quickstart", "Get a kubeconfig")[0])
+	u.connectThroughPortForward()
+	u.runPipeline(".")
+
+	u.run(u.doc("install", "Install the plugin")[0], `v0\.1\.0`)
+	u.run(u.doc("quickstart", "Use the plugin")[0], "default .*\nkube-node-lease")
+	u.run(u.doc("install", "Prepare namespaces")[0], "guestcluster-ci created")
+
+	u.run(u.doc("uninstall", "Preview")[0], boundLease, "Task ci/acquire-cluster")
+	remove := u.doc("uninstall", "Remove everything")[0]
+	u.t.Log(u.expect(0, "yes\n", remove, boundLease))
+	assertRestored()
+	u.run(remove, "nothing to remove")
+}
+
+func (u user) connectThroughPortForward() {
+	blocks := u.doc("quickstart", "Connect")
+	ctx, cancel := context.WithCancel(u.t.Context())
+	defer cancel()
+	forward := u.command(ctx, blocks[1])
+	forward.Stderr = os.Stderr
+	must(u.t, forward.Start())
+	defer func() { cancel(); _ = forward.Wait() }()
+	must(u.t, rigtest.Wait(ctx, "the forwarded API", time.Minute, func(ctx context.Context) (bool, string, error) {
+		out, _ := u.command(ctx, blocks[2]).CombinedOutput()
+		return regexp.MustCompile(guestNamespaces).Match(out), string(out), nil
+	}))
+}
+
+// runPipeline is the main job: the test changes the leased cluster only, and the release Task ends the lease.
+func (u user) runPipeline(dir string) {
+	u.run("cd "+dir+"\n"+u.doc("quickstart", "Run a pipeline")[0], "namespace/hello created")
+	u.expect(1, "", "kubectl get namespace hello", "NotFound")
+	u.run(`kubectl wait clusterleases -n guestcluster-quickstart --field-selector metadata.name!=first \
+		--for=jsonpath='{.status.conditions[?(@.type=="Bound")].reason}'=Released`)
+}
+
+// fromClone installs the last commit, without uncommitted changes.
+func (u user) fromClone() {
+	assertRestored := remember(u.t, u.rig)
+	u.run("git clone --quiet 'file://" + u.rig.Root + "' .")
+	u.run(strings.Join(u.doc("install", "Install from a checkout"), ""))
+	u.runPipeline("examples/quickstart/first")
+	u.run("kubectl apply -f examples/crc/namespace.yaml -f examples/ci-namespace.yaml; kubectl apply -n ci -f tasks/lessee")
+	u.run("make undeploy ON=", boundLease, `namespace "guestcluster-system" deleted`, `namespace "guestcluster-bundles" deleted`)
+	// make undeploy leaves the opt-ins.
+	u.run("hack/uninstall.sh --yes", "RoleBinding clusters/guestcluster-namespace", "Task ci/acquire-cluster", "namespace/clusters unlabeled")
+	u.run("kubectl delete namespace ci clusters")
+	assertRestored()
+}
+
+func (u user) recoverOnOpenShift() {
+	assertRestored := remember(u.t, u.rig)
+	u.run(u.doc("install", "Install a release")[0])
+	u.run(u.doc("quickstart", "Get a kubeconfig")[0])
+	u.run(u.doc("quickstart", "Connect")[0], guestNamespaces)
+	u.runPipeline(".")
+	u.run(u.doc("quickstart", "Clean up")[0])
+	u.run(u.doc("quickstart", "Get a kubeconfig")[0])
+
+	u.run("kubectl delete -f release.yaml --ignore-not-found --wait=false")
+	u.expect(1, "", "bash uninstall.sh --yes", "controller is not running")
+	u.run(u.doc("quickstart", "Connect")[0], guestNamespaces)
+	u.expect(0, "yes\n", strings.Join(u.doc("uninstall", "Recover from kubectl delete"), ""))
+	assertRestored()
+}
