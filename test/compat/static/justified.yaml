@@ -27,6 +27,28 @@ crds:
     reason: The release has neither type host nor template.host, so both sides are false. The template itself is required.
   - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))"
     reason: It restricts only type host, which the release rejects.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type != 'hcp' || !has(self.template.exposure) || self.template.exposure.type == 'Route'"
+    reason: It holds for every object without exposure, which the release does not have.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'crc' || !has(self.template.appsRoutes)"
+    reason: It holds for every object without appsRoutes, which the release does not have.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'custom' || !has(self.provisioning) || !has(self.provisioning.deprovisionPipeline)"
+    reason: It holds for every object without deprovisionPipeline, which the release does not have.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'custom' || !has(self.template.exposure) || self.template.exposure.type != 'External'"
+    reason: It holds for every object without exposure, which the release does not have.
+  - change: "ClusterLease v1alpha1: .spec: CEL rule added: !has(oldSelf.holdOnFailure) || (has(self.holdOnFailure) && (!self.holdOnFailure.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.holdOnFailure) >= duration(oldSelf.holdOnFailure)))"
+    reason: It holds for every object without holdOnFailure, which the release does not have.
+  - change: "ClusterLease v1alpha1: .spec: CEL rule added: !has(oldSelf.holderFailed) || !oldSelf.holderFailed || (has(self.holderFailed) && self.holderFailed)"
+    reason: It holds for every object without holderFailed, which the release does not have.
+  - change: "ClusterLease v1alpha1: .spec: CEL rule added: has(self.heartbeatTimeout) == has(oldSelf.heartbeatTimeout) && (!has(self.heartbeatTimeout) || self.heartbeatTimeout == oldSelf.heartbeatTimeout)"
+    reason: It holds for every object without heartbeatTimeout, which the release does not have.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type != 'hcp' || !has(self.template.exposure) || self.template.exposure.type == 'Route'"
+    reason: It holds for every object without exposure, which the release does not have.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type == 'crc' || !has(self.template.appsRoutes)"
+    reason: It holds for every object without appsRoutes, which the release does not have.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type == 'custom' || !has(self.provisioning) || !has(self.provisioning.deprovisionPipeline)"
+    reason: It holds for every object without deprovisionPipeline, which the release does not have.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type == 'custom' || !has(self.template.exposure) || self.template.exposure.type != 'External'"
+    reason: It holds for every object without exposure, which the release does not have.
 go:
   - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: Dir: value changed from \"/pub/openshift-v4/clients/crc/bundles/openshift/4.19.3/\" to \"/pub/cgw/crc/bundles/openshift/4.22.7/\""
     reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
@@ -36,3 +58,6 @@ go:
     reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
   - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: Version: value changed from \"4.19.3\" to \"4.22.7\""
     reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
+steps:
+  - change: "acquire: --acquire-timeout: type changed from duration to value"
+    reason: It accepts every Go duration, and also days.
