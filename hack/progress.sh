@@ -24,8 +24,10 @@ stage() {
 
 # show_progress TITLE prints the latest line of its input at intervals, also while the input is silent.
 show_progress() {
-  local interval=${PROGRESS_SECONDS:-30} began=$SECONDS shown=$SECONDS line latest=working
-  while IFS= read -r -t 1 line || [ $? -gt 128 ]; do
+  local interval=${PROGRESS_SECONDS:-30} began=$SECONDS shown=$SECONDS line latest=working timeout=-t1
+  # macOS has bash 3, whose read reports a timeout like the end of the input.
+  [[ $BASH_VERSION != 3.* ]] || timeout=
+  while IFS= read -r $timeout line || [ $? -gt 128 ]; do
     latest=${line:-$latest}
     if [ $((SECONDS - shown)) -ge "$interval" ]; then
       shown=$SECONDS

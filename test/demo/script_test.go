@@ -48,3 +48,12 @@ func TestStagesShowProgressAndFailures(t *testing.T) {
 		t.Errorf("status %d, output:\n%s", status, out)
 	}
 }
+
+func TestSilentStageSurvivesTheReadOfBash3(t *testing.T) {
+	out, status := shell(t, `BASH_VERSION=3.2.57; read() { builtin read "$@" || return 1; }
+		source hack/progress.sh; open_log test
+		stage slow sh -c 'sleep 2; seq -f %01000g 300'`, nil)
+	if status != 0 {
+		t.Errorf("status %d, output:\n%.500s", status, out)
+	}
+}
