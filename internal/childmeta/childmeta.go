@@ -21,7 +21,7 @@ var (
 	// another disk into a golden volume that all namespaces share.
 	reservedDomains = []string{guestcluster.GroupName, "kubernetes.io", "k8s.io", "x-k8s.io", "tekton.dev",
 		"kubevirt.io", "openshift.io", "cni.cncf.io", "multus-cni.io", "ovn.org", "crio.io", "open-cluster-management.io"}
-	openDomains = []string{"app.kubernetes.io", "app.openshift.io", "cluster-autoscaler.kubernetes.io"}
+	openDomains = []string{"app.kubernetes.io", "app.openshift.io", "cluster-autoscaler.kubernetes.io", "service.beta.kubernetes.io"}
 )
 
 // Reserved reports whether a key belongs to Guestcluster or to a controller that it depends on.

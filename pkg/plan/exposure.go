@@ -56,7 +56,7 @@ func exposureProblem(t *v1alpha1.ClusterTemplate) string {
 	address := t.Exposure.Address
 	switch ip := net.ParseIP(address); {
 	case address == "":
-	case address == "localhost" || (ip != nil && !ip.IsGlobalUnicast()):
+	case strings.HasSuffix("."+address, ".localhost") || (ip != nil && !ip.IsGlobalUnicast()):
 		return fmt.Sprintf("template.exposure.address %q is a local address: use one that pods can reach, or use ClusterIP with kubectl port-forward", address)
 	case ip == nil && (len(validation.IsDNS1123Subdomain(address)) > 0 || strings.Trim(address, "0123456789.") == ""):
 		return fmt.Sprintf("template.exposure.address %q is invalid: write a lowercase DNS name or an IP address, without scheme, port or brackets", address)

@@ -40,7 +40,7 @@ func TestExposureHonoursOrRefusesEverySetting(t *testing.T) {
 func TestExposureAddress(t *testing.T) {
 	for want, addresses := range map[string][]string{
 		"":              {"", "nodes.example.com", "192.0.2.7", "fd00::7"},
-		"local address": {"localhost", "127.0.0.1", "::1", "0.0.0.0"},
+		"local address": {"localhost", "nodes.localhost", "127.0.0.1", "::1", "0.0.0.0"},
 		"is invalid":    {"https://nodes", "nodes:30000", "[fd00::7]", "192.0.2.300", "nodes\n", "192.0.2.0/24"},
 	} {
 		for _, address := range addresses {
@@ -90,5 +90,19 @@ func TestExposureLoadBalancerHostname(t *testing.T) {
 	service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{Hostname: "lb.example.com"}, {IP: "2001:db8::1"}}
 	if got := fmt.Sprint(ServiceEndpoints(&v1alpha1.Exposure{Type: "LoadBalancer"}, service, nil)); got != "[https://lb.example.com:443 https://[2001:db8::1]:443]" {
 		t.Error(got)
+	}
+}
+
+func TestLoadBalancerAnnotations(t *testing.T) {
+	for key, accepted := range map[string]bool{
+		"service.beta.kubernetes.io/aws-load-balancer-internal":   true,
+		"service.beta.kubernetes.io/azure-load-balancer-internal": true,
+		"service.beta.openshift.io/serving-cert-secret-name":      false,
+	} {
+		template := &v1alpha1.ClusterTemplate{Exposure: &v1alpha1.Exposure{Type: v1alpha1.ExposureLoadBalancer}}
+		template.Annotations = map[string]v1alpha1.AnnotationValue{key: "true"}
+		if got := TemplateProblem(v1alpha1.TypeCustom, template); (got == "") != accepted {
+			t.Errorf("%s: got %q, want accepted = %t", key, got, accepted)
+		}
 	}
 }
