@@ -43,3 +43,10 @@ func TestEveryProgramNeedsAnImage(t *testing.T) {
 		t.Errorf("with three images: %v", err)
 	}
 }
+
+func TestDefaultClusterRolesAreAggregated(t *testing.T) {
+	b, _, _ := newBooter(t)
+	if args := strings.Join(controllerManager(&b.options).Args, " "); !strings.Contains(args, "clusterrole-aggregation-controller") {
+		t.Errorf("admin, edit and view have no rules with %s", args)
+	}
+}

@@ -94,11 +94,11 @@ func apiServer(o *options) corev1.Container {
 }
 
 // controllerManager runs what a namespace needs: its service account, its CA
-// ConfigMap and its end.
+// ConfigMap, its deletion, and the rules of the ClusterRoles admin, edit and view.
 func controllerManager(o *options) corev1.Container {
 	c := container(o, o.controllerManagerImage, "kube-controller-manager", "20m", "64Mi", "512Mi",
 		"--kubeconfig="+configMount+"/"+guestcluster.KubeconfigKey,
-		"--controllers=namespace-controller,serviceaccount-controller,serviceaccount-token-controller,root-ca-certificate-publisher-controller,garbage-collector-controller",
+		"--controllers=namespace-controller,serviceaccount-controller,serviceaccount-token-controller,root-ca-certificate-publisher-controller,garbage-collector-controller,clusterrole-aggregation-controller",
 		"--service-account-private-key-file="+identityMount+"/"+guestcluster.ServingKeyKey,
 		"--root-ca-file="+identityMount+"/"+guestcluster.ServingCAKey,
 		"--leader-elect=false",
