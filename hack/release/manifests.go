@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
-	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -32,6 +31,9 @@ var manifestSources = map[string][]string{
 // topLevelCopies are copied to the top of the release.
 var topLevelCopies = []string{"LICENSE", "hack/uninstall.sh", "examples/quickstart/first/first-lease.yaml", "examples/quickstart/first/first-run.yaml"}
 
+// exampleFile excludes Go sources and READMEs, which need a checkout, and keys or pull secrets saved beside an example.
+var exampleFile = regexp.MustCompile(`(\.ya?ml|/Dockerfile|/Jenkinsfile)$`)
+
 var koReference = regexp.MustCompile(`ko://[\w./-]+`)
 
 func (r release) writeManifests() error {
@@ -53,8 +55,7 @@ func (r release) writeManifests() error {
 		}
 	}
 	return fs.WalkDir(r.source, "examples", func(name string, entry fs.DirEntry, err error) error {
-		// Go sources and the READMEs' links need a checkout.
-		if err != nil || entry.IsDir() || slices.Contains([]string{".go", ".md"}, path.Ext(name)) {
+		if err != nil || entry.IsDir() || !exampleFile.MatchString(name) {
 			return err
 		}
 		return r.copy(name, name)

@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -105,5 +106,26 @@ func TestChecksumsDetectAChange(t *testing.T) {
 	must(t, r.write("examples/crc/pool.yaml", nil))
 	if exec.Command("sha256sum", "-c", "checksums.txt").Run() == nil {
 		t.Error("sha256sum accepts a changed file")
+	}
+}
+
+func TestCredentialsBesideExamplesAreNotReleased(t *testing.T) {
+	r, checkout := newRelease(t, "v1.2.3"), release{out: t.TempDir()}
+	for _, name := range []string{"config", "tasks", "pipelines", "hack", "LICENSE"} {
+		target, err := filepath.Abs("../../" + name)
+		must(t, err)
+		must(t, os.Symlink(target, filepath.Join(checkout.out, name)))
+	}
+	must(t, os.Rename(filepath.Join(r.out, "examples"), filepath.Join(checkout.out, "examples")))
+	released := map[string]bool{"crc/pull-secret.json": false, "host/id_ed25519": false, "ci/Jenkinsfile": true, "ci/gitlab-ci.yml": true}
+	for name := range released {
+		must(t, checkout.write("examples/"+name, nil))
+	}
+	r.source = os.DirFS(checkout.out)
+	must(t, r.writeManifests())
+	for name, want := range released {
+		if _, err := r.read("examples/" + name); (err == nil) != want {
+			t.Errorf("%s: got %v, want released = %t", name, err, want)
+		}
 	}
 }
