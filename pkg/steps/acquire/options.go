@@ -2,6 +2,7 @@ package acquire
 
 import (
 	"flag"
+	"time"
 
 	"opdev.io/guestcluster/pkg/lessee"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -30,7 +31,10 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.PoolNamespace, "pool-namespace", "", "namespace of the ClusterPool")
 	flags.StringVar(&o.TTL, "ttl", "", "maximum duration of the lease")
 	flags.Func("acquire-timeout", "how long to wait for a cluster", func(value string) (err error) {
-		o.AcquireTimeout, err = lessee.ParseDuration(value)
+		// Validate refuses zero and negative values: an error here would not reach the result failure.
+		if o.AcquireTimeout, err = time.ParseDuration(value); err != nil {
+			o.AcquireTimeout, err = lessee.ParseDuration(value)
+		}
 		return err
 	})
 	step.OptionalFunc(flags, "hold-on-failure", "how long a failed run keeps the cluster", func(value string) error { o.HoldOnFailure = value; return nil })
