@@ -56,7 +56,7 @@ spec:
     schema:
       openAPIV3Schema:
         description: ClusterInstance is one disposable cluster. It serves at most
-          one lease, ever.
+          one lease.
         properties:
           apiVersion:
             description: |-
@@ -76,7 +76,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: ClusterInstanceSpec is immutable but for claimRef, which
+            description: ClusterInstanceSpec is immutable except for claimRef, which
               is set once.
             properties:
               claimRef:
@@ -104,7 +104,7 @@ spec:
                 - leaseUID
                 type: object
               poolRef:
-                description: PoolRef is the pool the instance was made for; unset
+                description: PoolRef is the pool the instance was created for; unset
                   for a standalone one.
                 properties:
                   name:
@@ -123,8 +123,8 @@ spec:
                 - name
                 type: object
               provisioning:
-                description: Provisioning says how the instance is made; its retryLimit
-                  is not used.
+                description: Provisioning configures how the instance is provisioned;
+                  its retryLimit is not used.
                 properties:
                   deprovisionPipeline:
                     description: |-
@@ -141,8 +141,8 @@ spec:
                     type: string
                   retryLimit:
                     default: 3
-                    description: RetryLimit is how many failures in a row open the
-                      breaker.
+                    description: RetryLimit is the number of consecutive failures
+                      that opens the circuit breaker.
                     format: int32
                     maximum: 100
                     minimum: 1
@@ -165,7 +165,7 @@ spec:
                 minimum: 0
                 type: integer
               template:
-                description: Template says what the instance is made from.
+                description: Template describes the cluster.
                 properties:
                   allowExpiredBundle:
                     description: AllowExpiredBundle accepts a bundle that is not expected
@@ -198,7 +198,7 @@ spec:
                     type: string
                   bundleSSHKeyRef:
                     description: BundleSSHKeyRef names a Secret with key id_ecdsa
-                      in the pool's namespace; ignored beside crcVersion (crc).
+                      in the pool's namespace; ignored if crcVersion is set (crc).
                     properties:
                       name:
                         description: Name of the object.
@@ -210,15 +210,15 @@ spec:
                     type: object
                   controllerAvailabilityPolicy:
                     description: |-
-                      ControllerAvailabilityPolicy says whether each part of the control plane runs once or three times; default
+                      ControllerAvailabilityPolicy selects one or three replicas of each control plane component; default
                       SingleReplica (hcp).
                     enum:
                     - SingleReplica
                     - HighlyAvailable
                     type: string
                   cores:
-                    description: Cores of the cluster's machine, or of each of its
-                      nodes; default 4.
+                    description: Cores of the cluster's VM, or of each of its nodes;
+                      default 4.
                     format: int32
                     maximum: 512
                     minimum: 1
@@ -232,7 +232,7 @@ spec:
                     type: string
                   crcVersion:
                     description: |-
-                      CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). It wins: beside it,
+                      CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). If it is set,
                       releaseImage and bundleSSHKeyRef are ignored.
                     maxLength: 40
                     type: string
@@ -241,8 +241,8 @@ spec:
                         without a leading v, such as 4.22.7
                       rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')
                   exposure:
-                    description: Exposure says how clients reach the cluster's API;
-                      default Route, or ClusterIP where Routes are not served.
+                    description: Exposure configures how clients reach the cluster's
+                      API; default Route, or ClusterIP where Routes are not served.
                     properties:
                       address:
                         description: Address is the DNS name or IP address at which
@@ -266,8 +266,8 @@ spec:
                     - message: address is for type NodePort only
                       rule: self.type == 'NodePort' || !has(self.address)
                   hcpWorkerSSHKeyRef:
-                    description: 'HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub
-                      in the pool''s namespace: who may log in to nodes (hcp).'
+                    description: HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub
+                      in the pool's namespace, for SSH access to nodes (hcp).
                     properties:
                       name:
                         description: Name of the object.
@@ -282,7 +282,7 @@ spec:
                       (host).
                     properties:
                       bootstrap:
-                        description: Bootstrap says where the first control plane
+                        description: Bootstrap selects where the first control plane
                           starts.
                         properties:
                           hostSelector:
@@ -290,7 +290,7 @@ spec:
                               default is any host of the inventory.
                             properties:
                               matchExpressions:
-                                description: MatchExpressions must all hold.
+                                description: MatchExpressions must all match.
                                 items:
                                   description: NamespaceRequirement is one expression
                                     of a NamespaceSelector.
@@ -385,7 +385,7 @@ spec:
                               is all of the inventory.
                             properties:
                               matchExpressions:
-                                description: MatchExpressions must all hold.
+                                description: MatchExpressions must all match.
                                 items:
                                   description: NamespaceRequirement is one expression
                                     of a NamespaceSelector.
@@ -510,7 +510,7 @@ spec:
                               is all of the inventory.
                             properties:
                               matchExpressions:
-                                description: MatchExpressions must all hold.
+                                description: MatchExpressions must all match.
                                 items:
                                   description: NamespaceRequirement is one expression
                                     of a NamespaceSelector.
@@ -571,7 +571,7 @@ spec:
                   idmsRef:
                     description: |-
                       IDMSRef names an ImageDigestMirrorSet, an ImageContentSourcePolicy or one of each, whose mirrors the hosted
-                      cluster shall use (hcp).
+                      cluster uses (hcp).
                     properties:
                       name:
                         description: Name of the object.
@@ -626,8 +626,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: Memory of the cluster's machine, or of each of its
-                      nodes; default 14Gi.
+                    description: Memory of the cluster's VM, or of each of its nodes;
+                      default 14Gi.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -643,8 +643,8 @@ spec:
                     minimum: 1
                     type: integer
                   ocpVersion:
-                    description: OCPVersion is the version CI expects; another one
-                      is reported as condition VersionMismatch.
+                    description: OCPVersion is the version CI expects; a different
+                      one is reported as condition VersionMismatch.
                     maxLength: 63
                     type: string
                   params:
@@ -653,7 +653,7 @@ spec:
                         type string.
                       maxLength: 4096
                       type: string
-                    description: Params are handed to the Pipeline (custom).
+                    description: Params are passed to the Pipeline (custom).
                     maxProperties: 32
                     type: object
                   proxy:
@@ -691,10 +691,10 @@ spec:
                     type: object
                   releaseImage:
                     description: |-
-                      ReleaseImage is for crc the URL of a disk image extracted from a bundle; ignored beside crcVersion. Serve it by
-                      https:// or docker://: by http:// anybody on the way may put another disk in its place, for nothing checks it.
+                      ReleaseImage is, for crc, the URL of a disk image extracted from a bundle; ignored if crcVersion is set. Use
+                      https:// or docker://, because the disk is not verified and http:// allows tampering in transit.
                       For hcp it is the OpenShift release, such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi.
-                      A user and password in it are refused.
+                      It must not contain a user or password.
                     maxLength: 1024
                     minLength: 1
                     pattern: ^([A-Za-z][A-Za-z0-9+.-]*://[^\s/?#@\\]+([/?#]\S*)?|[^\s/?#@\\]+(/[^\s/?#\\]\S*)?)$
@@ -795,8 +795,8 @@ spec:
                         x-kubernetes-list-type: atomic
                     type: object
                   storageClassName:
-                    description: StorageClassName of the root disks, for hcp of etcd
-                      too; default is the class of its golden volume, else the cluster's
+                    description: StorageClassName of the root disks, and of etcd for
+                      hcp; default is the class of the golden volume, else the cluster's
                       default.
                     maxLength: 253
                     type: string
@@ -819,7 +819,7 @@ spec:
                       maxLength: 63
                       type: string
                     description: VMNodeSelector is the node selector of the cluster's
-                      machines.
+                      VMs.
                     maxProperties: 16
                     type: object
                   vmTolerations:
@@ -883,16 +883,16 @@ spec:
             - message: slot is immutable
               rule: has(self.slot) == has(oldSelf.slot) && (!has(self.slot) || self.slot
                 == oldSelf.slot)
-            - message: 'template is immutable: delete the instance and make another'
+            - message: 'template is immutable: delete the instance and create another'
               rule: self.template == oldSelf.template
             - message: provisioning is immutable
               rule: has(self.provisioning) == has(oldSelf.provisioning) && (!has(self.provisioning)
                 || self.provisioning == oldSelf.provisioning)
-            - message: 'claimRef is set once: an instance serves one lease, ever'
+            - message: 'claimRef is set once: an instance serves only one lease'
               rule: '!has(oldSelf.claimRef) || (has(self.claimRef) && self.claimRef
                 == oldSelf.claimRef)'
-            - message: poolRef.uid and slot go together; omit both for a standalone
-                instance
+            - message: poolRef.uid and slot must be set together; omit both for a
+                standalone instance
               rule: (has(self.poolRef) && has(self.poolRef.uid)) == has(self.slot)
             - message: type custom needs provisioning.pipeline
               rule: self.type != 'custom' || (has(self.provisioning) && has(self.provisioning.pipeline))
@@ -935,7 +935,7 @@ spec:
               apiEndpoint:
                 description: |-
                   APIEndpoint is the URL of the guest API, with a Route https://api-<part of the name>-<16 hex>.<ingress domain>;
-                  assigned before provisioning and kept for life. With exposure External, the server of the provisioned kubeconfig.
+                  assigned before provisioning and never changed. With exposure External, the server of the provisioned kubeconfig.
                 maxLength: 512
                 type: string
               conditions:
@@ -1006,11 +1006,11 @@ spec:
                 maxLength: 512
                 type: string
               crc:
-                description: CRC is what the instance is made of (crc).
+                description: CRC identifies the instance's VM, disk and bundle (crc).
                 properties:
                   bundle:
-                    description: Bundle is what the disk was cloned from, chosen before
-                      anything was made.
+                    description: Bundle is the source of the disk, recorded before
+                      any resource is created.
                     properties:
                       name:
                         description: Name of the CRCBundle.
@@ -1043,8 +1043,8 @@ spec:
                     maxLength: 63
                     type: string
                   vmiUID:
-                    description: VMIUID is the UID of the VirtualMachineInstance that
-                      runs now; it changes when the VM restarts.
+                    description: VMIUID is the UID of the current VirtualMachineInstance;
+                      it changes when the VM restarts.
                     maxLength: 64
                     type: string
                 type: object
@@ -1056,7 +1056,7 @@ spec:
                     format: date-time
                     type: string
                   lastFailure:
-                    description: LastFailure says why the last attempt failed.
+                    description: LastFailure reports why the last attempt failed.
                     properties:
                       exitCode:
                         description: 'ExitCode of the failed step: 10 user error,
@@ -1072,7 +1072,7 @@ spec:
                         maxLength: 64
                         type: string
                       message:
-                        description: Message is what went wrong.
+                        description: Message describes the failure.
                         maxLength: 2048
                         type: string
                       reason:
@@ -1112,8 +1112,8 @@ spec:
                     description: Run is the current or last run.
                     properties:
                       attempt:
-                        description: Attempt counts from 0; it grows when a run vanished,
-                          was cancelled by others or lost a pod.
+                        description: Attempt counts from 0; it increases when a run
+                          is deleted, is cancelled externally or loses a pod.
                         format: int32
                         type: integer
                       name:
@@ -1143,7 +1143,7 @@ spec:
                 - External
                 type: string
               failure:
-                description: Failure says why the instance is Failed.
+                description: Failure reports why the instance is Failed.
                 properties:
                   exitCode:
                     description: 'ExitCode of the failed step: 10 user error, 11 infrastructure
@@ -1159,7 +1159,7 @@ spec:
                     maxLength: 64
                     type: string
                   message:
-                    description: Message is what went wrong.
+                    description: Message describes the failure.
                     maxLength: 2048
                     type: string
                   reason:
@@ -1235,7 +1235,7 @@ spec:
                     x-kubernetes-list-type: atomic
                 type: object
               hyperShift:
-                description: HyperShift is what the instance is made of (hcp).
+                description: HyperShift identifies the instance's HostedCluster (hcp).
                 properties:
                   controlPlaneNamespace:
                     description: ControlPlaneNamespace is where HyperShift runs the
@@ -1243,13 +1243,13 @@ spec:
                     maxLength: 63
                     type: string
                   hostedClusterName:
-                    description: HostedClusterName is the name of HostedCluster and
-                      NodePool, in the instance's namespace.
+                    description: HostedClusterName is the name of the HostedCluster
+                      and NodePool, in the instance's namespace.
                     maxLength: 63
                     type: string
                   hostedClusterUID:
-                    description: HostedClusterUID is the UID of the HostedCluster
-                      that was accepted; empty before.
+                    description: HostedClusterUID is the UID of the HostedCluster;
+                      empty until provisioning has succeeded.
                     maxLength: 64
                     type: string
                 required:
@@ -1288,8 +1288,8 @@ spec:
                 description: Run is the current provisioning run.
                 properties:
                   attempt:
-                    description: Attempt counts from 0; it grows when a run vanished,
-                      was cancelled by others or lost a pod.
+                    description: Attempt counts from 0; it increases when a run is
+                      deleted, is cancelled externally or loses a pod.
                     format: int32
                     type: integer
                   name:
@@ -1311,8 +1311,8 @@ spec:
                 description: SetupRun is the current run of template.setup.
                 properties:
                   attempt:
-                    description: Attempt counts from 0; it grows when a run vanished,
-                      was cancelled by others or lost a pod.
+                    description: Attempt counts from 0; it increases when a run is
+                      deleted, is cancelled externally or loses a pod.
                     format: int32
                     type: integer
                   name:
@@ -1331,7 +1331,7 @@ spec:
                 - name
                 type: object
               topology:
-                description: Topology is the type, for CI to read.
+                description: Topology is a copy of spec.type, for CI to read.
                 maxLength: 16
                 type: string
             type: object

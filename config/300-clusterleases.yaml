@@ -55,7 +55,7 @@ spec:
     name: v1alpha1
     schema:
       openAPIV3Schema:
-        description: ClusterLease asks for one cluster of a pool and holds it until
+        description: ClusterLease requests one cluster from a pool and holds it until
           release.
         properties:
           apiVersion:
@@ -80,8 +80,8 @@ spec:
               (added or raised), renewTime, and release and holderFailed (set once).
             properties:
               acquireTimeout:
-                description: AcquireTimeout ends the lease when it was not bound in
-                  that time from its creation.
+                description: AcquireTimeout ends the lease if it is not bound within
+                  this time after its creation.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -162,14 +162,15 @@ spec:
                 type: object
               priority:
                 default: 0
-                description: 'Priority: a higher one is served first, up to the pool''s
-                  maxPriority.'
+                description: Priority orders pending leases, highest first. It is
+                  capped by the pool's maxPriority.
                 format: int32
                 maximum: 1000
                 minimum: 0
                 type: integer
               release:
-                description: Release gives the cluster back. It cannot be taken back.
+                description: Release ends the lease and deletes its cluster. It cannot
+                  be unset.
                 type: boolean
               renewTime:
                 description: RenewTime is the holder's last heartbeat, in UTC. Only
@@ -178,12 +179,11 @@ spec:
                 pattern: ^[0-9]{4}-[0-9]{2}-[0-9]{2}T([01][0-9]|2[0-3]):[0-5][0-9]:[0-5][0-9]([.][0-9]{1,9})?Z$
                 type: string
               requestedBy:
-                description: RequestedBy says who asked, for people.
+                description: RequestedBy identifies the requester; informational only.
                 maxLength: 253
                 type: string
               ttl:
-                description: TTL counts from the binding; the lease ends when it is
-                  over.
+                description: TTL is how long the lease lasts once it is bound.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -194,7 +194,7 @@ spec:
             - poolRef
             type: object
             x-kubernetes-validations:
-            - message: 'poolRef is immutable: make another lease'
+            - message: 'poolRef is immutable: create another lease'
               rule: self.poolRef == oldSelf.poolRef
             - message: requestedBy is immutable
               rule: has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy)
@@ -211,7 +211,7 @@ spec:
             - message: ttl may be added or raised, never lowered or removed
               rule: '!has(oldSelf.ttl) || (has(self.ttl) && (!self.ttl.matches(''^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$'')
                 || duration(self.ttl) >= duration(oldSelf.ttl)))'
-            - message: release cannot be taken back
+            - message: release cannot be unset
               rule: '!has(oldSelf.release) || !oldSelf.release || (has(self.release)
                 && self.release)'
             - message: holdOnFailure may be added or raised, never lowered or removed
@@ -241,7 +241,7 @@ spec:
                 type: string
               conditions:
                 description: 'Conditions: Bound, and Ready which mirrors it; GuestAPIReachable
-                  once the instance did not answer.'
+                  once the instance has been unreachable.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -330,8 +330,8 @@ spec:
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
                     && duration(self) > duration('0s')
               endedTime:
-                description: EndedTime is when the lease was Released or Failed; it
-                  stays readable for an hour.
+                description: EndedTime is when the lease was Released or Failed; the
+                  lease is deleted an hour later.
                 format: date-time
                 type: string
               expiresAt:
@@ -350,7 +350,7 @@ spec:
                 type: string
               instanceRef:
                 description: InstanceRef is the instance; written before the claim,
-                  immutable from Bound on.
+                  immutable once the lease is Bound.
                 properties:
                   name:
                     description: Name of the object.
@@ -382,8 +382,7 @@ spec:
                 - name
                 type: object
               observedGeneration:
-                description: ObservedGeneration is the generation this status speaks
-                  of.
+                description: ObservedGeneration is the generation that was last reconciled.
                 format: int64
                 type: integer
               ocpVersion:
@@ -405,7 +404,7 @@ spec:
                 format: int32
                 type: integer
               queuePositionTime:
-                description: QueuePositionTime is when queuePosition was true.
+                description: QueuePositionTime is when queuePosition was recorded.
                 format: date-time
                 type: string
               topology:
@@ -415,11 +414,11 @@ spec:
             type: object
             x-kubernetes-map-type: atomic
             x-kubernetes-validations:
-            - message: boundTime and instanceRef are immutable from Bound on
+            - message: boundTime and instanceRef are immutable once the lease is Bound
               rule: '!has(oldSelf.boundTime) || (has(self.boundTime) && self.boundTime
                 == oldSelf.boundTime && has(self.instanceRef) && self.instanceRef
                 == oldSelf.instanceRef)'
-            - message: an ended lease stays ended
+            - message: the phase of an ended lease is immutable
               rule: '!has(oldSelf.phase) || !(oldSelf.phase in [''Released'', ''Failed''])
                 || (has(self.phase) && self.phase == oldSelf.phase)'
             - message: a lease that is being released cannot be bound again

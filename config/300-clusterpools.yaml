@@ -81,14 +81,14 @@ spec:
           metadata:
             type: object
           spec:
-            description: ClusterPoolSpec is the wanted supply.
+            description: ClusterPoolSpec is the desired state of a pool.
             properties:
               allowedNamespaces:
                 description: AllowedNamespaces selects the namespaces whose leases
                   may use the pool; default is the pool's own only.
                 properties:
                   matchExpressions:
-                    description: MatchExpressions must all hold.
+                    description: MatchExpressions must all match.
                     items:
                       description: NamespaceRequirement is one expression of a NamespaceSelector.
                       properties:
@@ -137,7 +137,7 @@ spec:
                 description: Lease holds limits and defaults of the pool's leases.
                 properties:
                   defaultTTL:
-                    description: DefaultTTL is the ttl of a lease that names none.
+                    description: DefaultTTL is the ttl of a lease that sets none.
                     maxLength: 32
                     type: string
                     x-kubernetes-validations:
@@ -204,15 +204,15 @@ spec:
                 minimum: 1
                 type: integer
               maxSize:
-                description: 'MaxSize is the hypervisor budget: it counts every instance
-                  object, terminating ones too.'
+                description: MaxSize is the maximum number of instances, including
+                  failed and terminating ones.
                 format: int32
                 maximum: 500
                 minimum: 1
                 type: integer
               minSize:
                 default: 0
-                description: MinSize is the least number of instances, claimed ones
+                description: MinSize is the minimum number of instances, claimed ones
                   included.
                 format: int32
                 maximum: 500
@@ -223,7 +223,7 @@ spec:
                   to Ready instances and release still works.
                 type: boolean
               provisioning:
-                description: Provisioning says how instances are made.
+                description: Provisioning configures how instances are provisioned.
                 properties:
                   deprovisionPipeline:
                     description: |-
@@ -240,8 +240,8 @@ spec:
                     type: string
                   retryLimit:
                     default: 3
-                    description: RetryLimit is how many failures in a row open the
-                      breaker.
+                    description: RetryLimit is the number of consecutive failures
+                      that opens the circuit breaker.
                     format: int32
                     maximum: 100
                     minimum: 1
@@ -258,7 +258,7 @@ spec:
                         && duration(self) > duration('0s')
                 type: object
               spareMaxAge:
-                description: SpareMaxAge is the age, from its Ready, at which an unclaimed
+                description: SpareMaxAge is how long after becoming Ready an unclaimed
                   instance is replaced; default 480h for crc, else none.
                 maxLength: 32
                 type: string
@@ -267,7 +267,7 @@ spec:
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
                     && duration(self) > duration('0s')
               template:
-                description: Template says what an instance is made from.
+                description: Template describes the cluster of each instance.
                 properties:
                   allowExpiredBundle:
                     description: AllowExpiredBundle accepts a bundle that is not expected
@@ -300,7 +300,7 @@ spec:
                     type: string
                   bundleSSHKeyRef:
                     description: BundleSSHKeyRef names a Secret with key id_ecdsa
-                      in the pool's namespace; ignored beside crcVersion (crc).
+                      in the pool's namespace; ignored if crcVersion is set (crc).
                     properties:
                       name:
                         description: Name of the object.
@@ -312,15 +312,15 @@ spec:
                     type: object
                   controllerAvailabilityPolicy:
                     description: |-
-                      ControllerAvailabilityPolicy says whether each part of the control plane runs once or three times; default
+                      ControllerAvailabilityPolicy selects one or three replicas of each control plane component; default
                       SingleReplica (hcp).
                     enum:
                     - SingleReplica
                     - HighlyAvailable
                     type: string
                   cores:
-                    description: Cores of the cluster's machine, or of each of its
-                      nodes; default 4.
+                    description: Cores of the cluster's VM, or of each of its nodes;
+                      default 4.
                     format: int32
                     maximum: 512
                     minimum: 1
@@ -334,7 +334,7 @@ spec:
                     type: string
                   crcVersion:
                     description: |-
-                      CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). It wins: beside it,
+                      CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). If it is set,
                       releaseImage and bundleSSHKeyRef are ignored.
                     maxLength: 40
                     type: string
@@ -343,8 +343,8 @@ spec:
                         without a leading v, such as 4.22.7
                       rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')
                   exposure:
-                    description: Exposure says how clients reach the cluster's API;
-                      default Route, or ClusterIP where Routes are not served.
+                    description: Exposure configures how clients reach the cluster's
+                      API; default Route, or ClusterIP where Routes are not served.
                     properties:
                       address:
                         description: Address is the DNS name or IP address at which
@@ -368,8 +368,8 @@ spec:
                     - message: address is for type NodePort only
                       rule: self.type == 'NodePort' || !has(self.address)
                   hcpWorkerSSHKeyRef:
-                    description: 'HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub
-                      in the pool''s namespace: who may log in to nodes (hcp).'
+                    description: HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub
+                      in the pool's namespace, for SSH access to nodes (hcp).
                     properties:
                       name:
                         description: Name of the object.
@@ -384,7 +384,7 @@ spec:
                       (host).
                     properties:
                       bootstrap:
-                        description: Bootstrap says where the first control plane
+                        description: Bootstrap selects where the first control plane
                           starts.
                         properties:
                           hostSelector:
@@ -392,7 +392,7 @@ spec:
                               default is any host of the inventory.
                             properties:
                               matchExpressions:
-                                description: MatchExpressions must all hold.
+                                description: MatchExpressions must all match.
                                 items:
                                   description: NamespaceRequirement is one expression
                                     of a NamespaceSelector.
@@ -487,7 +487,7 @@ spec:
                               is all of the inventory.
                             properties:
                               matchExpressions:
-                                description: MatchExpressions must all hold.
+                                description: MatchExpressions must all match.
                                 items:
                                   description: NamespaceRequirement is one expression
                                     of a NamespaceSelector.
@@ -612,7 +612,7 @@ spec:
                               is all of the inventory.
                             properties:
                               matchExpressions:
-                                description: MatchExpressions must all hold.
+                                description: MatchExpressions must all match.
                                 items:
                                   description: NamespaceRequirement is one expression
                                     of a NamespaceSelector.
@@ -673,7 +673,7 @@ spec:
                   idmsRef:
                     description: |-
                       IDMSRef names an ImageDigestMirrorSet, an ImageContentSourcePolicy or one of each, whose mirrors the hosted
-                      cluster shall use (hcp).
+                      cluster uses (hcp).
                     properties:
                       name:
                         description: Name of the object.
@@ -728,8 +728,8 @@ spec:
                     anyOf:
                     - type: integer
                     - type: string
-                    description: Memory of the cluster's machine, or of each of its
-                      nodes; default 14Gi.
+                    description: Memory of the cluster's VM, or of each of its nodes;
+                      default 14Gi.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -745,8 +745,8 @@ spec:
                     minimum: 1
                     type: integer
                   ocpVersion:
-                    description: OCPVersion is the version CI expects; another one
-                      is reported as condition VersionMismatch.
+                    description: OCPVersion is the version CI expects; a different
+                      one is reported as condition VersionMismatch.
                     maxLength: 63
                     type: string
                   params:
@@ -755,7 +755,7 @@ spec:
                         type string.
                       maxLength: 4096
                       type: string
-                    description: Params are handed to the Pipeline (custom).
+                    description: Params are passed to the Pipeline (custom).
                     maxProperties: 32
                     type: object
                   proxy:
@@ -793,10 +793,10 @@ spec:
                     type: object
                   releaseImage:
                     description: |-
-                      ReleaseImage is for crc the URL of a disk image extracted from a bundle; ignored beside crcVersion. Serve it by
-                      https:// or docker://: by http:// anybody on the way may put another disk in its place, for nothing checks it.
+                      ReleaseImage is, for crc, the URL of a disk image extracted from a bundle; ignored if crcVersion is set. Use
+                      https:// or docker://, because the disk is not verified and http:// allows tampering in transit.
                       For hcp it is the OpenShift release, such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi.
-                      A user and password in it are refused.
+                      It must not contain a user or password.
                     maxLength: 1024
                     minLength: 1
                     pattern: ^([A-Za-z][A-Za-z0-9+.-]*://[^\s/?#@\\]+([/?#]\S*)?|[^\s/?#@\\]+(/[^\s/?#\\]\S*)?)$
@@ -897,8 +897,8 @@ spec:
                         x-kubernetes-list-type: atomic
                     type: object
                   storageClassName:
-                    description: StorageClassName of the root disks, for hcp of etcd
-                      too; default is the class of its golden volume, else the cluster's
+                    description: StorageClassName of the root disks, and of etcd for
+                      hcp; default is the class of the golden volume, else the cluster's
                       default.
                     maxLength: 253
                     type: string
@@ -921,7 +921,7 @@ spec:
                       maxLength: 63
                       type: string
                     description: VMNodeSelector is the node selector of the cluster's
-                      machines.
+                      VMs.
                     maxProperties: 16
                     type: object
                   vmTolerations:
@@ -974,8 +974,8 @@ spec:
                 type: string
               updateStrategy:
                 default: OnReplenish
-                description: UpdateStrategy says what happens to unclaimed instances
-                  whose template is stale.
+                description: UpdateStrategy controls the replacement of unclaimed
+                  instances whose template is stale.
                 enum:
                 - OnReplenish
                 - Recreate
@@ -994,7 +994,7 @@ spec:
             - type
             type: object
             x-kubernetes-validations:
-            - message: 'type is immutable: make another pool'
+            - message: 'type is immutable: create another pool'
               rule: self.type == oldSelf.type
             - message: minSize may not exceed maxSize
               rule: self.minSize <= self.maxSize
@@ -1018,7 +1018,7 @@ spec:
               rule: self.type == 'hcp' || !(has(self.template.nodePoolReplicas) ||
                 has(self.template.controllerAvailabilityPolicy) || has(self.template.idmsRef)
                 || has(self.template.hcpWorkerSSHKeyRef))
-            - message: 'template.releaseImage is for types crc and hcp only: hand
+            - message: 'template.releaseImage is for types crc and hcp only: pass
                 values to a custom Pipeline through template.params'
               rule: self.type != 'custom' || !has(self.template.releaseImage)
             - message: template.params is for type custom only
@@ -1043,10 +1043,11 @@ spec:
             - message: template.appsRoutes is for type crc only
               rule: self.type == 'crc' || !has(self.template.appsRoutes)
           status:
-            description: ClusterPoolStatus is the observed supply.
+            description: ClusterPoolStatus is the observed state of a pool.
             properties:
               availableInstances:
-                description: AvailableInstances counts those a lease can get now.
+                description: AvailableInstances counts instances that can be bound
+                  now.
                 format: int32
                 type: integer
               conditions:
@@ -1117,8 +1118,8 @@ spec:
                 format: int32
                 type: integer
               countedFailures:
-                description: CountedFailures are the failed instances that exist and
-                  that consecutiveFailures has taken in.
+                description: CountedFailures are the UIDs of existing failed instances
+                  that consecutiveFailures has already counted.
                 items:
                   description: |-
                     UID is a type that holds unique ID values, including UUIDs.  Because we
@@ -1130,7 +1131,7 @@ spec:
                 type: array
                 x-kubernetes-list-type: set
               failedInstances:
-                description: FailedInstances counts failed ones.
+                description: FailedInstances counts failed instances.
                 format: int32
                 type: integer
               holdGrants:
@@ -1165,13 +1166,13 @@ spec:
                 x-kubernetes-list-type: atomic
               inputsHash:
                 description: |-
-                  InputsHash stands for the content of the Secrets and of the bundle that
-                  instances are made from: an HMAC, keyed by the pool's UID.
+                  InputsHash identifies the content of the Secrets and of the bundle that
+                  instances are created from: an HMAC, keyed by the pool's UID.
                 maxLength: 64
                 type: string
               lastFailure:
-                description: LastFailure is the newest failure of an instance of this
-                  pool that never was Ready.
+                description: LastFailure is the latest failure of an instance that
+                  never became Ready.
                 properties:
                   exitCode:
                     description: 'ExitCode of the failed step: 10 user error, 11 infrastructure
@@ -1187,7 +1188,7 @@ spec:
                     maxLength: 64
                     type: string
                   message:
-                    description: Message is what went wrong.
+                    description: Message describes the failure.
                     maxLength: 2048
                     type: string
                   reason:
@@ -1214,17 +1215,17 @@ spec:
                 - reason
                 type: object
               leasedInstances:
-                description: LeasedInstances counts claimed ones that are not terminating.
+                description: LeasedInstances counts claimed instances that are not
+                  terminating.
                 format: int32
                 type: integer
               nextAttemptTime:
-                description: NextAttemptTime is when the open breaker lets the next
-                  instance through.
+                description: NextAttemptTime is when the open circuit breaker allows
+                  the next instance.
                 format: date-time
                 type: string
               observedGeneration:
-                description: ObservedGeneration is the generation this status speaks
-                  of.
+                description: ObservedGeneration is the generation that was last reconciled.
                 format: int64
                 type: integer
               pendingLeases:
@@ -1233,21 +1234,23 @@ spec:
                 format: int32
                 type: integer
               provisioningInstances:
-                description: ProvisioningInstances counts those that were never Ready.
+                description: ProvisioningInstances counts instances that have not
+                  become Ready yet.
                 format: int32
                 type: integer
               readyInstances:
-                description: ReadyInstances counts those with condition Ready, claimed
-                  ones too.
+                description: ReadyInstances counts Ready instances, including claimed
+                  ones.
                 format: int32
                 type: integer
               surplusSince:
                 description: SurplusSince is when the pool began to have more spares
-                  than wanted.
+                  than it needs.
                 format: date-time
                 type: string
               terminatingInstances:
-                description: TerminatingInstances counts those being destroyed.
+                description: TerminatingInstances counts instances that are being
+                  deleted.
                 format: int32
                 type: integer
               totalInstances:

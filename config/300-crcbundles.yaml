@@ -65,7 +65,7 @@ spec:
           metadata:
             type: object
           spec:
-            description: CRCBundleSpec says which bundle and where from.
+            description: CRCBundleSpec identifies a bundle and its source.
             properties:
               allowExpiredBundle:
                 description: |-
@@ -101,7 +101,7 @@ spec:
                     : int(self) > 0'
               sha256:
                 description: SHA256 is the checksum of the bundle file, in hexadecimal;
-                  it wins over the list.
+                  it takes precedence over sha256URL.
                 maxLength: 64
                 pattern: ^[0-9a-f]{64}$
                 type: string
@@ -118,7 +118,7 @@ spec:
                 type: string
               template:
                 description: Template applies to the run, the golden volume and the
-                  boot key.
+                  Secret with the bundle SSH key.
                 properties:
                   annotations:
                     additionalProperties:
@@ -201,7 +201,7 @@ spec:
             - version
             type: object
             x-kubernetes-validations:
-            - message: 'sha256URL is of no use for an image: give sha256, or the image''s
+            - message: 'sha256URL does not apply to an image: set sha256, or the image''s
                 digest in bundleURL'
               rule: '!has(self.sha256URL) || !has(self.bundleURL) || !self.bundleURL.startsWith(''oci://'')'
           status:
@@ -273,7 +273,7 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               failure:
-                description: Failure says why the bundle is Failed.
+                description: Failure reports why the bundle is Failed.
                 properties:
                   exitCode:
                     description: 'ExitCode of the failed step: 10 user error, 11 infrastructure
@@ -289,7 +289,7 @@ spec:
                     maxLength: 64
                     type: string
                   message:
-                    description: Message is what went wrong.
+                    description: Message describes the failure.
                     maxLength: 2048
                     type: string
                   reason:
@@ -341,8 +341,7 @@ spec:
                 format: date-time
                 type: string
               observedGeneration:
-                description: ObservedGeneration is the generation this status speaks
-                  of.
+                description: ObservedGeneration is the generation that was last reconciled.
                 format: int64
                 type: integer
               ocpVersion:
@@ -358,15 +357,15 @@ spec:
                 - Failed
                 type: string
               progress:
-                description: Progress of the download, for people.
+                description: Progress of the download, in human-readable form.
                 maxLength: 256
                 type: string
               run:
                 description: Run is the prepare-bundle run.
                 properties:
                   attempt:
-                    description: Attempt counts from 0; it grows when a run vanished,
-                      was cancelled by others or lost a pod.
+                    description: Attempt counts from 0; it increases when a run is
+                      deleted, is cancelled externally or loses a pod.
                     format: int32
                     type: integer
                   name:
@@ -389,7 +388,7 @@ spec:
                 maxLength: 64
                 type: string
               sshKeySecretRef:
-                description: SSHKeySecretRef names the Secret with the bundle's boot
+                description: SSHKeySecretRef names the Secret with the bundle SSH
                   key in namespace guestcluster-bundles.
                 properties:
                   name:
@@ -409,7 +408,7 @@ spec:
         - message: the name must be crc-<version>-<arch>
           rule: self.metadata.name == 'crc-' + self.spec.version + '-' + self.spec.arch
         - message: 'spec is immutable once the bundle is Preparing: delete the bundle
-            to prepare it anew'
+            to prepare it again'
           rule: '!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase
             == ''Pending'' || self.spec == oldSelf.spec'
     served: true

@@ -202,7 +202,7 @@ spec:
                     format: int32
                     type: integer
                   failure:
-                    description: Failure says why the reset failed. It quarantines
+                    description: Failure reports why the reset failed. It quarantines
                       the host.
                     properties:
                       bastion:

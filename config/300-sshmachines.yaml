@@ -72,7 +72,7 @@ spec:
                   the inventory. A change does not move a machine that has a host.
                 properties:
                   matchExpressions:
-                    description: MatchExpressions must all hold.
+                    description: MatchExpressions must all match.
                     items:
                       description: NamespaceRequirement is one expression of a NamespaceSelector.
                       properties:
@@ -302,8 +302,8 @@ spec:
                 description: Run is the current attempt to bootstrap the host.
                 properties:
                   attempt:
-                    description: Attempt counts from 0; it grows when a run vanished,
-                      was cancelled by others or lost a pod.
+                    description: Attempt counts from 0; it increases when a run is
+                      deleted, is cancelled externally or loses a pod.
                     format: int32
                     type: integer
                   name:

@@ -77,7 +77,7 @@ spec:
                           that has a host.
                         properties:
                           matchExpressions:
-                            description: MatchExpressions must all hold.
+                            description: MatchExpressions must all match.
                             items:
                               description: NamespaceRequirement is one expression
                                 of a NamespaceSelector.

@@ -46,11 +46,11 @@ import (
 const component = "guestcluster-controller"
 
 func main() {
-	domain := flag.String("ingress-domain", "", "domain of the guests' hostnames; default is that of ingresses.config.openshift.io/cluster")
+	domain := flag.String("ingress-domain", "", "base domain of guest cluster hostnames; defaults to spec.domain of ingresses.config.openshift.io/cluster")
 	var routes instance.RouteConfig
 	routes.Bind(flag.CommandLine)
-	threads := flag.Int("threads-per-controller", 32, "reconciles at one time in each controller")
-	dryRun := flag.Bool("sweep-dry-run", false, "report objects of instances that are gone, delete none")
+	threads := flag.Int("threads-per-controller", 32, "number of concurrent reconciles per controller")
+	dryRun := flag.Bool("sweep-dry-run", false, "report orphaned objects of deleted instances without deleting them")
 	flag.BoolFunc("version", "print the version and exit", printVersion)
 	cfg := injection.ParseAndGetRESTConfigOrDie()
 	log.Printf("Starting %s %s", component, version.String())

@@ -15,8 +15,8 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Pool {{ $labels.pool_namespace }}/{{ $labels.pool }} cannot make instances.
-        description: "Its breaker is open. kubectl get cpool -n {{ $labels.pool_namespace }} {{ $labels.pool }} -o yaml: status.lastFailure names run, task and step."
+        summary: Pool {{ $labels.pool_namespace }}/{{ $labels.pool }} cannot provision instances.
+        description: "Its circuit breaker is open. kubectl get cpool -n {{ $labels.pool_namespace }} {{ $labels.pool }} -o yaml: status.lastFailure names the run, task and step."
     - alert: GuestclusterLeasesWait
       expr: |
         max by (pool_namespace, pool) (guestcluster_leases{phase="Pending"}) > 0
@@ -26,8 +26,8 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Leases of pool {{ $labels.pool_namespace }}/{{ $labels.pool }} wait and none was bound in half an hour.
-        description: "kubectl get clease -A: column REASON says why."
+        summary: Leases of pool {{ $labels.pool_namespace }}/{{ $labels.pool }} are pending and none was bound in 30 minutes.
+        description: "kubectl get clease -A: the REASON column shows the cause."
     - alert: GuestclusterPoolAtCapacity
       expr: |
         sum by (pool_namespace, pool) (max by (pool_namespace, pool, phase) (guestcluster_instances))
@@ -37,8 +37,8 @@ spec:
       labels:
         severity: info
       annotations:
-        summary: Pool {{ $labels.pool_namespace }}/{{ $labels.pool }} is at maxSize and leases wait.
-        description: Raise maxSize, or look for leases that nobody uses.
+        summary: Pool {{ $labels.pool_namespace }}/{{ $labels.pool }} is at maxSize and leases are pending.
+        description: Raise maxSize, or release unused leases.
     - alert: GuestclusterRunsFail
       expr: |
         sum by (pool_namespace, pool, pipeline) (increase(guestcluster_runs_total{outcome!="succeeded"}[1h]))
@@ -71,13 +71,13 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Objects of kind {{ $labels.kind }} stay behind whose instance is gone.
-        description: "kubectl get events -A --field-selector reason=OrphanFound. The sweep does not delete what only labels call ours, what has other owners, or anything in a dry run."
+        summary: Objects of kind {{ $labels.kind }} are orphaned by deleted instances.
+        description: "kubectl get events -A --field-selector reason=OrphanFound. The sweep does not delete objects that match only by label, objects with other owners, or anything in a dry run."
     - alert: GuestclusterControllerAbsent
       expr: absent(guestcluster_orphans)
       for: 15m
       labels:
         severity: critical
       annotations:
-        summary: No Guestcluster controller leads.
+        summary: No Guestcluster controller is the leader.
         description: "Nothing is provisioned, bound or released. kubectl get pods,leases -n guestcluster-system"

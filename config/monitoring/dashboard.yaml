@@ -178,7 +178,7 @@ data:
         },
         {
           "id": 4,
-          "title": "Breaker (1: open or half open)",
+          "title": "Circuit breaker (1: open or half open)",
           "type": "timeseries",
           "datasource": {
             "type": "prometheus",
@@ -213,7 +213,7 @@ data:
         },
         {
           "id": 5,
-          "title": "Wait for a lease",
+          "title": "Lease wait time",
           "type": "timeseries",
           "datasource": {
             "type": "prometheus",
@@ -398,7 +398,7 @@ data:
         },
         {
           "id": 10,
-          "title": "What instances left behind",
+          "title": "Orphaned objects",
           "type": "timeseries",
           "datasource": {
             "type": "prometheus",

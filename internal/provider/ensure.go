@@ -38,7 +38,7 @@ func Ensure[T metav1.Object](ctx context.Context, c creator[T], i metav1.Object,
 		}
 	}
 	if err != nil {
-		return none, fmt.Errorf("make %s %s: %w", kind, name, err)
+		return none, fmt.Errorf("create %s %s: %w", kind, name, err)
 	}
 	if !owns(i, live) {
 		return none, &ForeignError{Kind: kind, Namespace: live.GetNamespace(), Name: name}

@@ -34,7 +34,7 @@ func (e *RefusedError) Error() string { return string(e.Reason) + ": " + e.Messa
 type ForeignError struct{ Kind, Namespace, Name string }
 
 func (e *ForeignError) Error() string {
-	return fmt.Sprintf("%s %s/%s exists and does not belong to this instance: delete it or rename it", e.Kind, e.Namespace, e.Name)
+	return fmt.Sprintf("%s %s/%s already exists and is not owned by this instance: delete or rename it", e.Kind, e.Namespace, e.Name)
 }
 
 // InterruptedError reports that the work of a successful run may have been undone.

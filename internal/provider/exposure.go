@@ -53,7 +53,7 @@ func IngressDomain(ctx context.Context, client dynamic.Interface, override strin
 		}
 	}
 	return "", &WaitError{Reason: v1alpha1.ReasonIngressDomainMissing, After: RetryInterval,
-		Message: "ingresses.config.openshift.io/cluster names no spec.domain: set it, or start the controller with --ingress-domain"}
+		Message: "ingresses.config.openshift.io/cluster has no spec.domain: set it, or start the controller with --ingress-domain"}
 }
 
 // ExposureWithoutRoutes returns the exposure of a new instance when discovery finds no Route API.

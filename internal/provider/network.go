@@ -126,7 +126,7 @@ func recreateRoute(ctx context.Context, i metav1.Object, c plain, live, want *un
 		return fmt.Errorf("delete changed Route %s: %w", want.GetName(), err)
 	}
 	if _, err := c.Create(ctx, want, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("make Route %s: %w", want.GetName(), err)
+		return fmt.Errorf("create Route %s: %w", want.GetName(), err)
 	}
 	decision.Log(ctx, i, "ChildRepaired", "recreated Route "+want.GetName())
 	return nil

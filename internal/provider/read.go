@@ -74,7 +74,7 @@ func (b *Base) PullSecret(ctx context.Context, i *v1alpha1.ClusterInstance) ([]b
 		return in.Value, err
 	}
 	return nil, &RefusedError{Reason: v1alpha1.ReasonInvalidPullSecret, Message: fmt.Sprintf(
-		"Secret %s/%s %s. Download one from console.redhat.com/openshift/install/pull-secret, delete the Secret if it exists, and: "+
+		"Secret %s/%s %s. Download one from console.redhat.com/openshift/install/pull-secret, delete the Secret if it exists, then run: "+
 			"kubectl -n %s create secret generic %s --from-file=%s=./pull-secret.json",
 		i.Namespace, name, in.Problem, i.Namespace, name, guestcluster.DockerConfigKey)}
 }

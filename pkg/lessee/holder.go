@@ -37,9 +37,9 @@ func (h *Holder) Validate() *Problem {
 	case h.Slot != "" && !slotPattern.MatchString(h.Slot):
 		return Invalid("slot %q: use at most 20 lower case letters, digits and dashes", h.Slot)
 	case (h.PipelineRun == "") != (h.PipelineRunUID == ""):
-		return Invalid("--pipeline-run and --pipeline-run-uid go together")
+		return Invalid("--pipeline-run and --pipeline-run-uid must be set together")
 	case h.PipelineRunUID == "" && h.RunUID == "":
-		return Invalid("the pod belongs to no PipelineRun or TaskRun: its labels do not tell who would hold the lease")
+		return Invalid("the pod has no PipelineRun or TaskRun labels, so the lease has no holder: run this step in a Task")
 	}
 	return nil
 }

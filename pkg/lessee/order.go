@@ -97,7 +97,7 @@ func (o *Order) Validate() *Problem {
 	case o.AcquireTimeout <= 0:
 		return Invalid("acquire-timeout must be a positive duration such as 1h")
 	case o.Holder.Bare() && ttl == nil:
-		return Invalid("this run belongs to no PipelineRun whose end would free the cluster: give a ttl such as 2h")
+		return Invalid("this run belongs to no PipelineRun whose end would release the cluster: set a ttl such as 2h")
 	case o.Holder.Bare() && o.HoldOnFailure != "":
 		return Invalid("this run belongs to no PipelineRun that could fail: remove hold-on-failure; the cluster is kept for its ttl")
 	}
@@ -150,7 +150,7 @@ func (o *Order) Conflict(lease *v1alpha1.ClusterLease) *Problem {
 		return conflict("lease %s/%s exists and belongs to another holder", lease.Namespace, lease.Name)
 	}
 	if wanted := o.poolKey(); lease.PoolKey() != wanted {
-		return conflict("this run already has a lease on pool %s: to take one on %s too, give each acquire and release its own slot", lease.PoolKey(), wanted)
+		return conflict("this run already has a lease on pool %s: to acquire one on %s too, give each acquire and release its own slot", lease.PoolKey(), wanted)
 	}
 	// A matrix with one pool may share its lease, because existing Pipelines can rely on that.
 	if text := o.Holder.sharing(lease); text != "" && o.Holder.PoolSuffix != "" {
@@ -166,7 +166,7 @@ func UnknownParam(name string, known map[string]string) *Problem {
 		names = append(names, n)
 	}
 	slices.Sort(names)
-	return Invalid("param %s is unknown: there are %s", name, strings.Join(names, ", "))
+	return Invalid("param %s is unknown: valid params are %s", name, strings.Join(names, ", "))
 }
 
 func duration(d time.Duration) *v1alpha1.Duration {

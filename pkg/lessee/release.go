@@ -12,7 +12,7 @@ func (h *Holder) CanRelease() *Problem {
 		return p
 	}
 	if h.Bare() {
-		return Invalid("this run belongs to no PipelineRun, so no lease is its own; delete the lease instead: kubectl delete clusterlease -n %s <lease>", h.Namespace)
+		return Invalid("this run belongs to no PipelineRun, so it holds no lease; delete the lease instead: kubectl delete clusterlease -n %s <lease>", h.Namespace)
 	}
 	return nil
 }
@@ -36,7 +36,7 @@ func (h *Holder) Release(lease *v1alpha1.ClusterLease) Return {
 	case !h.Holds(lease):
 		return Return{Problem: conflict("lease %s/%s belongs to another holder: not released", lease.Namespace, lease.Name)}
 	case lease.DeletionTimestamp != nil || lease.Spec.Release || lease.Ending():
-		return Return{Text: fmt.Sprintf("nothing to release: lease %s/%s was released before", lease.Namespace, lease.Name)}
+		return Return{Text: fmt.Sprintf("nothing to release: lease %s/%s was already released", lease.Namespace, lease.Name)}
 	case lease.Spec.HoldOnFailure != nil && lease.Status.Phase == v1alpha1.LeaseBound:
 		return Return{Text: deferredText(lease)}
 	}

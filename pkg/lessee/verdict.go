@@ -46,7 +46,7 @@ func Judge(lease *v1alpha1.ClusterLease, waited string) Verdict {
 		return Verdict{Bound: true}
 	case lease.Spec.Release:
 		return Verdict{Problem: &Problem{User, v1alpha1.ReasonReleased,
-			fmt.Sprintf("already released: lease %s/%s was told to give its cluster back", lease.Namespace, lease.Name)}}
+			fmt.Sprintf("already released: lease %s/%s has spec.release set", lease.Namespace, lease.Name)}}
 	case reason == v1alpha1.ReasonPoolNotFound, reason == v1alpha1.ReasonNamespaceNotAllowed:
 		return Verdict{Problem: &Problem{User, reason, why}, Remove: true}
 	}
@@ -65,7 +65,7 @@ func failed(reason v1alpha1.Reason, why, waited string) *Problem {
 
 // Deleted is the problem of a lease that went away while it was waited for.
 func (h *Holder) Deleted() *Problem {
-	return &Problem{User, v1alpha1.ReasonLeaseDeleted, fmt.Sprintf("lease %s/%s was deleted by somebody while it waited", h.Namespace, h.LeaseName())}
+	return &Problem{User, v1alpha1.ReasonLeaseDeleted, fmt.Sprintf("lease %s/%s was deleted while it was pending", h.Namespace, h.LeaseName())}
 }
 
 // NeverBound says that a lease failed without ever having had a cluster.

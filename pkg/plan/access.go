@@ -68,7 +68,7 @@ func hasSlot(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance) bool {
 
 // AccessMissing says what an admin must do before the controller can work in a namespace.
 func AccessMissing(namespace, command string) string {
-	return fmt.Sprintf("the controller lacks rights that namespace %s needs; an admin must run: %s", namespace, command)
+	return fmt.Sprintf("the controller lacks RBAC permissions that namespace %s needs; an admin must run: %s", namespace, command)
 }
 
 // NamespaceOptedIn says whether the controller may create objects in a namespace.

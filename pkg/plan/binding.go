@@ -136,10 +136,10 @@ func WaitFor(pool *v1alpha1.ClusterPool, position, queued int) Wait {
 		w.Message = "the pool is paused and has no Ready instance: ask its owner to set spec.paused to false; " + numbers
 	case s.ProvisioningInstances == 0 && !blocked && conditionFalse(pool, v1alpha1.ConditionProvisioningHealthy):
 		w.Reason = v1alpha1.ReasonProvisioningFailing
-		w.Message = "provisioning fails: " + quote(FailureText(s.LastFailure)) + "; " + numbers
+		w.Message = "provisioning is failing: " + quote(FailureText(s.LastFailure)) + "; " + numbers
 	case conditionFalse(pool, v1alpha1.ConditionProvisioningAllowed):
 		w.Reason = v1alpha1.ReasonPoolNotProvisioning
-		w.Message = "the pool may not make instances: " + quote(conditionMessage(pool, v1alpha1.ConditionProvisioningAllowed)) + "; " + numbers
+		w.Message = "the pool cannot create instances: " + quote(conditionMessage(pool, v1alpha1.ConditionProvisioningAllowed)) + "; " + numbers
 	case health == v1alpha1.ReasonInstanceBlocked:
 		w.Reason = health
 		w.Message = quote(conditionMessage(pool, v1alpha1.ConditionProvisioningHealthy)) + "; " + numbers

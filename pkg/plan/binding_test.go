@@ -252,13 +252,13 @@ func TestWaitFor(t *testing.T) {
 			message: "the pool is paused and has no Ready instance: ask its owner to set spec.paused to false; " + numbers + "0 provisioning"},
 		"the breaker is open": {
 			pool: busyPool(failing, full), reason: v1alpha1.ReasonProvisioningFailing,
-			message: "provisioning fails: RunFailed in run r, task boot; " + numbers + "0 provisioning"},
+			message: "provisioning is failing: RunFailed in run r, task boot; " + numbers + "0 provisioning"},
 		"the breaker is open and lets one through": {
 			pool: busyPool(failing, provisioning), reason: v1alpha1.ReasonWaitingForCapacity,
 			message: "waiting for an instance; " + numbers + "1 provisioning"},
 		"the pool's namespace did not opt in": {
 			pool: busyPool(disabled, full), reason: v1alpha1.ReasonPoolNotProvisioning,
-			message: "the pool may not make instances: no label; " + numbers + "0 provisioning"},
+			message: "the pool cannot create instances: no label; " + numbers + "0 provisioning"},
 		"every slot is in use": {
 			pool: busyPool(full), reason: v1alpha1.ReasonAtCapacity,
 			message: "every slot of the pool is in use: wait for a release or raise maxSize; " + numbers + "0 provisioning"},

@@ -98,7 +98,7 @@ func AcceptBundle(f BundleFacts) BundlePlan {
 	}
 	if len(f.Pods) > 0 {
 		return BundlePlan{Step: BundleWait, Reason: v1alpha1.ReasonBundleInUse, Message: fmt.Sprintf(
-			"all is done but the golden volume is still mounted: waiting for pod %s in %s to end", strings.Join(f.Pods, ", "), guestcluster.BundleNamespace)}
+			"the run succeeded, but the golden volume is still mounted: waiting for pod %s in %s to end", strings.Join(f.Pods, ", "), guestcluster.BundleNamespace)}
 	}
 	built, _ := parseTime(results.BuildTime)
 	end, _ := parseTime(f.Volume.CertificatesEnd)
@@ -129,13 +129,13 @@ func (f BundleFacts) resultProblem(r *BundleResults) (v1alpha1.Reason, string) {
 	case r.GoldenVolume != f.Bundle.Name:
 		problem = fmt.Sprintf("the run prepared volume %q, not %q", r.GoldenVolume, f.Bundle.Name)
 	case r.SSHKeySecret != v1alpha1.BootKeySecretName(f.Bundle.Name):
-		problem = fmt.Sprintf("the run put the boot key into Secret %q, not %q", r.SSHKeySecret, v1alpha1.BootKeySecretName(f.Bundle.Name))
+		problem = fmt.Sprintf("the run stored the bundle SSH key in Secret %q, not %q", r.SSHKeySecret, v1alpha1.BootKeySecretName(f.Bundle.Name))
 	case r.VolumeUID == "" || r.SHA256 == "" || r.OCPVersion == "":
-		problem = "the run left no golden-volume-uid, sha256 or ocp-version"
+		problem = "the run did not report golden-volume-uid, sha256 or ocp-version"
 	case f.Bundle.Spec.SHA256 != "" && f.Bundle.Spec.SHA256 != r.SHA256:
 		problem = fmt.Sprintf("the run prepared a file with checksum %s, not spec.sha256", r.SHA256)
 	case err != nil:
-		problem = fmt.Sprintf("the build time %q is no RFC 3339 time", r.BuildTime)
+		problem = fmt.Sprintf("the build time %q is not an RFC 3339 time", r.BuildTime)
 	}
 	return v1alpha1.ReasonHandoffInvalid, problem
 }
@@ -147,7 +147,7 @@ func (f BundleFacts) volumeProblem(r *BundleResults) (v1alpha1.Reason, string) {
 	case v == nil:
 		return v1alpha1.ReasonHandoffInvalid, name + " does not exist although the run succeeded"
 	case v.Foreign:
-		return v1alpha1.ReasonForeignObject, name + " belongs to something else: delete or rename it"
+		return v1alpha1.ReasonForeignObject, name + " is not owned by this bundle: delete or rename it"
 	case v.UID != r.VolumeUID || v.Deleting:
 		return v1alpha1.ReasonHandoffInvalid, name + " is not the one that the run prepared, or is being deleted"
 	case v.SHA256 != r.SHA256 || v.OCPVersion != r.OCPVersion || v.BuildTime != r.BuildTime:
@@ -162,7 +162,7 @@ func (f BundleFacts) keyProblem(*BundleResults) (v1alpha1.Reason, string) {
 	case f.Key == nil || f.Key.Deleting:
 		return v1alpha1.ReasonHandoffInvalid, name + " does not exist although the run succeeded"
 	case f.Key.Foreign:
-		return v1alpha1.ReasonForeignObject, name + " belongs to something else: delete or rename it"
+		return v1alpha1.ReasonForeignObject, name + " is not owned by this bundle: delete or rename it"
 	case !f.Key.Filled:
 		return v1alpha1.ReasonHandoffInvalid, name + " has no key " + guestcluster.BootKeyKey
 	}
@@ -181,17 +181,17 @@ func BundleLost(b *v1alpha1.CRCBundle, volume *BundleVolume, key *BundleKey) str
 	what := ""
 	switch ref := b.Status.GoldenVolume; {
 	case ref == nil || b.Status.SSHKeySecretRef == nil:
-		what = "status names no volume or key"
+		what = "status has no goldenVolume or sshKeySecretRef"
 	case volume == nil || volume.Deleting:
 		what = fmt.Sprintf("PersistentVolumeClaim %s/%s was deleted", ref.Namespace, ref.Name)
 	case volume.UID != ref.UID:
-		what = fmt.Sprintf("PersistentVolumeClaim %s/%s was replaced by another", ref.Namespace, ref.Name)
+		what = fmt.Sprintf("PersistentVolumeClaim %s/%s was replaced", ref.Namespace, ref.Name)
 	case key == nil || key.Deleting || !key.Filled:
 		what = fmt.Sprintf("Secret %s/%s was deleted or has lost its key", ref.Namespace, b.Status.SSHKeySecretRef.Name)
 	default:
 		return ""
 	}
-	return what + ": kubectl delete crcbundle " + b.Name + " prepares it anew"
+	return what + ": run kubectl delete crcbundle " + b.Name + " to prepare the bundle again"
 }
 
 // BundleChild is what the metadata of a volume or Secret say of its owner.

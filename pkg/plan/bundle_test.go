@@ -62,16 +62,16 @@ func TestAcceptBundle(t *testing.T) {
 		"the volume is sealed with another version":   {func(f *BundleFacts) { f.Volume.OCPVersion = "4.1.1" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "not sealed with the results"},
 		"a volume of another name":                    {func(f *BundleFacts) { f.Results.GoldenVolume = "x" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, `volume "x"`},
 		"a Secret of another name":                    {func(f *BundleFacts) { f.Results.SSHKeySecret = "x" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, `Secret "x"`},
-		"a result is empty":                           {func(f *BundleFacts) { f.Results.OCPVersion = "" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "left no"},
+		"a result is empty":                           {func(f *BundleFacts) { f.Results.OCPVersion = "" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "did not report"},
 		"another checksum than spec.sha256":           {func(f *BundleFacts) { f.Bundle.Spec.SHA256 = "ff" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "not spec.sha256"},
-		"a build time that is none":                   {func(f *BundleFacts) { f.Results.BuildTime = "now" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "no RFC 3339"},
+		"a build time that is none":                   {func(f *BundleFacts) { f.Results.BuildTime = "now" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "not an RFC 3339"},
 		"no key Secret":                               {func(f *BundleFacts) { f.Key = nil }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "does not exist although"},
 		"an empty key Secret":                         {func(f *BundleFacts) { f.Key.Filled = false }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "has no key id_ecdsa"},
 		"a key Secret of something else":              {func(f *BundleFacts) { f.Key.Foreign = true }, BundleRefuse, v1alpha1.ReasonForeignObject, "delete or rename it"},
 		"a key Secret that is being deleted":          {func(f *BundleFacts) { f.Key.Deleting = true }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "does not exist although"},
 		"a pod mounts a volume that is refused":       {func(f *BundleFacts) { f.Pods, f.Key = []string{"p"}, nil }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "Secret"},
-		"the run is gone and so is the volume":        {func(f *BundleFacts) { f.Results, f.Volume = nil, nil }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "left no"},
-		"the run is gone before it sealed the volume": {func(f *BundleFacts) { f.Results = nil; f.Volume.SHA256 = "" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "left no"},
+		"the run is gone and so is the volume":        {func(f *BundleFacts) { f.Results, f.Volume = nil, nil }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "did not report"},
+		"the run is gone before it sealed the volume": {func(f *BundleFacts) { f.Results = nil; f.Volume.SHA256 = "" }, BundleRefuse, v1alpha1.ReasonHandoffInvalid, "did not report"},
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {

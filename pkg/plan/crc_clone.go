@@ -14,7 +14,7 @@ import (
 func CloneSource(i *v1alpha1.ClusterInstance, bundle *v1alpha1.CRCBundle) (v1alpha1.BundleIdentity, v1alpha1.Verdict) {
 	if bundle == nil && i.Standalone() {
 		return v1alpha1.BundleIdentity{}, v1alpha1.Verdict{Reason: v1alpha1.ReasonBundleNotReady, Message: fmt.Sprintf(
-			"CRCBundle %s does not exist: pools make theirs, for a standalone instance make it yourself, with spec.version %s and spec.arch %s",
+			"CRCBundle %s does not exist: only pools create bundles; for a standalone instance, create it with spec.version %s and spec.arch %s",
 			i.Bundle(), i.Spec.Template.CRCVersion, arch(i))}
 	}
 	verdict := BundleUsable(&i.Spec.Template, bundle)
@@ -23,7 +23,7 @@ func CloneSource(i *v1alpha1.ClusterInstance, bundle *v1alpha1.CRCBundle) (v1alp
 	}
 	if bundle.Status.GoldenVolume == nil || bundle.Status.SSHKeySecretRef == nil {
 		return v1alpha1.BundleIdentity{}, v1alpha1.Verdict{Reason: v1alpha1.ReasonBundleNotReady,
-			Message: "CRCBundle " + bundle.Name + " names no volume or no key yet"}
+			Message: "CRCBundle " + bundle.Name + " has no golden volume or SSH key yet"}
 	}
 	return identityOf(bundle), verdict
 }
@@ -50,11 +50,11 @@ func CloneSourceLost(chosen v1alpha1.BundleIdentity, bundle *v1alpha1.CRCBundle,
 	case bundle == nil || bundle.DeletionTimestamp != nil:
 		return "CRCBundle " + chosen.Name + " was deleted"
 	case bundle.UID != chosen.UID || bundle.Status.GoldenVolume == nil:
-		return "CRCBundle " + chosen.Name + " was made anew"
+		return "CRCBundle " + chosen.Name + " was recreated"
 	case volume == "":
 		return claim + " was deleted"
 	case volume != chosen.VolumeUID || bundle.Status.GoldenVolume.UID != chosen.VolumeUID:
-		return claim + " was replaced by another"
+		return claim + " was replaced"
 	}
 	return ""
 }

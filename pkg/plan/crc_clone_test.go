@@ -39,8 +39,8 @@ func TestCloneSource(t *testing.T) {
 		text       string
 	}{
 		"a Ready bundle":                   {bundle: clonable()},
-		"one that the pool will make":      {reason: v1alpha1.ReasonBundleNotReady, text: "is being made"},
-		"one that nobody makes":            {standalone: true, reason: v1alpha1.ReasonBundleNotReady, text: "make it yourself, with spec.version 4.22.7 and spec.arch amd64"},
+		"one that the pool will make":      {reason: v1alpha1.ReasonBundleNotReady, text: "is being created"},
+		"one that nobody makes":            {standalone: true, reason: v1alpha1.ReasonBundleNotReady, text: "create it with spec.version 4.22.7 and spec.arch amd64"},
 		"one that failed":                  {bundle: change(func(b *v1alpha1.CRCBundle) { b.MarkLost("the volume is gone", metav1.Time{}) }), reason: v1alpha1.ReasonBundleFailed, text: "the volume is gone"},
 		"one that is being deleted":        {bundle: change(func(b *v1alpha1.CRCBundle) { b.DeletionTimestamp = &metav1.Time{} }), reason: v1alpha1.ReasonBundleNotReady},
 		"one whose status names no volume": {bundle: change(func(b *v1alpha1.CRCBundle) { b.Status.GoldenVolume = nil }), reason: v1alpha1.ReasonBundleNotReady},
@@ -75,14 +75,14 @@ func TestCloneSourceLost(t *testing.T) {
 	}{
 		"never while both are the same": {nil, "v1", ""},
 		"by a volume that is gone":      {nil, "", "was deleted"},
-		"by another volume":             {nil, "v2", "replaced by another"},
+		"by another volume":             {nil, "v2", "was replaced"},
 		"by a bundle with another volume": {func(b *v1alpha1.CRCBundle) *v1alpha1.CRCBundle {
 			b.Status.GoldenVolume.UID = "v2"
 			return b
-		}, "v1", "replaced by another"},
+		}, "v1", "was replaced"},
 		"by a bundle that is gone":    {func(*v1alpha1.CRCBundle) *v1alpha1.CRCBundle { return nil }, "v1", "was deleted"},
 		"by a bundle that is deleted": {func(b *v1alpha1.CRCBundle) *v1alpha1.CRCBundle { b.DeletionTimestamp = &metav1.Time{}; return b }, "v1", "was deleted"},
-		"by another bundle":           {func(b *v1alpha1.CRCBundle) *v1alpha1.CRCBundle { b.UID = "b2"; return b }, "v1", "made anew"},
+		"by another bundle":           {func(b *v1alpha1.CRCBundle) *v1alpha1.CRCBundle { b.UID = "b2"; return b }, "v1", "recreated"},
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {

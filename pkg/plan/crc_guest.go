@@ -90,17 +90,17 @@ func Guest(f GuestFacts) GuestPlan {
 	case f.Gone != "":
 		return GuestPlan{GuestGiveUp, v1alpha1.ReasonGuestLost, f.Gone + " was deleted: the cluster is lost"}
 	case f.Halted:
-		return GuestPlan{GuestStart, v1alpha1.ReasonGuestStopped, fmt.Sprintf("VirtualMachine %s was stopped: it is started again", f.Name)}
+		return GuestPlan{GuestStart, v1alpha1.ReasonGuestStopped, fmt.Sprintf("VirtualMachine %s was stopped: restarting it", f.Name)}
 	case f.Running == "":
-		return GuestPlan{GuestDown, v1alpha1.ReasonGuestStopped, fmt.Sprintf("VirtualMachine %s does not run: KubeVirt is starting it again", f.Name)}
+		return GuestPlan{GuestDown, v1alpha1.ReasonGuestStopped, fmt.Sprintf("VirtualMachine %s is not running: KubeVirt is restarting it", f.Name)}
 	case f.Running != f.Known && f.Spare:
 		return GuestPlan{GuestGiveUp, v1alpha1.ReasonGuestRestarted, fmt.Sprintf("VirtualMachine %s restarted before it was leased: the pool replaces the instance", f.Name)}
 	case f.Running != f.Known:
-		return GuestPlan{GuestAdopt, v1alpha1.ReasonGuestRestarted, fmt.Sprintf("VirtualMachine %s runs anew from the same disk: waiting for its API", f.Name)}
+		return GuestPlan{GuestAdopt, v1alpha1.ReasonGuestRestarted, fmt.Sprintf("VirtualMachine %s restarted from the same disk: waiting for its API", f.Name)}
 	case f.Paused != "":
 		return GuestPlan{GuestAils, v1alpha1.ReasonGuestPaused, fmt.Sprintf("VirtualMachine %s is paused: %s", f.Name, f.Paused)}
 	case slices.Contains(cameUp, f.Reason):
-		return GuestPlan{GuestAwait, v1alpha1.ReasonGuestRestarted, fmt.Sprintf("VirtualMachine %s runs: waiting for its API", f.Name)}
+		return GuestPlan{GuestAwait, v1alpha1.ReasonGuestRestarted, fmt.Sprintf("VirtualMachine %s is running: waiting for its API", f.Name)}
 	}
 	return GuestPlan{Step: GuestRuns}
 }

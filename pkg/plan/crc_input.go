@@ -19,7 +19,7 @@ func PullSecretProblem(raw []byte) string {
 		return "it is empty"
 	}
 	if len(raw) > maxPullSecret {
-		return fmt.Sprintf("it has %d bytes, at most %d are taken", len(raw), maxPullSecret)
+		return fmt.Sprintf("it has %d bytes, at most %d are allowed", len(raw), maxPullSecret)
 	}
 	var config struct {
 		Auths map[string]map[string]any `json:"auths"`
@@ -28,11 +28,11 @@ func PullSecretProblem(raw []byte) string {
 		return `it is not JSON of the form {"auths": {"<registry>": {"auth": "<base64>"}}}`
 	}
 	if len(config.Auths) == 0 {
-		return "it has no auths: it names no registry"
+		return "it has no auths: add at least one registry"
 	}
 	for n, registry := range slices.Sorted(maps.Keys(config.Auths)) {
 		if problem := authProblem(config.Auths[registry]); problem != "" {
-			return fmt.Sprintf("entry %d of %d in auths, in order of names, %s", n+1, len(config.Auths), problem)
+			return fmt.Sprintf("entry %d of %d in auths, sorted by name, %s", n+1, len(config.Auths), problem)
 		}
 	}
 	return ""
@@ -49,7 +49,7 @@ func authProblem(entry map[string]any) string {
 	}
 	plain, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {
-		return "has an auth that is no base64"
+		return "has an auth that is not base64"
 	}
 	user, password, ok := bytes.Cut(plain, []byte(":"))
 	if !ok || len(user) == 0 || len(password) == 0 {

@@ -171,7 +171,7 @@ func (f CustomRunFacts) acquire() CustomRunPlan {
 	}
 	switch {
 	case l.DeletionTimestamp != nil:
-		return f.wait(Waiting{v1alpha1.ReasonLeaseDeleted, fmt.Sprintf("lease %s is being deleted; waiting until it is gone", l.Name)})
+		return f.wait(Waiting{v1alpha1.ReasonLeaseDeleted, fmt.Sprintf("lease %s is being deleted; waiting for the deletion to finish", l.Name)})
 	case l.UID == f.Followed:
 		return f.judge()
 	case lessee.NeverBound(l):

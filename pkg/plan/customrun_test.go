@@ -76,20 +76,20 @@ func TestCustomRun(t *testing.T) {
 			want: inTime(CustomRunPlan{Step: CustomRunReplace})},
 		"one that is going is waited out": {
 			facts: waitingRun(func(f *CustomRunFacts) { f.Lease.DeletionTimestamp = &metav1.Time{Time: runStart} }),
-			want:  inTime(CustomRunPlan{Step: CustomRunWait, Reason: "LeaseDeleted", Message: "lease run-pr is being deleted; waiting until it is gone"})},
+			want:  inTime(CustomRunPlan{Step: CustomRunWait, Reason: "LeaseDeleted", Message: "lease run-pr is being deleted; waiting for the deletion to finish"})},
 		"one that vanished is made anew": {
 			facts: waitingRun(func(f *CustomRunFacts) { f.Lease = nil }), want: inTime(CustomRunPlan{Step: CustomRunCreate})},
 		"the second one is noted as renewed": {
 			facts: waitingRun(func(f *CustomRunFacts) { f.Lease.UID = "second" }), want: inTime(CustomRunPlan{Step: CustomRunFollow, Renewed: true})},
 		"one that vanished twice fails": {
 			facts: waitingRun(func(f *CustomRunFacts) { f.Lease, f.Renewed = nil, true }),
-			want:  inTime(fail("LeaseDeleted", "lease ci/run-pr was deleted by somebody while it waited"))},
+			want:  inTime(fail("LeaseDeleted", "lease ci/run-pr was deleted while it was pending"))},
 		"another holder's lease fails": {
 			facts: waitingRun(func(f *CustomRunFacts) { f.Lease.Spec.HolderRef.UID = "other" }),
 			want:  inTime(fail("LeaseConflict", "lease ci/run-pr exists and belongs to another holder"))},
 		"another pool asks for a slot": {
 			facts: waitingRun(func(f *CustomRunFacts) { f.Lease.Spec.PoolRef.Name = "other" }),
-			want:  inTime(fail("LeaseConflict", "this run already has a lease on pool ci/other: to take one on ci/pool too, give each acquire and release its own slot"))},
+			want:  inTime(fail("LeaseConflict", "this run already has a lease on pool ci/other: to acquire one on ci/pool too, give each acquire and release its own slot"))},
 		"an unchanged reason is not written again": {facts: waitingRun(nil), want: inTime(CustomRunPlan{})},
 		"a new reason is written": {
 			facts: waitingRun(func(f *CustomRunFacts) { f.Waits = Waiting{Reason: v1alpha1.ReasonCustomRunStarted} }),
@@ -188,7 +188,7 @@ func TestCustomRunOfARelease(t *testing.T) {
 	}{
 		"a lease is released":         {release(nil), CustomRunPlan{Step: CustomRunRelease, Reason: "Succeeded", Message: "released lease ci/run-pr"}},
 		"no lease is success":         {release(func(f *CustomRunFacts) { f.Lease = nil }), said(done, "nothing to release: there is no lease ci/run-pr")},
-		"released before is success":  {release(func(f *CustomRunFacts) { f.Lease.Spec.Release = true }), said(done, "nothing to release: lease ci/run-pr was released before")},
+		"released before is success":  {release(func(f *CustomRunFacts) { f.Lease.Spec.Release = true }), said(done, "nothing to release: lease ci/run-pr was already released")},
 		"another holder's is refused": {release(func(f *CustomRunFacts) { f.Lease.Spec.HolderRef = nil }), CustomRunPlan{Step: CustomRunFail, Reason: "LeaseConflict", Message: "lease ci/run-pr belongs to another holder: not released"}},
 		"cancelled releases nothing":  {release(func(f *CustomRunFacts) { f.Cancelled, f.Waits = true, Waiting{} }), CustomRunPlan{Step: CustomRunFail, Reason: "CustomRunCancelled", Message: "the CustomRun was cancelled"}},
 		"it needs no finalizer":       {release(func(f *CustomRunFacts) { f.Done = true }), CustomRunPlan{}},

@@ -40,7 +40,7 @@ func Hosted(f HostedFacts, now time.Time) GuestPlan {
 		return GuestPlan{GuestGiveUp, v1alpha1.ReasonGuestLost, f.Gone + " was deleted: the cluster is lost"}
 	case f.Rotated:
 		ails.Reason, ails.Message = v1alpha1.ReasonCredentialsChanged, fmt.Sprintf(
-			"HyperShift made a new admin kubeconfig for HostedCluster %s: the one that was handed over may no longer be valid", f.Name)
+			"HyperShift rotated the admin kubeconfig of HostedCluster %s: the published kubeconfig may no longer be valid", f.Name)
 		if !f.Claimed {
 			ails.Step = GuestGiveUp
 		}

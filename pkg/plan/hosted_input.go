@@ -19,7 +19,7 @@ func HostedNamespaceProblem(namespace string) string {
 		return ""
 	}
 	return fmt.Sprintf("namespace %s has a name of %d characters; hosted clusters need one of at most %d, "+
-		"since HyperShift makes hosts and namespaces called after it: make the pool in another namespace",
+		"because HyperShift derives hostnames and namespaces from it: create the pool in another namespace",
 		namespace, len(namespace), v1alpha1.MaxHCPNamespace)
 }
 
@@ -66,7 +66,7 @@ func ImageContentSources(sets []MirrorSet) (text []byte, lost []string, err erro
 		}
 	}
 	if len(merged) > maxMirrors {
-		return nil, nil, fmt.Errorf("%s name %d sources, a HostedCluster takes at most %d: leave out those that the cluster does not pull from",
+		return nil, nil, fmt.Errorf("%s list %d sources, but a HostedCluster accepts at most %d: remove those that the cluster does not pull from",
 			strings.Join(setNames(sets), " and "), len(merged), maxMirrors)
 	}
 	text, err = json.Marshal(merged)

@@ -40,7 +40,7 @@ func TestImageContentSources(t *testing.T) {
 		"NeverContactSource is lost": {sets: []MirrorSet{digest(ImageMirrors{Source: "quay.io/x", Mirrors: []string{"m"}, Policy: "NeverContactSource"}, ImageMirrors{Source: "quay.io/y", Policy: "AllowContactingSource"})},
 			want: `[{"source":"quay.io/x","mirrors":["m"]},{"source":"quay.io/y"}]`, lost: []string{"quay.io/x"}},
 		"no source":       {sets: []MirrorSet{digest(ImageMirrors{Mirrors: []string{"m"}})}, err: "ImageDigestMirrorSet a has an entry without a source"},
-		"256 sources":     {sets: []MirrorSet{digest(many(200)...), policy(append(many(56), many(256)[200:]...)...)}, err: "name 256 sources, a HostedCluster takes at most 255"},
+		"256 sources":     {sets: []MirrorSet{digest(many(200)...), policy(append(many(56), many(256)[200:]...)...)}, err: "list 256 sources, but a HostedCluster accepts at most 255"},
 		"nothing in them": {sets: []MirrorSet{digest()}, want: "null"},
 	}
 	for sentence, tt := range tests {

@@ -19,7 +19,7 @@ func TestHosted(t *testing.T) {
 	}{
 		"all is well":                                  {HostedFacts{}, GuestRuns, "", ""},
 		"deleted by hand":                              {HostedFacts{Gone: "HostedCluster x", Claimed: true}, GuestGiveUp, v1alpha1.ReasonGuestLost, "HostedCluster x was deleted"},
-		"new credentials, unclaimed":                   {HostedFacts{Rotated: true}, GuestGiveUp, v1alpha1.ReasonCredentialsChanged, "new admin kubeconfig"},
+		"new credentials, unclaimed":                   {HostedFacts{Rotated: true}, GuestGiveUp, v1alpha1.ReasonCredentialsChanged, "rotated the admin kubeconfig"},
 		"new credentials, leased":                      {HostedFacts{Rotated: true, Claimed: true, Since: long}, GuestAils, v1alpha1.ReasonCredentialsChanged, "may no longer be valid"},
 		"no control plane, just now":                   {HostedFacts{Unavailable: "etcd is down"}, GuestAils, v1alpha1.ReasonControlPlaneUnavailable, "etcd is down"},
 		"the control plane says more than nodes":       {HostedFacts{Unavailable: "a", Unwell: "b"}, GuestAils, v1alpha1.ReasonControlPlaneUnavailable, "a"},

@@ -98,24 +98,24 @@ func Run(f RunFacts, now time.Time) RunPlan {
 	}
 	if left <= 0 {
 		return RunPlan{Step: RunFail, Reason: v1alpha1.ReasonProvisioningTimeout,
-			Message: fmt.Sprintf("PipelineRun %s did not end within %s: is Tekton up?", f.Name, f.Timeout)}
+			Message: fmt.Sprintf("PipelineRun %s did not end within %s: check that Tekton is running", f.Name, f.Timeout)}
 	}
 	if f.Unseen {
 		left = min(left, UnseenPause)
 	}
 	if f.State == RunQueued {
-		return RunPlan{Reason: v1alpha1.ReasonRunQueued, After: left, Message: fmt.Sprintf("PipelineRun %s waits for Tekton", f.Name)}
+		return RunPlan{Reason: v1alpha1.ReasonRunQueued, After: left, Message: fmt.Sprintf("PipelineRun %s is waiting for Tekton", f.Name)}
 	}
 	return RunPlan{Reason: v1alpha1.ReasonRunRunning, After: left, Message: fmt.Sprintf("PipelineRun %s is running", f.Name)}
 }
 
 func lostRun(f RunFacts, left time.Duration) RunPlan {
-	what, look := "vanished", "look for who deletes or cancels runs"
+	what, look := "was deleted", "check what is deleting or cancelling PipelineRuns"
 	switch f.State {
 	case RunCancelled:
-		what = "was cancelled by somebody else"
+		what = "was cancelled externally"
 	case RunInterrupted:
-		what, look = f.Lost, "look at the node, and for who deletes or evicts pods"
+		what, look = f.Lost, "check the node, and what is deleting or evicting pods"
 	}
 	switch {
 	case f.State == RunMissing && f.HandedOff:

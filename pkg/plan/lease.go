@@ -175,7 +175,7 @@ func ours(l *v1alpha1.ClusterLease, ttl *v1alpha1.Duration) LeaseStep {
 
 func lost(l *v1alpha1.ClusterLease) LeasePlan {
 	return LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonInstanceLost, Message: fmt.Sprintf(
-		"instance %s/%s was deleted or failed while leased: its cluster is gone, make another lease",
+		"instance %s/%s was deleted or failed while leased: its cluster is lost; create another lease",
 		l.Status.InstanceRef.Namespace, l.Status.InstanceRef.Name)}
 }
 
@@ -200,7 +200,7 @@ func endOf(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) (v1alpha1.Reason
 	case f.Holder == HolderGone:
 		return v1alpha1.ReasonHolderGone, fmt.Sprintf("PipelineRun %s (UID %s) does not exist", l.Spec.HolderRef.Name, l.Spec.HolderRef.UID)
 	case l.Status.BoundTime != nil && ttl != nil && !now.Before(l.Status.BoundTime.Add(ttl.Duration.Duration)):
-		return v1alpha1.ReasonExpired, fmt.Sprintf("the ttl of %s is over: ask for a longer one, up to the pool's maxTTL", ttl.Duration.Duration)
+		return v1alpha1.ReasonExpired, fmt.Sprintf("the ttl of %s has expired: request a longer one, up to the pool's maxTTL", ttl.Duration.Duration)
 	case f.Holder == HolderFailed:
 		return v1alpha1.ReasonHolderDone, fmt.Sprintf("PipelineRun %s failed before the lease was bound: there is no cluster to hold", l.Spec.HolderRef.Name)
 	case l.Spec.HolderFailed:

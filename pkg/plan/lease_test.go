@@ -103,7 +103,7 @@ func TestLease(t *testing.T) {
 		"the ttl is over": {
 			facts: LeaseFacts{Lease: newLease(ttl(30*time.Minute), bound), Hold: HoldOurs},
 			want: LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonExpired,
-				Message: "the ttl of 30m0s is over: ask for a longer one, up to the pool's maxTTL"}},
+				Message: "the ttl of 30m0s has expired: request a longer one, up to the pool's maxTTL"}},
 		"the ttl does not run while the lease waits": {
 			facts: LeaseFacts{Lease: newLease(ttl(time.Minute))}, want: LeasePlan{Step: LeaseWait, TTL: span(time.Minute)}},
 		"nobody looked before the acquire timeout": {
@@ -193,7 +193,7 @@ func TestLeaseByHoldAndPhase(t *testing.T) {
 
 func TestALostInstanceIsNamed(t *testing.T) {
 	got := Lease(LeaseFacts{Lease: newLease(boundFor(0)), Hold: HoldLost}, noon)
-	if !strings.Contains(got.Message, "clusters/crc-0") || !strings.Contains(got.Message, "make another lease") {
+	if !strings.Contains(got.Message, "clusters/crc-0") || !strings.Contains(got.Message, "create another lease") {
 		t.Errorf("message %q", got.Message)
 	}
 }

@@ -222,7 +222,7 @@ func (p *poolPlanner) removeFailed() {
 		}
 		age := p.now.Sub(i.Failure.Time.Time)
 		if age >= FailedRetention {
-			p.remove(i, "failed an hour ago")
+			p.remove(i, "it failed an hour ago")
 			continue
 		}
 		p.lookAgain(FailedRetention - age)
@@ -306,7 +306,7 @@ func (p *poolPlanner) scaleDown() {
 	}
 	slices.SortFunc(idle, p.surplusOrder)
 	for _, i := range idle[:min(excess, len(idle))] {
-		p.remove(i, "the pool has more spares than wanted")
+		p.remove(i, "the pool has more spares than it needs")
 	}
 }
 
@@ -368,11 +368,11 @@ func (p *poolPlanner) vacate(slots int) {
 	}
 	calm := p.provisioning == 0 && p.plan.Status.TerminatingInstances == 0 && len(p.plan.Create) == 0
 	if slots > 0 && calm && len(failed) == 0 && len(held) > 0 {
-		p.remove(held[0], "it does not answer and its slot is wanted")
+		p.remove(held[0], "it is unreachable and its slot is needed")
 	}
 	slices.SortFunc(failed, func(a, b PoolInstance) int { return compareFailures(a.Failure, b.Failure) })
 	for _, i := range failed[:max(min(slots, len(failed)), 0)] {
-		p.remove(i, "it failed and its slot is wanted")
+		p.remove(i, "it failed and its slot is needed")
 	}
 }
 
@@ -429,7 +429,7 @@ func (p *poolPlanner) capacity() v1alpha1.Verdict {
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonWaitingForHosts, Message: "instance " + p.waiting[0].Name + ": " + p.waiting[0].WaitingFor}
 	case waiting > p.available+p.provisioning && p.freeSlots() == 0:
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonAtCapacity, Message: fmt.Sprintf(
-			"%d leases wait and all %d slots are in use: wait for a release or raise maxSize", waiting, p.Spec.MaxSize)}
+			"%d leases are pending and all %d slots are in use: wait for a release or raise maxSize", waiting, p.Spec.MaxSize)}
 	case p.claimed+int(p.Spec.WarmSpares) > int(p.Spec.MaxSize):
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonMaxSizeTooSmall, Message: fmt.Sprintf(
 			"%d leased and %d warm spares need more than maxSize %d: raise maxSize or lower warmSpares", p.claimed, p.Spec.WarmSpares, p.Spec.MaxSize)}

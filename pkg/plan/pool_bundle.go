@@ -18,17 +18,17 @@ func BundleUsable(template *v1alpha1.ClusterTemplate, bundle *v1alpha1.CRCBundle
 	}
 	switch {
 	case bundle == nil:
-		return not(v1alpha1.ReasonBundleNotReady, " is being made")
+		return not(v1alpha1.ReasonBundleNotReady, " is being created")
 	case bundle.DeletionTimestamp != nil:
-		return not(v1alpha1.ReasonBundleNotReady, " is being deleted and will be made anew: %s", bundle.ReadyMessage())
+		return not(v1alpha1.ReasonBundleNotReady, " is being deleted and will be recreated: %s", bundle.ReadyMessage())
 	case bundle.ReadyReason() == v1alpha1.ReasonBundleLost: // it says what to do
 		return not(v1alpha1.ReasonBundleFailed, ": %s", bundle.ReadyMessage())
 	case bundle.ReadyReason() == v1alpha1.ReasonBundleExpired && template.AllowExpiredBundle:
-		return not(v1alpha1.ReasonBundleNotReady, " waits for spec.allowExpiredBundle: a pool sets it, for a standalone instance set it yourself")
+		return not(v1alpha1.ReasonBundleNotReady, " is waiting for spec.allowExpiredBundle: a pool sets it; for a standalone instance, set it yourself")
 	case bundle.ReadyReason() == v1alpha1.ReasonBundleExpired:
 		return not(v1alpha1.ReasonBundleExpired, ": %s", bundle.ReadyMessage())
 	case bundle.IsFailed():
-		return not(v1alpha1.ReasonBundleFailed, " failed: %s; correct template.crcVersion, or when the cause is gone: kubectl delete crcbundle %s", bundle.ReadyMessage(), name)
+		return not(v1alpha1.ReasonBundleFailed, " failed: %s; correct template.crcVersion, or fix the cause and run: kubectl delete crcbundle %s", bundle.ReadyMessage(), name)
 	case !bundle.IsReady():
 		return not(v1alpha1.ReasonBundleNotReady, " is being prepared: %s: %s", bundle.ReadyReason(), bundle.ReadyMessage())
 	case template.StorageClassName != "" && bundle.Spec.StorageClassName != template.StorageClassName:

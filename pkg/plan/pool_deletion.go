@@ -33,7 +33,7 @@ func PoolDeletion(instances []PoolInstance) (remove []Deletion, waitsFor string)
 	if left == 0 {
 		return nil, ""
 	}
-	return remove, fmt.Sprintf("%d instances are being destroyed, %d are leased: those go when their leases are released", left-leased, leased) + blocked
+	return remove, fmt.Sprintf("%d instances are terminating, %d are leased: those are deleted when their leases are released", left-leased, leased) + blocked
 }
 
 // PoolRemains counts what is left of a pool that is being deleted. It serves no

@@ -89,12 +89,12 @@ func (f PoolFacts) forbidden() PoolFacts {
 }
 
 const (
-	whySurplus  = "the pool has more spares than wanted"
+	whySurplus  = "the pool has more spares than it needs"
 	whyStale    = "its template is stale"
 	whyRecreate = "its template is stale and updateStrategy is Recreate"
 	whyOverAge  = "it is older than spareMaxAge"
-	whyVacate   = "it failed and its slot is wanted"
-	whyHourOld  = "failed an hour ago"
+	whyVacate   = "it failed and its slot is needed"
+	whyHourOld  = "it failed an hour ago"
 )
 
 // Public reports: R1, R2, R6, R8, R13, R17, R18, R19, R26, R135, T69.
@@ -134,7 +134,7 @@ func TestPoolSupply(t *testing.T) {
 		"a lease does not wait for those that are held": {
 			facts: supply(func(s *spec) { s.WarmSpares, s.MinSize = 0, 2 }, inSlot(0, spared), inSlot(1, spared)).waiting(1), create: []int32{2}},
 		"one that is held makes room for a lease": {
-			facts: supply(full, inSlot(0, spared), inSlot(1, spared)).waiting(2), remove: []string{"pool-0: it does not answer and its slot is wanted"}},
+			facts: supply(full, inSlot(0, spared), inSlot(1, spared)).waiting(2), remove: []string{"pool-0: it is unreachable and its slot is needed"}},
 		"one that is silent for less is not held": {
 			facts: supply(full, inSlot(0, recently), inSlot(1, recently)).waiting(2)},
 		"a free slot comes before the one that is held": {
@@ -782,14 +782,14 @@ func TestPoolDeletion(t *testing.T) {
 		"unclaimed instances are deleted": {
 			instances: []PoolInstance{inSlot(0), inSlot(1, ready), inSlot(2, failed), inSlot(3, ready, stale)},
 			remove:    []Deletion{removed(0), removed(1), removed(2), removed(3)},
-			waitsFor:  "4 instances are being destroyed, 0 are leased: those go when their leases are released"},
+			waitsFor:  "4 instances are terminating, 0 are leased: those are deleted when their leases are released"},
 		"leased instances are waited for": {
 			instances: []PoolInstance{inSlot(0, claimed), inSlot(1, ready)},
 			remove:    []Deletion{removed(1)},
-			waitsFor:  "1 instances are being destroyed, 1 are leased: those go when their leases are released"},
+			waitsFor:  "1 instances are terminating, 1 are leased: those are deleted when their leases are released"},
 		"what is being deleted is waited for": {
 			instances: []PoolInstance{inSlot(0, claimed, deleting)},
-			waitsFor:  "1 instances are being destroyed, 0 are leased: those go when their leases are released"},
+			waitsFor:  "1 instances are terminating, 0 are leased: those are deleted when their leases are released"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

@@ -47,7 +47,7 @@ func (p *poolPlanner) relieveStalled() {
 		return
 	}
 	if p.live-p.held > p.wanted {
-		p.remove(p.stalled[len(p.stalled)-1], "it is waiting for hosts and is no longer wanted")
+		p.remove(p.stalled[len(p.stalled)-1], "it is waiting for hosts and is no longer needed")
 	} else if n := slices.IndexFunc(p.Instances, p.isHeld); n >= 0 && p.progressing() == 0 && p.unserved() > p.available {
 		p.remove(p.Instances[n], "it is unreachable and a lease is waiting for hosts")
 	}

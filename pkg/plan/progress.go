@@ -25,7 +25,7 @@ func Progress(instances []*v1alpha1.ClusterInstance) string {
 	}
 	c := meta.FindStatusCondition(oldest.Status.Conditions, v1alpha1.ConditionReady)
 	if c == nil {
-		return fmt.Sprintf("instance %s was just made", oldest.Name)
+		return fmt.Sprintf("instance %s was just created", oldest.Name)
 	}
 	return quote(fmt.Sprintf("instance %s: %s: %s", oldest.Name, c.Reason, c.Message))
 }

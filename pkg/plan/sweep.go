@@ -113,14 +113,14 @@ func Sweep(object metav1.Object, n Naming, gone func(InstanceID) bool, now time.
 // SweepText tells a person about an object of an instance that is gone.
 func SweepText(object metav1.Object, n Naming, dryRun bool) string {
 	id := n.Instances[0]
-	text := "ClusterInstance " + id.Namespace + "/" + id.Name + " (UID " + string(id.UID) + ") is gone and left this behind: "
+	text := "ClusterInstance " + id.Namespace + "/" + id.Name + " (UID " + string(id.UID) + ") was deleted and this object is orphaned: "
 	switch {
 	case n.Proof == ProofLabel:
-		return text + "only its labels say so: delete it if nobody needs it"
+		return text + "only labels link it to the instance: delete it if it is unused"
 	case n.Shared:
 		return text + "it has other owners too: delete it if they do not need it"
 	case object.GetDeletionTimestamp() != nil:
-		return text + "it is being deleted and waits for its finalizers: " + strings.Join(object.GetFinalizers(), ", ")
+		return text + "it is terminating and waiting for its finalizers: " + strings.Join(object.GetFinalizers(), ", ")
 	case dryRun:
 		return text + "dry run: it is not deleted"
 	}

@@ -55,10 +55,10 @@ func TestSweep(t *testing.T) {
 		"an annotated one with an owner":                  {changes{annotated("ns/i/gone"), owned(other)}, SweepReport, "other owners"},
 		"an annotation without a UID":                     {changes{annotated("ns/i/")}, SweepKeep, ""},
 		"an annotation of two parts":                      {changes{annotated("ns/i")}, SweepKeep, ""},
-		"a label alone":                                   {changes{labelled}, SweepReport, "only its labels"},
+		"a label alone":                                   {changes{labelled}, SweepReport, "only labels link it"},
 		"labels and an owner that is there":               {changes{labelled, owned(ours("there"))}, SweepKeep, ""},
-		"labels and a broken annotation":                  {changes{annotated("x"), labelled}, SweepReport, "only its labels"},
-		"labels of a disk that another controller copied": {changes{labelled, owned(other)}, SweepReport, "only its labels"},
+		"labels and a broken annotation":                  {changes{annotated("x"), labelled}, SweepReport, "only labels link it"},
+		"labels of a disk that another controller copied": {changes{labelled, owned(other)}, SweepReport, "only labels link it"},
 	}
 	gone := func(id InstanceID) bool { return id.UID == "gone" && id.Name == "i" && id.Namespace == "ns" }
 	for name, row := range rows {

@@ -55,12 +55,12 @@ func bundleParamProblem(declared pipelinev1.ParamSpecs) string {
 	values := bundleValues(&v1alpha1.CRCBundle{})
 	for _, name := range []string{ParamVersion, ParamArch, ParamBundleUID} {
 		if !slices.ContainsFunc(declared, func(p pipelinev1.ParamSpec) bool { return p.Name == name }) {
-			return fmt.Sprintf("declare the param %q: the controller hands it to every preparation", name)
+			return fmt.Sprintf("declare the param %q: the controller passes it to every bundle run", name)
 		}
 	}
 	for _, p := range declared {
 		if _, ok := values[p.Name]; !ok && p.Default == nil {
-			return fmt.Sprintf("param %q has no default and nobody fills it: give it a default", p.Name)
+			return fmt.Sprintf("param %q has no default and no value: give it a default", p.Name)
 		}
 	}
 	return ""

@@ -99,9 +99,9 @@ func readParams(run *v1beta1.CustomRun, params map[string]string) *lessee.Proble
 	kind, _ := customKind(run)
 	switch {
 	case run.Spec.CustomSpec != nil:
-		return lessee.Invalid("taskSpec is not read: write taskRef: {apiVersion: %s, kind: %s} and params", v1alpha1.SchemeGroupVersion, kind)
+		return lessee.Invalid("taskSpec is not supported: write taskRef: {apiVersion: %s, kind: %s} and params", v1alpha1.SchemeGroupVersion, kind)
 	case run.Spec.CustomRef.Name != "":
-		return lessee.Invalid("taskRef.name %q is not read: leave it out, the lease is named by the run and param slot", run.Spec.CustomRef.Name)
+		return lessee.Invalid("taskRef.name %q is not supported: remove it; the lease name is derived from the run and param slot", run.Spec.CustomRef.Name)
 	case len(run.Spec.Workspaces) > 0 && kind == KindRelease:
 		return lessee.Invalid("workspace %s cannot be filled without a pod: use Task release-cluster to save diagnostics", run.Spec.Workspaces[0].Name)
 	case len(run.Spec.Workspaces) > 0:

@@ -54,24 +54,24 @@ func TestCustomRunRequest(t *testing.T) {
 func TestCustomRunsThatCannotBeDone(t *testing.T) {
 	pool := map[string]string{"pool": "p"}
 	for text, run := range map[string]*v1beta1.CustomRun{
-		"param pool is empty":                        customRun(KindAcquire, nil, nil),
-		`ttl "soon" must be`:                         customRun(KindAcquire, map[string]string{"pool": "p", "ttl": "soon"}, nil),
-		`acquire-timeout "" must be`:                 customRun(KindAcquire, map[string]string{"pool": "p", "acquire-timeout": ""}, nil),
-		`acquire-timeout "-1m" must be a positive`:   customRun(KindAcquire, map[string]string{"pool": "p", "acquire-timeout": "-1m"}, nil),
-		`priority "high" must be`:                    customRun(KindAcquire, map[string]string{"pool": "p", "priority": "high"}, nil),
-		`slot "Hub"`:                                 customRun(KindAcquire, map[string]string{"pool": "p", "slot": "Hub"}, nil),
-		"param pools is unknown: there are acq":      customRun(KindAcquire, map[string]string{"pools": "p"}, nil),
-		"param pool is unknown: there are all, slot": customRun(KindRelease, pool, nil),
-		"give a ttl such as 2h":                      customRun(KindAcquire, pool, bare),
-		"kubectl delete clusterlease -n ci":          customRun(KindRelease, nil, bare),
+		"param pool is empty":                               customRun(KindAcquire, nil, nil),
+		`ttl "soon" must be`:                                customRun(KindAcquire, map[string]string{"pool": "p", "ttl": "soon"}, nil),
+		`acquire-timeout "" must be`:                        customRun(KindAcquire, map[string]string{"pool": "p", "acquire-timeout": ""}, nil),
+		`acquire-timeout "-1m" must be a positive`:          customRun(KindAcquire, map[string]string{"pool": "p", "acquire-timeout": "-1m"}, nil),
+		`priority "high" must be`:                           customRun(KindAcquire, map[string]string{"pool": "p", "priority": "high"}, nil),
+		`slot "Hub"`:                                        customRun(KindAcquire, map[string]string{"pool": "p", "slot": "Hub"}, nil),
+		"param pools is unknown: valid params are acq":      customRun(KindAcquire, map[string]string{"pools": "p"}, nil),
+		"param pool is unknown: valid params are all, slot": customRun(KindRelease, pool, nil),
+		"set a ttl such as 2h":                              customRun(KindAcquire, pool, bare),
+		"kubectl delete clusterlease -n ci":                 customRun(KindRelease, nil, bare),
 		"param pool must be a string, not an arr": customRun(KindAcquire, nil, func(r *v1beta1.CustomRun) {
 			r.Spec.Params = v1beta1.Params{{Name: "pool", Value: *v1beta1.NewStructuredValues("a", "b")}}
 		}),
-		"taskSpec is not read: write taskRef: {apiVersion: " + ourVersion + ", kind: ClusterLease}": customRun(KindAcquire, pool, func(r *v1beta1.CustomRun) {
+		"taskSpec is not supported: write taskRef: {apiVersion: " + ourVersion + ", kind: ClusterLease}": customRun(KindAcquire, pool, func(r *v1beta1.CustomRun) {
 			r.Spec.CustomRef = nil
 			r.Spec.CustomSpec = &v1beta1.EmbeddedCustomRunSpec{TypeMeta: runtime.TypeMeta{APIVersion: ourVersion, Kind: KindAcquire}}
 		}),
-		`taskRef.name "mine" is not read`: customRun(KindAcquire, pool, func(r *v1beta1.CustomRun) { r.Spec.CustomRef.Name = "mine" }),
+		`taskRef.name "mine" is not supported`: customRun(KindAcquire, pool, func(r *v1beta1.CustomRun) { r.Spec.CustomRef.Name = "mine" }),
 		"workspace kubeconfig cannot be filled": customRun(KindAcquire, pool, func(r *v1beta1.CustomRun) {
 			r.Spec.Workspaces = []v1beta1.WorkspaceBinding{{Name: "kubeconfig"}}
 		}),

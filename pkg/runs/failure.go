@@ -39,7 +39,7 @@ func Failure(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) v1alph
 	}
 	failure := diagnose(run, causes(run, taskRuns))
 	if gathered != "" {
-		failure.Message = v1alpha1.Truncate(failure.Message, maxFailure) + "; gathered: ConfigMap " + gathered
+		failure.Message = v1alpha1.Truncate(failure.Message, maxFailure) + "; diagnostics: ConfigMap " + gathered
 	}
 	return failure
 }
@@ -137,7 +137,7 @@ func hint(code int32) string {
 	case ExitInfrastructure:
 		return "the infrastructure failed: "
 	case ExitTimeout:
-		return "a step ran out of time: "
+		return "a step timed out: "
 	default:
 		return ""
 	}

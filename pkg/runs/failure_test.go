@@ -33,12 +33,12 @@ func TestFailureNamesWhatWasGathered(t *testing.T) {
 		task string
 		want string
 	}{
-		"it is named last":                      {[]*pipelinev1.TaskRun{good, cause}, "boot-vm", "the infrastructure failed: no host has room; gathered: ConfigMap gc-x-gather"},
-		"half of it counts":                     {[]*pipelinev1.TaskRun{gather(text(ResultConfigMap, "gc-x-gather")), cause}, "boot-vm", "no host has room; gathered: ConfigMap gc-x-gather"},
+		"it is named last":                      {[]*pipelinev1.TaskRun{good, cause}, "boot-vm", "the infrastructure failed: no host has room; diagnostics: ConfigMap gc-x-gather"},
+		"half of it counts":                     {[]*pipelinev1.TaskRun{gather(text(ResultConfigMap, "gc-x-gather")), cause}, "boot-vm", "no host has room; diagnostics: ConfigMap gc-x-gather"},
 		"nothing was gathered":                  {[]*pipelinev1.TaskRun{gather(), cause}, "boot-vm", "the infrastructure failed: no host has room"},
 		"to gather in vain is no cause":         {[]*pipelinev1.TaskRun{gather(text(ResultFailure, "cannot gather"))}, "", "Tasks Completed: 2 (Failed: 1)"},
 		"a text that is no name is not shown":   {[]*pipelinev1.TaskRun{gather(text(ResultConfigMap, "password: hunter2")), cause}, "boot-vm", "no host has room"},
-		"a long message does not cut the name ": {[]*pipelinev1.TaskRun{good, long}, "boot-vm", "; gathered: ConfigMap gc-x-gather"},
+		"a long message does not cut the name ": {[]*pipelinev1.TaskRun{good, long}, "boot-vm", "; diagnostics: ConfigMap gc-x-gather"},
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {

@@ -52,7 +52,7 @@ func lost(t *pipelinev1.TaskRun) string {
 		return "evicted: " + Redact(c.Message)
 	case pipelinev1.TaskRunReasonInitContainerFailed:
 		if initKilled.MatchString(c.Message) {
-			return "killed while it started"
+			return "killed during startup"
 		}
 	case pipelinev1.TaskRunReasonFailed, pipelinev1.TaskRunReasonStepFailed:
 		if step != nil && killed(step.Terminated) {

@@ -43,7 +43,7 @@ func TestLostPod(t *testing.T) {
 		"killed":                   {failed, "", []pipelinev1.StepState{stepEnded(137, "Error")}, "step boot, exit code 137"},
 		"ended by SIGTERM":         {failed, "", []pipelinev1.StepState{stepEnded(143, "Error")}, "step boot, exit code 143"},
 		"evicted":                  {pipelinev1.TaskRunReasonPodEvicted, "low on memory", nil, "evicted: low on memory"},
-		"killed while it started":  {initFailed, `init container failed, "prepare" exited with code 2: Error`, nil, "killed while it started"},
+		"killed during startup":    {initFailed, `init container failed, "prepare" exited with code 2: Error`, nil, "killed during startup"},
 		"the pod failed by itself": {pipelinev1.TaskRunReasonFailed, "Pod was rejected: OutOfcpu", nil, "no step had failed: Pod was rejected: OutOfcpu"},
 
 		"out of memory":               {failed, "", []pipelinev1.StepState{stepEnded(137, oomKilled)}, ""},
@@ -84,7 +84,7 @@ func TestFailureNamesTheImageThatCannotBePulled(t *testing.T) {
 	}
 	got := pulled(`the step "fix" in TaskRun "run-boot" failed to pull the image "registry/x:1". The pod errored with the message: "not found."`)
 	want := v1alpha1.FailureStatus{Run: "run", Task: "boot-vm", Step: "fix", Message: "the node cannot pull image registry/x:1 of step fix: " +
-		`correct the image in the Task, or see to its registry: The pod errored with the message: "not found."`}
+		`correct the image in the Task, or check its registry: The pod errored with the message: "not found."`}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}

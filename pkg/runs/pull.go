@@ -26,7 +26,7 @@ func pullProblem(t *pipelinev1.TaskRun) (container, text string) {
 		return "", c.Message
 	}
 	said[3] = cmp.Or(said[3], stepImage(t, said[2]))
-	return said[2], fmt.Sprintf("the node cannot pull image %s of %s %s: correct the image in the Task, or see to its registry: %s", said[3], said[1], said[2], said[4])
+	return said[2], fmt.Sprintf("the node cannot pull image %s of %s %s: correct the image in the Task, or check its registry: %s", said[3], said[1], said[2], said[4])
 }
 
 // stepImage is for Tekton's messages that leave the image empty.

@@ -174,7 +174,7 @@ func TestValidateNamesWhatToDo(t *testing.T) {
 		}, "set template.params.flavour"},
 		"an array param": {func(p *pipelinev1.Pipeline, _ map[string]*pipelinev1.Task, _ *v1alpha1.ClusterTemplate) {
 			p.Spec.Params[3].Type = pipelinev1.ParamTypeArray
-		}, "make it a string"},
+		}, "change it to string"},
 		"a template param the Pipeline does not know": {func(_ *pipelinev1.Pipeline, _ map[string]*pipelinev1.Task, c *v1alpha1.ClusterTemplate) {
 			c.Params["colour"] = "red"
 		}, "declares no such param"},

@@ -31,7 +31,7 @@ func findProblem(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, tasks map[st
 func paramProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, given map[string]v1alpha1.ParamValue) string {
 	for _, name := range requiredParams {
 		if !slices.ContainsFunc(declared, func(p pipelinev1.ParamSpec) bool { return p.Name == name }) {
-			return fmt.Sprintf("declare the param %q: the controller hands it to every provisioning Pipeline", name)
+			return fmt.Sprintf("declare the param %q: the controller passes it to every provisioning Pipeline", name)
 		}
 	}
 	return valueProblem(kind, declared, given)
@@ -41,11 +41,11 @@ func paramProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, giv
 func valueProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, given map[string]v1alpha1.ParamValue) string {
 	for _, p := range declared {
 		if p.Type != "" && p.Type != pipelinev1.ParamTypeString {
-			return fmt.Sprintf("param %q has type %s: make it a string", p.Name, p.Type)
+			return fmt.Sprintf("param %q has type %s: change it to string", p.Name, p.Type)
 		}
 		_, ok := given[p.Name]
 		if !ok && !filled(kind, p.Name) && p.Default == nil {
-			return fmt.Sprintf("param %q has no default and nobody fills it: set template.params.%s in the pool or give it a default", p.Name, p.Name)
+			return fmt.Sprintf("param %q has no default and no value: set template.params.%s in the pool or give it a default", p.Name, p.Name)
 		}
 	}
 	return ""
@@ -54,7 +54,7 @@ func valueProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, giv
 func templateProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, given map[string]v1alpha1.ParamValue) string {
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if filled(kind, name) {
-			return fmt.Sprintf("template.params.%s: the controller fills this param itself: remove it from the template", name)
+			return fmt.Sprintf("template.params.%s: the controller sets this param itself: remove it from the template", name)
 		}
 		if !slices.ContainsFunc(declared, func(p pipelinev1.ParamSpec) bool { return p.Name == name }) {
 			return fmt.Sprintf("template.params.%s: the Pipeline declares no such param: declare it or remove it from the template", name)

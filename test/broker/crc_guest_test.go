@@ -34,7 +34,7 @@ func (w crcWorld) alwaysRuns(name string) {
 			return err.Error()
 		}
 		if strategy, _, _ := unstructured.NestedString(machine.Object, "spec", "runStrategy"); strategy != "Always" {
-			return "its run strategy is " + strategy
+			return "restored its run strategy to " + strategy
 		}
 		return ""
 	})
@@ -163,7 +163,7 @@ func TestLostMachines(t *testing.T) {
 			w.phase("job", v1alpha1.LeaseBound)
 			i := w.slot(0)
 			w.remove(gvr, i.DerivedName())
-			w.reason("job", v1alpha1.ReasonInstanceLost, "make another lease")
+			w.reason("job", v1alpha1.ReasonInstanceLost, "create another lease")
 			w.phase("job", v1alpha1.LeaseFailed)
 			w.destroyed(i)
 			w.noSecret("job")

@@ -30,10 +30,10 @@ func TestBadInputs(t *testing.T) {
 		{"no JSON", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, canary, v1alpha1.ReasonInvalidPullSecret, "not JSON"},
 		{"no auths", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, "{}", v1alpha1.ReasonInvalidPullSecret, "no auths"},
 		{"an entry without auth", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, `{"auths": {"` + canary + `": {}}}`, v1alpha1.ReasonInvalidPullSecret, "neither auth nor credsStore"},
-		{"no base64", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, `{"auths": {"quay.io": {"auth": "` + canary + `!"}}}`, v1alpha1.ReasonInvalidPullSecret, "no base64"},
+		{"not base64", guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, `{"auths": {"quay.io": {"auth": "` + canary + `!"}}}`, v1alpha1.ReasonInvalidPullSecret, "not base64"},
 		{"no boot key", bootKeySecret, "", "", v1alpha1.ReasonMissingBundleSSHKey, "does not exist"},
-		{"another boot key's name", bootKeySecret, "ssh-privatekey", canary, v1alpha1.ReasonMissingBundleSSHKey, "key ssh-privatekey: it is no private key"},
-		{"a malformed boot key", bootKeySecret, guestcluster.BootKeyKey, canary, v1alpha1.ReasonMissingBundleSSHKey, "is no private key"},
+		{"another boot key's name", bootKeySecret, "ssh-privatekey", canary, v1alpha1.ReasonMissingBundleSSHKey, "key ssh-privatekey: it is not a private key"},
+		{"a malformed boot key", bootKeySecret, guestcluster.BootKeyKey, canary, v1alpha1.ReasonMissingBundleSSHKey, "is not a private key"},
 		{"an encrypted boot key", bootKeySecret, guestcluster.BootKeyKey, "-----BEGIN ENCRYPTED PRIVATE KEY-----\n" + canary + "\n-----END ENCRYPTED PRIVATE KEY-----\n", v1alpha1.ReasonMissingBundleSSHKey, "is encrypted: remove the passphrase"},
 		{"a public boot key", bootKeySecret, guestcluster.BootKeyKey, "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJtT5hiNnC1W6gGbc8G1bOyOZ8jgvB1q7Cbd4tTfA2oH x", v1alpha1.ReasonMissingBundleSSHKey, "is a public key"},
 	} {
@@ -107,7 +107,7 @@ func TestInstanceWithoutABundle(t *testing.T) {
 	t.Parallel()
 	w := runningCRC(t, nil)
 	w.instance(v1alpha1.ClusterTemplate{CRCVersion: "6.0.0"})
-	w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleNotReady, "CRCBundle crc-6.0.0-amd64 does not exist", "make it yourself")
+	w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleNotReady, "CRCBundle crc-6.0.0-amd64 does not exist", "for a standalone instance, create it")
 }
 
 // TestBundleThatChanged has a bundle whose volume is not the one in its status.
@@ -117,7 +117,7 @@ func TestBundleThatChanged(t *testing.T) {
 		volume string
 		text   string
 	}{
-		"another volume": {"another", "was replaced by another"},
+		"another volume": {"another", "was replaced"},
 		"no boot key":    {"", "boot-key does not exist"},
 	} {
 		t.Run(name, func(t *testing.T) {

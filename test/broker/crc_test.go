@@ -165,9 +165,9 @@ func TestBadRunsOfMachines(t *testing.T) {
 		reason v1alpha1.Reason
 		texts  []string
 	}{
-		{"another start of the machine", broker.Act{VMIUID: "another"}, v1alpha1.ReasonRunLost, []string{"its VirtualMachine stopped or restarted since"}},
+		{"another start of the machine", broker.Act{VMIUID: "another"}, v1alpha1.ReasonRunLost, []string{"its VirtualMachine then stopped or restarted"}},
 		{"a guest that fails", broker.Act{Fail: true, ExitCode: 11, Message: "no CSR came", Gathered: "gc-x-gather"}, v1alpha1.ReasonRunFailed,
-			[]string{"the infrastructure failed: no CSR came; gathered: ConfigMap gc-x-gather"}},
+			[]string{"the infrastructure failed: no CSR came; diagnostics: ConfigMap gc-x-gather"}},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			t.Parallel()

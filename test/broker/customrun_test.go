@@ -145,7 +145,7 @@ func TestCustomRunAcquiresAndReleases(t *testing.T) {
 	w.reason(lease.Name, v1alpha1.ReasonReleased)
 	w.destroyed(instance)
 	w.customRun("again", releaseKind, owner, nil, nil)
-	w.ran("again", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded, "nothing to release: lease", "was released before")
+	w.ran("again", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded, "nothing to release: lease", "was already released")
 	w.customRun("other-slot", releaseKind, owner, map[string]string{"slot": "hub"}, nil)
 	w.ran("other-slot", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded, "nothing to release: there is no lease")
 	w.acquire("late", owner, nil, func(r *v1beta1.CustomRun) { r.Spec.Retries = 2 })
@@ -307,7 +307,7 @@ func TestCustomRunFailsAtOnce(t *testing.T) {
 		"embedded": {nil, func(r *v1beta1.CustomRun) {
 			r.Spec.CustomSpec = &v1beta1.EmbeddedCustomRunSpec{TypeMeta: runtime.TypeMeta{APIVersion: r.Spec.CustomRef.APIVersion, Kind: acquireKind}}
 			r.Spec.CustomRef = nil
-		}, v1alpha1.ReasonInvalidRequest, "taskSpec is not read"},
+		}, v1alpha1.ReasonInvalidRequest, "taskSpec is not supported"},
 	} {
 		w.acquire(name, owner, row.params, row.change)
 		w.ran(name, corev1.ConditionFalse, row.reason, row.text)

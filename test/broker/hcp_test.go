@@ -151,7 +151,7 @@ func TestLostHostedClusters(t *testing.T) {
 	w.bound(job)
 	leased := w.slot(0)
 	w.remove(broker.NodePoolGVR, leased.HostedClusterName())
-	w.reason(job, v1alpha1.ReasonInstanceLost, "its cluster is gone")
+	w.reason(job, v1alpha1.ReasonInstanceLost, "its cluster is lost")
 	w.destroyed(leased)
 }
 
@@ -255,7 +255,7 @@ func TestNewCredentials(t *testing.T) {
 		t.Fatal(err)
 	}
 	w.guests.Silence("api-", true) // the old credentials are refused: that makes the controller look
-	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonCredentialsChanged, "new admin kubeconfig")
+	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonCredentialsChanged, "rotated the admin kubeconfig")
 	lease := broker.Await(t, w.leases, job, func(l *v1alpha1.ClusterLease, _ bool) string {
 		for _, c := range l.Status.Conditions {
 			if c.Reason == string(v1alpha1.ReasonCredentialsChanged) {

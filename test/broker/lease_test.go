@@ -31,7 +31,7 @@ func TestPoolAtCapacity(t *testing.T) {
 	_, instance := w.bound("first")
 	w.lease("second", nil)
 	w.reason("second", v1alpha1.ReasonAtCapacity, "position 1 of 1", "has 1 of 1 instances, 1 leased", "wait for a release or raise maxSize")
-	w.poolCondition(v1alpha1.ConditionCapacityAvailable, v1alpha1.ReasonAtCapacity, "1 leases wait and all 1 slots are in use")
+	w.poolCondition(v1alpha1.ConditionCapacityAvailable, v1alpha1.ReasonAtCapacity, "1 leases are pending and all 1 slots are in use")
 	w.release("first")
 	_, next := w.bound("second")
 	if next.UID == instance.UID {
@@ -121,7 +121,7 @@ func TestInstanceDeletedWhileLeased(t *testing.T) {
 	if err := w.instances.Delete(t.Context(), instance.Name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	w.reason("job", v1alpha1.ReasonInstanceLost, "was deleted or failed while leased", "make another lease")
+	w.reason("job", v1alpha1.ReasonInstanceLost, "was deleted or failed while leased", "create another lease")
 	w.phase("job", v1alpha1.LeaseFailed)
 	w.destroyed(instance)
 	w.noSecret("job")
@@ -183,7 +183,7 @@ func TestForeignAccessSecret(t *testing.T) {
 	}
 	w.pool(size(1, 0))
 	w.lease("job", nil)
-	w.reason("job", v1alpha1.ReasonAccessSecretConflict, "Secret "+w.namespace+"/job-access exists and is not of this lease: delete or rename it")
+	w.reason("job", v1alpha1.ReasonAccessSecretConflict, "Secret "+w.namespace+"/job-access already exists and is not owned by this lease: delete or rename it")
 	live, err := secrets.Get(t.Context(), "job-access", metav1.GetOptions{})
 	if err != nil || live.ResourceVersion != foreign.ResourceVersion {
 		t.Errorf("the foreign Secret was written: %v", err)
@@ -205,7 +205,7 @@ func TestPoolDeletedWithLeasedInstance(t *testing.T) {
 	if err := w.pools.Delete(t.Context(), poolName, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
-	left := w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForLeases, "0 instances are being destroyed, 1 are leased", "go when their leases are released")
+	left := w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForLeases, "0 instances are terminating, 1 are leased", "are deleted when their leases are released")
 	if s := left.Status; s.TotalInstances != 1 || s.LeasedInstances != 1 || s.AvailableInstances != 0 || s.TerminatingInstances != 0 {
 		t.Errorf("the pool counts %+v", s)
 	}
@@ -277,7 +277,7 @@ func TestTTLIsOver(t *testing.T) {
 	w.pool(size(1, 0))
 	w.lease("job", func(s *v1alpha1.ClusterLeaseSpec) { s.TTL = duration(time.Second) })
 	instance := w.slot(0)
-	lease := w.reason("job", v1alpha1.ReasonExpired, "the ttl of 1s is over")
+	lease := w.reason("job", v1alpha1.ReasonExpired, "the ttl of 1s has expired")
 	if s := lease.Status; s.ExpiresAt == nil || !s.ExpiresAt.Time.Equal(s.BoundTime.Add(time.Second)) {
 		t.Errorf("bound at %v, expires at %v", s.BoundTime, s.ExpiresAt)
 	}

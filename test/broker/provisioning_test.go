@@ -37,9 +37,9 @@ func TestBadRunsFailTheInstance(t *testing.T) {
 		{"the user erred", broker.Act{Fail: true, ExitCode: 10, Message: "no such image"}, v1alpha1.ReasonRunFailed, []string{"the pool's template needs a change: no such image"}},
 		{"a step says a secret", broker.Act{Fail: true, ExitCode: 11, Message: "login with password=hunter2 failed"}, v1alpha1.ReasonRunFailed, []string{"password=[redacted]"}},
 		{"Tekton's timeout", broker.Act{TimeOut: true}, v1alpha1.ReasonProvisioningTimeout, nil},
-		{"deleted each time", broker.Act{Delete: true}, v1alpha1.ReasonRunLost, []string{"vanished", "the 2 before it"}},
-		{"killed each time", broker.Act{Fail: true, ExitCode: 13, Message: "interrupted"}, v1alpha1.ReasonRunLost, []string{"lost the pod of task boot (step boot, exit code 13)", "who deletes or evicts pods"}},
-		{"cancelled each time", broker.Act{Cancel: true}, v1alpha1.ReasonRunLost, []string{"was cancelled by somebody else"}},
+		{"deleted each time", broker.Act{Delete: true}, v1alpha1.ReasonRunLost, []string{"was deleted", "the 2 before it"}},
+		{"killed each time", broker.Act{Fail: true, ExitCode: 13, Message: "interrupted"}, v1alpha1.ReasonRunLost, []string{"lost the pod of task boot (step boot, exit code 13)", "what is deleting or evicting pods"}},
+		{"cancelled each time", broker.Act{Cancel: true}, v1alpha1.ReasonRunLost, []string{"was cancelled externally"}},
 		{"a Secret of another run", broker.Act{ForRun: "another-run"}, v1alpha1.ReasonHandoffInvalid, []string{"was written for another run"}},
 		{"no Secret", broker.Act{NoSecret: true}, v1alpha1.ReasonHandoffInvalid, []string{"was not filled by the run"}},
 		{"another endpoint", broker.Act{Endpoint: "https://evil.example.org"}, v1alpha1.ReasonHandoffInvalid, []string{`the kubeconfig's server is "evil.example.org:443"`}},
@@ -54,7 +54,7 @@ func TestBadRunsFailTheInstance(t *testing.T) {
 			}
 			w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen, "1 instances in a row failed", string(row.reason))
 			w.lease("job", nil)
-			w.reason("job", v1alpha1.ReasonProvisioningFailing, "provisioning fails: "+string(row.reason))
+			w.reason("job", v1alpha1.ReasonProvisioningFailing, "provisioning is failing: "+string(row.reason))
 		})
 	}
 }
@@ -106,7 +106,7 @@ func TestHangingRunIsEndedByTheDeadline(t *testing.T) {
 	i := w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunRunning, "is running")
 	clock.Step(time.Hour + 3*time.Minute)
 	w.wake(i.Name)
-	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonProvisioningTimeout, "did not end within 1h0m0s", "is Tekton up?")
+	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonProvisioningTimeout, "did not end within 1h0m0s", "check that Tekton is running")
 	w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen)
 }
 
@@ -120,7 +120,7 @@ func TestSilentGuestIsNotHandedOut(t *testing.T) {
 	w.available(1)
 	i := w.slot(0)
 	w.guests.Silence(i.Hostname(broker.Domain), true)
-	w.probe(clock, "pool-0", v1alpha1.ReasonGuestAPIUnreachable, "does not answer", "status 503")
+	w.probe(clock, "pool-0", v1alpha1.ReasonGuestAPIUnreachable, "is unreachable", "status 503")
 	w.available(0)
 	w.lease("job", nil)
 	w.reason("job", v1alpha1.ReasonAtCapacity)
@@ -165,7 +165,7 @@ func TestSilentPoolIsHeld(t *testing.T) {
 			if err != nil {
 				return err.Error()
 			}
-			if lacks := conditionLacks(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable, v1alpha1.ReasonProbeHeld, []string{"more than half of the pool does not answer"}); lacks != "" {
+			if lacks := conditionLacks(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable, v1alpha1.ReasonProbeHeld, []string{"more than half of the pool is unreachable"}); lacks != "" {
 				return lacks
 			}
 		}
@@ -204,7 +204,7 @@ func TestPipelineThatCannotBeUsed(t *testing.T) {
 		w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonPipelineNotFound, `Pipeline "nowhere" is not in namespace guestcluster-system`)
 		w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPipelineNotFound)
 		w.lease("job", nil)
-		w.reason("job", v1alpha1.ReasonPoolNotProvisioning, "the pool may not make instances", `Pipeline "nowhere"`)
+		w.reason("job", v1alpha1.ReasonPoolNotProvisioning, "the pool cannot create instances", `Pipeline "nowhere"`)
 	})
 	t.Run("wrong param", func(t *testing.T) {
 		t.Parallel()
@@ -278,7 +278,7 @@ func TestGuestThatNeverAnswers(t *testing.T) {
 			return err.Error()
 		}
 		return conditionLacks(pool.Status.Conditions, v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen,
-			[]string{"2 instances in a row failed", "GuestAPIUnreachable", "does not answer"})
+			[]string{"2 instances in a row failed", "GuestAPIUnreachable", "is unreachable"})
 	})
 }
 

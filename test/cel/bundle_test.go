@@ -20,7 +20,7 @@ func TestBundle(t *testing.T) {
 		{name: "a release candidate", with: "spec: {version: 4.18.5-rc.1}"},
 		{name: "http", with: "spec: {bundleURL: 'http://x/y.crcbundle'}", refused: "spec.bundleURL"},
 		{name: "an image", with: "spec: {bundleURL: 'oci://quay.io/crcont/openshift-bundle:4.19.3'}"},
-		{name: "an image with a list of checksums", with: "spec: {bundleURL: 'oci://x/y:1', sha256URL: 'https://x/sums'}", refused: "sha256URL is of no use for an image"},
+		{name: "an image with a list of checksums", with: "spec: {bundleURL: 'oci://x/y:1', sha256URL: 'https://x/sums'}", refused: "sha256URL does not apply to an image"},
 		{name: "a bundle URL with a query", with: "spec: {bundleURL: 'https://x:8443/y@z.crcbundle?a=b@c#d'}"},
 		{name: "a bundle URL of a host alone", with: "spec: {bundleURL: 'https://x'}"},
 		{name: "a bundle URL with a user", with: "spec: {bundleURL: 'https://me@x/y.crcbundle'}", refused: "spec.bundleURL"},
@@ -38,7 +38,7 @@ func TestBundle(t *testing.T) {
 
 		{name: "changed before it is looked at", update: "spec: {storageClassName: fast}"},
 		{name: "changed while Pending", setStatus: "phase: Pending", update: "spec: {storageClassName: fast}"},
-		{name: "changed while Preparing", setStatus: preparing, update: "spec: {storageClassName: fast}", refused: "spec is immutable once the bundle is Preparing: delete the bundle to prepare it anew"},
+		{name: "changed while Preparing", setStatus: preparing, update: "spec: {storageClassName: fast}", refused: "spec is immutable once the bundle is Preparing: delete the bundle to prepare it again"},
 		{name: "a field removed while Preparing", with: "spec: {storageClassName: fast}", setStatus: preparing, update: "spec: {storageClassName: null}", refused: "spec is immutable once"},
 		{name: "changed when Ready", setStatus: "phase: Ready", update: "spec: {goldenVolumeSize: 40Gi}", refused: "spec is immutable once"},
 		{name: "changed when Failed", setStatus: "phase: Failed", update: "spec: {goldenVolumeSize: 40Gi}", refused: "spec is immutable once"},

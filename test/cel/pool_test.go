@@ -32,7 +32,7 @@ func TestPoolSpec(t *testing.T) {
 		{name: "type host", with: "spec: {type: host}", refused: "type host needs template.host"},
 		{name: "type missing", with: "spec: {type: null}", refused: "spec.type: Required value"},
 		{name: "template missing", with: "spec: {template: null}", refused: "spec.template: Required value"},
-		{name: "type changed", update: "spec: {type: crc, template: {crcVersion: 4.19.3}}", refused: "type is immutable: make another pool"},
+		{name: "type changed", update: "spec: {type: crc, template: {crcVersion: 4.19.3}}", refused: "type is immutable: create another pool"},
 
 		{name: "custom without a pipeline", with: "spec: {provisioning: {pipeline: null}}", refused: "type custom needs provisioning.pipeline"},
 		{name: "custom without provisioning", with: "spec: {provisioning: null}", refused: "type custom needs provisioning.pipeline"},

@@ -123,7 +123,7 @@ func waitChildrenGone(t *testing.T, ns string, i *v1alpha1.ClusterInstance) {
 
 func checkGathered(t *testing.T, ns string, i *v1alpha1.ClusterInstance) {
 	t.Helper()
-	if !strings.Contains(i.Status.Failure.Message, "gathered: ConfigMap "+i.GatherName()) {
+	if !strings.Contains(i.Status.Failure.Message, "diagnostics: ConfigMap "+i.GatherName()) {
 		t.Errorf("the message names no gathered ConfigMap: %s", i.Status.Failure.Message)
 	}
 	gathered, err := rig.Kube.CoreV1().ConfigMaps(ns).Get(t.Context(), i.GatherName(), metav1.GetOptions{})

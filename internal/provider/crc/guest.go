@@ -98,7 +98,7 @@ func (p *Provider) startMachine(ctx context.Context, i *v1alpha1.ClusterInstance
 		return fmt.Errorf("start VirtualMachine %s: %w", machine.GetName(), err)
 	}
 	controller.GetEventRecorder(ctx).Eventf(i, corev1.EventTypeWarning, string(v1alpha1.ReasonGuestStopped),
-		"VirtualMachine %s was stopped by somebody: its run strategy is %s again", machine.GetName(), strategyAlways)
+		"VirtualMachine %s was stopped externally: restored its run strategy to %s", machine.GetName(), strategyAlways)
 	return nil
 }
 

@@ -41,7 +41,7 @@ func (p *Provider) bootKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 	}
 	ref := i.Spec.Template.BundleSSHKeyRef
 	if ref == nil {
-		return nil, &provider.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: "template.bundleSSHKeyRef is not set: it goes with template.releaseImage"}
+		return nil, &provider.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: "template.bundleSSHKeyRef is not set: it is required with template.releaseImage"}
 	}
 	secret, err := index.FindSecret(ctx, p.Kube, i.Namespace, ref.Name)
 	if err != nil {
@@ -52,7 +52,7 @@ func (p *Provider) bootKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 		return key, nil
 	}
 	return nil, &provider.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: fmt.Sprintf(
-		"Secret %s/%s %s. Take id_ecdsa_crc from the bundle, delete the Secret if it exists, and: kubectl -n %s create secret generic %s --from-file=%s=./id_ecdsa_crc",
+		"Secret %s/%s %s. Take id_ecdsa_crc from the bundle, delete the Secret if it exists, then run: kubectl -n %s create secret generic %s --from-file=%s=./id_ecdsa_crc",
 		i.Namespace, ref.Name, problem, i.Namespace, ref.Name, guestcluster.BootKeyKey)}
 }
 

@@ -54,7 +54,7 @@ func (p *Provider) PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, 
 		return plan.UnseenPause, nil // another pool was quicker: its event brings us back
 	case apierrors.IsInvalid(err) && !denial.ByAdmission(err.Error()):
 		allowed.Reason, allowed.Message = v1alpha1.ReasonBundleFailed, fmt.Sprintf(
-			"template.crcVersion %q names no bundle: %v", pool.Spec.Template.CRCVersion, err)
+			"template.crcVersion %q is not a valid bundle version: %v", pool.Spec.Template.CRCVersion, err)
 		return plan.UnseenPause, nil
 	case err != nil:
 		return plan.UnseenPause, fmt.Errorf("create CRCBundle %s: %w", name, err)

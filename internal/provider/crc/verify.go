@@ -16,7 +16,7 @@ import (
 
 // errRestarted: what the run did may be undone, or a straggler wrote the
 // kubeconfig. Another attempt finds out; it adopts what it finds.
-const errRestarted = provider.InterruptedError("ended, but its VirtualMachine stopped or restarted since")
+const errRestarted = provider.InterruptedError("ended, but its VirtualMachine then stopped or restarted")
 
 // Verify records the machine behind a kubeconfig, or says why it is refused.
 func (p *Provider) Verify(ctx context.Context, i *v1alpha1.ClusterInstance, secret *corev1.Secret) (string, error) {
@@ -39,7 +39,7 @@ func (p *Provider) Verify(ctx context.Context, i *v1alpha1.ClusterInstance, secr
 	case err != nil:
 		return "", err
 	case machine == nil || !provider.Active(i, machine):
-		return fmt.Sprintf("VirtualMachine %s does not exist or is not this instance's", i.DerivedName()), nil
+		return fmt.Sprintf("VirtualMachine %s does not exist or is not owned by this instance", i.DerivedName()), nil
 	case running == nil || !isRunning(machine, running) || running.GetUID() != wrote:
 		return "", errRestarted
 	}

@@ -42,7 +42,7 @@ func TestMachineIsAccepted(t *testing.T) {
 		"not without a host key":            {func(s *corev1.Secret, _, _ *unstructured.Unstructured) { delete(s.Data, guestcluster.SSHHostKeyKey) }, "has no key sshHostKey"},
 		"not without a UID":                 {func(s *corev1.Secret, _, _ *unstructured.Unstructured) { delete(s.Data, guestcluster.VMIUIDKey) }, "has no key vmiUID"},
 		"not of an earlier start":           {func(s *corev1.Secret, _, _ *unstructured.Unstructured) { s.Data[guestcluster.VMIUIDKey] = []byte("m0") }, "restarted"},
-		"not of a foreign machine":          {func(_ *corev1.Secret, m, _ *unstructured.Unstructured) { m.SetOwnerReferences(nil) }, "is not this instance's"},
+		"not of a foreign machine":          {func(_ *corev1.Secret, m, _ *unstructured.Unstructured) { m.SetOwnerReferences(nil) }, "is not owned by this instance"},
 		"not of one that ended": {func(_ *corev1.Secret, _, r *unstructured.Unstructured) {
 			_ = unstructured.SetNestedField(r.Object, "Failed", "status", "phase")
 		}, "restarted"},

@@ -111,7 +111,7 @@ func (p *Provider) Verify(ctx context.Context, i *v1alpha1.ClusterInstance, secr
 	case err != nil:
 		return "", err
 	case hosted == nil || !provider.Active(i, hosted):
-		return fmt.Sprintf("HostedCluster %s does not exist or is not this instance's", name), nil
+		return fmt.Sprintf("HostedCluster %s does not exist or is not owned by this instance", name), nil
 	case string(hosted.GetUID()) != string(secret.Data[guestcluster.HostedClusterUIDKey]):
 		return fmt.Sprintf("Secret %s was written for another HostedCluster: key %s is not the UID of %s", secret.Name, guestcluster.HostedClusterUIDKey, name), nil
 	}
@@ -132,7 +132,7 @@ func (p *Provider) controlPlaneLeft(i *v1alpha1.ClusterInstance) *plan.Remnant {
 	}
 	text := "namespace " + namespace.Name
 	if namespace.DeletionTimestamp == nil && p.Cached(topology.HostedClusters, i.Namespace, i.HostedClusterName()) == nil {
-		text += " (if its HostedCluster is gone, HyperShift no longer deletes it: kubectl delete namespace " + namespace.Name + ")"
+		text += " (if its HostedCluster no longer exists, HyperShift will not delete it: kubectl delete namespace " + namespace.Name + ")"
 	}
 	for _, c := range namespace.Status.Conditions {
 		if c.Status == corev1.ConditionTrue && (c.Type == corev1.NamespaceFinalizersRemaining || c.Type == corev1.NamespaceDeletionContentFailure) {

@@ -72,7 +72,7 @@ func (p *Provider) nameFree(ctx context.Context, i *v1alpha1.ClusterInstance) er
 		return fmt.Errorf("read namespace %s: %w", name, err)
 	}
 	return &provider.RefusedError{Reason: v1alpha1.ReasonForeignObject, Message: fmt.Sprintf(
-		"namespace %s exists, and HyperShift would run the control plane in it: delete it if nobody needs it; the next instance gets another name", name)}
+		"namespace %s exists, and HyperShift would run the control plane in it: delete it if it is unused; the next instance gets another name", name)}
 }
 
 func (p *Provider) nodeSSHKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
@@ -85,7 +85,7 @@ func (p *Provider) nodeSSHKey(ctx context.Context, i *v1alpha1.ClusterInstance) 
 		return in.Value, err
 	}
 	return nil, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidSSHKey, Message: fmt.Sprintf(
-		"Secret %s/%s %s. Delete the Secret if it exists, and: kubectl -n %s create secret generic %s --from-file=%s=$HOME/.ssh/id_rsa.pub",
+		"Secret %s/%s %s. Delete the Secret if it exists, then run: kubectl -n %s create secret generic %s --from-file=%s=$HOME/.ssh/id_rsa.pub",
 		i.Namespace, ref.Name, in.Problem, i.Namespace, ref.Name, guestcluster.NodeSSHKeyKey)}
 }
 
@@ -133,7 +133,7 @@ func (p *Provider) mirrors(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 	}
 	if len(lost) > 0 {
 		controller.GetEventRecorder(ctx).Eventf(i, corev1.EventTypeWarning, string(v1alpha1.ReasonMirrorPolicyLost),
-			"a hosted cluster cannot be told NeverContactSource: it will also pull from %s when a mirror does not answer", v1alpha1.Truncate(strings.Join(lost, ", "), 512))
+			"hosted clusters do not support NeverContactSource: the cluster will also pull from %s when a mirror is unreachable", v1alpha1.Truncate(strings.Join(lost, ", "), 512))
 	}
 	return text, nil
 }

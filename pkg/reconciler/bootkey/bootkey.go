@@ -30,9 +30,9 @@ func Problem(raw []byte) string {
 	case errors.As(err, &encrypted) || (block != nil && block.Type == "ENCRYPTED PRIVATE KEY"):
 		return "is encrypted: remove the passphrase with ssh-keygen -p -N ''"
 	case isPublicKey(raw, block):
-		return "is a public key: the private one of the pair is needed"
+		return "is a public key: use the private key"
 	}
-	return "is no private key in OpenSSH or PEM format"
+	return "is not a private key in OpenSSH or PEM format"
 }
 
 func isPublicKey(raw []byte, block *pem.Block) bool {

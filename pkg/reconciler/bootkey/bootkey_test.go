@@ -65,10 +65,10 @@ func TestProblem(t *testing.T) {
 		"an encrypted PKCS #8 key":     {asPEM("ENCRYPTED PRIVATE KEY", der, nil), "is encrypted"},
 		"the public key":               {public, "is a public key"},
 		"the public key as PEM":        {asPEM("PUBLIC KEY", publicDER, nil), "is a public key"},
-		"half a key":                   {private[:100], "is no private key"},
-		"a text":                       {"hunter2", "is no private key"},
+		"half a key":                   {private[:100], "is not a private key"},
+		"a text":                       {"hunter2", "is not a private key"},
 		"something much longer":        {strings.Repeat("hunter2 ", 10000), "too long"},
-		"a key whose bytes are broken": {asPEM("EC PRIVATE KEY", der[:20], nil), "is no private key"},
+		"a key whose bytes are broken": {asPEM("EC PRIVATE KEY", der[:20], nil), "is not a private key"},
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {

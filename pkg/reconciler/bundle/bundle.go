@@ -119,7 +119,7 @@ func (r *Reconciler) start(ctx context.Context, b *v1alpha1.CRCBundle) error {
 	if run != nil {
 		begun := metav1.NewTime(run.Created)
 		b.MarkRun(v1alpha1.RunStatus{Name: run.Name, UID: run.UID, Attempt: b.Status.Run.Attempt, StartedAt: &begun})
-		b.MarkWaiting(v1alpha1.ReasonBundlePreparing, fmt.Sprintf("PipelineRun %s, which a person started, is running", run.Name))
+		b.MarkWaiting(v1alpha1.ReasonBundlePreparing, fmt.Sprintf("PipelineRun %s, started by a user, is running", run.Name))
 		return nil
 	}
 	return r.makeRun(ctx, b)
@@ -152,7 +152,7 @@ func (r *Reconciler) makeRun(ctx context.Context, b *v1alpha1.CRCBundle) error {
 		startedAt = &now
 	}
 	b.MarkRun(v1alpha1.RunStatus{Name: run.Name, UID: run.UID, Attempt: last.Attempt, StartedAt: startedAt})
-	b.MarkWaiting(v1alpha1.ReasonRunQueued, fmt.Sprintf("PipelineRun %s waits for Tekton", run.Name))
+	b.MarkWaiting(v1alpha1.ReasonRunQueued, fmt.Sprintf("PipelineRun %s is waiting for Tekton", run.Name))
 	return nil
 }
 
@@ -167,11 +167,11 @@ func (r *Reconciler) ensureRun(ctx context.Context, b *v1alpha1.CRCBundle, want 
 		run, err = client.Get(ctx, want.Name, metav1.GetOptions{})
 	}
 	if err != nil {
-		return nil, fmt.Errorf("make PipelineRun %s: %w", want.Name, err)
+		return nil, fmt.Errorf("create PipelineRun %s: %w", want.Name, err)
 	}
 	if !metav1.IsControlledBy(run, b) {
 		return nil, &waitError{reason: v1alpha1.ReasonForeignObject, after: lookAgain, message: fmt.Sprintf(
-			"PipelineRun %s/%s exists and does not belong to this bundle: delete it", want.Namespace, want.Name)}
+			"PipelineRun %s/%s already exists and is not owned by this bundle: delete it", want.Namespace, want.Name)}
 	}
 	return run, nil
 }

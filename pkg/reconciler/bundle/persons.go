@@ -141,7 +141,7 @@ func (r *PersonsRuns) makeBundle(ctx context.Context, run *pipelinev1.PipelineRu
 		return nil
 	case apierrors.IsInvalid(err):
 		// The API server quotes what it refuses, such as a URL with a password.
-		return controller.NewPermanentError(fmt.Errorf("PipelineRun %s prepares nothing that can be a CRCBundle: %s", run.Name, runs.Redact(err.Error())))
+		return controller.NewPermanentError(fmt.Errorf("PipelineRun %s does not describe a valid CRCBundle: %s", run.Name, runs.Redact(err.Error())))
 	case err != nil:
 		return fmt.Errorf("create CRCBundle %s: %w", bundle.Name, err)
 	}

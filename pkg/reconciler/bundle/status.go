@@ -43,7 +43,7 @@ func explain(b *v1alpha1.CRCBundle, err error) (time.Duration, error) {
 		wait = &waitError{reason: reason, message: err.Error()} // the catalog's event brings us back
 	case apierrors.IsForbidden(err):
 		wait = &waitError{reason: v1alpha1.ReasonAccessMissing, after: lookAgain, message: denial.Message(fmt.Errorf(
-			"the controller needs its Role in namespace %s (config/206-bundle-controller-rbac.yaml), or a policy refuses: %w",
+			"the controller needs its Role in namespace %s (config/206-bundle-controller-rbac.yaml), or an admission policy denies the request: %w",
 			guestcluster.BundleNamespace, err), b.Status.Conditions)}
 	case denial.Is(err):
 		wait = &waitError{reason: v1alpha1.ReasonRequestRefused, after: denial.RetryInterval, message: denial.Message(err, b.Status.Conditions)}

@@ -122,7 +122,7 @@ func (c *Catalog) PrepareBundle(ctx context.Context) (*pipelinev1.Pipeline, map[
 		if err != nil && !apierrors.IsNotFound(err) {
 			return nil, nil, fmt.Errorf("read Pipeline %s: %w", runs.PrepareBundle, err)
 		}
-		return nil, nil, fmt.Errorf("the Pipelines and Tasks of namespace %s are not read yet", c.bundles.namespace)
+		return nil, nil, fmt.Errorf("the Pipelines and Tasks of namespace %s are not synced yet", c.bundles.namespace)
 	}
 	return c.bundles.lookup(runs.PrepareBundle)
 }

@@ -57,7 +57,7 @@ func missingAPI(d Discovery) string {
 			return fmt.Sprintf("Tekton Pipelines is not installed: install it; waiting for API %s", n.version)
 		}
 		if err != nil {
-			return fmt.Sprintf("cannot ask whether Tekton Pipelines is installed, asking again: %v", err)
+			return fmt.Sprintf("cannot check whether Tekton Pipelines is installed, retrying: %v", err)
 		}
 		for _, name := range n.names {
 			if !resources.Has(name) {
@@ -75,7 +75,7 @@ func Serves(d Discovery, resource schema.GroupVersionResource) (bool, error) {
 		return false, nil
 	}
 	if err != nil {
-		return false, fmt.Errorf("ask whether %s is served: %w", resource.GroupResource(), err)
+		return false, fmt.Errorf("check whether %s is served: %w", resource.GroupResource(), err)
 	}
 	return resources.Has(resource.Resource), nil
 }

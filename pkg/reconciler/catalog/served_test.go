@@ -37,7 +37,7 @@ func TestWaitServed(t *testing.T) {
 		"no Tekton":     {fakeDiscovery{err: apierrors.NewNotFound(schema.GroupResource{}, "")}, "Tekton Pipelines is not installed: install it; waiting"},
 		"half of it":    {fakeDiscovery{served: []string{"pipelines", "tasks", "taskruns"}}, "no pipelineruns"},
 		"no CustomRuns": {fakeDiscovery{served: []string{"pipelines", "tasks", "pipelineruns", "taskruns"}}, "API tekton.dev/v1beta1: it has no customruns"},
-		"no API server": {fakeDiscovery{err: errors.New("connection refused")}, "cannot ask"},
+		"no API server": {fakeDiscovery{err: errors.New("connection refused")}, "cannot check"},
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {

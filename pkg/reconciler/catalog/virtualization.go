@@ -77,7 +77,7 @@ func (v *virtualization) ask(kind v1alpha1.ClusterType) error {
 			return &VirtualizationError{Type: kind, API: api}
 		}
 		if err != nil {
-			return fmt.Errorf("ask for API %s: %w", api, err)
+			return fmt.Errorf("discover API %s: %w", api, err)
 		}
 		if !served.HasAll(resources...) {
 			return &VirtualizationError{Type: kind, API: api + " with " + fmt.Sprint(resources)}

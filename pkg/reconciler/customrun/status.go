@@ -65,7 +65,7 @@ func retry(s *v1beta1.CustomRunStatus, next plan.CustomRunPlan, now metav1.Time)
 	s.RetriesStatus = append(s.RetriesStatus, past)
 	s.StartTime, s.CompletionTime, s.Results = nil, nil, nil
 	s.ExtraFields.Raw = nil
-	start(s, now, "trying again: "+next.Message)
+	start(s, now, "retrying: "+next.Message)
 }
 
 // set replaces condition Succeeded and leaves others alone.

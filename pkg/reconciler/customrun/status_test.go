@@ -43,7 +43,7 @@ func TestRetryPutsTheAttemptAside(t *testing.T) {
 		t.Fatal(err)
 	}
 	now := s.GetCondition(apis.ConditionSucceeded)
-	if len(s.RetriesStatus) != 1 || !now.IsUnknown() || now.Message != "trying again: over" || !s.StartTime.Equal(&second) || s.CompletionTime != nil || s.ExtraFields.Raw != nil {
+	if len(s.RetriesStatus) != 1 || !now.IsUnknown() || now.Message != "retrying: over" || !s.StartTime.Equal(&second) || s.CompletionTime != nil || s.ExtraFields.Raw != nil {
 		t.Fatalf("%+v", s)
 	}
 	past := s.RetriesStatus[0]

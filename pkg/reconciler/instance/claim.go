@@ -49,7 +49,7 @@ func (r *Reconciler) deleteStray(ctx context.Context, i *v1alpha1.ClusterInstanc
 		return false, err
 	}
 	controller.GetEventRecorder(ctx).Eventf(i, corev1.EventTypeNormal, string(v1alpha1.ReasonPoolNotFound),
-		"its pool %s is gone or being deleted: deleted with it", ref.Name)
+		"deleting the instance: its pool %s was deleted or is terminating", ref.Name)
 	return true, nil
 }
 
@@ -77,6 +77,6 @@ func (r *Reconciler) deleteOrphan(ctx context.Context, i *v1alpha1.ClusterInstan
 		return false, err
 	}
 	controller.GetEventRecorder(ctx).Eventf(i, corev1.EventTypeNormal, string(v1alpha1.ReasonReleased),
-		"lease %s/%s does not hold this instance any more", ref.LeaseNamespace, ref.LeaseName)
+		"lease %s/%s no longer holds this instance", ref.LeaseNamespace, ref.LeaseName)
 	return true, nil
 }

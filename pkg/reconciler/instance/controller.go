@@ -40,7 +40,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, "clusterinstance-controller")
 	config := configFrom(ctx)
 	if config.Catalog == nil {
-		logging.FromContext(ctx).Fatal("no catalog: call catalog.WithCatalog before the controller is made")
+		logging.FromContext(ctx).Fatal("no catalog: call catalog.WithCatalog before the controller is created")
 	}
 	if config.Access == nil {
 		config.Access = access.New(kubeclient.Get(ctx).AuthorizationV1().SelfSubjectAccessReviews(), config.Clock)

@@ -35,7 +35,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 	case !begun:
 		return r.provider(i).Release(ctx, i)
 	case !supported.OK:
-		i.MarkDeleting("cannot destroy: " + supported.Message)
+		i.MarkDeleting("cannot delete: " + supported.Message)
 		return cmp.Or(r.writeStatus(ctx, original, i), controller.NewRequeueAfter(repairEvery))
 	}
 	left, err := r.tearDown(ctx, i, func(provider.Child) bool { return false })
@@ -50,7 +50,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 	} else if denial.Is(err) {
 		wait := r.forbidden(ctx, i, err)
 		i.MarkNotAllowed(wait.Reason, wait.Message)
-		i.MarkDeleting("cannot destroy: " + wait.Message)
+		i.MarkDeleting("cannot delete: " + wait.Message)
 		err = nil
 	}
 	if writeErr := r.writeStatus(ctx, original, i); writeErr != nil || err != nil {
@@ -83,7 +83,7 @@ func (r *Reconciler) letGo(ctx context.Context, i *v1alpha1.ClusterInstance, lef
 	}
 	if len(left) > 0 {
 		controller.GetEventRecorder(ctx).Event(i, corev1.EventTypeWarning, string(v1alpha1.ReasonDestroyWaiting),
-			"no longer "+text+": nothing else is left and its steps have no rights")
+			"removing the finalizer while still "+text+": all other resources are deleted and the run's permissions are revoked")
 	}
 	return true
 }

@@ -49,7 +49,7 @@ func TestFinalizerStaysWhileChildrenCannotBeSeen(t *testing.T) {
 		w := newWorld(t, []runtime.Object{i.DeepCopy()}, nil)
 		w.refuse(verb, resource)
 		i.Status.APIEndpoint = "" // only the cache says that nothing was made
-		if err := w.FinalizeKind(w.ctx, i); err == nil || !strings.Contains(deletingText(i), "cannot destroy") {
+		if err := w.FinalizeKind(w.ctx, i); err == nil || !strings.Contains(deletingText(i), "cannot delete") {
 			t.Errorf("%s %s is forbidden: got %v, condition Deleting says %q", verb, resource, err, deletingText(i))
 		}
 	}

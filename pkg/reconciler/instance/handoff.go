@@ -87,10 +87,10 @@ func (r *Reconciler) runResults(ctx context.Context, i *v1alpha1.ClusterInstance
 func handoffProblem(i *v1alpha1.ClusterInstance, secret *corev1.Secret) string {
 	name := i.KubeconfigSecretName()
 	if secret == nil {
-		return fmt.Sprintf("Secret %s is gone", name)
+		return fmt.Sprintf("Secret %s does not exist", name)
 	}
 	if !metav1.IsControlledBy(secret, i) {
-		return fmt.Sprintf("Secret %s does not belong to this instance", name)
+		return fmt.Sprintf("Secret %s is not owned by this instance", name)
 	}
 	wrote := string(secret.Data[guestcluster.RunUIDKey])
 	if wrote == "" && i.Status.Exposure == v1alpha1.ExposureExternal {

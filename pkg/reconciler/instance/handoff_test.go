@@ -47,7 +47,7 @@ func TestHandoffIsRefused(t *testing.T) {
 		"never for a lost run":  {func(*corev1.Secret) {}, nil, ""},
 		"of another run":        {set(guestcluster.RunUIDKey, "r0"), nil, "written for another run"},
 		"of no run":             {set(guestcluster.RunUIDKey, ""), nil, "not filled by the run"},
-		"of another instance":   {func(s *corev1.Secret) { s.OwnerReferences[0].UID = "i0" }, nil, "does not belong"},
+		"of another instance":   {func(s *corev1.Secret) { s.OwnerReferences[0].UID = "i0" }, nil, "is not owned by"},
 		"without a kubeconfig":  {set(guestcluster.KubeconfigKey, ""), nil, "empty"},
 		"for another host":      {set(guestcluster.KubeconfigKey, strings.Replace(goodKubeconfig, "gc.apps", "evil", 1)), nil, "assigned endpoint"},
 		"with another endpoint": {func(*corev1.Secret) {}, map[string]string{runs.ResultAPIEndpoint: "https://other"}, "the assigned endpoint is"},

@@ -98,7 +98,7 @@ func (r *Reconciler) remove(ctx context.Context, i *v1alpha1.ClusterInstance, c 
 	case access.Gone(r.namespaces, c.In(i), err):
 		return nil, nil
 	case err != nil:
-		return &plan.Remnant{Text: c.Kind + " " + c.Name}, fmt.Errorf("destroy %s %s: %w", c.Kind, c.Name, err)
+		return &plan.Remnant{Text: c.Kind + " " + c.Name}, fmt.Errorf("delete %s %s: %w", c.Kind, c.Name, err)
 	}
 	if ours, err = r.owns(ctx, i, c, live); err != nil || !ours {
 		return nil, err

@@ -29,7 +29,7 @@ func (r *Reconciler) startRun(ctx context.Context, i *v1alpha1.ClusterInstance, 
 		startedAt = *last.StartedAt
 	}
 	i.MarkRun(v1alpha1.RunStatus{Name: run.Name, UID: run.UID, Attempt: attempt, StartedAt: &startedAt})
-	i.MarkProvisioning(v1alpha1.ReasonRunQueued, fmt.Sprintf("PipelineRun %s waits for Tekton", run.Name))
+	i.MarkProvisioning(v1alpha1.ReasonRunQueued, fmt.Sprintf("PipelineRun %s is waiting for Tekton", run.Name))
 	return nil
 }
 

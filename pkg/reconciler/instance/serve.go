@@ -203,7 +203,7 @@ func (r *Reconciler) applyProbe(i *v1alpha1.ClusterInstance, verdict plan.ProbeV
 		markUnreachable(i, v1alpha1.ReasonGuestAPIUnreachable, r.unreachableText(i, result))
 	case plan.ProbeHeld:
 		markUnreachable(i, v1alpha1.ReasonProbeHeld,
-			"more than half of the pool does not answer: not replaced, look at ingress and network first; "+r.unreachableText(i, result))
+			"more than half of the pool is unreachable, so replacement is suspended: check ingress and the network; "+r.unreachableText(i, result))
 	case plan.ProbeFailed:
 		reason, text := v1alpha1.ReasonGuestAPIUnreachable, r.unreachableText(i, result)
 		if guest.Down() {
@@ -226,5 +226,5 @@ func (r *Reconciler) unreachableText(i *v1alpha1.ClusterInstance, result probe.R
 	if errors.Is(result.Err, probe.ErrNotRecovered) {
 		return runs.Redact(result.Err.Error())
 	}
-	return r.withRouteHint(i, runs.Redact(fmt.Sprintf("the guest API at %s does not answer: %v", i.Status.APIEndpoint, result.Err)))
+	return r.withRouteHint(i, runs.Redact(fmt.Sprintf("the guest API at %s is unreachable: %v", i.Status.APIEndpoint, result.Err)))
 }

@@ -79,7 +79,7 @@ func (r *Reconciler) startSetup(ctx context.Context, i *v1alpha1.ClusterInstance
 	if status.UID, err = r.createRun(ctx, i, want); err != nil {
 		return err
 	}
-	i.MarkSetup(status, v1alpha1.ReasonSetupRunning, "PipelineRun "+status.Name+" waits for Tekton")
+	i.MarkSetup(status, v1alpha1.ReasonSetupRunning, "PipelineRun "+status.Name+" is waiting for Tekton")
 	return nil
 }
 

@@ -141,11 +141,11 @@ func (r *Reconciler) kubeconfig(ctx context.Context, instance *v1alpha1.ClusterI
 		return nil, &plan.Obstacle{Reason: v1alpha1.ReasonAccessMissing,
 			Message: plan.AccessMissing(instance.Namespace, access.Command(instance.Namespace, access.InstancesRole))}, nil
 	case apierrors.IsNotFound(err):
-		return nil, lostKubeconfig(instance, "it is gone"), nil
+		return nil, lostKubeconfig(instance, "it does not exist"), nil
 	case err != nil:
 		return nil, nil, fmt.Errorf("get kubeconfig of instance %s/%s: %w", instance.Namespace, instance.Name, err)
 	case !metav1.IsControlledBy(source, instance):
-		return nil, lostKubeconfig(instance, "it is not the instance's"), nil
+		return nil, lostKubeconfig(instance, "it is not owned by the instance"), nil
 	case instance.Status.Run == nil || string(source.Data[guestcluster.RunUIDKey]) != string(instance.Status.Run.UID):
 		return nil, lostKubeconfig(instance, "it was written for another run"), nil
 	}
@@ -157,7 +157,7 @@ func (r *Reconciler) kubeconfig(ctx context.Context, instance *v1alpha1.ClusterI
 
 func lostKubeconfig(instance *v1alpha1.ClusterInstance, why string) *plan.Obstacle {
 	return &plan.Obstacle{Reason: v1alpha1.ReasonInstanceLost, Final: true, Message: fmt.Sprintf(
-		"Secret %s/%s cannot be handed out: %s; make another lease", instance.Namespace, instance.KubeconfigSecretName(), why)}
+		"Secret %s/%s cannot be copied to the lease: %s; create another lease", instance.Namespace, instance.KubeconfigSecretName(), why)}
 }
 
 // ensureSecret makes the access Secret. A Secret of an older lease of the same
@@ -196,7 +196,7 @@ func (r *Reconciler) ensureSecret(ctx context.Context, lease *v1alpha1.ClusterLe
 
 func foreignSecret(found *corev1.Secret) *plan.Obstacle {
 	return &plan.Obstacle{Reason: v1alpha1.ReasonAccessSecretConflict, Message: fmt.Sprintf(
-		"Secret %s/%s exists and is not of this lease: delete or rename it", found.Namespace, found.Name)}
+		"Secret %s/%s already exists and is not owned by this lease: delete or rename it", found.Namespace, found.Name)}
 }
 
 // refusedSecret tells a missing right from a quota or a policy, which no
@@ -204,7 +204,7 @@ func foreignSecret(found *corev1.Secret) *plan.Obstacle {
 func refusedSecret(wanted *corev1.Secret, err error) *plan.Obstacle {
 	o := &plan.Obstacle{Reason: v1alpha1.ReasonAccessMissing, Message: plan.AccessMissing(wanted.Namespace, access.Command(wanted.Namespace, access.LeasesRole))}
 	if !strings.Contains(err.Error(), "cannot create resource") {
-		o.Message = fmt.Sprintf("Secret %s/%s with the kubeconfig cannot be made: %s", wanted.Namespace, wanted.Name, runs.Redact(err.Error()))
+		o.Message = fmt.Sprintf("Secret %s/%s with the kubeconfig cannot be created: %s", wanted.Namespace, wanted.Name, runs.Redact(err.Error()))
 	}
 	return o
 }
@@ -217,7 +217,7 @@ func (r *Reconciler) replaceSecret(ctx context.Context, lease *v1alpha1.ClusterL
 		return fmt.Errorf("read lease: %w", err)
 	}
 	if live.UID != lease.UID {
-		return fmt.Errorf("lease %s/%s is gone, and another one has its name", lease.Namespace, lease.Name)
+		return fmt.Errorf("lease %s/%s was deleted and recreated", lease.Namespace, lease.Name)
 	}
 	secrets := r.Kube.CoreV1().Secrets(wanted.Namespace)
 	err = secrets.Delete(ctx, old.Name, metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &old.UID}})

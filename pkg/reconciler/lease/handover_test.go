@@ -18,7 +18,7 @@ func TestARefusedSecretSaysWhatHelps(t *testing.T) {
 		says string
 	}{
 		"no right": {apierrors.NewForbidden(secrets, "", errors.New(`User "x" cannot create resource "secrets" in API group ""`)), "kubectl create rolebinding"},
-		"a quota":  {apierrors.NewForbidden(secrets, "job-access", errors.New("exceeded quota: small")), "cannot be made: secrets \"job-access\" is forbidden: exceeded quota: small"},
+		"a quota":  {apierrors.NewForbidden(secrets, "job-access", errors.New("exceeded quota: small")), "cannot be created: secrets \"job-access\" is forbidden: exceeded quota: small"},
 	} {
 		wanted := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Namespace: "ci", Name: "job-access"}}
 		if o := refusedSecret(wanted, tt.err); !strings.Contains(o.Message, tt.says) {

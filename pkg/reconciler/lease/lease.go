@@ -187,7 +187,7 @@ func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen
 	case plan.LeaseClaim:
 		return r.claim(ctx, lease, seen.instance)
 	case plan.LeaseForget:
-		lease.MarkUnclaimed(fmt.Sprintf("instance %s went to another lease or is being destroyed; waiting for the next one", lease.Status.InstanceRef.Name))
+		lease.MarkUnclaimed(fmt.Sprintf("instance %s was claimed by another lease or is terminating; waiting for the next one", lease.Status.InstanceRef.Name))
 		return logged(ctx, lease, "ReservationLost", lease.Status.BoundMessage(), claim.WriteStatus(ctx, r.Client, before, lease))
 	case plan.LeaseGiveUp:
 		i := seen.instance
@@ -265,7 +265,7 @@ func (r *Reconciler) remove(ctx context.Context, lease *v1alpha1.ClusterLease) e
 	err := r.Client.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Delete(ctx, lease.Name,
 		metav1.DeleteOptions{Preconditions: &metav1.Preconditions{UID: &lease.UID}})
 	if err == nil {
-		decision.Log(ctx, lease, "LeaseDeleted", "deleted the ended lease: its retention is over")
+		decision.Log(ctx, lease, "LeaseDeleted", "deleted the ended lease: its retention has expired")
 	}
 	if err != nil && !catalog.ObjectNotFound(err) {
 		return fmt.Errorf("delete ended lease: %w", err)

@@ -80,7 +80,7 @@ func TestAnOldLeaseLeavesTheSecretOfItsSuccessor(t *testing.T) {
 	kube := kubefake.NewSimpleClientset(theirs, &corev1.Secret{ObjectMeta: i.ChildMeta(i.KubeconfigSecretName()), Data: map[string][]byte{
 		guestcluster.KubeconfigKey: []byte(guestKubeconfig), guestcluster.RunUIDKey: []byte("r1")}})
 	r := &Reconciler{Client: clientfake.NewSimpleClientset(live, i), Kube: kube, Clock: clocktesting.NewFakePassiveClock(restoreNow), Metrics: metrics.New(t.Context())}
-	if err := r.handOver(t.Context(), cached, i, nil); err == nil || !strings.Contains(err.Error(), "another one has its name") {
+	if err := r.handOver(t.Context(), cached, i, nil); err == nil || !strings.Contains(err.Error(), "was deleted and recreated") {
 		t.Errorf("error %v", err)
 	}
 	left, err := kube.CoreV1().Secrets("ci").Get(t.Context(), theirs.Name, metav1.GetOptions{})

@@ -12,7 +12,7 @@ import (
 
 func controlPlaneHistogram(m metric.Meter, kind string) (metric.Float64Histogram, error) {
 	return m.Float64Histogram("guestcluster.bootstrap."+kind+"_control_plane", metric.WithUnit("s"),
-		metric.WithDescription("From the start of provisioning on SSH hosts until the "+kind+" control plane is available."),
+		metric.WithDescription("Time from the start of provisioning on SSH hosts until the "+kind+" control plane is available."),
 		metric.WithExplicitBucketBoundaries(15, 30, 45, 60, 90, 120, 180, 300, 600, 1200, 1800, 3600))
 }
 

@@ -73,11 +73,11 @@ func (g *gauges) make(m metric.Meter) error {
 		*err = problem
 		return made
 	}
-	g.byLease = gauge("guestcluster.leases", "Leases that exist, by phase.", &errs[0])
-	g.byInstance = gauge("guestcluster.instances", "Instances that exist, by phase.", &errs[1])
+	g.byLease = gauge("guestcluster.leases", "Number of leases, by phase.", &errs[0])
+	g.byInstance = gauge("guestcluster.instances", "Number of instances, by phase.", &errs[1])
 	g.available = gauge("guestcluster.pool.available.instances", "Instances that are Ready and unclaimed.", &errs[2])
 	g.maxSize = gauge("guestcluster.pool.max.instances", "The pool's maxSize.", &errs[3])
-	g.breaker = gauge("guestcluster.pool.breaker", "1 for the state that the pool's breaker is in, else 0.", &errs[4])
+	g.breaker = gauge("guestcluster.pool.breaker", "1 for the current state of the pool's circuit breaker, otherwise 0.", &errs[4])
 	return errors.Join(errs[:]...)
 }
 
@@ -169,7 +169,7 @@ type Orphan struct{ Kind, Proof string }
 func ObserveOrphans(ctx context.Context, counts func() map[Orphan]int) error {
 	m := otel.Meter(scope)
 	gauge, err := m.Int64ObservableGauge("guestcluster.orphans",
-		metric.WithDescription("Objects of instances that are gone, as the last sweep left them."))
+		metric.WithDescription("Orphaned objects of deleted instances that remained after the last sweep."))
 	if err != nil {
 		return err
 	}

@@ -52,7 +52,7 @@ type Recorder struct {
 func New(ctx context.Context) *Recorder {
 	r, err := newRecorder(otel.Meter(scope))
 	if err != nil {
-		logging.FromContext(ctx).Fatalw("make metrics", "error", err)
+		logging.FromContext(ctx).Fatalw("create metrics", "error", err)
 	}
 	return r
 }
@@ -61,17 +61,17 @@ func newRecorder(m metric.Meter) (*Recorder, error) {
 	r := &Recorder{}
 	var errs [7]error
 	r.wait, errs[0] = m.Float64Histogram("guestcluster.lease.wait", metric.WithUnit("s"),
-		metric.WithDescription("From a lease's creation to Bound; warm: an instance was Ready before it."),
+		metric.WithDescription("Time from a lease's creation to Bound; warm means that an instance was already Ready."),
 		metric.WithExplicitBucketBoundaries(0.5, 1, 2, 4, 8, 15, 30, 60, 120, 300, 600, 1200, 1800, 3600))
 	r.provisioning, errs[1] = m.Float64Histogram("guestcluster.provisioning.duration", metric.WithUnit("s"),
-		metric.WithDescription("From an instance's creation to its first Ready."),
+		metric.WithDescription("Time from an instance's creation until it first became Ready."),
 		metric.WithExplicitBucketBoundaries(5, 15, 30, 60, 120, 300, 600, 900, 1200, 1800, 2700, 3600, 7200))
 	r.runs, errs[2] = m.Int64Counter("guestcluster.runs",
-		metric.WithDescription("Runs that ended, of provisioning and bundles (those without a pool), by outcome."))
+		metric.WithDescription("Finished PipelineRuns, by outcome. Bundle runs have no pool."))
 	r.releases, errs[3] = m.Int64Counter("guestcluster.releases",
 		metric.WithDescription("Leases that ended, by reason."))
 	r.orphanDeleted, errs[4] = m.Int64Counter("guestcluster.orphans.deleted",
-		metric.WithDescription("Objects of instances that are gone, deleted by the sweep."))
+		metric.WithDescription("Orphaned objects of deleted instances that the sweep deleted."))
 	r.temporary, errs[5] = controlPlaneHistogram(m, "temporary")
 	r.permanent, errs[6] = controlPlaneHistogram(m, "permanent")
 	for _, err := range errs {

@@ -153,7 +153,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, cached *v1alpha1.ClusterP
 func (r *Reconciler) confirmEmpty(ctx context.Context, pool *v1alpha1.ClusterPool) error {
 	live, err := r.Client.GuestclusterV1alpha1().ClusterInstances(pool.Namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
-		return fmt.Errorf("list instances before the pool goes: %w", err)
+		return fmt.Errorf("list instances before deleting the pool: %w", err)
 	}
 	for _, i := range live.Items {
 		if i.Spec.PoolRef != nil && i.Spec.PoolRef.UID == pool.UID {

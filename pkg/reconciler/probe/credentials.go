@@ -57,7 +57,7 @@ func load(kubeconfig []byte) (*clientcmdapi.Config, error) {
 		return nil, errors.New("the kubeconfig is empty")
 	}
 	if len(kubeconfig) > maxKubeconfig {
-		return nil, fmt.Errorf("the kubeconfig has %d bytes, at most %d are read", len(kubeconfig), maxKubeconfig)
+		return nil, fmt.Errorf("the kubeconfig has %d bytes, at most %d are allowed", len(kubeconfig), maxKubeconfig)
 	}
 	config, err := clientcmd.Load(kubeconfig)
 	if err != nil {
@@ -94,7 +94,7 @@ func checkCluster(c *clientcmdapi.Cluster, endpoint string) error {
 func checkServer(c *clientcmdapi.Cluster, endpoint string) error {
 	got, err := url.Parse(c.Server)
 	if err != nil || got.Scheme != "https" || got.User != nil {
-		return errors.New("the kubeconfig's server is no https URL")
+		return errors.New("the kubeconfig's server is not an https URL")
 	}
 	want, err := url.Parse(endpoint)
 	if err != nil {

@@ -18,10 +18,10 @@ func TestParseRefuses(t *testing.T) {
 		"another port": {func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.Server = endpoint + ":6443" }, "assigned endpoint"},
 		"plain http": {func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) {
 			c.Server = "http://gc-pool-0.apps.example.org:443"
-		}, "no https URL"},
+		}, "not an https URL"},
 		"a user in the URL": {func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) {
 			c.Server = "https://u:p@gc-pool-0.apps.example.org"
-		}, "no https URL"},
+		}, "not an https URL"},
 		"skipped TLS":         {func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.InsecureSkipTLSVerify = true }, "insecure-skip-tls-verify"},
 		"a proxy":             {func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.ProxyURL = "http://proxy" }, "proxy-url"},
 		"a CA file":           {func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthority = "/etc/passwd" }, "names a file"},

@@ -66,7 +66,7 @@ func (c *Credentials) tlsConfig() (*tls.Config, error) {
 	if len(c.Cert) > 0 {
 		pair, err := tls.X509KeyPair(c.Cert, c.Key)
 		if err != nil {
-			return nil, errors.New("the kubeconfig's client certificate and key do not fit together")
+			return nil, errors.New("the kubeconfig's client certificate and key do not match")
 		}
 		// With Certificates, Go omits one whose issuer the server does not list, and /version answers anonymously.
 		config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &pair, nil }
@@ -85,7 +85,7 @@ func (g *guest) version(ctx context.Context) error {
 		return err
 	}
 	if info.GitVersion == "" {
-		return errors.New("GET /version: the answer is not a Kubernetes version")
+		return errors.New("GET /version: the response is not a Kubernetes version")
 	}
 	return nil
 }
@@ -135,16 +135,16 @@ func (g *guest) do(ctx context.Context, method, path string, body, into any) err
 	raw, err := io.ReadAll(limited)
 	switch {
 	case err != nil:
-		return fmt.Errorf("%s %s: read answer: %w", method, path, err)
+		return fmt.Errorf("%s %s: read response: %w", method, path, err)
 	case len(raw) > maxResponse:
-		return fmt.Errorf("%s %s: the answer is larger than %d bytes", method, path, maxResponse)
+		return fmt.Errorf("%s %s: the response is larger than %d bytes", method, path, maxResponse)
 	case response.StatusCode < 200 || response.StatusCode > 299:
 		return fmt.Errorf("%s %s: status %d", method, path, response.StatusCode)
 	case into == nil:
 		return nil
 	}
 	if json.Unmarshal(raw, into) != nil {
-		return fmt.Errorf("%s %s: the answer is not JSON", method, path)
+		return fmt.Errorf("%s %s: the response is not JSON", method, path)
 	}
 	return nil
 }

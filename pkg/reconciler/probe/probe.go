@@ -53,7 +53,7 @@ type Prober interface {
 }
 
 // errUnknown means that the probe says nothing about the guest.
-var errUnknown = errors.New("probe was not made")
+var errUnknown = errors.New("the probe did not run")
 
 // probe asks one guest. An error that is no fault of the guest wraps errUnknown.
 func (p *Pool) probe(ctx context.Context, target Target) error {

@@ -16,7 +16,7 @@ const leaseTimeout = 20 * time.Second
 
 // ErrNotRecovered is wrapped by errors that name a component which is down after a
 // reboot. Their text stays the same for as long as that component is down.
-var ErrNotRecovered = errors.New("the API answers, but the cluster has not recovered")
+var ErrNotRecovered = errors.New("the API responds, but the cluster has not recovered")
 
 // recovered checks an OpenShift cluster after a reboot. Its API server is a static
 // pod, which answers long before the pod network and the aggregated APIs work.

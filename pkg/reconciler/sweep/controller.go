@@ -91,7 +91,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, _ string) error {
 		return controller.NewSkipKey(key.String())
 	}
 	if err := r.sweeper.Sweep(ctx); err != nil {
-		logging.FromContext(ctx).Warnw("The sweep did not see everything", "error", err)
+		logging.FromContext(ctx).Warnw("The sweep was incomplete", "error", err)
 	}
 	if !r.IsLeaderFor(key) { // no more: another one tells the numbers
 		r.sweeper.publish(nil)

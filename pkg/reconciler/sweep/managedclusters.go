@@ -43,7 +43,7 @@ func (s *Sweeper) reportManagedClusters(ctx context.Context, p *pass) (map[plan.
 		detaching := c.DeletionTimestamp != nil && s.Clock.Since(c.DeletionTimestamp.Time) <= plan.SweepAge
 		if uid := c.Labels[guestcluster.InstanceUIDLabel]; !live.Has(uid) && !detaching {
 			counts[plan.ProofLabel]++
-			s.tell(p, managedCluster, &c, fmt.Sprintf("ClusterInstance %s (UID %s) is gone, but the multicluster engine still manages its cluster: kubectl delete managedcluster %s",
+			s.tell(p, managedCluster, &c, fmt.Sprintf("ClusterInstance %s (UID %s) was deleted, but the multicluster engine still manages its cluster: kubectl delete managedcluster %s",
 				c.Labels[guestcluster.InstanceLabel], uid, c.Name))
 		}
 	}

@@ -165,7 +165,7 @@ func (s *Sweeper) tellDenied(namespace string, denied []string) {
 	}
 	s.denied[namespace] = text
 	if text != "" {
-		s.Say(fmt.Sprintf("the sweep may not list in namespace %s and does not see what is left behind there: %s; "+
+		s.Say(fmt.Sprintf("the sweep lacks list permissions in namespace %s and cannot find orphaned objects there: %s; "+
 			"apply the newest config/, and bind ClusterRole %s there if it is missing", namespace, text, access.InstancesRole))
 	}
 }
@@ -256,7 +256,7 @@ func (s *Sweeper) delete(ctx context.Context, client metadata.ResourceInterface,
 	})
 	switch {
 	case err == nil:
-		s.Events.Event(reference(k, object), corev1.EventTypeNormal, plan.OrphanDeleted, "deleted: its ClusterInstance is gone")
+		s.Events.Event(reference(k, object), corev1.EventTypeNormal, plan.OrphanDeleted, "deleted: its ClusterInstance no longer exists")
 		s.Metrics.OrphansDeleted(ctx, k.name, 1)
 		return true, nil
 	case access.Gone(s.Namespaces, object.Namespace, err):
@@ -264,7 +264,7 @@ func (s *Sweeper) delete(ctx context.Context, client metadata.ResourceInterface,
 	case apierrors.IsConflict(err):
 		return false, nil // it changed: the next pass looks again
 	}
-	return false, fmt.Errorf("delete %s %s/%s of an instance that is gone: %w", k.name, object.Namespace, object.Name, err)
+	return false, fmt.Errorf("delete orphaned %s %s/%s: %w", k.name, object.Namespace, object.Name, err)
 }
 
 func reference(k kind, object *metav1.PartialObjectMetadata) *corev1.ObjectReference {

@@ -381,7 +381,7 @@ func TestALeaseDeletedTwiceEndsTheWait(t *testing.T) {
 	b.update(waits(v1alpha1.ReasonAtCapacity, "no slot", 3))
 	b.prints("position 3")
 	b.api.Remove(leasePath)
-	b.ends(step.ExitUser, "deleted by somebody")
+	b.ends(step.ExitUser, "deleted while it was pending")
 }
 
 func TestMissingRightsEndAtOnce(t *testing.T) {
@@ -405,7 +405,7 @@ func TestBareTaskRunNeedsATTL(t *testing.T) {
 	b.step.Holder.PipelineRun, b.step.Holder.PipelineRunUID = "", ""
 	b.step.TTL = ""
 	b.start()
-	b.ends(step.ExitUser, "give a ttl")
+	b.ends(step.ExitUser, "set a ttl")
 	if calls := b.api.Calls(); len(calls) > 0 {
 		t.Errorf("asked the API: %v", calls)
 	}

@@ -41,9 +41,9 @@ func TestRelease(t *testing.T) {
 	}{
 		"a waiting lease is released": {lease: lease(nil), text: "released lease ci/run-uid-a", released: true},
 		"absent is success":           {text: "nothing to release"},
-		"released before is success":  {lease: lease(func(l *v1alpha1.ClusterLease) { l.Status.Phase = v1alpha1.LeaseReleased }), text: "was released before"},
+		"released before is success":  {lease: lease(func(l *v1alpha1.ClusterLease) { l.Status.Phase = v1alpha1.LeaseReleased }), text: "was already released"},
 		"a repeated release is success": {
-			lease: lease(func(l *v1alpha1.ClusterLease) { l.Spec.Release = true }), text: "was released before", released: true},
+			lease: lease(func(l *v1alpha1.ClusterLease) { l.Spec.Release = true }), text: "was already released", released: true},
 		"a foreign lease is refused": {
 			lease: lease(func(l *v1alpha1.ClusterLease) { l.Spec.HolderRef.UID = "other" }), code: step.ExitUser, text: "another holder"},
 		"a lease without holder is refused": {

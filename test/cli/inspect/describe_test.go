@@ -35,10 +35,10 @@ func TestDescribeReachesTheFailedStep(t *testing.T) {
 	f.instance(pool, custom, "phase: Failed, run: "+f.pipelineRun("$NS", "provision", "", failedSteps))
 	f.lease("l", "", "phase: Pending, "+condition("Bound", "Unknown", "ProvisioningFailing", "provisioning\x1b[2J fails"))
 	t.Log("\n" + f.run(0, "describe l -n $CI --tail=3",
-		"(?s)^ClusterLease $CI/l: Pending.*provisioning fails.*ClusterPool $NS/p.*ClusterInstance p-0: Failed.*PipelineRun provision: Failed.*Task work: Failed",
+		"(?s)^ClusterLease $CI/l: Pending.*provisioning is failing.*ClusterPool $NS/p.*ClusterInstance p-0: Failed.*PipelineRun provision: Failed.*Task work: Failed",
 		"Step second: Error, exit code 7\n +> 3 lines of step-second\n", "not first|optional|third|hunter2", `not [^\n -~]`))
 	f.run(0, "describe p-0 -n $NS --tail=0", "Step second", "not lines of")
-	f.run(0, "describe l -n $CI"+f.user("guestcluster-lessee", "$CI"), "provisioning fails", "Not read: get clusterpools $NS/p: forbidden")
+	f.run(0, "describe l -n $CI"+f.user("guestcluster-lessee", "$CI"), "provisioning is failing", "Not read: get clusterpools $NS/p: forbidden")
 	f.apply(`apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: no-logs},
  rules: [{apiGroups: [tekton.dev, guestcluster.opdev.io], resources: ["*"], verbs: [get, list]}]`, "")
 	f.run(0, "describe p -n $NS"+f.user("no-logs", "$NS"), "exit code 7", "Not read: get pods/log $NS/provision-pod: forbidden")

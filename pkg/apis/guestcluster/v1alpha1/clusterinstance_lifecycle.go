@@ -77,7 +77,7 @@ func (i *ClusterInstance) MarkProvisioned(version string) {
 	i.set(ConditionProvisioned, metav1.ConditionTrue, ReasonProvisioned, "")
 	i.markVersion(version)
 	if !isTrue(i.Status.Conditions, ConditionReady) {
-		i.set(ConditionReady, metav1.ConditionUnknown, ReasonProbing, "waiting for the first answer of the guest API at "+i.Status.APIEndpoint)
+		i.set(ConditionReady, metav1.ConditionUnknown, ReasonProbing, "waiting for the first response from the guest API at "+i.Status.APIEndpoint)
 	}
 }
 
@@ -89,7 +89,7 @@ func (i *ClusterInstance) markVersion(version string) {
 		i.set(ConditionVersionMismatch, metav1.ConditionFalse, ReasonVersionMatches, "")
 	default:
 		i.set(ConditionVersionMismatch, metav1.ConditionTrue, ReasonVersionDiffers,
-			fmt.Sprintf("the guest reports version %q, the template asks for %q", version, want))
+			fmt.Sprintf("the guest reports version %q, but the template expects %q", version, want))
 	}
 }
 
@@ -138,7 +138,7 @@ func (i *ClusterInstance) MarkFailed(failure FailureStatus) {
 func (i *ClusterInstance) MarkDeleting(waitsFor string) {
 	status, reason := metav1.ConditionTrue, ReasonDestroyWaiting
 	if waitsFor == "" {
-		status, reason, waitsFor = metav1.ConditionFalse, ReasonDestroyed, "everything of this instance is gone"
+		status, reason, waitsFor = metav1.ConditionFalse, ReasonDestroyed, "all resources of this instance are deleted"
 	}
 	i.set(ConditionDeleting, status, reason, waitsFor)
 	if i.DeletionTimestamp != nil {

@@ -5,7 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// ClusterInstance is one disposable cluster. It serves at most one lease, ever.
+// ClusterInstance is one disposable cluster. It serves at most one lease.
 //
 // +genclient
 // +genreconciler:krshapedlogic=false
@@ -31,15 +31,15 @@ type ClusterInstance struct {
 	Status ClusterInstanceStatus `json:"status,omitempty"`
 }
 
-// ClusterInstanceSpec is immutable but for claimRef, which is set once.
+// ClusterInstanceSpec is immutable except for claimRef, which is set once.
 //
 // +kubebuilder:validation:XValidation:rule="self.type == oldSelf.type",message="type is immutable"
 // +kubebuilder:validation:XValidation:rule="has(self.poolRef) == has(oldSelf.poolRef) && (!has(self.poolRef) || self.poolRef == oldSelf.poolRef)",message="poolRef is immutable"
 // +kubebuilder:validation:XValidation:rule="has(self.slot) == has(oldSelf.slot) && (!has(self.slot) || self.slot == oldSelf.slot)",message="slot is immutable"
-// +kubebuilder:validation:XValidation:rule="self.template == oldSelf.template",message="template is immutable: delete the instance and make another"
+// +kubebuilder:validation:XValidation:rule="self.template == oldSelf.template",message="template is immutable: delete the instance and create another"
 // +kubebuilder:validation:XValidation:rule="has(self.provisioning) == has(oldSelf.provisioning) && (!has(self.provisioning) || self.provisioning == oldSelf.provisioning)",message="provisioning is immutable"
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.claimRef) || (has(self.claimRef) && self.claimRef == oldSelf.claimRef)",message="claimRef is set once: an instance serves one lease, ever"
-// +kubebuilder:validation:XValidation:rule="(has(self.poolRef) && has(self.poolRef.uid)) == has(self.slot)",message="poolRef.uid and slot go together; omit both for a standalone instance"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.claimRef) || (has(self.claimRef) && self.claimRef == oldSelf.claimRef)",message="claimRef is set once: an instance serves only one lease"
+// +kubebuilder:validation:XValidation:rule="(has(self.poolRef) && has(self.poolRef.uid)) == has(self.slot)",message="poolRef.uid and slot must be set together; omit both for a standalone instance"
 // +kubebuilder:validation:XValidation:rule="self.type != 'custom' || (has(self.provisioning) && has(self.provisioning.pipeline))",message="type custom needs provisioning.pipeline"
 // +kubebuilder:validation:XValidation:rule="self.type != 'crc' || has(self.template.crcVersion) || (has(self.template.releaseImage) && has(self.template.bundleSSHKeyRef))",message="type crc needs template.crcVersion, or template.releaseImage with template.bundleSSHKeyRef"
 // +kubebuilder:validation:XValidation:rule="self.type != 'hcp' || (has(self.template.releaseImage) && !self.template.releaseImage.contains('://'))",message="type hcp needs template.releaseImage, the image of an OpenShift release such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi"
@@ -54,7 +54,7 @@ type ClusterInstance struct {
 type ClusterInstanceSpec struct {
 	// Type is the topology.
 	Type ClusterType `json:"type"`
-	// PoolRef is the pool the instance was made for; unset for a standalone one.
+	// PoolRef is the pool the instance was created for; unset for a standalone one.
 	// +optional
 	PoolRef *OwnerPool `json:"poolRef,omitempty"`
 	// Slot is the instance's number in its pool, from 0.
@@ -62,10 +62,10 @@ type ClusterInstanceSpec struct {
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=499
 	Slot *int32 `json:"slot,omitempty"`
-	// Provisioning says how the instance is made; its retryLimit is not used.
+	// Provisioning configures how the instance is provisioned; its retryLimit is not used.
 	// +optional
 	Provisioning *Provisioning `json:"provisioning,omitempty"`
-	// Template says what the instance is made from.
+	// Template describes the cluster.
 	Template ClusterTemplate `json:"template"`
 	// ClaimRef is the one lease this instance serves. Written once by the controller.
 	// +optional
@@ -89,18 +89,18 @@ type ClaimReference struct {
 	LeaseUID types.UID `json:"leaseUID"`
 }
 
-// InstancePhase sums up the conditions for people.
+// InstancePhase summarizes the conditions.
 // +kubebuilder:validation:Enum=Provisioning;Ready;Failed;Terminating
 type InstancePhase string
 
 const (
-	// InstanceProvisioning means that the cluster is being made.
+	// InstanceProvisioning means that the cluster is being created.
 	InstanceProvisioning InstancePhase = "Provisioning"
-	// InstanceReady means that provisioning ended well; condition Ready says whether it can be handed out now.
+	// InstanceReady means that provisioning succeeded; condition Ready reports whether it can be bound now.
 	InstanceReady InstancePhase = "Ready"
 	// InstanceFailed means that the cluster will never be Ready.
 	InstanceFailed InstancePhase = "Failed"
-	// InstanceTerminating means that the cluster is being destroyed.
+	// InstanceTerminating means that the cluster is being deleted.
 	InstanceTerminating InstancePhase = "Terminating"
 )
 
@@ -115,12 +115,12 @@ type ClusterInstanceStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	OCPVersion string `json:"ocpVersion,omitempty"`
-	// Topology is the type, for CI to read.
+	// Topology is a copy of spec.type, for CI to read.
 	// +optional
 	// +kubebuilder:validation:MaxLength=16
 	Topology string `json:"topology,omitempty"`
 	// APIEndpoint is the URL of the guest API, with a Route https://api-<part of the name>-<16 hex>.<ingress domain>;
-	// assigned before provisioning and kept for life. With exposure External, the server of the provisioned kubeconfig.
+	// assigned before provisioning and never changed. With exposure External, the server of the provisioned kubeconfig.
 	// +optional
 	// +kubebuilder:validation:MaxLength=512
 	APIEndpoint string `json:"apiEndpoint,omitempty"`
@@ -146,13 +146,13 @@ type ClusterInstanceStatus struct {
 	// Deprovision is the progress of provisioning.deprovisionPipeline.
 	// +optional
 	Deprovision *DeprovisionStatus `json:"deprovision,omitempty"`
-	// Failure says why the instance is Failed.
+	// Failure reports why the instance is Failed.
 	// +optional
 	Failure *FailureStatus `json:"failure,omitempty"`
-	// CRC is what the instance is made of (crc).
+	// CRC identifies the instance's VM, disk and bundle (crc).
 	// +optional
 	CRC *CRCStatus `json:"crc,omitempty"`
-	// HyperShift is what the instance is made of (hcp).
+	// HyperShift identifies the instance's HostedCluster (hcp).
 	// +optional
 	HyperShift *HyperShiftStatus `json:"hyperShift,omitempty"`
 	// Host is the state of a cluster on SSH hosts.
@@ -166,7 +166,7 @@ type ClusterInstanceStatus struct {
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
 }
 
-// CRCStatus names what a crc instance is made of.
+// CRCStatus identifies the resources of a crc instance.
 type CRCStatus struct {
 	// VMName is the name of the VirtualMachine.
 	// +optional
@@ -176,12 +176,12 @@ type CRCStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	DataVolumeName string `json:"dataVolumeName,omitempty"`
-	// VMIUID is the UID of the VirtualMachineInstance that runs now; it changes when the VM restarts.
+	// VMIUID is the UID of the current VirtualMachineInstance; it changes when the VM restarts.
 	// +kubebuilder:validation:Type=string
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	VMIUID types.UID `json:"vmiUID,omitempty"`
-	// Bundle is what the disk was cloned from, chosen before anything was made.
+	// Bundle is the source of the disk, recorded before any resource is created.
 	// +optional
 	Bundle *BundleIdentity `json:"bundle,omitempty"`
 }
@@ -205,12 +205,12 @@ type BundleIdentity struct {
 	SHA256 string `json:"sha256,omitempty"`
 }
 
-// HyperShiftStatus names what an hcp instance is made of.
+// HyperShiftStatus identifies the resources of an hcp instance.
 type HyperShiftStatus struct {
-	// HostedClusterName is the name of HostedCluster and NodePool, in the instance's namespace.
+	// HostedClusterName is the name of the HostedCluster and NodePool, in the instance's namespace.
 	// +kubebuilder:validation:MaxLength=63
 	HostedClusterName string `json:"hostedClusterName"`
-	// HostedClusterUID is the UID of the HostedCluster that was accepted; empty before.
+	// HostedClusterUID is the UID of the HostedCluster; empty until provisioning has succeeded.
 	// +kubebuilder:validation:Type=string
 	// +optional
 	// +kubebuilder:validation:MaxLength=64

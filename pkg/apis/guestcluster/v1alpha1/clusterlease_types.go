@@ -5,7 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// ClusterLease asks for one cluster of a pool and holds it until release.
+// ClusterLease requests one cluster from a pool and holds it until release.
 //
 // +genclient
 // +genreconciler:krshapedlogic=false
@@ -35,39 +35,39 @@ type ClusterLease struct {
 
 // ClusterLeaseSpec is immutable except for ttl and holdOnFailure (added or raised), renewTime, and release and holderFailed (set once).
 //
-// +kubebuilder:validation:XValidation:rule="self.poolRef == oldSelf.poolRef",message="poolRef is immutable: make another lease"
+// +kubebuilder:validation:XValidation:rule="self.poolRef == oldSelf.poolRef",message="poolRef is immutable: create another lease"
 // +kubebuilder:validation:XValidation:rule="has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy)",message="requestedBy is immutable"
 // +kubebuilder:validation:XValidation:rule="has(self.priority) == has(oldSelf.priority) && (!has(self.priority) || self.priority == oldSelf.priority)",message="priority is immutable"
 // +kubebuilder:validation:XValidation:rule="has(self.acquireTimeout) == has(oldSelf.acquireTimeout) && (!has(self.acquireTimeout) || self.acquireTimeout == oldSelf.acquireTimeout)",message="acquireTimeout is immutable"
 // +kubebuilder:validation:XValidation:rule="has(self.holderRef) == has(oldSelf.holderRef) && (!has(self.holderRef) || self.holderRef == oldSelf.holderRef)",message="holderRef is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.ttl) || (has(self.ttl) && (!self.ttl.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.ttl) >= duration(oldSelf.ttl)))",message="ttl may be added or raised, never lowered or removed"
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.release) || !oldSelf.release || (has(self.release) && self.release)",message="release cannot be taken back"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.release) || !oldSelf.release || (has(self.release) && self.release)",message="release cannot be unset"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.holdOnFailure) || (has(self.holdOnFailure) && (!self.holdOnFailure.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.holdOnFailure) >= duration(oldSelf.holdOnFailure)))",message="holdOnFailure may be added or raised, never lowered or removed"
 // +kubebuilder:validation:XValidation:rule="has(self.heartbeatTimeout) == has(oldSelf.heartbeatTimeout) && (!has(self.heartbeatTimeout) || self.heartbeatTimeout == oldSelf.heartbeatTimeout)",message="heartbeatTimeout is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.holderFailed) || !oldSelf.holderFailed || (has(self.holderFailed) && self.holderFailed)",message="holderFailed cannot be unset"
 type ClusterLeaseSpec struct {
 	// PoolRef names the pool. Immutable.
 	PoolRef PoolReference `json:"poolRef"`
-	// TTL counts from the binding; the lease ends when it is over.
+	// TTL is how long the lease lasts once it is bound.
 	// +optional
 	TTL *Duration `json:"ttl,omitempty"`
-	// RequestedBy says who asked, for people.
+	// RequestedBy identifies the requester; informational only.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	RequestedBy string `json:"requestedBy,omitempty"`
-	// Priority: a higher one is served first, up to the pool's maxPriority.
+	// Priority orders pending leases, highest first. It is capped by the pool's maxPriority.
 	// +optional
 	// +kubebuilder:default=0
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=1000
 	Priority int32 `json:"priority,omitempty"`
-	// AcquireTimeout ends the lease when it was not bound in that time from its creation.
+	// AcquireTimeout ends the lease if it is not bound within this time after its creation.
 	// +optional
 	AcquireTimeout *Duration `json:"acquireTimeout,omitempty"`
 	// HolderRef is the PipelineRun the lease serves; the lease ends with it.
 	// +optional
 	HolderRef *HolderReference `json:"holderRef,omitempty"`
-	// Release gives the cluster back. It cannot be taken back.
+	// Release ends the lease and deletes its cluster. It cannot be unset.
 	// +optional
 	Release bool `json:"release,omitempty"`
 	// HoldOnFailure keeps the cluster this long after the holder has failed, within the pool's maxHold, maxTTL and maxHeld.
@@ -108,7 +108,7 @@ type HolderReference struct {
 	UID types.UID `json:"uid"`
 }
 
-// LeasePhase sums up a lease's life.
+// LeasePhase summarizes a lease's state.
 // +kubebuilder:validation:Enum=Pending;Bound;Releasing;Released;Failed
 type LeasePhase string
 
@@ -117,7 +117,7 @@ const (
 	LeasePending LeasePhase = "Pending"
 	// LeaseBound holds an instance whose kubeconfig is in the access Secret.
 	LeaseBound LeasePhase = "Bound"
-	// LeaseReleasing is giving its instance back.
+	// LeaseReleasing is releasing its instance.
 	LeaseReleasing LeasePhase = "Releasing"
 	// LeaseReleased ended after having been bound, or was released while it waited.
 	LeaseReleased LeasePhase = "Released"
@@ -128,18 +128,18 @@ const (
 // ClusterLeaseStatus is the observed lease.
 //
 // +structType=atomic
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.boundTime) || (has(self.boundTime) && self.boundTime == oldSelf.boundTime && has(self.instanceRef) && self.instanceRef == oldSelf.instanceRef)",message="boundTime and instanceRef are immutable from Bound on"
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.phase) || !(oldSelf.phase in ['Released', 'Failed']) || (has(self.phase) && self.phase == oldSelf.phase)",message="an ended lease stays ended"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.boundTime) || (has(self.boundTime) && self.boundTime == oldSelf.boundTime && has(self.instanceRef) && self.instanceRef == oldSelf.instanceRef)",message="boundTime and instanceRef are immutable once the lease is Bound"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.phase) || !(oldSelf.phase in ['Released', 'Failed']) || (has(self.phase) && self.phase == oldSelf.phase)",message="the phase of an ended lease is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.phase) || oldSelf.phase != 'Releasing' || (has(self.phase) && self.phase in ['Releasing', 'Released', 'Failed'])",message="a lease that is being released cannot be bound again"
 // +kubebuilder:validation:XValidation:rule="!has(self.phase) || self.phase != 'Bound' || (has(self.instanceRef) && has(self.boundTime) && has(self.kubeconfigSecretRef))",message="Bound needs instanceRef, boundTime and kubeconfigSecretRef"
 type ClusterLeaseStatus struct {
-	// ObservedGeneration is the generation this status speaks of.
+	// ObservedGeneration is the generation that was last reconciled.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Phase of the lease.
 	// +optional
 	Phase LeasePhase `json:"phase,omitempty"`
-	// InstanceRef is the instance; written before the claim, immutable from Bound on.
+	// InstanceRef is the instance; written before the claim, immutable once the lease is Bound.
 	// +optional
 	InstanceRef *ObjectReference `json:"instanceRef,omitempty"`
 	// KubeconfigSecretRef names the Secret <lease>-access in the lease's namespace.
@@ -176,7 +176,7 @@ type ClusterLeaseStatus struct {
 	// HeldUntil is when the hold after the holder's failure ends. The phase stays Bound until then.
 	// +optional
 	HeldUntil *metav1.Time `json:"heldUntil,omitempty"`
-	// EndedTime is when the lease was Released or Failed; it stays readable for an hour.
+	// EndedTime is when the lease was Released or Failed; the lease is deleted an hour later.
 	// +optional
 	EndedTime *metav1.Time `json:"endedTime,omitempty"`
 	// EffectiveTTL is spec.ttl or the pool's default, capped by its maximum.
@@ -191,10 +191,10 @@ type ClusterLeaseStatus struct {
 	// QueuePosition counts from 1 among the leases that wait for the pool.
 	// +optional
 	QueuePosition int32 `json:"queuePosition,omitempty"`
-	// QueuePositionTime is when queuePosition was true.
+	// QueuePositionTime is when queuePosition was recorded.
 	// +optional
 	QueuePositionTime *metav1.Time `json:"queuePositionTime,omitempty"`
-	// Conditions: Bound, and Ready which mirrors it; GuestAPIReachable once the instance did not answer.
+	// Conditions: Bound, and Ready which mirrors it; GuestAPIReachable once the instance has been unreachable.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -49,9 +49,9 @@ func (p *ClusterPool) MarkReady() {
 	v := Verdict{OK: true, Reason: ReasonPoolReady}
 	switch last := p.Status.LastFailure; {
 	case p.Spec.Paused:
-		v = Verdict{OK: true, Reason: ReasonPaused, Message: "spec.paused is true: no instance is made or scaled down"}
+		v = Verdict{OK: true, Reason: ReasonPaused, Message: "spec.paused is true: no instance is created or scaled down"}
 	case p.Status.ConsecutiveFailures > 0 && last != nil:
-		v = Verdict{OK: true, Reason: ReasonRetrying, Message: fmt.Sprintf("instance %s failed, it is tried again: %s: %s", last.Instance, last.Reason, last.Message)}
+		v = Verdict{OK: true, Reason: ReasonRetrying, Message: fmt.Sprintf("instance %s failed and will be retried: %s: %s", last.Instance, last.Reason, last.Message)}
 	}
 	p.mark(ConditionReady, v)
 }

@@ -42,7 +42,7 @@ func TestPoolReady(t *testing.T) {
 func TestPoolTellsOfItsFirstFailure(t *testing.T) {
 	p := &ClusterPool{Status: ClusterPoolStatus{ConsecutiveFailures: 1, LastFailure: &FailureStatus{Instance: "pool-0", Reason: "RunFailed", Message: "no room"}}}
 	p.MarkReady()
-	if c := p.Status.Conditions[0]; told(p.Status.Conditions, ConditionReady) != "True Retrying" || c.Message != "instance pool-0 failed, it is tried again: RunFailed: no room" {
+	if c := p.Status.Conditions[0]; told(p.Status.Conditions, ConditionReady) != "True Retrying" || c.Message != "instance pool-0 failed and will be retried: RunFailed: no room" {
 		t.Errorf("Ready is %+v", c)
 	}
 	p.Status.ConsecutiveFailures = 0

@@ -35,9 +35,9 @@ type ClusterPool struct {
 	Status ClusterPoolStatus `json:"status,omitempty"`
 }
 
-// ClusterPoolSpec is the wanted supply.
+// ClusterPoolSpec is the desired state of a pool.
 //
-// +kubebuilder:validation:XValidation:rule="self.type == oldSelf.type",message="type is immutable: make another pool"
+// +kubebuilder:validation:XValidation:rule="self.type == oldSelf.type",message="type is immutable: create another pool"
 // +kubebuilder:validation:XValidation:rule="self.minSize <= self.maxSize",message="minSize may not exceed maxSize"
 // +kubebuilder:validation:XValidation:rule="self.warmSpares <= self.maxSize",message="warmSpares may not exceed maxSize"
 // +kubebuilder:validation:XValidation:rule="self.type != 'custom' || (has(self.provisioning) && has(self.provisioning.pipeline))",message="type custom needs provisioning.pipeline"
@@ -45,7 +45,7 @@ type ClusterPool struct {
 // +kubebuilder:validation:XValidation:rule="self.type != 'hcp' || (has(self.template.releaseImage) && !self.template.releaseImage.contains('://'))",message="type hcp needs template.releaseImage, the image of an OpenShift release such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi"
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !(has(self.template.crcVersion) || has(self.template.crcArch) || has(self.template.bundleSSHKeyRef))",message="template.crcVersion, crcArch and bundleSSHKeyRef are for type crc only"
 // +kubebuilder:validation:XValidation:rule="self.type == 'hcp' || !(has(self.template.nodePoolReplicas) || has(self.template.controllerAvailabilityPolicy) || has(self.template.idmsRef) || has(self.template.hcpWorkerSSHKeyRef))",message="template.nodePoolReplicas, controllerAvailabilityPolicy, idmsRef and hcpWorkerSSHKeyRef are for type hcp only"
-// +kubebuilder:validation:XValidation:rule="self.type != 'custom' || !has(self.template.releaseImage)",message="template.releaseImage is for types crc and hcp only: hand values to a custom Pipeline through template.params"
+// +kubebuilder:validation:XValidation:rule="self.type != 'custom' || !has(self.template.releaseImage)",message="template.releaseImage is for types crc and hcp only: pass values to a custom Pipeline through template.params"
 // +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.template.params)",message="template.params is for type custom only"
 // +kubebuilder:validation:XValidation:rule="(self.type == 'host') == has(self.template.host)",message="type host needs template.host, which is for that type only"
 // +kubebuilder:validation:XValidation:rule="self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))",message="type host takes no releaseImage, memory, cores, rootVolumeSize, storageClassName, vmNodeSelector or pullSecretRef: choose hosts with hostSelector"
@@ -56,7 +56,7 @@ type ClusterPool struct {
 type ClusterPoolSpec struct {
 	// Type is the topology of the clusters. Immutable.
 	Type ClusterType `json:"type"`
-	// MinSize is the least number of instances, claimed ones included.
+	// MinSize is the minimum number of instances, claimed ones included.
 	// +optional
 	// +kubebuilder:default=0
 	// +kubebuilder:validation:Minimum=0
@@ -68,7 +68,7 @@ type ClusterPoolSpec struct {
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=500
 	WarmSpares int32 `json:"warmSpares"`
-	// MaxSize is the hypervisor budget: it counts every instance object, terminating ones too.
+	// MaxSize is the maximum number of instances, including failed and terminating ones.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=500
 	MaxSize int32 `json:"maxSize"`
@@ -84,31 +84,31 @@ type ClusterPoolSpec struct {
 	// AllowedNamespaces selects the namespaces whose leases may use the pool; default is the pool's own only.
 	// +optional
 	AllowedNamespaces *NamespaceSelector `json:"allowedNamespaces,omitempty"`
-	// UpdateStrategy says what happens to unclaimed instances whose template is stale.
+	// UpdateStrategy controls the replacement of unclaimed instances whose template is stale.
 	// +optional
 	// +kubebuilder:default=OnReplenish
 	UpdateStrategy UpdateStrategy `json:"updateStrategy,omitempty"`
-	// SpareMaxAge is the age, from its Ready, at which an unclaimed instance is replaced; default 480h for crc, else none.
+	// SpareMaxAge is how long after becoming Ready an unclaimed instance is replaced; default 480h for crc, else none.
 	// +optional
 	SpareMaxAge *Duration `json:"spareMaxAge,omitempty"`
 	// Lease holds limits and defaults of the pool's leases.
 	// +optional
 	Lease *LeasePolicy `json:"lease,omitempty"`
-	// Provisioning says how instances are made.
+	// Provisioning configures how instances are provisioned.
 	// +optional
 	Provisioning *Provisioning `json:"provisioning,omitempty"`
-	// Template says what an instance is made from.
+	// Template describes the cluster of each instance.
 	Template ClusterTemplate `json:"template"`
 }
 
-// UpdateStrategy says what happens to unclaimed instances whose template is
-// stale: OnReplenish replaces them one at a time while nothing waits, Recreate
-// at once, and never hands them out.
+// UpdateStrategy controls the replacement of unclaimed instances whose template is
+// stale: OnReplenish replaces them one at a time while no lease is pending, Recreate
+// at once, and never binds them.
 // +kubebuilder:validation:Enum=OnReplenish;Recreate
 type UpdateStrategy string
 
 const (
-	// UpdateOnReplenish replaces stale spares one at a time when nothing waits.
+	// UpdateOnReplenish replaces stale spares one at a time while no lease is pending.
 	UpdateOnReplenish UpdateStrategy = "OnReplenish"
 	// UpdateRecreate replaces stale spares at once.
 	UpdateRecreate UpdateStrategy = "Recreate"
@@ -120,7 +120,7 @@ type NamespaceSelector struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	MatchLabels map[string]LabelValue `json:"matchLabels,omitempty"`
-	// MatchExpressions must all hold.
+	// MatchExpressions must all match.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	MatchExpressions []NamespaceRequirement `json:"matchExpressions,omitempty"`
@@ -147,7 +147,7 @@ type NamespaceRequirement struct {
 //
 // +kubebuilder:validation:XValidation:rule="!has(self.defaultTTL) || !has(self.maxTTL) || duration(self.defaultTTL) <= duration(self.maxTTL)",message="defaultTTL may not exceed maxTTL"
 type LeasePolicy struct {
-	// DefaultTTL is the ttl of a lease that names none.
+	// DefaultTTL is the ttl of a lease that sets none.
 	// +optional
 	DefaultTTL *Duration `json:"defaultTTL,omitempty"`
 	// MaxTTL caps every ttl.
@@ -178,13 +178,13 @@ type LeasePolicy struct {
 	MaxHeld *int32 `json:"maxHeld,omitempty"`
 }
 
-// Provisioning says how instances are made.
+// Provisioning configures how instances are provisioned.
 type Provisioning struct {
 	// Timeout of one instance's provisioning, over all attempts.
 	// +optional
 	// +kubebuilder:default="60m"
 	Timeout *Duration `json:"timeout,omitempty"`
-	// RetryLimit is how many failures in a row open the breaker.
+	// RetryLimit is the number of consecutive failures that opens the circuit breaker.
 	// +optional
 	// +kubebuilder:default=3
 	// +kubebuilder:validation:Minimum=1
@@ -203,32 +203,32 @@ type Provisioning struct {
 	DeprovisionPipeline string `json:"deprovisionPipeline,omitempty"`
 }
 
-// ClusterPoolStatus is the observed supply.
+// ClusterPoolStatus is the observed state of a pool.
 //
 // +structType=atomic
 type ClusterPoolStatus struct {
-	// ObservedGeneration is the generation this status speaks of.
+	// ObservedGeneration is the generation that was last reconciled.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// TotalInstances counts every instance object of the pool.
 	// +optional
 	TotalInstances int32 `json:"totalInstances"`
-	// ReadyInstances counts those with condition Ready, claimed ones too.
+	// ReadyInstances counts Ready instances, including claimed ones.
 	// +optional
 	ReadyInstances int32 `json:"readyInstances"`
-	// AvailableInstances counts those a lease can get now.
+	// AvailableInstances counts instances that can be bound now.
 	// +optional
 	AvailableInstances int32 `json:"availableInstances"`
-	// LeasedInstances counts claimed ones that are not terminating.
+	// LeasedInstances counts claimed instances that are not terminating.
 	// +optional
 	LeasedInstances int32 `json:"leasedInstances"`
-	// ProvisioningInstances counts those that were never Ready.
+	// ProvisioningInstances counts instances that have not become Ready yet.
 	// +optional
 	ProvisioningInstances int32 `json:"provisioningInstances"`
-	// TerminatingInstances counts those being destroyed.
+	// TerminatingInstances counts instances that are being deleted.
 	// +optional
 	TerminatingInstances int32 `json:"terminatingInstances"`
-	// FailedInstances counts failed ones.
+	// FailedInstances counts failed instances.
 	// +optional
 	FailedInstances int32 `json:"failedInstances"`
 	// PendingLeases counts leases that wait for an instance of this pool.
@@ -237,16 +237,16 @@ type ClusterPoolStatus struct {
 	// ConsecutiveFailures counts failed instances since the last success.
 	// +optional
 	ConsecutiveFailures int32 `json:"consecutiveFailures"`
-	// NextAttemptTime is when the open breaker lets the next instance through.
+	// NextAttemptTime is when the open circuit breaker allows the next instance.
 	// +optional
 	NextAttemptTime *metav1.Time `json:"nextAttemptTime,omitempty"`
-	// SurplusSince is when the pool began to have more spares than wanted.
+	// SurplusSince is when the pool began to have more spares than it needs.
 	// +optional
 	SurplusSince *metav1.Time `json:"surplusSince,omitempty"`
-	// LastFailure is the newest failure of an instance of this pool that never was Ready.
+	// LastFailure is the latest failure of an instance that never became Ready.
 	// +optional
 	LastFailure *FailureStatus `json:"lastFailure,omitempty"`
-	// CountedFailures are the failed instances that exist and that consecutiveFailures has taken in.
+	// CountedFailures are the UIDs of existing failed instances that consecutiveFailures has already counted.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=500
@@ -259,8 +259,8 @@ type ClusterPoolStatus struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=500
 	HoldGrants []ClaimReference `json:"holdGrants,omitempty"`
-	// InputsHash stands for the content of the Secrets and of the bundle that
-	// instances are made from: an HMAC, keyed by the pool's UID.
+	// InputsHash identifies the content of the Secrets and of the bundle that
+	// instances are created from: an HMAC, keyed by the pool's UID.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	InputsHash string `json:"inputsHash,omitempty"`

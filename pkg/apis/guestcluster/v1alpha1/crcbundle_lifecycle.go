@@ -129,9 +129,9 @@ func (p *Prepared) verified() (metav1.ConditionStatus, Reason, string) {
 	case guestcluster.OriginSpec:
 		return metav1.ConditionTrue, ReasonChecksumGiven, ""
 	case guestcluster.OriginUnsigned, "":
-		return metav1.ConditionFalse, ReasonChecksumUnsigned, "the checksum is the word of the server that the bundle came from"
+		return metav1.ConditionFalse, ReasonChecksumUnsigned, "the checksum is unsigned, so it is only as trustworthy as its server: set spec.sha256 when you create the CRCBundle"
 	}
-	return metav1.ConditionTrue, ReasonChecksumSigned, "with OpenPGP key " + p.ChecksumOrigin
+	return metav1.ConditionTrue, ReasonChecksumSigned, "the checksum is signed with OpenPGP key " + p.ChecksumOrigin
 }
 
 // MarkReady says that the golden volume is whole, at rest and can be cloned.

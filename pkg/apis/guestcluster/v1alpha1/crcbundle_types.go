@@ -23,7 +23,7 @@ import (
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 // +kubebuilder:validation:XValidation:rule="self.metadata.name == 'crc-' + self.spec.version + '-' + self.spec.arch",message="the name must be crc-<version>-<arch>"
-// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase == 'Pending' || self.spec == oldSelf.spec",message="spec is immutable once the bundle is Preparing: delete the bundle to prepare it anew"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase == 'Pending' || self.spec == oldSelf.spec",message="spec is immutable once the bundle is Preparing: delete the bundle to prepare it again"
 type CRCBundle struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -32,8 +32,8 @@ type CRCBundle struct {
 	Status CRCBundleStatus `json:"status,omitempty"`
 }
 
-// CRCBundleSpec says which bundle and where from.
-// +kubebuilder:validation:XValidation:rule="!has(self.sha256URL) || !has(self.bundleURL) || !self.bundleURL.startsWith('oci://')",message="sha256URL is of no use for an image: give sha256, or the image's digest in bundleURL"
+// CRCBundleSpec identifies a bundle and its source.
+// +kubebuilder:validation:XValidation:rule="!has(self.sha256URL) || !has(self.bundleURL) || !self.bundleURL.startsWith('oci://')",message="sha256URL does not apply to an image: set sha256, or the image's digest in bundleURL"
 type CRCBundleSpec struct {
 	// Version of the bundle, such as 4.22.7.
 	// +kubebuilder:validation:MaxLength=40
@@ -54,7 +54,7 @@ type CRCBundleSpec struct {
 	// +kubebuilder:validation:MaxLength=1024
 	// +kubebuilder:validation:Pattern=`^https://[^\s/?#@\\]+([/?#]\S*)?$`
 	SHA256URL string `json:"sha256URL,omitempty"`
-	// SHA256 is the checksum of the bundle file, in hexadecimal; it wins over the list.
+	// SHA256 is the checksum of the bundle file, in hexadecimal; it takes precedence over sha256URL.
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	// +kubebuilder:validation:Pattern=`^[0-9a-f]{64}$`
@@ -67,7 +67,7 @@ type CRCBundleSpec struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="type(self) == string ? (self.size() <= 32 && self.matches('^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$') && isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))) : int(self) > 0",message="must be a positive quantity such as 14Gi"
 	GoldenVolumeSize *resource.Quantity `json:"goldenVolumeSize,omitempty"`
-	// Template applies to the run, the golden volume and the boot key.
+	// Template applies to the run, the golden volume and the Secret with the bundle SSH key.
 	// +optional
 	Template *ChildTemplate `json:"template,omitempty"`
 	// AllowExpiredBundle prepares the bundle even if it is not expected to renew its certificates.
@@ -76,7 +76,7 @@ type CRCBundleSpec struct {
 	AllowExpiredBundle bool `json:"allowExpiredBundle,omitempty"`
 }
 
-// BundlePhase sums up a bundle's preparation.
+// BundlePhase summarizes a bundle's preparation.
 // +kubebuilder:validation:Enum=Pending;Preparing;Ready;Failed
 type BundlePhase string
 
@@ -95,7 +95,7 @@ const (
 //
 // +structType=atomic
 type CRCBundleStatus struct {
-	// ObservedGeneration is the generation this status speaks of.
+	// ObservedGeneration is the generation that was last reconciled.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
 	// Phase of the preparation.
@@ -104,7 +104,7 @@ type CRCBundleStatus struct {
 	// GoldenVolume is the PersistentVolumeClaim to clone.
 	// +optional
 	GoldenVolume *ObjectReference `json:"goldenVolume,omitempty"`
-	// SSHKeySecretRef names the Secret with the bundle's boot key in namespace guestcluster-bundles.
+	// SSHKeySecretRef names the Secret with the bundle SSH key in namespace guestcluster-bundles.
 	// +optional
 	SSHKeySecretRef *LocalReference `json:"sshKeySecretRef,omitempty"`
 	// OCPVersion in the bundle.
@@ -121,14 +121,14 @@ type CRCBundleStatus struct {
 	// NotAfter is when the bundle's own certificates expire; informational, the fixups renew them at boot.
 	// +optional
 	NotAfter *metav1.Time `json:"notAfter,omitempty"`
-	// Progress of the download, for people.
+	// Progress of the download, in human-readable form.
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	Progress string `json:"progress,omitempty"`
 	// Run is the prepare-bundle run.
 	// +optional
 	Run *RunStatus `json:"run,omitempty"`
-	// Failure says why the bundle is Failed.
+	// Failure reports why the bundle is Failed.
 	// +optional
 	Failure *FailureStatus `json:"failure,omitempty"`
 	// Conditions: Ready, SourceVerified.

@@ -1,6 +1,6 @@
 package v1alpha1
 
-// Exposure says how clients reach the API of a cluster.
+// Exposure configures how clients reach the API of a cluster.
 //
 // +kubebuilder:validation:XValidation:rule="self.type == 'NodePort' || !has(self.address)",message="address is for type NodePort only"
 type Exposure struct {

@@ -111,7 +111,7 @@ type HostClaim struct {
 	ConsumerUID types.UID `json:"consumerUID"`
 }
 
-// HostResetMode says what a reset may do.
+// HostResetMode controls what a reset may do.
 // +kubebuilder:validation:Enum=Normal;Force;AcceptState
 type HostResetMode string
 
@@ -137,12 +137,12 @@ type HostReset struct {
 	// Attempt counts the runs that ended without a report.
 	// +optional
 	Attempt int32 `json:"attempt,omitempty"`
-	// Failure says why the reset failed. It quarantines the host.
+	// Failure reports why the reset failed. It quarantines the host.
 	// +optional
 	Failure *HostProblem `json:"failure,omitempty"`
 }
 
-// HostProblem says why a host cannot be used.
+// HostProblem reports why a host cannot be used.
 type HostProblem struct {
 	// Reason becomes the reason of the condition Ready.
 	// +kubebuilder:validation:MaxLength=128

@@ -5,7 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 )
 
-// HostBootstrapMode says where the first control plane starts.
+// HostBootstrapMode selects where the first control plane starts.
 // +kubebuilder:validation:Enum=InPlace;Temporary
 type HostBootstrapMode string
 

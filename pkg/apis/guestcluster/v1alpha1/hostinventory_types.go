@@ -58,7 +58,7 @@ type HostInventorySpec struct {
 	HostSoftware `json:",inline"`
 }
 
-// HostSoftware says where hosts get their software, and how the container runtime is configured.
+// HostSoftware selects where hosts get their software, and how the container runtime is configured.
 type HostSoftware struct {
 	// ImageRepository replaces registry.k8s.io.
 	// +optional

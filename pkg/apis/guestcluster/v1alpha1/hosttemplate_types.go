@@ -42,7 +42,7 @@ type HostTemplate struct {
 	// +kubebuilder:validation:MaxLength=259
 	// +kubebuilder:validation:Pattern=`^[a-zA-Z0-9]([-.a-zA-Z0-9]*[a-zA-Z0-9])?(:[0-9]{1,5})?$`
 	ControlPlaneEndpoint string `json:"controlPlaneEndpoint,omitempty"`
-	// Bootstrap says where the first control plane starts.
+	// Bootstrap selects where the first control plane starts.
 	// +optional
 	Bootstrap *HostBootstrap `json:"bootstrap,omitempty"`
 }
@@ -76,7 +76,7 @@ type HostSelector struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	MatchLabels map[string]LabelValue `json:"matchLabels,omitempty"`
-	// MatchExpressions must all hold.
+	// MatchExpressions must all match.
 	// +optional
 	// +kubebuilder:validation:MaxItems=16
 	MatchExpressions []NamespaceRequirement `json:"matchExpressions,omitempty"`

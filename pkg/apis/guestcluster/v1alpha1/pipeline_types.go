@@ -26,7 +26,7 @@ type DeprovisionStatus struct {
 	// Run is the current or last run.
 	// +optional
 	Run *RunStatus `json:"run,omitempty"`
-	// LastFailure says why the last attempt failed.
+	// LastFailure reports why the last attempt failed.
 	// +optional
 	LastFailure *FailureStatus `json:"lastFailure,omitempty"`
 	// NextAttemptTime is when the next attempt starts.

@@ -17,7 +17,7 @@ const (
 	TypeHCP ClusterType = "hcp"
 	// TypeHost is Kubernetes that kubeadm installs on the SSH hosts of a HostInventory.
 	TypeHost ClusterType = "host"
-	// TypeCustom is whatever the Pipeline in spec.provisioning.pipeline makes.
+	// TypeCustom is a cluster that the Pipeline in spec.provisioning.pipeline creates.
 	TypeCustom ClusterType = "custom"
 )
 
@@ -39,9 +39,9 @@ type LocalReference struct {
 	Name string `json:"name"`
 }
 
-// ClusterTemplate says what an instance is made from.
+// ClusterTemplate describes the cluster of each instance.
 type ClusterTemplate struct {
-	// CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). It wins: beside it,
+	// CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). If it is set,
 	// releaseImage and bundleSSHKeyRef are ignored.
 	// +optional
 	// +kubebuilder:validation:MaxLength=40
@@ -51,24 +51,24 @@ type ClusterTemplate struct {
 	// +optional
 	// +kubebuilder:validation:Enum=amd64;arm64
 	CRCArch string `json:"crcArch,omitempty"`
-	// ReleaseImage is for crc the URL of a disk image extracted from a bundle; ignored beside crcVersion. Serve it by
-	// https:// or docker://: by http:// anybody on the way may put another disk in its place, for nothing checks it.
+	// ReleaseImage is, for crc, the URL of a disk image extracted from a bundle; ignored if crcVersion is set. Use
+	// https:// or docker://, because the disk is not verified and http:// allows tampering in transit.
 	// For hcp it is the OpenShift release, such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi.
-	// A user and password in it are refused.
+	// It must not contain a user or password.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=1024
 	// +kubebuilder:validation:Pattern=`^([A-Za-z][A-Za-z0-9+.-]*://[^\s/?#@\\]+([/?#]\S*)?|[^\s/?#@\\]+(/[^\s/?#\\]\S*)?)$`
 	ReleaseImage string `json:"releaseImage,omitempty"`
-	// OCPVersion is the version CI expects; another one is reported as condition VersionMismatch.
+	// OCPVersion is the version CI expects; a different one is reported as condition VersionMismatch.
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	OCPVersion string `json:"ocpVersion,omitempty"`
-	// Memory of the cluster's machine, or of each of its nodes; default 14Gi.
+	// Memory of the cluster's VM, or of each of its nodes; default 14Gi.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="type(self) == string ? (self.size() <= 32 && self.matches('^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$') && isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))) : int(self) > 0",message="must be a positive quantity such as 14Gi"
 	Memory *resource.Quantity `json:"memory,omitempty"`
-	// Cores of the cluster's machine, or of each of its nodes; default 4.
+	// Cores of the cluster's VM, or of each of its nodes; default 4.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=512
@@ -77,18 +77,18 @@ type ClusterTemplate struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="type(self) == string ? (self.size() <= 32 && self.matches('^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$') && isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))) : int(self) > 0",message="must be a positive quantity such as 14Gi"
 	RootVolumeSize *resource.Quantity `json:"rootVolumeSize,omitempty"`
-	// StorageClassName of the root disks, for hcp of etcd too; default is the class of its golden volume, else the cluster's default.
+	// StorageClassName of the root disks, and of etcd for hcp; default is the class of the golden volume, else the cluster's default.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	StorageClassName string `json:"storageClassName,omitempty"`
-	// VMNodeSelector is the node selector of the cluster's machines.
+	// VMNodeSelector is the node selector of the cluster's VMs.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	VMNodeSelector map[string]LabelValue `json:"vmNodeSelector,omitempty"`
 	// PullSecretRef names a Secret with key .dockerconfigjson in the pool's namespace; default pull-secret (crc, hcp).
 	// +optional
 	PullSecretRef *LocalReference `json:"pullSecretRef,omitempty"`
-	// BundleSSHKeyRef names a Secret with key id_ecdsa in the pool's namespace; ignored beside crcVersion (crc).
+	// BundleSSHKeyRef names a Secret with key id_ecdsa in the pool's namespace; ignored if crcVersion is set (crc).
 	// +optional
 	BundleSSHKeyRef *LocalReference `json:"bundleSSHKeyRef,omitempty"`
 	// NodePoolReplicas is the number of worker nodes; default 1 (hcp).
@@ -96,19 +96,19 @@ type ClusterTemplate struct {
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=100
 	NodePoolReplicas int32 `json:"nodePoolReplicas,omitempty"`
-	// ControllerAvailabilityPolicy says whether each part of the control plane runs once or three times; default
+	// ControllerAvailabilityPolicy selects one or three replicas of each control plane component; default
 	// SingleReplica (hcp).
 	// +optional
 	// +kubebuilder:validation:Enum=SingleReplica;HighlyAvailable
 	ControllerAvailabilityPolicy string `json:"controllerAvailabilityPolicy,omitempty"`
 	// IDMSRef names an ImageDigestMirrorSet, an ImageContentSourcePolicy or one of each, whose mirrors the hosted
-	// cluster shall use (hcp).
+	// cluster uses (hcp).
 	// +optional
 	IDMSRef *LocalReference `json:"idmsRef,omitempty"`
-	// HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub in the pool's namespace: who may log in to nodes (hcp).
+	// HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub in the pool's namespace, for SSH access to nodes (hcp).
 	// +optional
 	HCPWorkerSSHKeyRef *LocalReference `json:"hcpWorkerSSHKeyRef,omitempty"`
-	// Params are handed to the Pipeline (custom).
+	// Params are passed to the Pipeline (custom).
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	Params map[string]ParamValue `json:"params,omitempty"`
@@ -155,7 +155,7 @@ type ClusterTemplate struct {
 	// Setup is a Pipeline that runs against each new cluster before it is Ready.
 	// +optional
 	Setup *SetupPipeline `json:"setup,omitempty"`
-	// Exposure says how clients reach the cluster's API; default Route, or ClusterIP where Routes are not served.
+	// Exposure configures how clients reach the cluster's API; default Route, or ClusterIP where Routes are not served.
 	// +optional
 	Exposure *Exposure `json:"exposure,omitempty"`
 	// AppsRoutes exposes the cluster's own Routes; default none (crc).
@@ -185,7 +185,7 @@ type PoolReference struct {
 	Namespace string `json:"namespace,omitempty"`
 }
 
-// OwnerPool is the pool an instance was made for.
+// OwnerPool is the pool an instance was created for.
 type OwnerPool struct {
 	// Name of the ClusterPool, in the instance's namespace.
 	// +kubebuilder:validation:MinLength=1
@@ -243,7 +243,7 @@ type FailureStatus struct {
 	// ExitCode of the failed step: 10 user error, 11 infrastructure error, 12 timeout, 13 interrupted.
 	// +optional
 	ExitCode int32 `json:"exitCode,omitempty"`
-	// Message is what went wrong.
+	// Message describes the failure.
 	// +optional
 	// +kubebuilder:validation:MaxLength=2048
 	Message string `json:"message,omitempty"`
@@ -262,7 +262,7 @@ type RunStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	UID types.UID `json:"uid,omitempty"`
-	// Attempt counts from 0; it grows when a run vanished, was cancelled by others or lost a pod.
+	// Attempt counts from 0; it increases when a run is deleted, is cancelled externally or loses a pod.
 	// +optional
 	Attempt int32 `json:"attempt,omitempty"`
 	// StartedAt is when the first attempt was created.

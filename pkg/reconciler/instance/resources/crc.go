@@ -33,7 +33,7 @@ type CRCInputs struct {
 func (in *CRCInputs) add(data map[string][]byte) error {
 	password, err := newPassword()
 	if err != nil {
-		return fmt.Errorf("make kubeadmin's password: %w", err)
+		return fmt.Errorf("generate kubeadmin's password: %w", err)
 	}
 	data[guestcluster.BootSSHPrivateKeyKey], data[guestcluster.PullSecretKey] = in.BootKey, in.PullSecret
 	data[guestcluster.KubeadminPasswordKey] = []byte(password)

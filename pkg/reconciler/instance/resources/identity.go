@@ -28,11 +28,11 @@ const (
 func newIdentity(hosts []string, addresses []net.IP, in Inputs, now time.Time) (map[string][]byte, error) {
 	data := map[string][]byte{}
 	if err := addSSH(data); err != nil {
-		return nil, fmt.Errorf("make SSH key pair: %w", err)
+		return nil, fmt.Errorf("generate SSH key pair: %w", err)
 	}
 	admin := leaf(now, pkix.Name{CommonName: "system:admin", Organization: []string{"system:masters"}}, x509.ExtKeyUsageClientAuth)
 	if err := issue(data, "guestcluster-admin", guestcluster.AdminCAKey, now, keyPair{admin, guestcluster.AdminCertKey, guestcluster.AdminKeyKey}); err != nil {
-		return nil, fmt.Errorf("make admin certificate: %w", err)
+		return nil, fmt.Errorf("generate admin certificate: %w", err)
 	}
 	serving := leaf(now, pkix.Name{CommonName: "guestcluster-api"}, x509.ExtKeyUsageServerAuth)
 	serving.DNSNames, serving.IPAddresses = hosts, addresses
@@ -43,7 +43,7 @@ func newIdentity(hosts []string, addresses []net.IP, in Inputs, now time.Time) (
 		servers = append(servers, keyPair{ingress, topology.IngressCertKey, topology.IngressKeyKey})
 	}
 	if err := issue(data, "guestcluster-serving", guestcluster.ServingCAKey, now, servers...); err != nil {
-		return nil, fmt.Errorf("make serving certificate: %w", err)
+		return nil, fmt.Errorf("generate serving certificate: %w", err)
 	}
 	return data, nil
 }
