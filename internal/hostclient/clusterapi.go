@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/api/equality"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/serializer"
@@ -67,12 +68,13 @@ func (a Infrastructure) SaveMachine(ctx context.Context, read, changed *infrav1.
 // save writes metadata and spec, then status. Base is read with the status of changed.
 func save[T object](ctx context.Context, client *gentype.Client[T], read, base, changed T) error {
 	sameStatus := equality.Semantic.DeepEqual(read, base)
+	finalized := changed.GetDeletionTimestamp() != nil && len(changed.GetFinalizers()) == 0
 	if !equality.Semantic.DeepEqual(base, changed) {
-		if err := patch(ctx, client, base, changed); err != nil {
+		if err := patch(ctx, client, base, changed); err != nil && !(finalized && apierrors.IsNotFound(err)) {
 			return err
 		}
 	}
-	if sameStatus || (changed.GetDeletionTimestamp() != nil && len(changed.GetFinalizers()) == 0) {
+	if sameStatus || finalized {
 		return nil
 	}
 	if _, err := client.UpdateStatus(ctx, changed, metav1.UpdateOptions{}); err != nil {
