@@ -2,7 +2,7 @@ package plan
 
 import (
 	"fmt"
-	"net"
+	"net/netip"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/util/validation"
@@ -54,11 +54,11 @@ func exposureProblem(t *v1alpha1.ClusterTemplate) string {
 		return ""
 	}
 	address := t.Exposure.Address
-	switch ip := net.ParseIP(address); {
+	switch ip, err := netip.ParseAddr(address); {
 	case address == "":
-	case strings.HasSuffix("."+address, ".localhost") || (ip != nil && !ip.IsGlobalUnicast()):
+	case strings.HasSuffix("."+address, ".localhost") || (err == nil && (ip.Zone() != "" || !ip.IsGlobalUnicast())):
 		return fmt.Sprintf("template.exposure.address %q is a local address: use one that pods can reach, or use ClusterIP with kubectl port-forward", address)
-	case ip == nil && (len(validation.IsDNS1123Subdomain(address)) > 0 || strings.Trim(address, "0123456789.") == ""):
+	case err != nil && (len(validation.IsDNS1123Subdomain(address)) > 0 || strings.Trim(address, "0123456789.") == ""):
 		return fmt.Sprintf("template.exposure.address %q is invalid: write a lowercase DNS name or an IP address, without scheme, port or brackets", address)
 	}
 	return ExposureConflict(t.Exposure.Type, t)

@@ -3,10 +3,10 @@ package plan
 import (
 	"cmp"
 	"hash/crc32"
-	"net"
 	"net/netip"
 	"slices"
 	"strconv"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -29,7 +29,10 @@ func ServiceEndpoints(exposure *v1alpha1.Exposure, service *corev1.Service, node
 		hosts = nodeAddresses(service, nodes)
 	}
 	for _, host := range hosts {
-		endpoints = append(endpoints, "https://"+net.JoinHostPort(host, strconv.Itoa(int(port))))
+		if strings.Contains(host, ":") {
+			host = "[" + host + "]"
+		}
+		endpoints = append(endpoints, "https://"+host+":"+strconv.Itoa(int(port)))
 	}
 	return endpoints
 }

@@ -207,7 +207,7 @@ func TestStepsUseNoClientset(t *testing.T) {
 // Decisions are pure: nothing that asks the world is imported directly.
 func TestPlanImportsOnlyPurePackages(t *testing.T) {
 	pure := []string{"bytes", "cmp", "crypto", "encoding", "errors", "fmt", "maps", "math", "slices", "sort", "strconv", "strings", "time",
-		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/crcbundle", "internal/savedtext", "internal/topology", "internal/hostjob", "internal/clusterapi", "net/netip"}
+		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/crcbundle", "internal/savedtext", "internal/topology", "internal/hostjob", "internal/clusterapi", "net/netip", "hash/crc32", "k8s.io/api/core/v1"}
 	for _, imported := range imports(t)["pkg/plan"] {
 		if !within(imported, pure...) {
 			t.Errorf("pkg/plan imports %s", imported)
