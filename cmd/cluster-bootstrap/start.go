@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"opdev.io/guestcluster/internal/bootstrap"
+	"opdev.io/guestcluster/internal/version"
 )
 
 func start(ctx context.Context, args []string, stdout, stderr io.Writer) error {
@@ -28,7 +29,7 @@ func start(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	}
 	defer lock.Close()
 	fmt.Fprintf(stdout, "cluster-bootstrap %s: assets %.12s, static pods: %d, manifests: %d, control-plane replicas: %d\n",
-		version(), o.ID, len(o.StaticPods), len(o.Manifests.Pending), o.Replicas)
+		version.String(), o.ID, len(o.StaticPods), len(o.Manifests.Pending), o.Replicas)
 	err = bootstrap.Run(ctx, o.Config)
 	switch {
 	case err != nil && ctx.Err() != nil:
