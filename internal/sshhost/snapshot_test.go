@@ -65,6 +65,19 @@ func TestUnplugDeletesOnlyWhatIsNewAndTheClusters(t *testing.T) {
 	}
 }
 
+func TestUnplugDeletesCalicoRoutesUnlessTheOwnerRunsBIRD(t *testing.T) {
+	const felix, bird = "blackhole 10.244.0.0/26 proto 80", "10.244.1.0/26 via 192.0.2.2 dev tunl0 proto bird onlink"
+	for owner, want := range map[string]string{
+		"default via 192.0.2.1 dev eth0":            "route delete " + felix + "\nroute delete " + bird + "\naddress flush dev tunl0\n",
+		"default via 192.0.2.1 dev eth0 proto bird": "route delete " + felix + "\n",
+	} {
+		before := parseSnapshot(sections{"routes": {owner}})
+		if got := ipCommands(before, sections{"routes": {owner + "\n" + felix + "\n" + bird}}); got != want {
+			t.Errorf("beside %q: %q, want %q", owner, got, want)
+		}
+	}
+}
+
 func FuzzUnchangedHostPassesAndLosesNothing(f *testing.F) {
 	for name, records := range busyNetwork() {
 		f.Add("=" + name + "\x00" + records[0])

@@ -45,12 +45,28 @@ func unplugArgs(before snapshot, now sections) []string {
 	return args
 }
 
+// clusterProtocols returns our route protocol, and those of Calico's Felix and
+// BIRD unless the host's owner uses them too.
+func clusterProtocols(before snapshot) map[string]bool {
+	protocols := map[string]bool{"80": true, "bird": true}
+	for route := range before[kindRoute] {
+		delete(protocols, wordAfter(route, "proto"))
+	}
+	protocols[strconv.Itoa(RouteProtocol)] = true
+	return protocols
+}
+
 func ipCommands(before snapshot, now sections) string {
 	var b strings.Builder
+	protocols := clusterProtocols(before)
 	for _, line := range now.lines("routes") {
-		if wordAfter(line, "proto") == strconv.Itoa(RouteProtocol) && !volatileRoute.MatchString(line) && !before.has(kindRoute, routeName(line)) {
+		if protocols[wordAfter(line, "proto")] && !volatileRoute.MatchString(line) && !before.has(kindRoute, routeName(line)) {
 			fmt.Fprintf(&b, "route delete %s\n", routeName(line))
 		}
+	}
+	// The kernel's IP-in-IP device cannot be deleted.
+	if strings.Contains(b.String(), " dev tunl0 ") {
+		b.WriteString("address flush dev tunl0\n")
 	}
 	for _, line := range now.lines("links") {
 		if name := linkName(line); clusterLink.MatchString(name) && !before.has(kindLink, name) {

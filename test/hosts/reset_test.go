@@ -31,6 +31,7 @@ set_sysctl net.ipv4.ip_forward 1; set_sysctl net.ipv4.ip_default_ttl 99
 mkdir -p "$cache_dir" /var/lib/kubelet/pods/a/volume /etc/cni/net.d; mount -t tmpfs x /var/lib/kubelet/pods/a/volume
 touch "$cache_dir/download" /etc/cni/net.d/10-pods.conflist
 ip link add cni0 type bridge; ip route add 10.245.7.0/24 via 10.88.0.1 proto 201
+ip route add blackhole 10.245.8.0/26 proto 80; ip route add 10.245.9.0/26 via 10.88.0.1 dev eth0 proto bird onlink
 nft add table ip kube-proxy
 `
 
