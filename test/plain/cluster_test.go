@@ -19,7 +19,10 @@ import (
 	"opdev.io/guestcluster/test/rigtest"
 )
 
-const namespace = "plain"
+const (
+	namespace         = "plain"
+	restartController = "kubectl -n guestcluster-system delete pods --all; kubectl -n guestcluster-system rollout status deployment/guestcluster-controller --timeout=5m"
+)
 
 // cluster is the rig without OpenShift. Commands run on its node, which like a laptop resolves no .svc name.
 type cluster struct {
@@ -66,14 +69,17 @@ func plainCluster(t *testing.T) cluster {
 	c := cluster{rig, filepath.Join(t.TempDir(), "kubectl-guestcluster")}
 	c.local(t, "go", "build", "-o", c.plugin, "./cmd/kubectl-guestcluster")
 	if strings.Contains(c.sh(t, "kubectl api-versions"), "route.openshift.io") {
-		t.Cleanup(func() { c.local(t, c.Program(), "openshift", "yes") })
+		t.Cleanup(func() {
+			c.local(t, c.Program(), "openshift", "yes")
+			c.sh(t, restartController)
+		})
 		c.local(t, c.Program(), "openshift", "no")
 	}
 	if out := c.sh(t, "kubectl get crds,mutatingwebhookconfigurations -o name"); strings.Contains(out, "openshift.io") || strings.Contains(out, "rig-scc") {
 		t.Fatalf("parts of OpenShift remain:\n%s", out)
 	}
 	// The controller must start without SCC admission.
-	c.sh(t, "kubectl -n guestcluster-system delete pods --all; kubectl -n guestcluster-system rollout status deployment/guestcluster-controller --timeout=5m")
+	c.sh(t, restartController)
 	// What docs/exposure.md requires for bundles.
 	const flag = `kubectl patch configmap feature-flags -n tekton-pipelines --type=merge -p '{"data":{"set-security-context":"%t"}}'`
 	c.sh(t, flag, true)
