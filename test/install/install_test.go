@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	guestNamespaces = `^NAME.*\ndefault .*\n(kube-.*\n){3}$`
+	guestNamespaces = `NAME.*\ndefault .*\n(guestcluster-probe-.*\n)*kube-node-lease`
 	boundLease      = `first +Bound`
 )
 
@@ -90,12 +90,12 @@ func (u user) fromRelease() {
 	u.runPipeline(".")
 
 	u.run(u.doc("install", "Install the plugin")[0], `v0\.1\.0`)
-	u.run(u.doc("quickstart", "Use the plugin")[0], "default .*\nkube-node-lease")
+	u.run(u.doc("quickstart", "Use the plugin")[0], guestNamespaces)
 	u.run(u.doc("install", "Prepare namespaces")[0], "guestcluster-ci created")
 
 	u.run(u.doc("uninstall", "Preview")[0], boundLease, "Task ci/acquire-cluster")
 	remove := u.doc("uninstall", "Remove everything")[0]
-	u.t.Log(u.expect(0, "yes\n", remove, boundLease))
+	u.expect(0, "yes\n", remove, boundLease)
 	assertRestored()
 	u.run(remove, "nothing to remove")
 }
