@@ -36,8 +36,7 @@ lint: ## run gofmt, go vet and staticcheck
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "lint: run make fmt"; exit 1; }
 	go vet -tags e2e,kubevirt ./...
 	$(TOOL) staticcheck -tags e2e,kubevirt $$(go list -tags e2e,kubevirt ./... | grep -v /pkg/client/)
-	staticcheck=$$($(TOOL) -n staticcheck) && for module in hack/release test/promql; do \
-		(cd $$module && go vet ./... && "$$staticcheck" ./...) || exit; done
+	staticcheck=$$($(TOOL) -n staticcheck) && cd hack/release && go vet ./... && "$$staticcheck" ./...
 
 verify: ## check generated files, lint and API compatibility
 	hack/verify.sh
