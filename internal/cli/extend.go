@@ -2,6 +2,7 @@ package cli
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"time"
@@ -29,6 +30,9 @@ allows none, extend fails.`,
 		Args:              oneLease,
 		ValidArgsFunction: firstArgument(o.completeNames("clusterleases")),
 		RunE: func(command *cobra.Command, args []string) error {
+			if (by.Duration == 0) == (ttl.Duration == 0) {
+				return usageError(command, errors.New("expected either --by DURATION or --ttl DURATION"))
+			}
 			s, lease, err := o.boundLease(command.Context(), args[0])
 			if err != nil {
 				return err
@@ -47,8 +51,6 @@ allows none, extend fails.`,
 	output.addFlag(command)
 	command.Flags().Var(&by, "by", "Time to add, such as 90m or 2d")
 	command.Flags().Var(&ttl, "ttl", "New total time, counted from the binding or from the start of a hold")
-	command.MarkFlagsOneRequired("by", "ttl")
-	command.MarkFlagsMutuallyExclusive("by", "ttl")
 	return command
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/types"
@@ -55,19 +56,26 @@ func (o *options) boundLease(ctx context.Context, arg string) (*session, *v1alph
 		return nil, nil, err
 	}
 	lease, err := s.guest.ClusterLeases(key.Namespace).Get(ctx, key.Name, metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return nil, nil, leaseNotFound(key)
+	}
 	if err != nil {
 		return nil, nil, fmt.Errorf("get lease %s: %w", key, err)
 	}
 	return s, lease, requireBound(lease)
 }
 
+func leaseNotFound(key types.NamespacedName) error {
+	return fmt.Errorf("lease %s not found: check its name and namespace with '%s status -n %s'", key, displayName, key.Namespace)
+}
+
 func requireBound(lease *v1alpha1.ClusterLease) error {
 	switch {
 	case lease.DeletionTimestamp != nil:
 		return deletedError(lease)
-	case lease.Ending():
+	case lease.Ending() && lease.Status.BoundReason() != v1alpha1.ReasonReleased:
 		return fmt.Errorf("lease %s has ended: %s", leaseKey(lease), boundCondition(lease))
-	case lease.Spec.Release:
+	case !lease.Wanted():
 		return fmt.Errorf("lease %s has ended: it was released", leaseKey(lease))
 	case lease.Status.Phase != v1alpha1.LeaseBound:
 		return fmt.Errorf("lease %s has no cluster yet: %s", leaseKey(lease), boundCondition(lease))

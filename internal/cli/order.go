@@ -134,7 +134,11 @@ func (s *session) create(ctx context.Context, wanted *v1alpha1.ClusterLease) (le
 	case err != nil:
 		return nil, err
 	case lease.Annotations[requestAnnotation] != wanted.Annotations[requestAnnotation]:
-		return nil, fmt.Errorf("lease %s already exists: choose another --name (an ended lease keeps its name for an hour)", leaseKey(wanted))
+		if lease.Ending() {
+			return nil, fmt.Errorf("lease %s already exists and has ended: choose another --name, or run 'kubectl delete clusterlease -n %s %s'",
+				leaseKey(lease), lease.Namespace, lease.Name)
+		}
+		return nil, fmt.Errorf("lease %s already exists: choose another --name", leaseKey(lease))
 	}
 	s.printf("Created lease %s on pool %s", leaseKey(lease), lease.PoolKey())
 	return lease, nil

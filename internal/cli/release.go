@@ -78,6 +78,8 @@ func (r *releaser) run(ctx context.Context, s *session, arg string) error {
 	switch {
 	case apierrors.IsNotFound(err) && r.ignoreNotFound:
 		return nil
+	case apierrors.IsNotFound(err):
+		return leaseNotFound(key)
 	case err != nil:
 		return err
 	case !lease.Wanted():

@@ -47,6 +47,8 @@ func (s Summary) String() string {
 	text := fmt.Sprintf("saved diagnostics in %s: %d files, %d KiB", s.Dir, s.Files, (s.Bytes+1023)/1024)
 	if len(s.Problems) > 0 {
 		text += fmt.Sprintf("; they are incomplete (%s), see %s", s.Problems[0], summaryFile)
+	} else if s.Files == 0 {
+		text += "; the cluster has no nodes, events or pods"
 	}
 	return text
 }

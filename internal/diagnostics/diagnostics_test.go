@@ -79,3 +79,15 @@ func TestCredentialsOfLogsAreRemoved(t *testing.T) {
 		}
 	}
 }
+
+func TestSummaryExplainsAnEmptyCluster(t *testing.T) {
+	const explanation = "has no nodes, events or pods"
+	if got := (Summary{}).String(); !strings.Contains(got, explanation) {
+		t.Errorf("empty cluster: %s", got)
+	}
+	for _, s := range []Summary{{Files: 2}, {Problems: []string{"pods: timeout"}}} {
+		if strings.Contains(s.String(), explanation) {
+			t.Error(s)
+		}
+	}
+}

@@ -45,7 +45,8 @@ func TestAcquireUseAndRelease(t *testing.T) {
 	w.run("release dev typo "+printed.Name, 1, "not found")
 	w.expectNoLiveLease()
 	w.run("release dev", 0, "Nothing to release")
-	w.run("kubeconfig dev", 1, "has ended")
+	w.run("kubeconfig dev", 1, "has ended: it was released\n")
+	w.run("acquire --pool p --name dev", 1, "kubectl delete clusterlease -n "+w.namespace+" dev")
 }
 
 func TestExtend(t *testing.T) {

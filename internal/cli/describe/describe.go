@@ -3,6 +3,7 @@ package describe
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -81,13 +82,16 @@ func root[T v1alpha1.ClusterLease | v1alpha1.ClusterPool | v1alpha1.ClusterInsta
 
 // find returns the only candidate that has an object of the name.
 func (d Describer) find(ctx context.Context, candidates []schema.GroupVersionResource, namespace, name string) (found schema.GroupVersionResource, err error) {
-	var matches, failures []string
+	var matches, missing, forbidden []string
 	for _, resource := range candidates {
-		switch object, err := kubeapi.Get[metav1.TypeMeta](ctx, d.Core.RESTClient(), resource, namespace, name); {
+		kind := strings.TrimSuffix(strings.TrimPrefix(resource.Resource, "cluster"), "s")
+		switch _, err := kubeapi.Get[metav1.TypeMeta](ctx, d.Core.RESTClient(), resource, namespace, name); {
 		case err == nil:
-			found, matches = resource, append(matches, strings.ToLower(strings.TrimPrefix(object.Kind, "Cluster"))+"/"+name)
-		case apierrors.IsNotFound(err), apierrors.IsForbidden(err):
-			failures = append(failures, err.Error())
+			found, matches = resource, append(matches, kind+"/"+name)
+		case apierrors.IsNotFound(err):
+			missing = append(missing, kind)
+		case apierrors.IsForbidden(err):
+			forbidden = append(forbidden, kind)
 		default:
 			return found, err
 		}
@@ -101,5 +105,16 @@ func (d Describer) find(ctx context.Context, candidates []schema.GroupVersionRes
 	if err := kubeapi.Installed(ctx, d.Core.RESTClient()); err != nil {
 		return found, err
 	}
-	return found, fmt.Errorf("%s. For the names, run 'kubectl guestcluster status'", strings.Join(failures, "; "))
+	if len(missing) > 0 {
+		err = fmt.Errorf("no %s %q in namespace %s: for the names, run 'kubectl guestcluster status -n %[3]s'", alternatives(missing), name, namespace)
+	}
+	if len(forbidden) > 0 {
+		err = errors.Join(err, fmt.Errorf("no permission to get any %s in namespace %s: ask an administrator for the role view", alternatives(forbidden), namespace))
+	}
+	return found, err
+}
+
+// alternatives returns "a", "a or b", or "a, b or c".
+func alternatives(words []string) string {
+	return strings.Replace(strings.Join(words, " or "), " or ", ", ", len(words)-2)
 }

@@ -84,7 +84,11 @@ func TestDescribeNames(t *testing.T) {
 	f.instance(pool, custom, "")
 	f.pool("p-0", custom, "")
 	f.run(1, "describe p-0 -n $NS", "write pool/p-0 or instance/p-0")
-	f.run(1, "describe none -n $NS", "clusterleases $NS/none: not found")
+	f.run(1, "describe none -n $NS", `no lease, pool or instance "none" in namespace $NS`, "status -n $NS")
+	f.run(1, "describe pool/none -n $NS", `no pool "none"`)
+	lessee := f.user("guestcluster-lessee", "$CI")
+	f.run(1, "describe $NS/p"+lessee, "no permission to get any lease, pool or instance in namespace $NS", "role view", "not status")
+	f.run(1, "describe $CI/none"+lessee, `no lease "none"`, "no permission to get any pool or instance")
 	for _, target := range []string{"instance/p-0", "cinst p-0", "instances/$NS/p-0", "clusterinstance.guestcluster.opdev.io/p-0"} {
 		if got := decode[describe.Node](f, "describe -n $NS "+target); got.Kind != "ClusterInstance" {
 			t.Errorf("%s is %+v", target, got)
