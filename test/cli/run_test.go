@@ -37,7 +37,7 @@ func TestRunGivesTheCommandACluster(t *testing.T) {
 	if got := p.stdout.String(); got != want {
 		t.Errorf("stdout is %q, want %q", got, want)
 	}
-	if spec := lease.Spec; !spec.Release || *spec.TTL != *hours(48) || spec.HeartbeatTimeout.Duration.Duration != 5*time.Minute || lease.Labels["team"] != "a" {
+	if spec := lease.Spec; !spec.Release || *spec.TTL != *hours(48) || spec.HeartbeatTimeout.Duration.Duration != 4*time.Minute || lease.Labels["team"] != "a" {
 		t.Errorf("lease has spec %+v and labels %v", spec, lease.Labels)
 	}
 	if left, _ := filepath.Glob(w.dir + "/guestcluster-*"); len(left) > 0 || w.read("hub") != hub {

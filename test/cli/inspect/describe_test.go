@@ -33,7 +33,7 @@ func (f *fixture) pipelineRun(namespace, name, metadata, steps string) string {
 func TestDescribeReachesTheFailedStep(t *testing.T) {
 	f, pool := initialized(t)
 	f.instance(pool, custom, "phase: Failed, run: "+f.pipelineRun("$NS", "provision", "", failedSteps))
-	f.lease("l", "", "phase: Pending, "+condition("Bound", "Unknown", "ProvisioningFailing", "provisioning\x1b[2J fails"))
+	f.lease("l", "", "phase: Pending, "+condition("Bound", "Unknown", "ProvisioningFailing", "provisioning\x1b[2J is failing"))
 	t.Log("\n" + f.run(0, "describe l -n $CI --tail=3",
 		"(?s)^ClusterLease $CI/l: Pending.*provisioning is failing.*ClusterPool $NS/p.*ClusterInstance p-0: Failed.*PipelineRun provision: Failed.*Task work: Failed",
 		"Step second: Error, exit code 7\n +> 3 lines of step-second\n", "not first|optional|third|hunter2", `not [^\n -~]`))
