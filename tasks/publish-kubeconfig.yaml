@@ -53,6 +53,9 @@ spec:
                 - {key: admin.crt, path: admin.crt}
                 - {key: admin.key, path: admin.key}
                 - {key: kubeadmin-password, path: kubeadmin-password}
+                - {key: apps-domain, path: apps-domain}
+                - {key: console-host, path: console-host}
+                - {key: oauth-host, path: oauth-host}
   steps:
     - name: publish-kubeconfig
       image: ko://opdev.io/guestcluster/cmd/steps
