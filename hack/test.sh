@@ -25,6 +25,8 @@ default_e2e=(
 )
 # The default tier leaves out these top-level tests.
 slow_apiserver=(
+  TestNewCredentials
+  TestHostPivotWithoutProbes
   TestBundleCrashBetweenAnyTwoWrites
   TestClusterAPIDeletionDuringBootstrap
   TestClusterAPIEndpointFollowsControlPlanes

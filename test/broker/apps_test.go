@@ -150,7 +150,7 @@ func TestAppsRoutesAreOptIn(t *testing.T) {
 	}
 }
 
-func TestHostedClusterReportsItsConsole(t *testing.T) {
+func TestHostedConsoleURL(t *testing.T) {
 	t.Parallel()
 	w := runningHCP(t, always(broker.Act{ConsoleURL: reportedConsole}))
 	w.pool(hcpPool(1, nil))

@@ -59,7 +59,7 @@ func readyMadePool(t *testing.T) *rigtest.HostPool {
 	last := strings.LastIndex(text, "---\n")
 	pool.Pool = v1alpha1.ClusterPool{}
 	noError(t, yaml.UnmarshalStrict([]byte(text[last:]), &pool.Pool))
-	pool.Pool.Spec.MinSize = 0
+	pool.Pool.Spec.MinSize, pool.Pool.Spec.MaxConcurrent = 0, 1
 	pool.Pool.Spec.AllowedNamespaces.MatchLabels = map[string]v1alpha1.LabelValue{ciLabel: "true"}
 	t.Cleanup(func() { noError(t, pool.Stop(t.Context())) })
 	noError(t, pool.StartInventory(t.Context()))
