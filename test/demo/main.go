@@ -44,7 +44,7 @@ func run(ctx context.Context, began time.Time, topology string) (err error) {
 	defer func() { err = errors.Join(err, d.stopHosts(ctx)) }()
 	for _, step := range d.stages() {
 		stageBegan := time.Now()
-		if err := step.do(ctx); err != nil {
+		if err := withProgress(step.name, d.say, func() error { return step.do(ctx) }); err != nil {
 			return fmt.Errorf("%s: %w", step.name, err)
 		}
 		fmt.Printf("%5.0f s  %s\n", time.Since(stageBegan).Seconds(), step.name)
