@@ -64,7 +64,7 @@ func (f MachineFacts) Next() MachinePlan {
 	case f.Paused():
 		return MachinePlan{}
 	case f.Owner == nil:
-		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner, Message: "no Machine owns this SSHMachine: check that Cluster API is running, and the Machine's spec.infrastructureRef"}
+		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner, Message: "no Machine owns this SSHMachine yet; if this lasts, check that Cluster API is running, and the Machine's spec.infrastructureRef"}
 	case f.Cluster == nil:
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner, Message: fmt.Sprintf("Cluster %s does not exist: create it", f.Owner.Spec.ClusterName)}
 	case !slices.Contains(m.Finalizers, infrav1.MachineFinalizer):

@@ -64,6 +64,11 @@ func machineRequest(m *infrav1.SSHMachine, want *infrav1.HostRequest) (*hostRequ
 
 // MachineWaiting says which host a machine with a request waits for.
 func MachineWaiting(m *infrav1.SSHMachine, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) string {
+	for _, h := range hosts {
+		if ref := h.Spec.ConsumerRef; ref != nil && ref.UID == m.UID && !inventory.Spec.Paused {
+			return "reserved Host " + h.Name
+		}
+	}
 	request, err := machineRequest(m, m.Status.HostRequest)
 	if err != nil {
 		return err.Error()

@@ -159,3 +159,14 @@ func TestNodePollInterval(t *testing.T) {
 		}
 	}
 }
+
+func TestMachineWaitingNamesItsReservedHost(t *testing.T) {
+	w, m := newHostWorld(1), waitingMachine("m", "")
+	h := w.hosts[0]
+	for consumer, want := range map[types.UID]string{m.UID: "reserved Host " + h.Name, "other": "Worker needs 1"} {
+		h.Spec.ConsumerRef = &v1alpha1.HostConsumer{UID: consumer}
+		if got := MachineWaiting(m, &v1alpha1.HostInventory{}, w.hosts); !strings.Contains(got, want) {
+			t.Errorf("reserved for %s: got %q, want %q", consumer, got, want)
+		}
+	}
+}
