@@ -147,8 +147,9 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error
 
 func (r *clusterAPI) machineInventory(ctx context.Context, f plan.MachineFacts) (*v1alpha1.HostInventory, error) {
 	m, ref := f.Machine, f.Machine.Spec.InventoryRef
+	remedy := "correct spec.inventoryRef of this SSHMachine and its template"
 	if request := m.Status.HostRequest; request != nil {
-		ref = &request.InventoryRef
+		ref, remedy = &request.InventoryRef, "delete the Machine"
 	}
 	if infrastructure := f.Cluster.Spec.InfrastructureRef; ref == nil && infrastructure.Kind == infrav1.ClusterKind {
 		c, err := r.capi.SSHClusters.Find(ctx, m.Namespace, infrastructure.Name)
@@ -156,13 +157,14 @@ func (r *clusterAPI) machineInventory(ctx context.Context, f plan.MachineFacts) 
 			return nil, err
 		}
 		ref = cmp.Or(c, &infrav1.SSHCluster{}).Spec.InventoryRef
+		remedy = "correct spec.inventoryRef of SSHCluster " + infrastructure.Name
 	}
 	if ref == nil {
 		return nil, problemf(infrav1.ReasonInvalidMachine, "no inventory: set spec.inventoryRef of the SSHCluster or of this SSHMachine")
 	}
 	inventory := r.hosts.Inventory(m.Namespace, ref.Name)
 	if inventory == nil {
-		return nil, problemf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s/%s does not exist: create it, or correct spec.inventoryRef", m.Namespace, ref.Name)
+		return nil, problemf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s/%s does not exist: create it, or %s", m.Namespace, ref.Name, remedy)
 	}
 	return inventory, nil
 }
