@@ -57,8 +57,10 @@ func readyMadePool(t *testing.T) *rigtest.HostPool {
 	noError(t, err)
 	text := strings.ReplaceAll(example(t, "host/ready-made.yaml", "ci"), "namespace: clusters\n", "namespace: "+pool.Namespace+"\n")
 	last := strings.LastIndex(text, "---\n")
+	patches := pool.Pool.Spec.Template.Host.KubeadmPatches // the test hosts need them
 	pool.Pool = v1alpha1.ClusterPool{}
 	noError(t, yaml.UnmarshalStrict([]byte(text[last:]), &pool.Pool))
+	pool.Pool.Spec.Template.Host.KubeadmPatches = patches
 	pool.Pool.Spec.MinSize, pool.Pool.Spec.MaxConcurrent = 0, 1
 	pool.Pool.Spec.AllowedNamespaces.MatchLabels = map[string]v1alpha1.LabelValue{ciLabel: "true"}
 	t.Cleanup(func() { noError(t, pool.Stop(t.Context())) })
