@@ -36,17 +36,12 @@ func (r *clusterAPI) reconcileCluster(ctx context.Context, namespace, name strin
 	} else if err != nil {
 		return 0, err
 	}
-	err = r.capi.API.SaveCluster(ctx, read, c)
-	if refused := asProblem(err, read.Status.Conditions); refused != nil {
-		c = read.DeepCopy()
-		c.MarkReady(refused.Reason, refused.Message)
-		after, err = retryInterval, r.capi.API.SaveCluster(ctx, read, c)
-	}
+	c, retry, err := saveOrReport(ctx, r.capi.API.SaveCluster, read, c, read.Status.Conditions)
 	if err != nil {
 		return 0, err
 	}
 	recordTransition(ctx, read, read.Status.Conditions, c.Status.Conditions)
-	return after, nil
+	return cmp.Or(retry, after), nil
 }
 
 func (r *clusterAPI) advanceCluster(ctx context.Context, c *infrav1.SSHCluster) (time.Duration, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -85,6 +86,22 @@ func NewClusterController(ctx context.Context, _ configmap.Watcher) *controller.
 	})
 	watchNamespaces(ctx, impl, r.capi.SSHClusters.Informer)
 	return impl
+}
+
+// saveOrReport saves changed. If that is refused, it saves read with the refusal
+// as its Ready condition. It returns the saved object, and a delay after a refusal.
+func saveOrReport[T interface {
+	DeepCopy() T
+	MarkReady(v1alpha1.Reason, string)
+}](ctx context.Context, save func(context.Context, T, T) error, read, changed T, before []metav1.Condition) (T, time.Duration, error) {
+	err := save(ctx, read, changed)
+	refused := asProblem(err, before)
+	if refused == nil {
+		return changed, 0, err
+	}
+	reported := read.DeepCopy()
+	reported.MarkReady(refused.Reason, refused.Message)
+	return reported, retryInterval, save(ctx, read, reported)
 }
 
 func problemf(reason v1alpha1.Reason, format string, args ...any) error {

@@ -41,17 +41,12 @@ func (r *clusterAPI) reconcileMachine(ctx context.Context, namespace, name strin
 	} else if err != nil {
 		return 0, err
 	}
-	err = r.capi.API.SaveMachine(ctx, read, m)
-	if refused := asProblem(err, read.Status.Conditions); refused != nil {
-		m = read.DeepCopy()
-		m.MarkReady(refused.Reason, refused.Message)
-		after, err = retryInterval, r.capi.API.SaveMachine(ctx, read, m)
-	}
+	m, retry, err := saveOrReport(ctx, r.capi.API.SaveMachine, read, m, read.Status.Conditions)
 	if err != nil {
 		return 0, err
 	}
 	recordTransition(ctx, read, read.Status.Conditions, m.Status.Conditions)
-	return after, nil
+	return cmp.Or(retry, after), nil
 }
 
 func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) (plan.MachineFacts, error) {
