@@ -1,6 +1,7 @@
 package broker_test
 
 import (
+	"context"
 	"fmt"
 	"strings"
 	"testing"
@@ -163,7 +164,12 @@ func TestDeprovisionPipelineAddedAndFixedLater(t *testing.T) {
 		}
 		if attempt == 0 {
 			w.succeeds(shared.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace).Delete(t.Context(), name, metav1.DeleteOptions{}))
-			time.Sleep(time.Second) // for the controller's cache
+			w.eventually("the deletion to reach the controller", func(context.Context) string {
+				if _, _, err := w.set.Catalog.Lookup(name); err == nil {
+					return "the Pipeline is still cached"
+				}
+				return ""
+			})
 		}
 		clock.Step(time.Minute)
 		w.wake(i.Name)

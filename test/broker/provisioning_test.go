@@ -93,7 +93,7 @@ func clocked(t *testing.T, acts script) (*world, *clocktesting.FakeClock) {
 	w := newWorld(t, acts)
 	clock := clocktesting.NewFakeClock(time.Now())
 	w.clock = clock
-	w.start(nil)
+	w.set = w.start(nil)
 	t.Cleanup(w.giveBack)
 	return w, clock
 }

@@ -41,6 +41,8 @@ type world struct {
 	config    *rest.Config
 	clock     clock.Clock
 	tekton    *broker.Provisioner
+	// set is what clocked has started.
+	set *broker.Set
 
 	instances typed.ClusterInstanceInterface
 	leases    typed.ClusterLeaseInterface

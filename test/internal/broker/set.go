@@ -84,6 +84,9 @@ func (o SetOptions) controllers() []injection.ControllerConstructor {
 
 // Set is one running process of the controller, without leader election.
 type Set struct {
+	// Catalog is the controllers' cache of Pipelines and Tasks.
+	Catalog *catalog.Catalog
+
 	cancel context.CancelFunc
 	done   chan struct{}
 }
@@ -117,6 +120,7 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 		close(set.done)
 		return nil, err
 	}
+	set.Catalog = shelf
 	ctx = catalog.WithCatalog(ctx, shelf)
 	ctx = access.WithChecker(ctx, access.New(kubernetes.NewForConfigOrDie(config).AuthorizationV1().SelfSubjectAccessReviews(), clock.RealClock{}))
 	guests := instance.Config{IngressDomain: Domain, LookForKinds: o.LookForKinds}
