@@ -115,6 +115,33 @@ func (f MachineFacts) Predecessor(machines []*clusterapi.Machine) (name string) 
 	return name
 }
 
+// SharesNodeName says whether another Host could get the same Node name from its hostname.
+// Node names are in lower case, and the variable local_hostname ends at the first dot.
+func SharesNodeName(h *v1alpha1.Host, hosts []*v1alpha1.Host) bool {
+	short := func(h *v1alpha1.Host) string {
+		label, _, _ := strings.Cut(cmp.Or(h.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).Hostname, ".")
+		return strings.ToLower(label)
+	}
+	name := short(h)
+	return name != "" && slices.ContainsFunc(hosts, func(other *v1alpha1.Host) bool { return other.UID != h.UID && short(other) == name })
+}
+
+// LeavesNode says whether a Node of the released host is this machine's to delete. Cluster API
+// deletes the Node that its Machine knows, and the host's next machine one in its own cluster.
+func (f MachineFacts) LeavesNode(h *v1alpha1.Host, machines []*infrav1.SSHMachine) bool {
+	if f.Owner.Status.NodeInfo.MachineID != "" || f.Cluster.DeletionTimestamp != nil {
+		return false
+	}
+	next := h.Spec.ConsumerRef
+	if next == nil || next.Kind != infrav1.MachineKind || h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID == f.Machine.UID {
+		return true
+	}
+	return slices.ContainsFunc(machines, func(m *infrav1.SSHMachine) bool {
+		cluster := m.Labels[clusterapi.ClusterNameLabel]
+		return m.UID == next.UID && cluster != "" && cluster != f.Cluster.Name
+	})
+}
+
 // ControlPlaneMachine is a control-plane SSHMachine that has a host.
 type ControlPlaneMachine struct {
 	Machine *infrav1.SSHMachine

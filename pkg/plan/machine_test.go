@@ -170,3 +170,42 @@ func TestMachineWaitingNamesItsReservedHost(t *testing.T) {
 		}
 	}
 }
+
+func TestSharesNodeName(t *testing.T) {
+	hosts := newHostWorld(3).hosts
+	hosts[2].Status.NodeInfo = nil
+	for names, want := range map[string]bool{
+		"node node": true, "node.a.example.com node.b.example.com": true, "node node.lab": true, "Node node": true,
+		"node node2": false, "a.lab b.lab": false, " ": false,
+	} {
+		own, other, _ := strings.Cut(names, " ")
+		hosts[0].Status.NodeInfo, hosts[1].Status.NodeInfo = &v1alpha1.HostNodeInfo{Hostname: own}, &v1alpha1.HostNodeInfo{Hostname: other}
+		if got := SharesNodeName(hosts[0], hosts); got != want {
+			t.Errorf("%q: got %t, want %t", names, got, want)
+		}
+	}
+}
+
+func TestLeavesNode(t *testing.T) {
+	f := MachineFacts{Machine: waitingMachine("m", ""), Owner: &clusterapi.Machine{}, Cluster: &clusterapi.Cluster{}}
+	f.Cluster.Name = "own"
+	var machines []*infrav1.SSHMachine
+	for name, cluster := range map[string]string{"sibling": "own", "stranger": "other", "unlabelled": ""} {
+		m := waitingMachine(name, "")
+		m.Labels = map[string]string{clusterapi.ClusterNameLabel: cluster}
+		machines = append(machines, m)
+	}
+	for next, want := range map[types.UID]bool{"": true, "stranger": true, "sibling": false, "unlabelled": false, "uncached": false} {
+		h := &v1alpha1.Host{}
+		if next != "" {
+			h.Spec.ConsumerRef, h.Spec.Claim = &v1alpha1.HostConsumer{Kind: infrav1.MachineKind, UID: next}, &v1alpha1.HostClaim{ConsumerUID: next}
+		}
+		if got := f.LeavesNode(h, machines); got != want {
+			t.Errorf("next machine %q: got %t, want %t", next, got, want)
+		}
+	}
+	f.Owner.Status.NodeInfo.MachineID = "id"
+	if f.LeavesNode(&v1alpha1.Host{}, machines) {
+		t.Error("Cluster API deletes a Node that the Machine knows")
+	}
+}

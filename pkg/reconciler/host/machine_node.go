@@ -138,11 +138,8 @@ func (r *clusterAPI) deleteNodes(ctx context.Context, f plan.MachineFacts, h *v1
 // Cluster API leaves it behind. A failure does not hold up the machine's deletion.
 func (r *clusterAPI) deleteUnlinkedNode(ctx context.Context, f plan.MachineFacts, h *v1alpha1.Host) {
 	m := f.Machine
-	if f.Owner.Status.NodeInfo.MachineID != "" || f.Cluster.DeletionTimestamp != nil {
+	if !f.LeavesNode(h, r.capi.SSHMachines.In(m.Namespace)) {
 		return
-	}
-	if h.Spec.Claim != nil && h.Spec.Claim.ConsumerUID != m.UID && h.Spec.ConsumerRef != nil && h.Spec.ConsumerRef.Kind == infrav1.MachineKind {
-		return // the Node may be that of the host's next machine
 	}
 	if err := r.deleteNodes(ctx, f, h, func() error { return nil }); err != nil {
 		controller.GetEventRecorder(ctx).Eventf(m, corev1.EventTypeWarning, "NodeNotDeleted", "Cluster %s may keep a Node of Host %s: %v", f.Cluster.Name, h.Name, err)

@@ -47,7 +47,7 @@ func (r *clusterAPI) startBootstrap(ctx context.Context, f plan.MachineFacts) er
 		return err
 	}
 	job, err := json.Marshal(hostjob.Machine{
-		Host: target, DuplicateHostname: len(r.hosts.SameHostname(f.Host)) > 0, ControlPlane: m.Status.HostRequest.Role == v1alpha1.HostRoleControlPlane,
+		Host: target, DuplicateHostname: plan.SharesNodeName(f.Host, r.hosts.HostsOf(m.Namespace, inventory.Name)), ControlPlane: m.Status.HostRequest.Role == v1alpha1.HostRoleControlPlane,
 		KubernetesVersion: m.Status.HostRequest.KubernetesVersion, Software: inventory.Spec.HostSoftware,
 		PodCIDRs: network.Pods.CIDRBlocks, ServiceCIDRs: network.Services.CIDRBlocks, EndpointHost: f.Cluster.Spec.ControlPlaneEndpoint.Host,
 	})
