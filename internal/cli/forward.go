@@ -59,12 +59,14 @@ func (s *session) forwardIfNeeded(ctx context.Context, lease *v1alpha1.ClusterLe
 		return kubeconfig
 	}
 	local, err := s.forward(ctx, *lease.Status.InstanceRef, host, kubeconfig)
-	if err != nil {
+	if err == nil {
+		return local
+	}
+	if ctx.Err() == nil {
 		s.printf("Warning: %s resolves only inside the management cluster, and port forwarding failed: %v; "+
 			"run this in a pod, or set the pool's template.exposure.type to NodePort or LoadBalancer", host, err)
-		return kubeconfig
 	}
-	return local
+	return kubeconfig
 }
 
 func (s *session) forward(ctx context.Context, instance v1alpha1.ObjectReference, host string, kubeconfig []byte) ([]byte, error) {
@@ -133,14 +135,40 @@ func (s *session) dialPod(ctx context.Context, instance v1alpha1.ObjectReference
 	if len(pods.Items) == 0 {
 		return nil, nil, errors.New("no running pod serves the API")
 	}
+	// The SPDY client waits for a response without regard to any context, and a broken node may never send one.
+	type result struct {
+		stream io.ReadWriteCloser
+		tunnel io.Closer
+		err    error
+	}
+	pod, opened := pods.Items[0].Name, make(chan result)
+	go func() {
+		stream, tunnel, err := s.openTunnel(instance.Namespace, pod)
+		select {
+		case opened <- result{stream, tunnel, err}:
+		case <-ctx.Done():
+			if err == nil {
+				_ = tunnel.Close()
+			}
+		}
+	}()
+	select {
+	case r := <-opened:
+		return r.stream, r.tunnel, r.err
+	case <-ctx.Done():
+		return nil, nil, fmt.Errorf("pod %s: %w", pod, ctx.Err())
+	}
+}
+
+func (s *session) openTunnel(namespace, pod string) (stream io.ReadWriteCloser, tunnel io.Closer, err error) {
 	transport, upgrader, err := spdy.RoundTripperFor(s.config)
 	if err != nil {
 		return nil, nil, err
 	}
-	url := s.core.RESTClient().Post().Namespace(instance.Namespace).Resource("pods").Name(pods.Items[0].Name).SubResource("portforward").URL()
+	url := s.core.RESTClient().Post().Namespace(namespace).Resource("pods").Name(pod).SubResource("portforward").URL()
 	connection, _, err := spdy.NewDialer(upgrader, &http.Client{Transport: transport}, http.MethodPost, url).Dial("portforward.k8s.io")
 	if err != nil {
-		return nil, nil, fmt.Errorf("pod %s: %w", pods.Items[0].Name, err)
+		return nil, nil, fmt.Errorf("pod %s: %w", pod, err)
 	}
 	for _, kind := range []string{corev1.StreamTypeError, corev1.StreamTypeData} {
 		header := http.Header{}

@@ -152,9 +152,14 @@ func (r *runner) execute(ctx context.Context, lease *v1alpha1.ClusterLease) (int
 	}
 	forwarding, stop := context.WithCancel(context.WithoutCancel(ctx)) // the command may clean up after a signal
 	defer stop()
+	detach := context.AfterFunc(ctx, stop)
 	access.kubeconfig = r.forwardIfNeeded(forwarding, lease, access.kubeconfig)
 	if r.child.Env, err = commandEnvironment(r.dir, lease, access); err != nil {
 		return 0, err
+	}
+	// A command that starts after Ctrl-C would never get it.
+	if !detach() {
+		return 0, ctx.Err()
 	}
 	lost := make(chan error, 1)
 	defer background(ctx, func(ctx context.Context) {
