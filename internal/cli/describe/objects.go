@@ -125,7 +125,11 @@ func (d Describer) instance(ctx context.Context, parent *Node, i *v1alpha1.Clust
 	if s.Deprovision != nil {
 		n.failure("Last deprovision failure", s.Deprovision.LastFailure)
 		n.time("Next deprovision attempt", s.Deprovision.NextAttemptTime)
-		d.recordedRun(ctx, n, "deprovision", i.Namespace, s.Deprovision.Run)
+		run := s.Deprovision.Run
+		if failure := s.Deprovision.LastFailure; failure != nil && run != nil && run.UID == "" {
+			run = &v1alpha1.RunStatus{Name: failure.Run} // the next attempt has not started
+		}
+		d.recordedRun(ctx, n, "deprovision", i.Namespace, run)
 	}
 	return n
 }
