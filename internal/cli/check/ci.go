@@ -20,10 +20,10 @@ func (c *checker) ciNamespace(ctx context.Context, use usage) {
 	c.require("Controller permissions for leases", allowed, err, "it cannot create kubeconfig Secrets here", fix)
 
 	var lease []permission
-	for _, verb := range []string{"create", "get", "watch", "patch"} {
+	for _, verb := range []string{"create", "get", "list", "watch", "patch"} {
 		lease = append(lease, c.to(verb, kubeapi.Leases))
 	}
-	allowed, err = c.accountCan(ctx, c.Namespace, optin.PipelineAccount, lease...)
+	allowed, err = c.accountCan(ctx, c.Namespace, optin.PipelineAccount, append(lease, c.to("delete", kubeapi.Leases))...)
 	err = cmp.Or(c.exists(ctx, kubeapi.ServiceAccounts, c.Namespace, optin.PipelineAccount), err)
 	c.recommend("ServiceAccount "+optin.PipelineAccount, allowed, err, "it does not exist or cannot manage leases", fix)
 
