@@ -104,6 +104,10 @@ func (b *Blindfold) Reborn(next http.RoundTripper) http.RoundTripper {
 			}
 			return response, err
 		}
+		// An API server answers a list without a resourceVersion with its latest state.
+		if query.Get("resourceVersion") == "" {
+			return next.RoundTrip(r)
+		}
 		// An exact list reads etcd as it was: the real past.
 		query.Set("resourceVersion", b.snapshot())
 		query.Set("resourceVersionMatch", string(metav1.ResourceVersionMatchExact))
