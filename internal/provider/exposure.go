@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
+	"opdev.io/guestcluster/internal/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -65,10 +66,22 @@ func ExposureWithoutRoutes(ctx context.Context, client dynamic.Interface, i *v1a
 	}
 	exposure := plan.Exposure(i.Spec.Type, &i.Spec.Template, err == nil)
 	if exposure == v1alpha1.ExposureRoute {
-		return "", errRouteAPIMissing
+		return "", routeRequired(i)
 	}
 	if conflict := plan.ExposureConflict(exposure, &i.Spec.Template); conflict != "" {
 		return "", &WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Denied: true, Message: conflict}
 	}
 	return exposure, nil
+}
+
+// routeRequired adds the template change that would avoid the Route, if there is one.
+func routeRequired(i *v1alpha1.ClusterInstance) error {
+	wait := *errRouteAPIMissing
+	switch {
+	case i.Spec.Template.AppsRoutes != "":
+		wait.Message += ", or remove template.appsRoutes"
+	case !topology.Of(i.Spec.Type).RoutesInAllNamespaces:
+		wait.Message += ", or choose another template.exposure.type"
+	}
+	return &wait
 }

@@ -64,8 +64,8 @@ func (p plain) Create(ctx context.Context, object *unstructured.Unstructured, o 
 	return p.ResourceInterface.Create(ctx, object, o)
 }
 
-var errRouteAPIMissing = &WaitError{Reason: v1alpha1.ReasonRouteAPIMissing, After: RetryInterval, Message: "this cluster does not serve routes of " +
-	Routes.GroupVersion().String() + ", by which guests are reached: run on OpenShift, or install the CRD and a router"}
+var errRouteAPIMissing = &WaitError{Reason: v1alpha1.ReasonRouteAPIMissing, After: RetryInterval, Message: "the management cluster does not serve " +
+	Routes.GroupVersion().String() + ": install OpenShift's Route CRD and a router"}
 
 // EnsureRoute creates or repairs a Route, and reports one that the routers refuse.
 func (b *Base) EnsureRoute(ctx context.Context, i *v1alpha1.ClusterInstance, want *unstructured.Unstructured) error {

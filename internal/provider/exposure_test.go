@@ -1,0 +1,29 @@
+package provider
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"k8s.io/apimachinery/pkg/runtime"
+	dynamicfake "k8s.io/client-go/dynamic/fake"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+func TestMissingRouteAPINamesTheAlternative(t *testing.T) {
+	route := v1alpha1.ClusterTemplate{Exposure: &v1alpha1.Exposure{Type: v1alpha1.ExposureRoute}}
+	for name, c := range map[string]struct {
+		spec v1alpha1.ClusterInstanceSpec
+		want string
+	}{
+		"a custom cluster can use a Service": {v1alpha1.ClusterInstanceSpec{Type: v1alpha1.TypeCustom, Template: route}, "or choose another template.exposure.type"},
+		"appsRoutes can be removed":          {v1alpha1.ClusterInstanceSpec{Type: v1alpha1.TypeCRC, Template: v1alpha1.ClusterTemplate{AppsRoutes: v1alpha1.AppsRoutesAll}}, "or remove template.appsRoutes"},
+		"a hosted cluster has none":          {v1alpha1.ClusterInstanceSpec{Type: v1alpha1.TypeHCP, Template: route}, "and a router"},
+	} {
+		_, err := ExposureWithoutRoutes(t.Context(), dynamicfake.NewSimpleDynamicClient(runtime.NewScheme()), &v1alpha1.ClusterInstance{Spec: c.spec})
+		if wait, ok := errors.AsType[*WaitError](err); !ok || wait.Reason != v1alpha1.ReasonRouteAPIMissing || !strings.HasSuffix(wait.Message, c.want) {
+			t.Errorf("%s: got %v, want a message that ends in %q", name, err, c.want)
+		}
+	}
+}
