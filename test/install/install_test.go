@@ -86,6 +86,7 @@ func (u user) fromRelease() {
 	verify, _, _ := strings.Cut(u.doc("install", "Install a release")[0], "\n")
 	u.run(strings.Replace(verify, "--quiet", "", 1), "release.yaml: OK", "quickstart.yaml: OK", "uninstall.sh: OK")
 	u.run(u.doc("quickstart", "Get a kubeconfig")[0])
+	u.run("kubectl logs -n guestcluster-system deployment/guestcluster-controller", `Starting \S+ v0\.1\.0\n`)
 	u.connectThroughPortForward()
 	u.runPipeline(".")
 
