@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/steps/step"
 )
 
 func TestSecondPoolOfAMatrixWithAHold(t *testing.T) {
@@ -43,4 +44,18 @@ func TestMatrixThatSharesAClusterWarns(t *testing.T) {
 	b.start()
 	b.ends(0, "")
 	b.prints("warning: run build-acquire-0 of this matrix")
+}
+
+func TestSecondPoolOfAMatrixRefusesTheWorkspace(t *testing.T) {
+	b := newBench(t)
+	b.step.Holder.PipelineTask, b.step.WriteKubeconfig, b.step.KubeconfigDir = "acquire", true, b.dir
+	sibling := b.step.Lease()
+	sibling.Spec.PoolRef.Name = "other"
+	b.api.Put(leasePath, sibling)
+	path := filepath.Join(filepath.Dir(leasePath), b.step.LeaseNames()[1])
+	b.start()
+	b.ends(step.ExitUser, "would overwrite one file in workspace kubeconfig")
+	if b.api.Get(path, &v1alpha1.ClusterLease{}) {
+		t.Error("a second lease was created")
+	}
 }
