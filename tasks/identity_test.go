@@ -3,7 +3,7 @@ package tasks
 import (
 	"testing"
 
-	"opdev.io/guestcluster/internal/appsroutes"
+	"opdev.io/guestcluster/internal/base/appsroutes"
 )
 
 // The step takes a key that is not mounted to mean that appsRoutes is off.

@@ -17,8 +17,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"opdev.io/guestcluster/internal/manifest"
-	"opdev.io/guestcluster/internal/savedtext"
+	"opdev.io/guestcluster/internal/base/manifest"
+	"opdev.io/guestcluster/internal/base/savedtext"
 )
 
 // The layout of the asset directory.

@@ -23,7 +23,7 @@ import (
 	"golang.org/x/text/encoding/unicode"
 	"k8s.io/client-go/util/cert"
 
-	"opdev.io/guestcluster/internal/manifest"
+	"opdev.io/guestcluster/internal/base/manifest"
 )
 
 type files map[string]string

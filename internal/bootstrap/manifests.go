@@ -12,7 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
-	"opdev.io/guestcluster/internal/manifest"
+	"opdev.io/guestcluster/internal/base/manifest"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"opdev.io/guestcluster/internal/manifest"
+	"opdev.io/guestcluster/internal/base/manifest"
 )
 
 func TestBatchesKeepTheOrderThatMatters(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"opdev.io/guestcluster/internal/manifest"
+	"opdev.io/guestcluster/internal/base/manifest"
 )
 
 // discovery caches the resources of each API version. Only the versions in use are

@@ -22,7 +22,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
-	"opdev.io/guestcluster/internal/manifest"
+	"opdev.io/guestcluster/internal/base/manifest"
 )
 
 const (

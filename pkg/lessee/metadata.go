@@ -3,7 +3,7 @@ package lessee
 import (
 	"strings"
 
-	"opdev.io/guestcluster/internal/childmeta"
+	"opdev.io/guestcluster/internal/base/childmeta"
 )
 
 // metadata parses the params labels and annotations.

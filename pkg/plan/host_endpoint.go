@@ -5,7 +5,7 @@ import (
 	"net/netip"
 	"slices"
 
-	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 

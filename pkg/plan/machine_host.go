@@ -10,8 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/clusterapi"
-	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"opdev.io/guestcluster/internal/crcbundle"
+	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 

@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"opdev.io/guestcluster/internal/childmeta"
-	"opdev.io/guestcluster/internal/topology"
+	"opdev.io/guestcluster/internal/base/childmeta"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 

@@ -10,7 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/sshcreds"
+	"opdev.io/guestcluster/internal/host/sshcreds"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 

@@ -6,6 +6,8 @@ import (
 	"io"
 	"text/tabwriter"
 
+	"opdev.io/guestcluster/internal/remote/bootstrapmachine"
+	"opdev.io/guestcluster/internal/remote/provisionhost"
 	"opdev.io/guestcluster/pkg/steps/acquire"
 	"opdev.io/guestcluster/pkg/steps/bootvm"
 	"opdev.io/guestcluster/pkg/steps/checkhosts"
@@ -16,8 +18,6 @@ import (
 	"opdev.io/guestcluster/pkg/steps/fetchbundle"
 	"opdev.io/guestcluster/pkg/steps/fixupguest"
 	"opdev.io/guestcluster/pkg/steps/gather"
-	"opdev.io/guestcluster/pkg/steps/internal/bootstrapmachine"
-	"opdev.io/guestcluster/pkg/steps/internal/provisionhost"
 	"opdev.io/guestcluster/pkg/steps/publishbundle"
 	"opdev.io/guestcluster/pkg/steps/publishkubeconfig"
 	"opdev.io/guestcluster/pkg/steps/release"

@@ -21,8 +21,8 @@ import (
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
 
-	"opdev.io/guestcluster/internal/clusterapi"
-	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"

@@ -15,7 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"opdev.io/guestcluster/internal/denial"
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/test/internal/server"
 )

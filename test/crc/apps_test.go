@@ -20,8 +20,8 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"opdev.io/guestcluster/internal/appsroutes"
-	"opdev.io/guestcluster/internal/egress"
+	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"opdev.io/guestcluster/internal/egress"
+	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/guest/fakeguest"

@@ -59,7 +59,7 @@ var (
 	sharedSteps       = append(below("pkg/steps", "bundle", "step", "kube", "virt", "guest", "fakeapi", "internal/hostinstall"), "pkg/redact", "pkg/lessee", "internal")
 )
 
-var sshImports = []string{"pkg/apis", "pkg/redact", "pkg/steps/step", "pkg/steps/kube", "internal/hostjob", "internal/sshcreds", "internal/sshconn"}
+var sshImports = []string{"pkg/apis", "pkg/redact", "pkg/steps/step", "pkg/steps/kube", "internal/host/hostjob", "internal/host/sshcreds", "internal/remote/sshconn"}
 
 func below(folder string, names ...string) []string {
 	var all []string
@@ -74,33 +74,33 @@ var mayImport = []struct {
 	folder string
 	allow  []string
 }{
-	{"cmd/cluster-bootstrap", []string{"internal/version", "internal/bootstrap", "internal/manifest", "internal/savedtext"}},
+	{"cmd/cluster-bootstrap", []string{"internal/version", "internal/bootstrap", "internal/base/manifest", "internal/base/savedtext"}},
 	{"cmd/controller", []string{"internal/version", "pkg/reconciler"}},
 	{"cmd/kubectl-guestcluster", []string{"internal/cli"}},
 	{"cmd/steps", []string{"internal/version", "pkg/steps"}},
 	{"examples", []string{"pkg/apis", "pkg/steps"}},
-	{"internal", []string{"pkg/apis", "internal/savedtext", "internal/egress"}},
-	{"internal/bootstrap", []string{"internal/manifest"}},
+	{"internal", []string{"pkg/apis", "internal/base/savedtext", "internal/base/egress"}},
+	{"internal/bootstrap", []string{"internal/base/manifest"}},
 	{"internal/cli", []string{"pkg/apis", "pkg/plan", "pkg/client/clientset", "pkg/lessee", "pkg/redact", "internal"}},
-	{"internal/denial", []string{"pkg/apis", "pkg/redact"}},
-	{"internal/decision", []string{"pkg/redact"}},
+	{"internal/base/denial", []string{"pkg/apis", "pkg/redact"}},
+	{"internal/controller/decision", []string{"pkg/redact"}},
 	{"internal/diagnostics", []string{"pkg/redact"}},
-	{"internal/hostclient", []string{"internal/clusterapi", "internal/decision", "pkg/apis", "pkg/client", "pkg/plan"}},
-	{"internal/kubeadm", []string{"pkg/apis", "internal/manifest"}},
-	{"internal/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
+	{"internal/controller/hostclient", []string{"internal/base/clusterapi", "internal/controller/decision", "pkg/apis", "pkg/client", "pkg/plan"}},
+	{"internal/host/kubeadm", []string{"pkg/apis", "internal/base/manifest"}},
+	{"internal/controller/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
 		"pkg/reconciler/instance/resources", "pkg/reconciler/pool/resources"}, sharedReconcilers...)},
-	{"internal/sshconn", sshImports},
-	{"internal/sshhost", sshImports},
+	{"internal/remote/sshconn", sshImports},
+	{"internal/remote/sshhost", sshImports},
 	{"pkg/apis", []string{"pkg/apis/guestcluster"}},
 	{"pkg/client", []string{"pkg/apis", "pkg/client"}},
-	{"pkg/lessee", []string{"pkg/apis", "internal/childmeta"}},
-	{"pkg/plan", []string{"internal/clusterapi", "internal/crcbundle", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/savedtext", "internal/topology", "internal/hostjob"}},
+	{"pkg/lessee", []string{"pkg/apis", "internal/base/childmeta"}},
+	{"pkg/plan", []string{"internal/base/clusterapi", "internal/base/crcbundle", "pkg/apis", "pkg/lessee", "internal/base/childmeta", "internal/base/savedtext", "internal/base/topology", "internal/host/hostjob"}},
 	{"pkg/redact", nil},
-	{"pkg/runs", []string{"internal/hostjob", "internal/denial", "internal/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
+	{"pkg/runs", []string{"internal/host/hostjob", "internal/base/denial", "internal/host/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
 	{"pkg/reconciler", append([]string{"pkg/apis", "pkg/lessee", "pkg/plan", "pkg/runs", "pkg/client", "internal"}, sharedReconcilers...)},
 	{"pkg/reconciler/probe", nil},
 	{"pkg/steps", []string{"pkg/steps", "pkg/apis"}},
-	{"pkg/steps/kube", []string{"internal/denial", "pkg/steps/step", "pkg/client", "pkg/apis"}},
+	{"pkg/steps/kube", []string{"internal/base/denial", "pkg/steps/step", "pkg/client", "pkg/apis"}},
 }
 
 func allowed(name string) []string {
@@ -112,7 +112,7 @@ func allowed(name string) []string {
 	}
 	switch parts := strings.Split(name, "/"); {
 	case strings.HasSuffix(name, "/resources"):
-		return []string{"pkg/apis", "internal/topology"}
+		return []string{"pkg/apis", "internal/base/topology"}
 	case within(name, "pkg/reconciler") && len(parts) == 3 && !slices.Contains(sharedReconcilers, name):
 		return append(slices.Clone(allow), name)
 	case within(name, "pkg/steps") && len(parts) > 2 && name != "pkg/steps/kube":
@@ -151,7 +151,7 @@ func TestBannedDependencies(t *testing.T) {
 		"the step image knows no controller": {
 			from: []string{"cmd/steps", "pkg/steps", "examples"},
 			banned: []string{"knative.dev/pkg/apis", "knative.dev/pkg/controller", "knative.dev/pkg/injection", "knative.dev/pkg/reconciler", "knative.dev/pkg/logging",
-				"github.com/tektoncd", "k8s.io/client-go/informers", "k8s.io/client-go/listers", "pkg/plan", "pkg/runs", "pkg/reconciler", "internal/provider"}},
+				"github.com/tektoncd", "k8s.io/client-go/informers", "k8s.io/client-go/listers", "pkg/plan", "pkg/runs", "pkg/reconciler", "internal/controller/provider"}},
 		"the kubectl plugin stays small": {
 			from:   []string{"cmd/kubectl-guestcluster"},
 			banned: []string{"github.com/tektoncd", "knative.dev", "kubevirt.io", "k8s.io/client-go/informers", "k8s.io/client-go/listers"}},
@@ -207,7 +207,7 @@ func TestStepsUseNoClientset(t *testing.T) {
 // Decisions are pure: nothing that asks the world is imported directly.
 func TestPlanImportsOnlyPurePackages(t *testing.T) {
 	pure := []string{"bytes", "cmp", "crypto", "encoding", "errors", "fmt", "maps", "math", "slices", "sort", "strconv", "strings", "time",
-		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/childmeta", "internal/crcbundle", "internal/savedtext", "internal/topology", "internal/hostjob", "internal/clusterapi", "net/netip", "hash/crc32", "k8s.io/api/core/v1"}
+		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/base/childmeta", "internal/base/crcbundle", "internal/base/savedtext", "internal/base/topology", "internal/host/hostjob", "internal/base/clusterapi", "net/netip", "hash/crc32", "k8s.io/api/core/v1"}
 	for _, imported := range imports(t)["pkg/plan"] {
 		if !within(imported, pure...) {
 			t.Errorf("pkg/plan imports %s", imported)
@@ -227,11 +227,11 @@ func TestNothingAsksTheWorld(t *testing.T) {
 		{"pkg", "os.Getenv(", []string{"pkg/client"}},
 		{"pkg/plan", "rand.", nil},
 		{"pkg/reconciler", "context.Background()", nil},
-		{"internal/provider", "time.Now(", nil},
-		{"internal/provider", "time.Since(", nil},
-		{"internal/provider", "time.Sleep(", nil},
-		{"internal/provider", "os.Getenv(", nil},
-		{"internal/provider", "context.Background()", nil},
+		{"internal/controller/provider", "time.Now(", nil},
+		{"internal/controller/provider", "time.Since(", nil},
+		{"internal/controller/provider", "time.Sleep(", nil},
+		{"internal/controller/provider", "os.Getenv(", nil},
+		{"internal/controller/provider", "context.Background()", nil},
 	}
 	all := sources(t, "pkg")
 	maps.Copy(all, sources(t, "internal"))

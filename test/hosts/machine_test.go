@@ -13,7 +13,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/steps"
 	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/test/rig/hosts"
@@ -60,7 +60,7 @@ func (w *world) readFile(name string) string {
 
 func TestMachineMatchesCloudInitDespiteInterruptions(t *testing.T) {
 	c := newCluster(newWorld(t, 48))
-	data, observe := c.readFile("../../internal/cloudconfig/testdata/worker.txt"), c.readFile("testdata/cloud-config-observe.sh")
+	data, observe := c.readFile("../../internal/host/cloudconfig/testdata/worker.txt"), c.readFile("testdata/cloud-config-observe.sh")
 	c.sh(0, c.readFile("testdata/cloud-config-prepare.sh"))
 	before := c.sh(0, observe)
 

@@ -14,8 +14,8 @@ import (
 	corev1client "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/tools/clientcmd"
 
-	"opdev.io/guestcluster/internal/kubeadm"
-	"opdev.io/guestcluster/internal/sshhost"
+	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/internal/remote/sshhost"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )

@@ -10,8 +10,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"opdev.io/guestcluster/internal/sshconn"
-	"opdev.io/guestcluster/internal/sshhost"
+	"opdev.io/guestcluster/internal/remote/sshconn"
+	"opdev.io/guestcluster/internal/remote/sshhost"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )

@@ -17,9 +17,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"opdev.io/guestcluster/internal/hostjob"
-	"opdev.io/guestcluster/internal/sshconn"
-	"opdev.io/guestcluster/internal/sshhost"
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/remote/sshconn"
+	"opdev.io/guestcluster/internal/remote/sshhost"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/checkhosts"
 	"opdev.io/guestcluster/pkg/steps/fakeapi"

@@ -8,11 +8,11 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
 
+	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/plaintext"
-	"opdev.io/guestcluster/internal/egress"
-	"opdev.io/guestcluster/internal/provider/secrets"
-	"opdev.io/guestcluster/internal/sshcreds"
+	"opdev.io/guestcluster/internal/host/sshcreds"
+	"opdev.io/guestcluster/internal/inputs/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )

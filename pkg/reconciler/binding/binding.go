@@ -20,7 +20,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
-	"opdev.io/guestcluster/internal/decision"
+	"opdev.io/guestcluster/internal/controller/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"

@@ -12,7 +12,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"knative.dev/pkg/apis"
 
-	"opdev.io/guestcluster/internal/denial"
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/pkg/runs"
 )
 

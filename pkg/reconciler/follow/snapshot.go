@@ -14,7 +14,7 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"knative.dev/pkg/apis"
 
-	"opdev.io/guestcluster/internal/denial"
+	"opdev.io/guestcluster/internal/base/denial"
 )
 
 // snapshot holds the pending pods of a run and the warnings of its namespace.

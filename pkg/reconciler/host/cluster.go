@@ -10,9 +10,9 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/clusterapi"
-	"opdev.io/guestcluster/internal/hostclient"
-	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"

@@ -14,9 +14,9 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection/clients/dynamicclient"
 
-	"opdev.io/guestcluster/internal/clusterapi"
-	"opdev.io/guestcluster/internal/provider"
-	"opdev.io/guestcluster/internal/readyz"
+	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/readyz"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"

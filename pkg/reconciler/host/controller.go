@@ -22,7 +22,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
-	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"

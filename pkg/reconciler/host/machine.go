@@ -8,11 +8,11 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/cloudconfig"
-	"opdev.io/guestcluster/internal/clusterapi"
-	"opdev.io/guestcluster/internal/hostjob"
-	"opdev.io/guestcluster/internal/hostsoftware"
-	"opdev.io/guestcluster/internal/kubeadm"
+	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/host/cloudconfig"
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/hostsoftware"
+	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"

@@ -10,7 +10,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
-	"opdev.io/guestcluster/internal/denial"
+	"opdev.io/guestcluster/internal/base/denial"
 )
 
 // ReportDenials calls report when a reconcile ends in a denial, and requeues the key. It also

@@ -13,8 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
-	"opdev.io/guestcluster/internal/denial"
-	"opdev.io/guestcluster/internal/topology"
+	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/runs"

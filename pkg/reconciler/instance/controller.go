@@ -17,9 +17,9 @@ import (
 	"knative.dev/pkg/injection/clients/dynamicclient"
 	"knative.dev/pkg/logging"
 
-	"opdev.io/guestcluster/internal/hostclient"
-	"opdev.io/guestcluster/internal/provider"
-	"opdev.io/guestcluster/internal/readyz"
+	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/readyz"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/injection/client"

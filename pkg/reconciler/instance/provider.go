@@ -7,8 +7,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
-	"opdev.io/guestcluster/internal/provider"
-	"opdev.io/guestcluster/internal/provider/builtin"
+	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/provider/builtin"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )

@@ -4,8 +4,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
-	"opdev.io/guestcluster/internal/provider"
-	"opdev.io/guestcluster/internal/topology"
+	"opdev.io/guestcluster/internal/base/topology"
+	"opdev.io/guestcluster/internal/controller/provider"
 )
 
 // trim keeps of a watched object what is read or compared: machines are large.

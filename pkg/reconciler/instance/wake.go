@@ -15,7 +15,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
 
-	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"

@@ -13,8 +13,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
 
-	"opdev.io/guestcluster/internal/decision"
-	"opdev.io/guestcluster/internal/denial"
+	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/controller/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"

@@ -17,8 +17,8 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
-	"opdev.io/guestcluster/internal/decision"
-	"opdev.io/guestcluster/internal/denial"
+	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/controller/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	leasereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterlease"

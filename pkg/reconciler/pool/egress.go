@@ -4,7 +4,7 @@ import (
 	"context"
 	"errors"
 
-	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 

@@ -18,9 +18,9 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
-	"opdev.io/guestcluster/internal/denial"
-	"opdev.io/guestcluster/internal/hostclient"
-	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
 	poolreconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterpool"

@@ -5,8 +5,8 @@ import (
 
 	"knative.dev/pkg/controller"
 
-	"opdev.io/guestcluster/internal/provider"
-	"opdev.io/guestcluster/internal/provider/builtin"
+	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/provider/builtin"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 

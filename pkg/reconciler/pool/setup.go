@@ -3,7 +3,7 @@ package pool
 import (
 	"context"
 
-	"opdev.io/guestcluster/internal/provider"
+	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 

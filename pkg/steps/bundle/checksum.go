@@ -10,7 +10,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp/clearsign"
 	"github.com/google/go-containerregistry/pkg/name"
 
-	"opdev.io/guestcluster/internal/savedtext"
+	"opdev.io/guestcluster/internal/base/savedtext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
 )

@@ -18,7 +18,7 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"opdev.io/guestcluster/internal/savedtext"
+	"opdev.io/guestcluster/internal/base/savedtext"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 

@@ -11,7 +11,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
-	"opdev.io/guestcluster/internal/crcbundle"
+	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )

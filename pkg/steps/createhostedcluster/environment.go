@@ -13,8 +13,8 @@ import (
 	hyperv1 "github.com/openshift/hypershift/api/hypershift/v1beta1"
 	corev1 "k8s.io/api/core/v1"
 
-	"opdev.io/guestcluster/internal/egress"
-	"opdev.io/guestcluster/internal/hostedcluster"
+	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/base/hostedcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 

@@ -12,8 +12,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
-	"opdev.io/guestcluster/internal/egress"
-	"opdev.io/guestcluster/internal/hostedcluster"
+	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/base/hostedcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/pkg/steps/virt/hosted/hostedtest"

@@ -11,8 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/appsroutes"
-	"opdev.io/guestcluster/internal/topology"
+	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/internal/base/topology"
 )
 
 const (

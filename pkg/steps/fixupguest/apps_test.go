@@ -8,7 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"opdev.io/guestcluster/internal/appsroutes"
+	"opdev.io/guestcluster/internal/base/appsroutes"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 

@@ -14,9 +14,9 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
-	"opdev.io/guestcluster/internal/appsroutes"
-	"opdev.io/guestcluster/internal/egress"
-	"opdev.io/guestcluster/internal/topology"
+	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/guest"
 	"opdev.io/guestcluster/pkg/steps/step"

@@ -12,7 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/egress"
+	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/pkg/steps/guest"
 	"opdev.io/guestcluster/pkg/steps/guest/fakeguest"
 	simulator "opdev.io/guestcluster/test/rig/guest"

@@ -12,7 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
-	"opdev.io/guestcluster/internal/denial"
+	"opdev.io/guestcluster/internal/base/denial"
 	client "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )

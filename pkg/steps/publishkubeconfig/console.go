@@ -11,7 +11,7 @@ import (
 	"net/url"
 	"strings"
 
-	"opdev.io/guestcluster/internal/appsroutes"
+	"opdev.io/guestcluster/internal/base/appsroutes"
 )
 
 // consoleURL returns the address of the web console, or "" if none is exposed.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"opdev.io/guestcluster/internal/appsroutes"
+	"opdev.io/guestcluster/internal/base/appsroutes"
 )
 
 func TestConsoleURL(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	api "k8s.io/client-go/tools/clientcmd/api/v1"
 
-	"opdev.io/guestcluster/internal/appsroutes"
+	"opdev.io/guestcluster/internal/base/appsroutes"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
 )

@@ -6,8 +6,8 @@ import (
 	"flag"
 	"io"
 
-	"opdev.io/guestcluster/internal/hostjob"
-	"opdev.io/guestcluster/internal/sshhost"
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/remote/sshhost"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )

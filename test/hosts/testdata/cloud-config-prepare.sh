@@ -1,4 +1,4 @@
-# Prepares a test host for worker.txt of internal/cloudconfig/testdata.
+# Prepares a test host for worker.txt of internal/host/cloudconfig/testdata.
 echo original | tee /srv/{appended,target} >/dev/null
 chown daemon: /srv/target
 chmod 600 /srv/{appended,target}

@@ -7,7 +7,7 @@ import (
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
 
-	"opdev.io/guestcluster/internal/hostjob"
+	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/runs"
 )
 

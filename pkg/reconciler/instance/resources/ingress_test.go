@@ -5,7 +5,7 @@ import (
 	"crypto/x509"
 	"testing"
 
-	"opdev.io/guestcluster/internal/topology"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 )
 

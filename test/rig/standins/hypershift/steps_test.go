@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"opdev.io/guestcluster/internal/egress"
+	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/createhostedcluster"
 	"opdev.io/guestcluster/pkg/steps/createnodepool"

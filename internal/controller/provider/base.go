@@ -1,0 +1,101 @@
+package provider
+
+import (
+	"context"
+	"time"
+
+	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/kubernetes"
+	corelisters "k8s.io/client-go/listers/core/v1"
+	"k8s.io/utils/clock"
+
+	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/controller/readyz"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/client/clientset/versioned"
+	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
+)
+
+// Base holds the clients and implements Provider for a cluster that has no inputs
+// and runs behind a Service and a Route. Providers embed it and override the rest.
+type Base struct {
+	Client     versioned.Interface
+	Kube       kubernetes.Interface
+	Bundles    listers.CRCBundleLister
+	Namespaces corelisters.NamespaceLister
+	Clock      clock.PassiveClock
+	// Hosts is nil in a reconciler that was built without injection.
+	Hosts *hostclient.Client
+
+	// RouteLabels are set on every Route. RouteSourceRanges extend every template.allowedSourceRanges.
+	RouteLabels       map[string]string
+	RouteSourceRanges []string
+
+	// Tekton, Dynamic, Readyz and Cached are needed only by the methods that take an instance.
+	Tekton  tekton.Interface
+	Dynamic dynamic.Interface
+	Readyz  *readyz.Monitor
+	// Cached returns the last watched state of an object of a topology.Kind, or nil.
+	Cached func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured
+}
+
+// Watches returns none.
+func (*Base) Watches(context.Context) []Watch { return nil }
+
+// CheckNamespace allows any namespace.
+func (*Base) CheckNamespace(string) v1alpha1.Verdict { return Allowed() }
+
+// CheckPool allows any pool.
+func (*Base) CheckPool(context.Context, *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
+	return Allowed(), nil
+}
+
+// PreparePool creates nothing.
+func (*Base) PreparePool(context.Context, *v1alpha1.ClusterPool, *v1alpha1.Verdict) (time.Duration, error) {
+	return 0, nil
+}
+
+// PoolInputs returns none.
+func (*Base) PoolInputs(context.Context, *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
+	return nil, nil
+}
+
+// Admit accepts any instance.
+func (*Base) Admit(context.Context, *v1alpha1.ClusterInstance) error { return nil }
+
+// Prepare adds nothing to the common objects.
+func (*Base) Prepare(context.Context, *v1alpha1.ClusterInstance) (Setup, error) {
+	return Setup{}, nil
+}
+
+// EnsureNetwork exposes the pod that carries the instance's endpoint label.
+func (b *Base) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+	return b.Expose(ctx, i, resources.Service(i))
+}
+
+// Follow waits for the end of the run.
+func (*Base) Follow(context.Context, *v1alpha1.ClusterInstance) (time.Duration, error) { return 0, nil }
+
+// Verify adds nothing to the reconciler's checks.
+func (*Base) Verify(context.Context, *v1alpha1.ClusterInstance, *corev1.Secret) (string, error) {
+	return "", nil
+}
+
+// Sync leaves health to the API probe.
+func (*Base) Sync(context.Context, *v1alpha1.ClusterInstance, Monitor) (plan.GuestPlan, error) {
+	return plan.GuestPlan{}, nil
+}
+
+// Teardown lists the common objects.
+func (*Base) Teardown(i *v1alpha1.ClusterInstance) Teardown {
+	return Teardown{Children: CommonChildren(i)}
+}
+
+// Release has nothing to return.
+func (*Base) Release(context.Context, *v1alpha1.ClusterInstance) error { return nil }

@@ -1,0 +1,24 @@
+// Package builtin registers the provider of each cluster type.
+package builtin
+
+import (
+	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/provider/crc"
+	"opdev.io/guestcluster/internal/controller/provider/custom"
+	"opdev.io/guestcluster/internal/controller/provider/hcp"
+	"opdev.io/guestcluster/internal/controller/provider/host"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// Providers returns all providers, on the clients of base.
+func Providers(base provider.Base) provider.Registry {
+	all := provider.Registry{
+		v1alpha1.TypeCRC:    &crc.Provider{Base: base},
+		v1alpha1.TypeHCP:    &hcp.Provider{Base: base},
+		v1alpha1.TypeCustom: &custom.Provider{Base: base},
+	}
+	if base.Hosts != nil {
+		all[v1alpha1.TypeHost] = &host.Provider{Base: base}
+	}
+	return all
+}

@@ -1,0 +1,102 @@
+package crc
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"knative.dev/pkg/controller"
+
+	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/inputs/secrets"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	poolresources "opdev.io/guestcluster/pkg/reconciler/pool/resources"
+)
+
+// CheckPool says whether the bundle that the pool needs can be cloned.
+func (p *Provider) CheckPool(_ context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
+	name := pool.Spec.Template.Bundle(pool.Spec.Type)
+	if name == "" {
+		return provider.Allowed(), nil
+	}
+	found, err := p.Bundles.Get(name)
+	if err != nil && !apierrors.IsNotFound(err) {
+		return v1alpha1.Verdict{}, fmt.Errorf("get CRCBundle %s: %w", name, err)
+	}
+	if err != nil {
+		found = nil
+	}
+	template := &pool.Spec.Template
+	return plan.WithBundleAge(plan.BundleUsable(template, found), template, found, p.Clock.Now()), nil
+}
+
+// PreparePool makes the bundle that the pool waits for. Whoever comes first
+// gives it its storage class; nobody here ever deletes it.
+func (p *Provider) PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, allowed *v1alpha1.Verdict) (time.Duration, error) {
+	name := pool.Spec.Template.Bundle(pool.Spec.Type)
+	if allowed.OK || allowed.Reason != v1alpha1.ReasonBundleNotReady || name == "" {
+		return 0, nil
+	}
+	if found, err := p.Bundles.Get(name); err == nil {
+		return 0, p.passOverride(ctx, pool, found)
+	} else if !apierrors.IsNotFound(err) {
+		return 0, err
+	}
+	_, err := p.Client.GuestclusterV1alpha1().CRCBundles().Create(ctx, poolresources.Bundle(pool), metav1.CreateOptions{})
+	switch {
+	case apierrors.IsAlreadyExists(err):
+		return plan.UnseenPause, nil // another pool was quicker: its event brings us back
+	case apierrors.IsInvalid(err) && !denial.ByAdmission(err.Error()):
+		allowed.Reason, allowed.Message = v1alpha1.ReasonBundleFailed, fmt.Sprintf(
+			"template.crcVersion %q is not a valid bundle version: %v", pool.Spec.Template.CRCVersion, err)
+		return plan.UnseenPause, nil
+	case err != nil:
+		return plan.UnseenPause, fmt.Errorf("create CRCBundle %s: %w", name, err)
+	}
+	controller.GetEventRecorder(ctx).Eventf(pool, corev1.EventTypeNormal, "BundleCreated", "created CRCBundle %s", name)
+	return plan.UnseenPause, nil
+}
+
+// passOverride lets a bundle that was refused as expired be prepared for a pool that accepts it.
+func (p *Provider) passOverride(ctx context.Context, pool *v1alpha1.ClusterPool, b *v1alpha1.CRCBundle) error {
+	if !pool.Spec.Template.AllowExpiredBundle || b.Spec.AllowExpiredBundle || b.ReadyReason() != v1alpha1.ReasonBundleExpired {
+		return nil
+	}
+	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q},"spec":{"allowExpiredBundle":true}}`, b.ResourceVersion)
+	_, err := p.Client.GuestclusterV1alpha1().CRCBundles().Patch(ctx, b.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+	if err != nil && !apierrors.IsConflict(err) && !apierrors.IsNotFound(err) {
+		return fmt.Errorf("set allowExpiredBundle on CRCBundle %s: %w", b.Name, err)
+	}
+	return nil
+}
+
+// PoolInputs reads the pull secret and identifies the disk.
+func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
+	pullSecret, err := p.ReadSecret(ctx, pool.Namespace, pool.Spec.Template.PullSecretName(), secrets.PullSecret)
+	if err != nil {
+		return nil, err
+	}
+	in := &plan.PoolInputs{PullSecret: pullSecret.Value}
+	return in, p.readDiskInputs(ctx, pool, in)
+}
+
+// readDiskInputs notes the disk of crc instances and what opens it.
+func (p *Provider) readDiskInputs(ctx context.Context, pool *v1alpha1.ClusterPool, in *plan.PoolInputs) error {
+	if name := pool.Spec.Template.Bundle(pool.Spec.Type); name != "" {
+		bundle, err := p.Bundles.Get(name)
+		if err != nil {
+			return fmt.Errorf("get CRCBundle %s: %w", name, err)
+		}
+		in.Bundle = bundle.Status.SHA256
+		return nil
+	}
+	key, err := p.ReadSecret(ctx, pool.Namespace, pool.Spec.Template.BundleSSHKeyRef.Name, secrets.BootKey)
+	in.BootKey = key.Stored
+	return err
+}

@@ -1,0 +1,100 @@
+package host
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"net/netip"
+	"net/url"
+	"slices"
+	"strings"
+
+	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
+)
+
+// nodeEndpoint returns the instance's endpoint as host:port.
+func nodeEndpoint(i *v1alpha1.ClusterInstance) (string, error) {
+	endpoint, err := url.Parse(i.Status.APIEndpoint)
+	if err != nil || strings.Contains(endpoint.Hostname(), ":") {
+		return "", invalid("nodes cannot use the endpoint %s: set template.host.controlPlaneEndpoint to a DNS name or an IPv4 address", i.Status.APIEndpoint)
+	}
+	return endpoint.Hostname() + ":" + cmp.Or(endpoint.Port(), "443"), nil
+}
+
+// EnsureNetwork routes to the API servers through a Service without a selector.
+func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+	hosts, err := p.claimed(ctx, i)
+	if err != nil {
+		return err
+	}
+	service := resources.Service(i)
+	service.Spec.Selector = nil
+	base := p.Base
+	if plan.NodesUseEndpoint(i.Spec.Template.Host) {
+		base.RouteSourceRanges = slices.Concat(base.RouteSourceRanges, sourceAddresses(hosts))
+	}
+	// A problem with the Route must not stop a failover.
+	return cmp.Or(base.Expose(ctx, i, service), p.syncEndpoints(ctx, i, hosts))
+}
+
+// sourceAddresses are the known IP addresses of hosts, which template.allowedSourceRanges must not lock out.
+func sourceAddresses(hosts []*v1alpha1.Host) (addresses []string) {
+	for _, h := range hosts {
+		for _, address := range []string{h.Spec.Address, cmp.Or(h.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).InternalIP} {
+			if ip, err := netip.ParseAddr(address); err == nil && ip.IsGlobalUnicast() {
+				addresses = append(addresses, ip.Unmap().String())
+			}
+		}
+	}
+	return slices.Compact(addresses)
+}
+
+// endpointFacts lists the API servers, with the results of their probes if there is a choice.
+func (p *Provider) endpointFacts(i *v1alpha1.ClusterInstance, hosts []*v1alpha1.Host) (plan.HostEndpointFacts, error) {
+	facts := plan.HostEndpointFacts{Provisioned: i.IsProvisioned()}
+	inventory := p.Hosts.Inventory(i.Namespace, i.Spec.Template.Host.InventoryRef.Name)
+	if inventory == nil {
+		return facts, &provider.WaitError{Reason: v1alpha1.ReasonInventoryNotFound, After: provider.RetryInterval,
+			Message: fmt.Sprintf("HostInventory %s does not exist, so the API's endpoint is not maintained: create it again", i.Spec.Template.Host.InventoryRef.Name)}
+	}
+	for _, h := range hosts {
+		role, address := h.Spec.ConsumerRef.Role, plan.HostAPIAddress(inventory, h)
+		if role == v1alpha1.HostRoleWorker {
+			break
+		}
+		if address == "" {
+			return facts, &provider.WaitError{Reason: v1alpha1.ReasonHostUnsupported,
+				Message: fmt.Sprintf("Host %s reports no IPv4 address for the API server: give it one, then delete this instance", h.Name)}
+		}
+		facts.Servers = append(facts.Servers, plan.HostAPIServer{Name: h.Name, Address: address, Bootstrap: role == v1alpha1.HostRoleBootstrap})
+	}
+	facts.Ready = p.ProbeServers(i, facts.Servers)
+	return facts, nil
+}
+
+// reportUnready keeps the status until every probe has a result. EnsureNetwork reports the errors.
+func (p *Provider) reportUnready(i *v1alpha1.ClusterInstance, hosts []*v1alpha1.Host) {
+	if facts, err := p.endpointFacts(i, hosts); err == nil && i.Status.Host != nil && len(facts.Ready) == len(facts.Servers) {
+		i.Status.Host.UnreadyControlPlanes = facts.Unready()
+	}
+}
+
+// syncEndpoints writes the EndpointSlice, and only then tells the step that the bootstrap host is drained.
+func (p *Provider) syncEndpoints(ctx context.Context, i *v1alpha1.ClusterInstance, hosts []*v1alpha1.Host) error {
+	facts, err := p.endpointFacts(i, hosts)
+	var progress report
+	if err == nil && !facts.Provisioned && len(facts.Servers) > 1 {
+		progress, err = p.syncProgress(ctx, i)
+	}
+	if err != nil {
+		return err
+	}
+	facts.Progress = progress.Progress
+	if err := p.EnsureEndpoints(ctx, p.Owner(ctx, i), i.ChildMeta(i.DerivedName()), facts); err != nil || !progress.awaitsDrain || !facts.Servers[0].Bootstrap {
+		return err
+	}
+	return p.confirmDrain(ctx, i, facts.Servers[0].Name)
+}

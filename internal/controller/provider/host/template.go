@@ -1,0 +1,192 @@
+package host
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/base/manifest"
+	"opdev.io/guestcluster/internal/bootstrap"
+	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/hostsoftware"
+	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/runs"
+)
+
+const (
+	// maxJobSize leaves room for the keys and certificates in the identity Secret.
+	maxJobSize = corev1.MaxSecretSize - 16<<10
+	// invalidTemplateInterval is the requeue delay of a pool that may wait for a ConfigMap, which is not watched.
+	invalidTemplateInterval = 10 * time.Second
+)
+
+// CheckPool reports a missing inventory or an invalid template. A shortage of hosts
+// still allows instances, which hold their place in the queue.
+func (p *Provider) CheckPool(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
+	_, err := p.resolve(ctx, pool.Namespace, &pool.Spec.Template)
+	if wait, ok := errors.AsType[*provider.WaitError](err); ok {
+		return v1alpha1.Verdict{Reason: wait.Reason, Message: wait.Message}, nil
+	}
+	if refused, ok := errors.AsType[*provider.RefusedError](err); ok {
+		return v1alpha1.Verdict{Reason: refused.Reason, Message: refused.Message}, nil
+	}
+	t := pool.Spec.Template.Host
+	if inventory := p.Hosts.Inventory(pool.Namespace, t.InventoryRef.Name); inventory != nil {
+		if shortage := plan.HostShortage(t, inventory, p.Hosts.HostsOf(pool.Namespace, inventory.Name)); shortage != "" {
+			return v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonWaitingForHosts, Message: shortage}, err
+		}
+	}
+	return provider.Allowed(), err
+}
+
+// PreparePool requeues a pool with an invalid template.
+func (*Provider) PreparePool(_ context.Context, _ *v1alpha1.ClusterPool, allowed *v1alpha1.Verdict) (time.Duration, error) {
+	if allowed.Reason == v1alpha1.ReasonInvalidHostTemplate {
+		return invalidTemplateInterval, nil
+	}
+	return 0, nil
+}
+
+// PoolInputs covers the resolved version, the inventory's software settings and the manifests.
+func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
+	job, err := p.resolve(ctx, pool.Namespace, &pool.Spec.Template)
+	if err != nil {
+		return nil, err
+	}
+	// A change to these bytes replaces every spare on upgrade.
+	inputs, err := json.Marshal(struct {
+		Version   v1alpha1.ReleaseVersion `json:"version"`
+		Software  v1alpha1.HostSoftware   `json:"software"`
+		Manifests map[string]string       `json:"manifests,omitempty"`
+	}{job.Template.KubernetesVersion, job.Software, job.Manifests})
+	return &plan.PoolInputs{Host: inputs}, err
+}
+
+// Admit keeps an instance with an invalid template from being allocated hosts.
+func (p *Provider) Admit(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+	_, err := p.resolve(ctx, i.Namespace, &i.Spec.Template)
+	return err
+}
+
+func (p *Provider) inventory(namespace string, t *v1alpha1.HostTemplate) (*v1alpha1.HostInventory, error) {
+	inventory, state := p.Hosts.Inventory(namespace, t.InventoryRef.Name), "does not exist"
+	if inventory != nil {
+		if inventory.DeletionTimestamp == nil {
+			return inventory, nil
+		}
+		state = "is being deleted"
+	}
+	return nil, &provider.WaitError{Reason: v1alpha1.ReasonInventoryNotFound, Denied: true,
+		Message: fmt.Sprintf("HostInventory %s/%s %s: create it, or change template.host.inventoryRef", namespace, t.InventoryRef.Name, state)}
+}
+
+// resolve validates a template and returns its job, without nodes.
+func (p *Provider) resolve(ctx context.Context, namespace string, template *v1alpha1.ClusterTemplate) (*hostjob.Provision, error) {
+	t := template.Host
+	inventory, err := p.inventory(namespace, t)
+	if err != nil {
+		return nil, err
+	}
+	if problem := plan.HostTemplateProblem(t, inventory); problem != "" {
+		return nil, invalid("%s", problem)
+	}
+	job := &hostjob.Provision{Template: *t, Software: inventory.Spec.HostSoftware}
+	job.Template.KubernetesVersion = plan.HostVersion(t, inventory)
+	if err := kubeadm.Validate(&job.Template); err != nil {
+		return nil, invalid("%v", err)
+	}
+	if _, err := hostsoftware.Resolve(job.Software, job.Template.KubernetesVersion); err != nil {
+		return nil, invalid("HostInventory %s: spec.%v", inventory.Name, err)
+	}
+	if err := p.addEgress(ctx, job, namespace, template); err != nil {
+		return nil, err
+	}
+	if t.ManifestsRef != nil {
+		if job.Manifests, err = p.manifests(ctx, namespace, t.ManifestsRef.Name); err != nil {
+			return nil, err
+		}
+	}
+	objects, err := manifest.Parse(job.Manifests)
+	if err != nil {
+		return nil, invalid("template.host.manifestsRef: %s", runs.Redact(err.Error()))
+	}
+	if t.CNI == v1alpha1.HostCNINone && len(objects) == 0 {
+		return nil, invalid("template.host.cni is None and the manifests hold no objects: add a pod network to the ConfigMap of manifestsRef")
+	}
+	if err := checkPivot(t.Bootstrap, objects); err != nil {
+		return nil, err
+	}
+	_, err = encode(job)
+	return job, err
+}
+
+// checkPivot validates the input of mode Temporary. In the other mode, the later of two definitions wins.
+func checkPivot(b *v1alpha1.HostBootstrap, objects []manifest.Object) error {
+	if b == nil || b.Mode != v1alpha1.HostBootstrapTemporary {
+		return nil
+	}
+	if _, err := bootstrap.ParseRequiredPods(b.RequiredPods); err != nil {
+		return invalid("template.host.bootstrap.requiredPods: %v", err)
+	}
+	seen := map[string]manifest.Object{}
+	for _, o := range objects {
+		if first, ok := seen[o.Key()]; ok && !slices.Equal(first.JSON, o.JSON) {
+			return invalid("template.host.manifestsRef: %s and %s define %s %s differently: remove one definition", first.File, o.File, o.Kind, o.Name)
+		}
+		seen[o.Key()] = o
+	}
+	return nil
+}
+
+// addEgress applies the template's proxy, trusted CA and mirrors on top of the inventory's settings.
+func (p *Provider) addEgress(ctx context.Context, job *hostjob.Provision, namespace string, template *v1alpha1.ClusterTemplate) error {
+	config, err := provider.Egress(ctx, p.Kube, namespace, template)
+	if err != nil {
+		return err
+	}
+	if template.Proxy != nil {
+		job.Software.Proxy = &config.Proxy
+	}
+	job.Software.TrustedCA = string(config.TrustedCA) + job.Software.TrustedCA
+	if job.RegistryHosts, err = hostsoftware.RegistryHosts(config.Mirrors); err != nil {
+		return invalid("%v", err)
+	}
+	return nil
+}
+
+func (p *Provider) manifests(ctx context.Context, namespace, name string) (map[string]string, error) {
+	configMap, err := p.Kube.CoreV1().ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err):
+		return nil, invalid("template.host.manifestsRef: ConfigMap %[2]s does not exist: kubectl create configmap -n %[1]s %[2]s --from-file=FOLDER", namespace, name)
+	case err != nil:
+		return nil, fmt.Errorf("read ConfigMap %s: %w", name, err)
+	case len(configMap.BinaryData) > 0:
+		return nil, invalid("template.host.manifestsRef: ConfigMap %s has the binary keys %v: save these files as UTF-8", name, slices.Sorted(maps.Keys(configMap.BinaryData)))
+	}
+	return configMap.Data, nil
+}
+
+func encode(job *hostjob.Provision) ([]byte, error) {
+	encoded, err := json.Marshal(job)
+	// The identity Secret also holds the trusted CA under a key of its own.
+	if size := len(encoded) + len(job.Software.TrustedCA); size > maxJobSize {
+		return nil, invalid("the manifests, settings and host list take %d bytes, and only %d fit in a Secret: shorten the manifests", size, maxJobSize)
+	}
+	return encoded, err
+}
+
+func invalid(format string, args ...any) error {
+	return &provider.RefusedError{Reason: v1alpha1.ReasonInvalidHostTemplate, Message: fmt.Sprintf(format, args...)}
+}

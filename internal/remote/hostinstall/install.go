@@ -1,0 +1,107 @@
+package hostinstall
+
+import (
+	"context"
+	_ "embed"
+	"fmt"
+	"maps"
+	"net/netip"
+	"slices"
+	"strconv"
+	"strings"
+
+	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/internal/remote/sshconn"
+	"opdev.io/guestcluster/internal/remote/sshhost"
+)
+
+var (
+	//go:embed scripts/download.sh
+	downloadScript string
+	//go:embed scripts/configure.sh
+	configureScript string
+	//go:embed scripts/install.sh
+	installScript string
+	//go:embed scripts/pod-network.sh
+	podNetworkScript string
+	//go:embed scripts/remove-peer.sh
+	removePeerScript string
+)
+
+// Node is a host and its place in the cluster.
+type Node struct {
+	*sshhost.Facts
+	ControlPlane         bool
+	PodCIDR, ServiceCIDR netip.Prefix
+	// Joins is true if another node runs the first control plane.
+	Joins bool
+	// Failover is true if the cluster's endpoint has several API servers behind it.
+	Failover bool
+	// Subnet is this node's part of PodCIDR. The zero value installs no pod network.
+	Subnet netip.Prefix
+	Peers  []Peer
+	// RegistryHosts maps a registry to containerd's hosts.toml for it.
+	RegistryHosts map[string]string
+	// Machine is set under Cluster API, instead of PodCIDR, ServiceCIDR and Peers.
+	Machine *Machine
+}
+
+// Machine describes a node whose user configures kubeadm, and whose peers are not known in advance.
+type Machine struct {
+	PodCIDRs, ServiceCIDRs []string
+}
+
+// Peer is another node of the cluster.
+type Peer struct {
+	Address netip.Addr
+	Subnet  netip.Prefix
+}
+
+// Install leaves containerd running and kubelet waiting for its configuration. It may be repeated.
+func (s *Software) Install(ctx context.Context, host *sshhost.Host, node Node) error {
+	_, err := host.Unit(ctx, "install", sshconn.Command{Name: "install", Script: downloadScript + configureScript + installScript, Vars: s.variables(node)})
+	return err
+}
+
+// RemovePeer returns the change that deletes a node's route and firewall rule for a peer that has left.
+func RemovePeer(peer Peer) sshconn.Command {
+	return sshconn.Command{Name: "remove a peer", Script: removePeerScript, Vars: map[string]string{"address": peer.Address.String(), "subnet": peer.Subnet.String()}}
+}
+
+// variables are the input of the scripts.
+func (s *Software) variables(n Node) map[string]string {
+	var peers, routes strings.Builder
+	for _, p := range n.Peers {
+		fmt.Fprintln(&peers, p.Address)
+		fmt.Fprintf(&routes, "route replace %s via %s proto %v\n", p.Subnet, p.Address, sshhost.RouteProtocol)
+	}
+	pods, services := []string{n.PodCIDR.String()}, []string{n.ServiceCIDR.String()}
+	if n.Machine != nil {
+		pods, services = n.Machine.PodCIDRs, n.Machine.ServiceCIDRs
+	}
+	noProxy := egress.Config{Proxy: s.proxy}.NoProxy(slices.Concat([]string{"localhost", "127.0.0.1", n.InternalIP}, pods, services)...)
+	vars := map[string]string{
+		"origin": "https:/", "arch": n.Architecture, "image_repository": s.imageRepository,
+		"kubernetes_version": s.kubernetes, "containerd_version": s.containerd, "runc_version": s.runc, "cni_version": s.cniPlugins,
+		"http_proxy": s.proxy.HTTPProxy, "https_proxy": s.proxy.HTTPSProxy, "no_proxy": noProxy,
+		"trusted_ca": s.ca, "drop_in": s.dropIn, "resolv_conf": kubeadm.ResolvConf,
+		"node_ip": n.Prefix.Addr().String(), "interface": n.Interface, "provider_id": hostjob.ProviderID(n.MachineID),
+		"control_plane": strconv.FormatBool(n.ControlPlane), "api_port": strconv.Itoa(kubeadm.APIPort),
+		"joins": strconv.FormatBool(n.Joins), "failover": strconv.FormatBool(n.Failover), "machine": strconv.FormatBool(n.Machine != nil),
+		"pod_cidr": strings.Join(pods, " "), "service_cidr": strings.Join(services, " "), "peers": peers.String(), "subnet": "",
+	}
+	registries := slices.Sorted(maps.Keys(n.RegistryHosts))
+	vars["registries"] = strings.Join(registries, " ")
+	for i, registry := range registries {
+		vars["registry_hosts_"+strconv.Itoa(i)] = n.RegistryHosts[registry]
+	}
+	if s.mirror != "" {
+		vars["origin"] = s.mirror
+	}
+	if n.Subnet.IsValid() {
+		vars["subnet"], vars["routes"], vars["pod_network_script"] = n.Subnet.String(), routes.String(), podNetworkScript
+	}
+	return vars
+}
