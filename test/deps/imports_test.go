@@ -30,7 +30,7 @@ func imports(t *testing.T) map[string][]string {
 
 var listed = sync.OnceValues(func() (map[string][]string, error) {
 	out, err := exec.Command("go", "list", "-e", "-deps", "-f", `{{if not .Standard}}{{.ImportPath}} {{join .Imports " "}}{{end}}`,
-		module+"cmd/...", module+"pkg/...", module+"examples/...").Output()
+		module+"cmd/...", module+"pkg/...", module+"internal/...", module+"examples/...").Output()
 	if err != nil {
 		return nil, fmt.Errorf("go list: %w", err)
 	}
@@ -56,10 +56,8 @@ func ours(name string) bool {
 // shared packages of the reconcilers and of the steps may be imported by their siblings.
 var (
 	sharedReconcilers = below("pkg/reconciler", "access", "bootkey", "catalog", "claim", "clocks", "event", "follow", "holder", "index", "metrics", "probe")
-	sharedSteps       = append(below("pkg/steps", "bundle", "step", "kube", "virt", "guest", "fakeapi", "internal/hostinstall"), "pkg/redact", "pkg/lessee", "internal")
+	sharedSteps       = below("pkg/steps", "bundle", "step", "kube", "virt", "guest", "fakeapi")
 )
-
-var sshImports = []string{"pkg/apis", "pkg/redact", "pkg/steps/step", "pkg/steps/kube", "internal/host/hostjob", "internal/host/sshcreds", "internal/remote/sshconn"}
 
 func below(folder string, names ...string) []string {
 	var all []string
@@ -69,56 +67,64 @@ func below(folder string, names ...string) []string {
 	return all
 }
 
-// mayImport lists what of ours a package may import; the last matching row decides.
-var mayImport = []struct {
-	folder string
-	allow  []string
-}{
-	{"cmd/cluster-bootstrap", []string{"internal/version", "internal/bootstrap", "internal/base/manifest", "internal/base/savedtext"}},
-	{"cmd/controller", []string{"internal/version", "pkg/reconciler"}},
-	{"cmd/kubectl-guestcluster", []string{"internal/cli"}},
-	{"cmd/steps", []string{"internal/version", "pkg/steps"}},
-	{"examples", []string{"pkg/apis", "pkg/steps"}},
-	{"internal", []string{"pkg/apis", "internal/base/savedtext", "internal/base/egress"}},
-	{"internal/bootstrap", []string{"internal/base/manifest"}},
-	{"internal/cli", []string{"pkg/apis", "pkg/plan", "pkg/client/clientset", "pkg/lessee", "pkg/redact", "internal"}},
-	{"internal/base/denial", []string{"pkg/apis", "pkg/redact"}},
-	{"internal/controller/decision", []string{"pkg/redact"}},
-	{"internal/diagnostics", []string{"pkg/redact"}},
-	{"internal/controller/hostclient", []string{"internal/base/clusterapi", "internal/controller/decision", "pkg/apis", "pkg/client", "pkg/plan"}},
-	{"internal/host/kubeadm", []string{"pkg/apis", "internal/base/manifest"}},
-	{"internal/controller/provider", append([]string{"pkg/apis", "pkg/plan", "pkg/runs", "pkg/client", "internal",
-		"pkg/reconciler/instance/resources", "pkg/reconciler/pool/resources"}, sharedReconcilers...)},
-	{"internal/remote/sshconn", sshImports},
-	{"internal/remote/sshhost", sshImports},
-	{"pkg/apis", []string{"pkg/apis/guestcluster"}},
-	{"pkg/client", []string{"pkg/apis", "pkg/client"}},
-	{"pkg/lessee", []string{"pkg/apis", "internal/base/childmeta"}},
-	{"pkg/plan", []string{"internal/base/clusterapi", "internal/base/crcbundle", "pkg/apis", "pkg/lessee", "internal/base/childmeta", "internal/base/savedtext", "internal/base/topology", "internal/host/hostjob"}},
-	{"pkg/redact", nil},
-	{"pkg/runs", []string{"internal/host/hostjob", "internal/base/denial", "internal/host/sshcreds", "pkg/apis", "pkg/redact", "pkg/lessee"}},
-	{"pkg/reconciler", append([]string{"pkg/apis", "pkg/lessee", "pkg/plan", "pkg/runs", "pkg/client", "internal"}, sharedReconcilers...)},
-	{"pkg/reconciler/probe", nil},
-	{"pkg/steps", []string{"pkg/steps", "pkg/apis"}},
-	{"pkg/steps/kube", []string{"internal/base/denial", "pkg/steps/step", "pkg/client", "pkg/apis"}},
+// Each layer includes those that it builds on.
+var (
+	baseLayer       = []string{"pkg/apis", "pkg/redact", "internal/base"}
+	hostLayer       = slices.Concat(baseLayer, []string{"internal/host"})
+	remoteLayer     = slices.Concat(hostLayer, []string{"internal/remote", "internal/bootstrap", "pkg/steps/step", "pkg/steps/kube"})
+	inputsLayer     = slices.Concat(hostLayer, []string{"internal/inputs", "pkg/plan", "pkg/reconciler/bootkey"})
+	controllerLayer = slices.Concat(inputsLayer, sharedReconcilers, below("pkg/reconciler", "instance/resources", "pool/resources"),
+		[]string{"internal/controller", "internal/bootstrap", "pkg/client", "pkg/lessee", "pkg/runs"})
+)
+
+// mayImport lists what of ours the packages in a folder may import. A package is in one folder only.
+var mayImport = map[string][]string{
+	"cmd/cluster-bootstrap":    {"internal/version", "internal/bootstrap", "internal/base"},
+	"cmd/controller":           {"internal/version", "pkg/reconciler"},
+	"cmd/kubectl-guestcluster": {"internal/cli"},
+	"cmd/steps":                {"internal/version", "pkg/steps"},
+	"examples":                 {"pkg/apis", "pkg/steps"},
+	"internal/base":            baseLayer,
+	"internal/bootstrap":       baseLayer,
+	"internal/cli":             slices.Concat(inputsLayer, []string{"internal/cli", "internal/diagnostics", "internal/version", "pkg/client/clientset", "pkg/lessee"}),
+	"internal/controller":      controllerLayer,
+	"internal/diagnostics":     baseLayer,
+	"internal/host":            hostLayer,
+	"internal/inputs":          inputsLayer,
+	"internal/remote":          remoteLayer,
+	"internal/version":         nil,
+	"pkg/apis":                 {"pkg/apis/guestcluster"},
+	"pkg/client":               {"pkg/apis", "pkg/client"},
+	"pkg/lessee":               baseLayer,
+	"pkg/plan":                 slices.Concat(hostLayer, []string{"pkg/lessee"}),
+	"pkg/reconciler":           controllerLayer,
+	"pkg/redact":               nil,
+	"pkg/runs":                 slices.Concat(hostLayer, []string{"pkg/lessee"}),
+	"pkg/steps":                slices.Concat(remoteLayer, sharedSteps, []string{"internal/diagnostics", "pkg/client", "pkg/lessee"}),
 }
 
+// allowed is the rule of a package's folder, and its own subpackages.
 func allowed(name string) []string {
-	var allow []string
-	for _, row := range mayImport {
-		if within(name, row.folder) {
-			allow = row.allow
+	for folder, allow := range mayImport {
+		if within(name, folder) {
+			return append(slices.Clone(allow), name)
 		}
 	}
-	switch parts := strings.Split(name, "/"); {
-	case strings.HasSuffix(name, "/resources"):
-		return []string{"pkg/apis", "internal/base/topology"}
-	case within(name, "pkg/reconciler") && len(parts) == 3 && !slices.Contains(sharedReconcilers, name):
-		return append(slices.Clone(allow), name)
-	case within(name, "pkg/steps") && len(parts) > 2 && name != "pkg/steps/kube":
-		return append([]string{"pkg/apis", name}, sharedSteps...)
+	return nil
+}
+
+func TestEveryLayerHasOneRule(t *testing.T) {
+	folders := slices.Collect(maps.Keys(mayImport))
+	for _, folder := range folders {
+		if strings.Count(folder, "/") > 1 {
+			t.Errorf("the rule of %s is an exception to that of its layer: move the package", folder)
+		}
 	}
-	return allow
+	for name := range imports(t) {
+		if within(name, "cmd", "pkg", "internal") && !within(name, folders...) {
+			t.Errorf("%s is in no layer (docs/architecture.md)", name)
+		}
+	}
 }
 
 func TestOnlyArrowsOfTheDesign(t *testing.T) {
@@ -157,6 +163,16 @@ func TestBannedDependencies(t *testing.T) {
 			banned: []string{"github.com/tektoncd", "knative.dev", "kubevirt.io", "k8s.io/client-go/informers", "k8s.io/client-go/listers"}},
 		"the product does not link Cluster API": {
 			from: []string{"cmd", "pkg"}, banned: []string{"sigs.k8s.io/cluster-api", "sigs.k8s.io/controller-runtime"}},
+		"the controller opens no SSH connection (invariant 18)": {
+			from: []string{"cmd/controller", "pkg/reconciler", "internal/controller"}, banned: []string{"internal/remote", "pkg/steps/guest"}},
+		"only the controller links the controller's layer": {
+			from: []string{"cmd/steps", "cmd/kubectl-guestcluster", "cmd/cluster-bootstrap", "examples"}, banned: []string{"internal/controller"}},
+		"the base and host layers know no client": {
+			from:   []string{"internal/base", "internal/host"},
+			banned: []string{"k8s.io/client-go/kubernetes", "k8s.io/client-go/dynamic", "knative.dev/pkg/controller", "github.com/tektoncd", "pkg/client"}},
+		"the probe and the resource builders know no decision": {
+			from:   below("pkg/reconciler", "probe", "instance/resources", "lease/resources", "pool/resources"),
+			banned: []string{"pkg/plan", "pkg/client", "internal/controller"}},
 		"the controller knows no step": {
 			from: []string{"cmd/controller", "pkg/reconciler"}, banned: []string{"pkg/steps"}},
 	}
@@ -222,16 +238,19 @@ func TestNothingAsksTheWorld(t *testing.T) {
 		except       []string
 	}{
 		{"pkg", "time.Now(", []string{"pkg/client", "pkg/steps/step/command.go", "pkg/steps/step/retry.go", "pkg/steps/guest/fakeguest"}},
+		{"internal/remote", "time.Now(", []string{"internal/remote/sshconn"}},
+		{"internal/remote", "time.Since(", nil},
+		{"internal/remote", "os.Getenv(", nil},
 		{"pkg", "time.Since(", []string{"pkg/client", "pkg/steps/step/retry.go"}},
 		{"pkg/reconciler", "time.Sleep(", nil},
 		{"pkg", "os.Getenv(", []string{"pkg/client"}},
 		{"pkg/plan", "rand.", nil},
 		{"pkg/reconciler", "context.Background()", nil},
-		{"internal/controller/provider", "time.Now(", nil},
-		{"internal/controller/provider", "time.Since(", nil},
-		{"internal/controller/provider", "time.Sleep(", nil},
-		{"internal/controller/provider", "os.Getenv(", nil},
-		{"internal/controller/provider", "context.Background()", nil},
+		{"internal/controller", "time.Now(", []string{"internal/controller/readyz"}},
+		{"internal/controller", "time.Since(", []string{"internal/controller/readyz"}},
+		{"internal/controller", "time.Sleep(", nil},
+		{"internal/controller", "os.Getenv(", nil},
+		{"internal/controller", "context.Background()", nil},
 	}
 	all := sources(t, "pkg")
 	maps.Copy(all, sources(t, "internal"))
