@@ -53,7 +53,7 @@ func TestDocumentedSnippetsAreCompleteOrFromAnExample(t *testing.T) {
 	for _, d := range load(t).docs {
 		shipped += string(d.raw) + "\n"
 	}
-	blocks := strings.Split(readFile(t, "../docs/leases.md")+readFile(t, "../docs/matrix.md")+readFile(t, "../docs/debugging.md"), "```yaml\n")[1:]
+	blocks := strings.Split(readFile(t, "../docs/leases.md")+readFile(t, "../docs/failed-tests.md"), "```yaml\n")[1:]
 	if len(blocks) == 0 {
 		t.Fatal("docs/leases.md has no YAML")
 	}
