@@ -39,24 +39,21 @@ func (f Finder) Blockage(ctx context.Context, kube kubernetes.Interface, run *pi
 	if cause := refusal(run, taskRuns); cause != "" {
 		return cause, nil // finally tasks keep the run unfinished
 	}
-	s := snapshot{now: now}
-	if err := s.read(ctx, kube, run); err != nil {
-		return "", err
-	}
+	s := snapshot{kube: kube, run: run, now: now}
 	for _, t := range taskRuns {
-		if cause := s.taskBlockage(t); cause != "" {
+		if cause := s.taskBlockage(ctx, t); cause != "" {
 			return describe(run, t, cause), nil
 		}
 	}
 	// Tekton retries a TaskRun that is refused with 403 or 500, and reports it only in an
 	// Event (tektoncd/pipeline, pkg/reconciler/pipelinerun: runNextSchedulableTask).
-	cause := s.newest(func(e corev1.Event) bool {
+	cause := s.newest(ctx, run.Name, func(e corev1.Event) bool {
 		created := func(name string) bool { return strings.Contains(e.Message, fmt.Sprintf("%q", name)) }
 		return e.InvolvedObject.UID == run.UID && e.Reason == "TaskRunsCreationFailed" && denial.Quoted(e.Message) &&
 			!slices.ContainsFunc(runs.Outcome(run).TaskRuns, created)
 	})
 	if cause == "" {
-		return "", nil
+		return "", s.err
 	}
 	return runs.Redact("PipelineRun " + run.Name + ": " + cause), nil
 }

@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	kubefake "k8s.io/client-go/kubernetes/fake"
+	clienttesting "k8s.io/client-go/testing"
 )
 
 func TestBlockage(t *testing.T) {
@@ -43,14 +44,22 @@ func TestBlockage(t *testing.T) {
 			task := &pipelinev1.TaskRun{ObjectMeta: metav1.ObjectMeta{Name: "run-boot"}}
 			task.Status.PodName = "pod"
 			task.Status.MarkResourceOngoing("Pending", "")
-			pod, event := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "pod", UID: "pod"}}, &corev1.Event{}
+			pod, event := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Name: "pod", UID: "pod"}, Status: corev1.PodStatus{Phase: corev1.PodPending}}, &corev1.Event{}
 			if row.pod != "" {
 				pod.Labels = map[string]string{"tekton.dev/pipelineRun": "run"}
 			}
 			if err := errors.Join(json.Unmarshal([]byte("{"+row.pod+"}"), pod), json.Unmarshal([]byte("{"+row.event+"}"), event)); err != nil {
 				t.Fatal(err)
 			}
-			got, err := Finder{Client: tektonfake.NewSimpleClientset(task)}.Blockage(t.Context(), kubefake.NewSimpleClientset(pod, event), run, now)
+			kube := kubefake.NewSimpleClientset(pod, event)
+			got, err := Finder{Client: tektonfake.NewSimpleClientset(task)}.Blockage(t.Context(), kube, run, now)
+			for _, action := range kube.Actions() {
+				if action.Matches("list", "events") {
+					if name, _ := action.(clienttesting.ListAction).GetListRestrictions().Fields.RequiresExactMatch("involvedObject.name"); name == "" {
+						t.Error("the warnings of the whole namespace were listed")
+					}
+				}
+			}
 			if err != nil || !strings.Contains(got, row.want) || (got == "") != (row.want == "") {
 				t.Errorf("got %q, %v; want %q", got, err, row.want)
 			}
