@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -120,9 +121,20 @@ func (f DeprovisionFacts) failure(run *v1alpha1.RunStatus, now time.Time) *v1alp
 	return &failure
 }
 
+const giveUp = "; to give up"
+
+// DeprovisionBlockage returns the cause of a blocked deprovisioning as a condition with the reason RunBlocked; else an empty one.
+func DeprovisionBlockage(i *v1alpha1.ClusterInstance) (blockage metav1.Condition) {
+	if c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionDeprovisioned); c != nil && c.Reason == string(v1alpha1.ReasonDeprovisionBlocked) {
+		blockage.Reason = string(v1alpha1.ReasonRunBlocked)
+		blockage.Message, _, _ = strings.Cut(c.Message, giveUp)
+	}
+	return blockage
+}
+
 // DeprovisionMessage adds the command that gives up to the cause of a wait.
 func DeprovisionMessage(i *v1alpha1.ClusterInstance, cause string) string {
-	command := fmt.Sprintf("; to give up and leave external resources behind: kubectl annotate --overwrite -n %s clusterinstance %s %s=%s",
+	command := fmt.Sprintf(giveUp+" and leave external resources behind: kubectl annotate --overwrite -n %s clusterinstance %s %s=%s",
 		i.Namespace, i.Name, guestcluster.SkipDeprovisionAnnotation, i.UID)
 	return v1alpha1.Truncate(cause, maxWaitMessage-len(command)) + command
 }

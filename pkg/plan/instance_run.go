@@ -50,6 +50,12 @@ type RunFacts struct {
 	Timeout   time.Duration
 	// Unseen: no watch has shown the run yet, and if it goes first none will.
 	Unseen bool
+	// Unstarted is set if no step started, or if the run failed because a later pod could not start.
+	Unstarted bool
+	// Cause says what an unfinished run waits for, or why an unstarted one ended.
+	Cause string
+	// CreatedAt is when this attempt began. DeletedAt is set while a run that is not recorded is terminating.
+	CreatedAt, DeletedAt time.Time
 }
 
 // UnseenPause is when to look again at what a live read or write showed before
@@ -68,6 +74,8 @@ const (
 	RunRetry
 	// RunFail the instance, with the plan's reason.
 	RunFail
+	// RunRepeat the attempt under the same name, after deleting its run.
+	RunRepeat
 )
 
 // RunPlan says what to do next; a wait ends at the latest After from now.

@@ -47,6 +47,8 @@ type prepareAct struct {
 	Seal string
 	// Pod: one mounts the volume when the run ends.
 	Pod bool
+	// Intercept returns true for a run that the test plays itself.
+	Intercept func(*pipelinev1.PipelineRun) bool
 }
 
 // preparer plays Tekton and the steps for the runs of one version.
@@ -98,6 +100,9 @@ func (p *preparer) begin(ctx context.Context, t testing.TB, run *pipelinev1.Pipe
 	}
 	p.seen[run.UID] = true
 	act := p.script(run.Labels[guestcluster.AttemptLabel])
+	if act.Intercept != nil && act.Intercept(run) {
+		return
+	}
 	go func() {
 		// A bundle may be deleted while its run is played.
 		if err := p.play(ctx, run, act); err != nil && ctx.Err() == nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {

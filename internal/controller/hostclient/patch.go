@@ -7,10 +7,8 @@ import (
 	"fmt"
 
 	jsonpatch "gopkg.in/evanphx/json-patch.v4"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/gentype"
 )
@@ -37,17 +35,5 @@ func patch[T object](ctx context.Context, client *gentype.Client[T], base, chang
 		return fmt.Errorf("patch %s: %w", base.GetName(), err)
 	}
 	changed.SetResourceVersion(written.GetResourceVersion())
-	return nil
-}
-
-// Unchanged returns a conflict unless a live read finds the object as it is cached.
-func Unchanged[T object](ctx context.Context, client *gentype.Client[T], cached T) error {
-	live, err := client.Get(ctx, cached.GetName(), metav1.GetOptions{})
-	if err != nil {
-		return fmt.Errorf("read %s: %w", cached.GetName(), err)
-	}
-	if live.GetResourceVersion() != cached.GetResourceVersion() {
-		return apierrors.NewConflict(schema.GroupResource{}, cached.GetName(), errors.New("the cache is stale"))
-	}
 	return nil
 }

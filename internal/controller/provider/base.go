@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/readyz"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -43,6 +44,11 @@ type Base struct {
 	Readyz  *readyz.Monitor
 	// Cached returns the last watched state of an object of a topology.Kind, or nil.
 	Cached func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured
+}
+
+// Owner returns an instance as a kit.Owner.
+func (b *Base) Owner(ctx context.Context, i *v1alpha1.ClusterInstance) kit.Owner {
+	return kit.InstanceOwner(ctx, b.Client, i)
 }
 
 // Watches returns none.

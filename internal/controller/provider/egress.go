@@ -10,10 +10,11 @@ import (
 	"k8s.io/client-go/kubernetes"
 
 	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// Egress reads a template's proxy, trusted CA and image mirrors. Invalid settings give a WaitError.
+// Egress reads a template's proxy, trusted CA and image mirrors. Invalid settings give a kit.WaitError.
 func Egress(ctx context.Context, kube kubernetes.Interface, namespace string, t *v1alpha1.ClusterTemplate) (config egress.Config, err error) {
 	var ca *corev1.ConfigMap
 	if ref := t.TrustedCARef; ref != nil {
@@ -33,5 +34,5 @@ func Egress(ctx context.Context, kube kubernetes.Interface, namespace string, t 
 }
 
 func invalidEgress(message string) error {
-	return &WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Message: message, Denied: true, After: RetryInterval}
+	return &kit.WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Message: message, Denied: true, After: kit.RetryInterval}
 }

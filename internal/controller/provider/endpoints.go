@@ -12,13 +12,14 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
 // ExposeHosts routes a hostname to API servers on hosts. Service, Route and EndpointSlice get the metadata child.
-func (b *Base) ExposeHosts(ctx context.Context, o Owner, child metav1.ObjectMeta, host string, facts plan.HostEndpointFacts) error {
+func (b *Base) ExposeHosts(ctx context.Context, o kit.Owner, child metav1.ObjectMeta, host string, facts plan.HostEndpointFacts) error {
 	route, err := resources.APIRoute(child, host)
 	if err != nil {
 		return fmt.Errorf("build Route: %w", err)
@@ -57,10 +58,10 @@ func endpointSlice(child metav1.ObjectMeta, addresses []string) *discoveryv1.End
 }
 
 // EnsureEndpoints creates or updates the EndpointSlice of the Service that has the metadata child.
-func (b *Base) EnsureEndpoints(ctx context.Context, o Owner, child metav1.ObjectMeta, facts plan.HostEndpointFacts) error {
+func (b *Base) EnsureEndpoints(ctx context.Context, o kit.Owner, child metav1.ObjectMeta, facts plan.HostEndpointFacts) error {
 	want := endpointSlice(child, facts.Addresses())
 	client := b.Kube.DiscoveryV1().EndpointSlices(child.Namespace)
-	live, err := ensureOwned(ctx, client, o, "EndpointSlice", want)
+	live, err := kit.EnsureOwned(ctx, client, o, "EndpointSlice", want)
 	if err != nil {
 		return err
 	}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"opdev.io/guestcluster/internal/base/topology"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -53,7 +54,7 @@ func IngressDomain(ctx context.Context, client dynamic.Interface, override strin
 			return domain, nil
 		}
 	}
-	return "", &WaitError{Reason: v1alpha1.ReasonIngressDomainMissing, After: RetryInterval,
+	return "", &kit.WaitError{Reason: v1alpha1.ReasonIngressDomainMissing, After: kit.RetryInterval,
 		Message: "ingresses.config.openshift.io/cluster has no spec.domain: set it, or start the controller with --ingress-domain"}
 }
 
@@ -69,7 +70,7 @@ func ExposureWithoutRoutes(ctx context.Context, client dynamic.Interface, i *v1a
 		return "", routeRequired(i)
 	}
 	if conflict := plan.ExposureConflict(exposure, &i.Spec.Template); conflict != "" {
-		return "", &WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Denied: true, Message: conflict}
+		return "", &kit.WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Denied: true, Message: conflict}
 	}
 	return exposure, nil
 }

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	dynamicfake "k8s.io/client-go/dynamic/fake"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -22,7 +23,7 @@ func TestMissingRouteAPINamesTheAlternative(t *testing.T) {
 		"a hosted cluster has none":          {v1alpha1.ClusterInstanceSpec{Type: v1alpha1.TypeHCP, Template: route}, "and a router"},
 	} {
 		_, err := ExposureWithoutRoutes(t.Context(), dynamicfake.NewSimpleDynamicClient(runtime.NewScheme()), &v1alpha1.ClusterInstance{Spec: c.spec})
-		if wait, ok := errors.AsType[*WaitError](err); !ok || wait.Reason != v1alpha1.ReasonRouteAPIMissing || !strings.HasSuffix(wait.Message, c.want) {
+		if wait, ok := errors.AsType[*kit.WaitError](err); !ok || wait.Reason != v1alpha1.ReasonRouteAPIMissing || !strings.HasSuffix(wait.Message, c.want) {
 			t.Errorf("%s: got %v, want a message that ends in %q", name, err, c.want)
 		}
 	}

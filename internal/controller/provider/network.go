@@ -12,6 +12,7 @@ import (
 	"k8s.io/client-go/dynamic"
 
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
@@ -38,9 +39,9 @@ func (b *Base) EnsureService(ctx context.Context, i *v1alpha1.ClusterInstance, w
 	return b.ensureService(ctx, b.Owner(ctx, i), want)
 }
 
-func (b *Base) ensureService(ctx context.Context, o Owner, want *corev1.Service) error {
+func (b *Base) ensureService(ctx context.Context, o kit.Owner, want *corev1.Service) error {
 	services := b.Kube.CoreV1().Services(o.Object.GetNamespace())
-	live, err := ensureOwned(ctx, services, o, "Service", want)
+	live, err := kit.EnsureOwned(ctx, services, o, "Service", want)
 	if err != nil {
 		return err
 	}
@@ -64,7 +65,7 @@ func (p plain) Create(ctx context.Context, object *unstructured.Unstructured, o 
 	return p.ResourceInterface.Create(ctx, object, o)
 }
 
-var errRouteAPIMissing = &WaitError{Reason: v1alpha1.ReasonRouteAPIMissing, After: RetryInterval, Message: "the management cluster does not serve " +
+var errRouteAPIMissing = &kit.WaitError{Reason: v1alpha1.ReasonRouteAPIMissing, After: kit.RetryInterval, Message: "the management cluster does not serve " +
 	Routes.GroupVersion().String() + ": install OpenShift's Route CRD and a router"}
 
 // EnsureRoute creates or repairs a Route, and reports one that the routers refuse.
@@ -76,10 +77,10 @@ func (b *Base) EnsureRoute(ctx context.Context, i *v1alpha1.ClusterInstance, wan
 	return b.ensureRoute(ctx, b.Owner(ctx, i), want, metadata)
 }
 
-func (b *Base) ensureRoute(ctx context.Context, o Owner, want *unstructured.Unstructured, metadata routeMetadata) error {
+func (b *Base) ensureRoute(ctx context.Context, o kit.Owner, want *unstructured.Unstructured, metadata routeMetadata) error {
 	metadata.apply(want)
 	c := plain{b.Dynamic.Resource(Routes).Namespace(want.GetNamespace())}
-	live, err := ensureOwned(ctx, creator[*unstructured.Unstructured](c), o, "Route", want)
+	live, err := kit.EnsureOwned(ctx, c, o, "Route", want)
 	switch {
 	case catalog.NotServed(err):
 		return errRouteAPIMissing
@@ -108,9 +109,9 @@ func (b *Base) DeleteRoute(ctx context.Context, i *v1alpha1.ClusterInstance) err
 	case err != nil:
 		return fmt.Errorf("read Route %s: %w", name, err)
 	case !resources.Owns(i, live):
-		return &ForeignError{Kind: "Route", Namespace: i.Namespace, Name: name}
+		return kit.Foreign("Route", i.Namespace, name)
 	}
-	if err := CheckFresh(ctx, b.Client, i); err != nil {
+	if err := kit.CheckFresh(ctx, b.Client, i); err != nil {
 		return err
 	}
 	if err := c.Delete(ctx, name, claim.OnlyThis(live.GetUID())); err != nil && !apierrors.IsNotFound(err) {

@@ -22,7 +22,7 @@ import (
 
 // Provider implements one topology. Its methods are idempotent and call only
 // the management cluster. They may change an instance's status in memory; the
-// reconciler writes it. A WaitError, RefusedError or ForeignError from a method
+// reconciler writes it. A kit.WaitError or kit.RefusedError from a method
 // that takes an instance becomes a condition of that instance.
 type Provider interface {
 	// Watches lists the informers whose events concern this topology.

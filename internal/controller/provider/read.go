@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/inputs/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -34,7 +35,7 @@ func (b *Base) GetLive(ctx context.Context, i *v1alpha1.ClusterInstance, gvr sch
 	switch {
 	case catalog.NotServed(err):
 		missing := &catalog.VirtualizationError{Type: i.Spec.Type, API: gvr.GroupVersion().String()}
-		return nil, &WaitError{Reason: missing.Reason(), After: RetryInterval, Message: missing.Error()}
+		return nil, &kit.WaitError{Reason: missing.Reason(), After: kit.RetryInterval, Message: missing.Error()}
 	case apierrors.IsNotFound(err):
 		return nil, nil
 	case err != nil:
@@ -73,7 +74,7 @@ func (b *Base) PullSecret(ctx context.Context, i *v1alpha1.ClusterInstance) ([]b
 	if err != nil || in.Problem == "" {
 		return in.Value, err
 	}
-	return nil, &RefusedError{Reason: v1alpha1.ReasonInvalidPullSecret, Message: fmt.Sprintf(
+	return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidPullSecret, Message: fmt.Sprintf(
 		"Secret %s/%s %s. Download one from console.redhat.com/openshift/install/pull-secret, delete the Secret if it exists, then run: "+
 			"kubectl -n %s create secret generic %s --from-file=%s=./pull-secret.json",
 		i.Namespace, name, in.Problem, i.Namespace, name, guestcluster.DockerConfigKey)}

@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -44,7 +45,7 @@ func (b *Base) sourceRanges(i *v1alpha1.ClusterInstance) ([]string, error) {
 	}
 	ranges, err := plan.SourceRanges(slices.Concat(i.Spec.Template.AllowedSourceRanges, b.RouteSourceRanges))
 	if err != nil {
-		return nil, &RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: "template.allowedSourceRanges: " + err.Error()}
+		return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: "template.allowedSourceRanges: " + err.Error()}
 	}
 	return ranges, nil
 }
@@ -98,14 +99,14 @@ func checkAdmitted(route *unstructured.Unstructured) error {
 		advice = "set template.appsRoutes to Console, or allow them: kubectl patch ingresscontroller default -n openshift-ingress-operator " +
 			`--type=merge -p '{"spec":{"routeAdmission":{"wildcardPolicy":"WildcardsAllowed"}}}'`
 	}
-	return &WaitError{Reason: v1alpha1.ReasonRouteNotAdmitted, Denied: true, After: RetryInterval, Message: fmt.Sprintf(
+	return &kit.WaitError{Reason: v1alpha1.ReasonRouteNotAdmitted, Denied: true, After: kit.RetryInterval, Message: fmt.Sprintf(
 		"Route %s/%s is refused by %.600s; %s", route.GetNamespace(), route.GetName(), causes, advice)}
 }
 
 // admissionGrace is how long routers have to report on a new Route.
 const admissionGrace = 30 * time.Second
 
-// AwaitAdmission returns a WaitError while a Route is refused, or is new and has no status.
+// AwaitAdmission returns a kit.WaitError while a Route is refused, or is new and has no status.
 func (b *Base) AwaitAdmission(ctx context.Context, i *v1alpha1.ClusterInstance, name string) error {
 	route, err := b.Dynamic.Resource(Routes).Namespace(i.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
@@ -113,7 +114,7 @@ func (b *Base) AwaitAdmission(ctx context.Context, i *v1alpha1.ClusterInstance, 
 	}
 	age := b.Clock.Since(route.GetCreationTimestamp().Time).Abs() // the API server's clock may be ahead
 	if admitted, refusals := admissions(route); admitted+len(refusals) == 0 && age < admissionGrace {
-		return &WaitError{Reason: v1alpha1.ReasonPreparing, After: RetryInterval, Message: "waiting for a router to admit Route " + name}
+		return &kit.WaitError{Reason: v1alpha1.ReasonPreparing, After: kit.RetryInterval, Message: "waiting for a router to admit Route " + name}
 	}
 	return checkAdmitted(route)
 }

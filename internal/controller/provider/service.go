@@ -16,6 +16,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
@@ -35,7 +36,7 @@ func (b *Base) ReserveEndpoint(ctx context.Context, i *v1alpha1.ClusterInstance)
 	if err != nil {
 		return "", err
 	}
-	live, err := ensureOwned(ctx, b.Kube.CoreV1().Services(i.Namespace), b.Owner(ctx, i), "Service", want)
+	live, err := kit.EnsureOwned(ctx, b.Kube.CoreV1().Services(i.Namespace), b.Owner(ctx, i), "Service", want)
 	if err != nil {
 		return "", err
 	}
@@ -79,7 +80,7 @@ func (b *Base) exposeService(ctx context.Context, i *v1alpha1.ClusterInstance, s
 	if err != nil {
 		return err
 	}
-	live, err := ensureOwned(ctx, b.Kube.CoreV1().Services(i.Namespace), b.Owner(ctx, i), "Service", want)
+	live, err := kit.EnsureOwned(ctx, b.Kube.CoreV1().Services(i.Namespace), b.Owner(ctx, i), "Service", want)
 	if err == nil {
 		live, err = b.repairExposed(ctx, i, live, want)
 	}
@@ -109,7 +110,7 @@ func (b *Base) repairExposed(ctx context.Context, i *v1alpha1.ClusterInstance, l
 	if equality.Semantic.DeepEqual(live.Spec, fixed.Spec) {
 		return live, nil
 	}
-	if err := CheckFresh(ctx, b.Client, i); err != nil {
+	if err := kit.CheckFresh(ctx, b.Client, i); err != nil {
 		return nil, err
 	}
 	fixed, err := b.Kube.CoreV1().Services(i.Namespace).Update(ctx, fixed, metav1.UpdateOptions{})
@@ -151,10 +152,10 @@ func (b *Base) nodes(ctx context.Context, i *v1alpha1.ClusterInstance) ([]corev1
 
 func (b *Base) endpointPending(i *v1alpha1.ClusterInstance, service *corev1.Service) error {
 	if i.Status.Exposure == v1alpha1.ExposureNodePort {
-		return &WaitError{Reason: v1alpha1.ReasonEndpointPending, Denied: true, After: RetryInterval,
+		return &kit.WaitError{Reason: v1alpha1.ReasonEndpointPending, Denied: true, After: kit.RetryInterval,
 			Message: fmt.Sprintf("no Ready, schedulable node has an address for Service %s: set template.exposure.address", service.Name)}
 	}
-	return &WaitError{Reason: v1alpha1.ReasonEndpointPending, Denied: b.Clock.Since(service.CreationTimestamp.Time) > loadBalancerGrace, After: RetryInterval,
+	return &kit.WaitError{Reason: v1alpha1.ReasonEndpointPending, Denied: b.Clock.Since(service.CreationTimestamp.Time) > loadBalancerGrace, After: kit.RetryInterval,
 		Message: fmt.Sprintf("the load balancer has no address yet: see kubectl describe service -n %s %s; "+
 			"if this cluster has no load balancers, set template.exposure.type to NodePort or ClusterIP", service.Namespace, service.Name)}
 }
@@ -163,7 +164,7 @@ func (b *Base) endpointPending(i *v1alpha1.ClusterInstance, service *corev1.Serv
 func endpointLost(i *v1alpha1.ClusterInstance, cause string) error {
 	message := fmt.Sprintf("endpoint %s is lost: %s", i.Status.APIEndpoint, cause)
 	if i.Status.ReadyTime == nil || (i.Spec.ClaimRef == nil && !i.Standalone()) {
-		return &RefusedError{Reason: v1alpha1.ReasonEndpointLost, Message: message}
+		return &kit.RefusedError{Reason: v1alpha1.ReasonEndpointLost, Message: message}
 	}
-	return &WaitError{Reason: v1alpha1.ReasonEndpointLost, Denied: true, After: lostInterval, Message: message + "; restore the endpoint, or lease another cluster"}
+	return &kit.WaitError{Reason: v1alpha1.ReasonEndpointLost, Denied: true, After: lostInterval, Message: message + "; restore the endpoint, or lease another cluster"}
 }

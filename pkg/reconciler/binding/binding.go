@@ -21,6 +21,7 @@ import (
 	"knative.dev/pkg/reconciler"
 
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -71,14 +72,11 @@ var (
 
 // Reconcile makes one pass over the pool namespace/name.
 func (r *Reconciler) Reconcile(ctx context.Context, key string) error {
-	namespace, name, err := cache.SplitMetaNamespaceKey(key)
+	id, err := kit.LedKey(&r.LeaderAwareFuncs, key)
 	if err != nil {
-		return controller.NewPermanentError(err)
+		return err
 	}
-	id := types.NamespacedName{Namespace: namespace, Name: name}
-	if !r.IsLeaderFor(id) {
-		return controller.NewSkipKey(key)
-	}
+	namespace, name := id.Namespace, id.Name
 	pool, err := r.Pools.ClusterPools(namespace).Get(name)
 	if apierrors.IsNotFound(err) || (err == nil && pool.DeletionTimestamp != nil) {
 		if comes, err := r.comes(ctx, id); comes || err != nil {

@@ -2,19 +2,16 @@ package binding
 
 import (
 	"context"
-	"errors"
 
 	tektonclient "github.com/tektoncd/pipeline/pkg/client/injection/client"
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
-	"knative.dev/pkg/logging"
-	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	client "opdev.io/guestcluster/pkg/client/injection/client"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
@@ -33,14 +30,9 @@ const queueName = "guestcluster-binding"
 // NewController wires the binding to pools, leases, instances and namespaces.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, queueName)
-	logger := logging.FromContext(ctx)
 	leases, instances, pools := leaseinformer.Get(ctx), instanceinformer.Get(ctx), poolinformer.Get(ctx)
 	namespaces := namespaceinformer.Get(ctx)
-	for _, err := range []error{index.Leases(leases.Informer()), index.Instances(instances.Informer())} {
-		if err != nil {
-			logger.Fatalw("add indexes", "error", err)
-		}
-	}
+	kit.Must(ctx, index.Leases(leases.Informer()), index.Instances(instances.Informer()))
 	r := &Reconciler{
 		Client:     client.Get(ctx),
 		Pools:      pools.Lister(),
@@ -52,9 +44,14 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		Clock:      clocks.From(ctx),
 		Events:     event.NewRecorder(ctx, queueName),
 	}
-	r.PromoteFunc = r.enqueueAll
-	impl := controller.NewContext(ctx, r, controller.ControllerOptions{WorkQueueName: queueName, Logger: logger})
-	index.Persist(impl)
+	impl := kit.Lead(ctx, queueName, r, &r.LeaderAwareFuncs, func() []types.NamespacedName {
+		keys := kit.Keys(pools.Informer(), func(*v1alpha1.ClusterPool) bool { return true })
+		ofLease := index.EnqueuePoolOfLease(func(key types.NamespacedName) { keys = append(keys, key) })
+		for _, lease := range r.Leases.List() { // its pool may not exist
+			ofLease(lease)
+		}
+		return keys
+	})
 	r.EnqueueAfter = impl.EnqueueKeyAfter
 
 	handlers := map[cache.SharedIndexInformer]func(any){
@@ -64,13 +61,9 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		namespaces.Informer(): func(any) { impl.FilteredGlobalResync(hasWaiting(leases.Informer().GetIndexer()), pools.Informer()) },
 	}
 	for informer, handle := range handlers {
-		if _, err := informer.AddEventHandler(index.HandleAll(handle)); err != nil {
-			logger.Fatalw("add event handler", "error", err)
-		}
+		kit.Handle(ctx, informer, index.HandleAll(handle))
 	}
-	if err := errors.Join(r.claimed.Forget(leases.Informer(), instances.Informer()), r.told.Forget(leases.Informer())); err != nil {
-		logger.Fatalw("add event handler", "error", err)
-	}
+	kit.Must(ctx, r.claimed.Forget(leases.Informer(), instances.Informer()), r.told.Forget(leases.Informer()))
 	return impl
 }
 
@@ -92,21 +85,4 @@ func hasWaiting(leases cache.Indexer) func(any) bool {
 		}
 		return false
 	}
-}
-
-// enqueueAll looks at every pool that exists or is waited for, on promotion.
-func (r *Reconciler) enqueueAll(bucket reconciler.Bucket, enqueue func(reconciler.Bucket, types.NamespacedName)) error {
-	pools, err := r.Pools.List(labels.Everything())
-	if err != nil {
-		return err
-	}
-	for _, p := range pools {
-		enqueue(bucket, types.NamespacedName{Namespace: p.Namespace, Name: p.Name})
-	}
-	for _, obj := range r.Leases.List() {
-		if l, ok := obj.(*v1alpha1.ClusterLease); ok {
-			enqueue(bucket, types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.Spec.PoolRef.Name})
-		}
-	}
-	return nil
 }

@@ -10,16 +10,18 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
 // accept takes over what the run left, once nothing writes to it.
 func (r *Reconciler) accept(ctx context.Context, b *v1alpha1.CRCBundle) (time.Duration, error) {
 	facts := plan.BundleFacts{Bundle: b}
-	run, err := r.finder().Live(ctx, b.Status.Run)
+	run, err := follow.Finder{Client: r.tekton, Namespace: guestcluster.BundleNamespace}.Live(ctx, b.Status.Run)
 	if err != nil {
 		return 0, err
 	}
@@ -44,7 +46,7 @@ func (r *Reconciler) accept(ctx context.Context, b *v1alpha1.CRCBundle) (time.Du
 	switch next := plan.AcceptBundle(facts); next.Step {
 	case plan.BundleWait:
 		b.MarkWaiting(next.Reason, next.Message)
-		return lookAgain, nil
+		return kit.RetryInterval, nil
 	case plan.BundleRefuse:
 		r.fail(b, next.Reason, v1alpha1.FailureStatus{Run: b.Status.Run.Name, Message: next.Message})
 	default:

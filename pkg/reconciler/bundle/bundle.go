@@ -2,6 +2,7 @@ package bundle
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -11,18 +12,16 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/utils/clock"
-	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
-	"opdev.io/guestcluster/internal/controller/decision"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/internal/controller/driver"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	bundlereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/crcbundle"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
-	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/metrics"
 	"opdev.io/guestcluster/pkg/runs"
 )
@@ -35,6 +34,7 @@ const lostCheck = 10 * time.Minute
 // written first and acted upon when it is read back.
 type Reconciler struct {
 	reader
+	clients kit.Clients
 	client  versioned.Interface
 	dynamic dynamic.Interface
 	bundles listers.CRCBundleLister
@@ -63,10 +63,7 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, b *v1alpha1.CRCBundle) r
 		}
 		return writeErr
 	}
-	if err == nil && after > 0 {
-		return controller.NewRequeueAfter(after)
-	}
-	return err
+	return kit.Requeue(after, err)
 }
 
 // advance does the next thing; the duration says when to look again at the
@@ -83,16 +80,16 @@ func (r *Reconciler) advance(ctx context.Context, b *v1alpha1.CRCBundle) (time.D
 		resume(b)
 		return 0, nil
 	case b.Status.Run.UID == "":
-		return 0, r.start(ctx, b)
+		return r.start(ctx, b)
 	default:
-		return r.follow(ctx, b)
+		return r.prepare(ctx, b)
 	}
 }
 
 // begin freezes the spec: a run is only made from what can no longer change.
 func (r *Reconciler) begin(ctx context.Context, b *v1alpha1.CRCBundle) error {
 	if problem := plan.BundleSpecProblem(&b.Spec); problem != "" {
-		return &waitError{reason: v1alpha1.ReasonInvalidTemplate, message: problem}
+		return &kit.WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem}
 	}
 	pipeline, tasks, err := r.catalog.PrepareBundle(ctx)
 	if err == nil {
@@ -108,85 +105,33 @@ func (r *Reconciler) begin(ctx context.Context, b *v1alpha1.CRCBundle) error {
 
 // start follows the run that a person started, or else makes that of the
 // current attempt.
-func (r *Reconciler) start(ctx context.Context, b *v1alpha1.CRCBundle) error {
-	if err := r.checkFresh(ctx, b); err != nil {
-		return err
+func (r *Reconciler) start(ctx context.Context, b *v1alpha1.CRCBundle) (time.Duration, error) {
+	if err := kit.Unchanged(ctx, r.client.GuestclusterV1alpha1().CRCBundles(), b); err != nil {
+		return 0, err
 	}
 	run, err := r.personsRun(ctx, b)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	if run != nil {
-		begun := metav1.NewTime(run.Created)
-		b.MarkRun(v1alpha1.RunStatus{Name: run.Name, UID: run.UID, Attempt: b.Status.Run.Attempt, StartedAt: &begun})
-		b.MarkWaiting(v1alpha1.ReasonBundlePreparing, fmt.Sprintf("PipelineRun %s, started by a user, is running", run.Name))
-		return nil
+	if run == nil {
+		return r.prepare(ctx, b)
 	}
-	return r.makeRun(ctx, b)
+	begun := metav1.NewTime(run.Created)
+	b.MarkRun(v1alpha1.RunStatus{Name: run.Name, UID: run.UID, Attempt: b.Status.Run.Attempt, StartedAt: &begun})
+	b.MarkWaiting(v1alpha1.ReasonBundlePreparing, fmt.Sprintf("PipelineRun %s, started by a user, is running", run.Name))
+	return 0, nil
 }
 
-func (r *Reconciler) makeRun(ctx context.Context, b *v1alpha1.CRCBundle) error {
+func (r *Reconciler) buildRun(ctx context.Context, b *v1alpha1.CRCBundle, timeout time.Duration) (*pipelinev1.PipelineRun, error) {
 	pipeline, tasks, err := r.catalog.PrepareBundle(ctx)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	last := b.Status.Run
-	in := runs.BundleInput{Bundle: b, Pipeline: pipeline, Tasks: tasks, Attempt: last.Attempt, Timeout: runs.BundleTimeout}
-	if last.StartedAt != nil {
-		in.Timeout = plan.TimeLeft(last.StartedAt.Time, r.clock.Now(), in.Timeout)
-	}
-	want, err := runs.BuildBundle(in)
-	if err != nil {
-		return err
-	}
-	if want.Spec.TaskRunTemplate.PodTemplate.SecurityContext.FSGroup, err = r.fsGroup(); err != nil {
-		return err
-	}
-	run, err := r.ensureRun(ctx, b, want)
-	if err != nil {
-		return err
-	}
-	startedAt := last.StartedAt
-	if startedAt == nil {
-		now := metav1.NewTime(r.clock.Now()) // not the server's time: this clock measures how long it takes
-		startedAt = &now
-	}
-	b.MarkRun(v1alpha1.RunStatus{Name: run.Name, UID: run.UID, Attempt: last.Attempt, StartedAt: startedAt})
-	b.MarkWaiting(v1alpha1.ReasonRunQueued, fmt.Sprintf("PipelineRun %s is waiting for Tekton", run.Name))
-	return nil
-}
-
-// ensureRun makes the run, or takes the one that an earlier pass made.
-func (r *Reconciler) ensureRun(ctx context.Context, b *v1alpha1.CRCBundle, want *pipelinev1.PipelineRun) (*pipelinev1.PipelineRun, error) {
-	client := r.tekton.TektonV1().PipelineRuns(want.Namespace)
-	run, err := client.Create(ctx, want, metav1.CreateOptions{})
+	run, err := runs.BuildBundle(runs.BundleInput{Bundle: b, Pipeline: pipeline, Tasks: tasks, Attempt: b.Status.Run.Attempt, Timeout: timeout})
 	if err == nil {
-		decision.Created(ctx, b, "PipelineRun", want.Name)
+		run.Spec.TaskRunTemplate.PodTemplate.SecurityContext.FSGroup, err = r.fsGroup()
 	}
-	if apierrors.IsAlreadyExists(err) {
-		run, err = client.Get(ctx, want.Name, metav1.GetOptions{})
-	}
-	if err != nil {
-		return nil, fmt.Errorf("create PipelineRun %s: %w", want.Name, err)
-	}
-	if !metav1.IsControlledBy(run, b) {
-		return nil, &waitError{reason: v1alpha1.ReasonForeignObject, after: lookAgain, message: fmt.Sprintf(
-			"PipelineRun %s/%s already exists and is not owned by this bundle: delete it", want.Namespace, want.Name)}
-	}
-	return run, nil
-}
-
-// checkFresh refuses to act for a bundle that changed since it was read: a
-// leader with an old cache could otherwise start a run for one that is deleted.
-func (r *Reconciler) checkFresh(ctx context.Context, b *v1alpha1.CRCBundle) error {
-	live, err := r.client.GuestclusterV1alpha1().CRCBundles().Get(ctx, b.Name, metav1.GetOptions{})
-	if err != nil && !catalog.ObjectNotFound(err) {
-		return fmt.Errorf("read bundle: %w", err)
-	}
-	if err != nil || live.UID != b.UID || live.ResourceVersion != b.ResourceVersion {
-		return controller.NewSkipKey(b.Name) // its event brings us back
-	}
-	return nil
+	return run, err
 }
 
 // guard looks after a Ready bundle.
@@ -222,16 +167,9 @@ func (r *Reconciler) dropRuns(ctx context.Context, b *v1alpha1.CRCBundle) (time.
 		return 0, fmt.Errorf("list PipelineRuns: %w", err)
 	}
 	for _, run := range own {
-		if !metav1.IsControlledBy(run, b) || run.DeletionTimestamp != nil {
-			continue
-		}
-		err := r.tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace).Delete(ctx, run.Name, claim.OnlyThis(run.UID))
-		if err == nil {
-			decision.Deleted(ctx, b, "PipelineRun", run.Name)
-		}
-		if err != nil && !catalog.ObjectNotFound(err) && !apierrors.IsConflict(err) {
-			return 0, fmt.Errorf("delete PipelineRun %s: %w", run.Name, err)
+		if metav1.IsControlledBy(run, b) {
+			err = errors.Join(err, driver.Delete(ctx, r.clients, run))
 		}
 	}
-	return 0, nil
+	return 0, err
 }

@@ -13,8 +13,8 @@ import (
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection/clients/dynamicclient"
-	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	client "opdev.io/guestcluster/pkg/client/injection/client"
 	bundleinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/crcbundle"
@@ -31,10 +31,10 @@ import (
 // the catalog.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, "crcbundle-controller")
-	logger := logging.FromContext(ctx)
 	bundles, runInformer := bundleinformer.Get(ctx), pipelineruninformer.Get(ctx)
 	r := &Reconciler{
 		reader:  reader{kube: kubeclient.Get(ctx), tekton: tektonclient.Get(ctx)},
+		clients: kit.NewClients(ctx),
 		client:  client.Get(ctx),
 		dynamic: dynamicclient.Get(ctx),
 		bundles: bundles.Lister(),
@@ -48,19 +48,9 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	})
 	index.ReportDenials(event.NewRecorder(ctx, "guestcluster-bundle"), impl, bundles.Informer().GetStore(), r.reportDenial)
 	index.Persist(impl)
-	if err := r.catalog.AddHandler(func() { r.enqueueUnstarted(impl.EnqueueKey) }); err != nil {
-		logger.Fatalw("watch the catalog", "error", err)
-	}
-	if _, err := bundles.Informer().AddEventHandler(index.HandleAll(impl.Enqueue)); err != nil {
-		logger.Fatalw("watch bundles", "error", err)
-	}
-	if _, err := runInformer.Informer().AddEventHandler(index.HandleAll(func(obj any) {
-		if run, ok := index.FinalState(obj).(*pipelinev1.PipelineRun); ok {
-			r.enqueueBundlesOf(run, impl.EnqueueKey)
-		}
-	})); err != nil {
-		logger.Fatalw("watch runs", "error", err)
-	}
+	kit.Must(ctx, r.catalog.AddHandler(func() { r.enqueueUnstarted(impl.EnqueueKey) }))
+	kit.Handle(ctx, bundles.Informer(), index.HandleAll(impl.Enqueue))
+	kit.Watch(ctx, runInformer.Informer(), func(run *pipelinev1.PipelineRun) { r.enqueueBundlesOf(run, impl.EnqueueKey) })
 	return impl
 }
 

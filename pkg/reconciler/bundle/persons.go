@@ -7,19 +7,16 @@ import (
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	tektonclient "github.com/tektoncd/pipeline/pkg/client/injection/client"
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
-	pipelinelisters "github.com/tektoncd/pipeline/pkg/client/listers/pipeline/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/cache"
 	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
-	"knative.dev/pkg/logging"
 	"knative.dev/pkg/reconciler"
 
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -28,7 +25,6 @@ import (
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/event"
-	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -42,7 +38,6 @@ type PersonsRuns struct {
 	reader
 	client  versioned.Interface
 	bundles listers.CRCBundleLister
-	runs    pipelinelisters.PipelineRunNamespaceLister
 }
 
 var (
@@ -53,26 +48,18 @@ var (
 // NewPersonsRunsController wires it to the runs in guestcluster-bundles.
 func NewPersonsRunsController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, "crcbundle-controller")
-	logger := logging.FromContext(ctx)
-	informer := pipelineruninformer.Get(ctx)
+	informer := pipelineruninformer.Get(ctx).Informer()
 	r := &PersonsRuns{
 		reader:  reader{kube: kubeclient.Get(ctx), tekton: tektonclient.Get(ctx)},
 		client:  client.Get(ctx),
 		bundles: bundleinformer.Get(ctx).Lister(),
-		runs:    informer.Lister().PipelineRuns(guestcluster.BundleNamespace),
 	}
-	r.PromoteFunc = r.enqueueAll
-	impl := controller.NewContext(ctx, r, controller.ControllerOptions{WorkQueueName: queueName, Logger: logger})
-	index.Persist(impl)
-	if _, err := informer.Informer().AddEventHandler(cache.FilteringResourceEventHandler{
-		FilterFunc: index.FilterFinalState(func(obj any) bool {
-			run, ok := obj.(*pipelinev1.PipelineRun)
-			return ok && ofAPerson(run)
-		}),
-		Handler: index.HandleAll(impl.Enqueue),
-	}); err != nil {
-		logger.Fatalw("watch runs", "error", err)
-	}
+	impl := kit.Lead(ctx, queueName, r, &r.LeaderAwareFuncs, func() []types.NamespacedName { return kit.Keys(informer, ofAPerson) })
+	kit.Watch(ctx, informer, func(run *pipelinev1.PipelineRun) {
+		if ofAPerson(run) {
+			impl.Enqueue(run)
+		}
+	})
 	return impl
 }
 
@@ -80,29 +67,13 @@ func ofAPerson(run *pipelinev1.PipelineRun) bool {
 	return run.Namespace == guestcluster.BundleNamespace && runs.PreparesBundle(run) && !ownedByABundle(metav1.GetControllerOf(run))
 }
 
-// enqueueAll looks at every run on promotion.
-func (r *PersonsRuns) enqueueAll(bucket reconciler.Bucket, enqueue func(reconciler.Bucket, types.NamespacedName)) error {
-	all, err := r.runs.List(labels.Everything())
+// Reconcile makes the bundle of one run, if it has none.
+func (r *PersonsRuns) Reconcile(ctx context.Context, key string) error {
+	id, err := kit.LedKey(&r.LeaderAwareFuncs, key)
 	if err != nil {
 		return err
 	}
-	for _, run := range all {
-		if ofAPerson(run) {
-			enqueue(bucket, types.NamespacedName{Namespace: run.Namespace, Name: run.Name})
-		}
-	}
-	return nil
-}
-
-// Reconcile makes the bundle of one run, if it has none.
-func (r *PersonsRuns) Reconcile(ctx context.Context, key string) error {
-	namespace, name, err := cache.SplitMetaNamespaceKey(key)
-	if err != nil {
-		return controller.NewPermanentError(err)
-	}
-	if !r.IsLeaderFor(types.NamespacedName{Namespace: namespace, Name: name}) {
-		return controller.NewSkipKey(key)
-	}
+	namespace, name := id.Namespace, id.Name
 	run, err := r.tekton.TektonV1().PipelineRuns(namespace).Get(ctx, name, metav1.GetOptions{})
 	if catalog.ObjectNotFound(err) {
 		return nil

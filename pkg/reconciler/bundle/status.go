@@ -2,7 +2,6 @@ package bundle
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
@@ -12,46 +11,26 @@ import (
 
 	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
-// lookAgain is for states that no watch ends.
-const lookAgain = 5 * time.Second
-
-// waitError says what a bundle waits for. It is no failure.
-type waitError struct {
-	reason  v1alpha1.Reason
-	message string
-	after   time.Duration
-}
-
-func (e *waitError) Error() string { return string(e.reason) + ": " + e.message }
-
 // explain turns an error that a person can act on into a condition.
 func explain(b *v1alpha1.CRCBundle, err error) (time.Duration, error) {
-	if b.Status.Phase == v1alpha1.BundleReady || b.IsFailed() {
+	wait := kit.Classify(err, b.Status.Conditions)
+	if wait == nil || b.Status.Phase == v1alpha1.BundleReady || b.IsFailed() {
 		return 0, err
 	}
-	var wait *waitError
-	switch reason := catalog.Reason(err); {
-	case errors.As(err, &wait):
-	case reason != "":
-		wait = &waitError{reason: reason, message: err.Error()} // the catalog's event brings us back
-	case apierrors.IsForbidden(err):
-		wait = &waitError{reason: v1alpha1.ReasonAccessMissing, after: lookAgain, message: denial.Message(fmt.Errorf(
+	if apierrors.IsForbidden(err) {
+		wait.Reason, wait.Message = v1alpha1.ReasonAccessMissing, denial.Message(fmt.Errorf(
 			"the controller needs its Role in namespace %s (config/206-bundle-controller-rbac.yaml), or an admission policy denies the request: %w",
-			guestcluster.BundleNamespace, err), b.Status.Conditions)}
-	case denial.Is(err):
-		wait = &waitError{reason: v1alpha1.ReasonRequestRefused, after: denial.RetryInterval, message: denial.Message(err, b.Status.Conditions)}
-	default:
-		return 0, err
+			guestcluster.BundleNamespace, err), b.Status.Conditions)
 	}
-	b.MarkWaiting(wait.reason, wait.message)
-	return wait.after, nil
+	b.MarkWaiting(wait.Reason, wait.Message)
+	return wait.After, nil
 }
 
 // writeStatus writes once, guarded by the resourceVersion that was read.
@@ -70,4 +49,16 @@ func (r *Reconciler) writeStatus(ctx context.Context, original, b *v1alpha1.CRCB
 	r.metrics.Bundle(ctx, original, b, runs.PrepareBundle)
 	event.Transition(ctx, b, original.Status.Conditions, b.Status.Conditions)
 	return nil
+}
+
+// reportDenial shows a refused finalizer patch or deletion. A Ready or failed bundle keeps its condition.
+func (r *Reconciler) reportDenial(ctx context.Context, cached *v1alpha1.CRCBundle, denied error) error {
+	b, message := cached.DeepCopy(), denial.Message(denied, cached.Status.Conditions)
+	switch {
+	case b.DeletionTimestamp != nil:
+		b.MarkDeleting(message)
+	case !b.IsReady() && !b.IsFailed():
+		b.MarkWaiting(v1alpha1.ReasonRequestRefused, message)
+	}
+	return r.writeStatus(ctx, cached, b)
 }

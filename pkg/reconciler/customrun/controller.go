@@ -2,20 +2,17 @@ package customrun
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/tektoncd/pipeline/pkg/apis/pipeline/v1beta1"
 	tektonclient "github.com/tektoncd/pipeline/pkg/client/injection/client"
 	runinformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1beta1/customrun"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
-	"knative.dev/pkg/logging"
-	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	client "opdev.io/guestcluster/pkg/client/injection/client"
 	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"
@@ -36,7 +33,6 @@ const runsByLease = "guestcluster/custom-runs-by-lease"
 // promotion, and over that of others on a conflict.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, queueName)
-	logger := logging.FromContext(ctx)
 	informer, leases := runinformer.Get(ctx), leaseinformer.Get(ctx)
 	r := &Reconciler{
 		client: client.Get(ctx),
@@ -46,24 +42,14 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		clock:  clocks.From(ctx),
 		events: event.NewRecorder(ctx, queueName),
 	}
-	r.PromoteFunc = r.enqueueAll
-	impl := controller.NewContext(ctx, r, controller.ControllerOptions{WorkQueueName: queueName, Logger: logger})
-	index.Persist(impl)
+	shared := informer.Informer()
+	impl := kit.Lead(ctx, queueName, r, &r.LeaderAwareFuncs, func() []types.NamespacedName { return kit.Keys(shared, runs.OurCustomRun) })
 	r.enqueueAfter = impl.EnqueueKeyAfter
 
-	shared := informer.Informer()
-	if err := shared.SetTransform(trim); err != nil {
-		logger.Fatalw("trim CustomRun informer", "error", err)
-	}
-	if err := shared.AddIndexers(cache.Indexers{runsByLease: leaseKey}); err != nil {
-		logger.Fatalw("add index", "error", err)
-	}
-	if _, err := shared.AddEventHandler(cache.FilteringResourceEventHandler{FilterFunc: index.FilterFinalState(ours), Handler: index.HandleAll(impl.Enqueue)}); err != nil {
-		logger.Fatalw("watch CustomRuns", "error", err)
-	}
-	if _, err := leases.Informer().AddEventHandler(index.HandleAll(enqueueRunsOf(shared.GetIndexer(), impl.EnqueueKey))); err != nil {
-		logger.Fatalw("watch leases", "error", err)
-	}
+	kit.Must(ctx, shared.SetTransform(trim))
+	kit.Must(ctx, shared.AddIndexers(cache.Indexers{runsByLease: leaseKey}))
+	kit.Handle(ctx, shared, cache.FilteringResourceEventHandler{FilterFunc: index.FilterFinalState(ours), Handler: index.HandleAll(impl.Enqueue)})
+	kit.Handle(ctx, leases.Informer(), index.HandleAll(enqueueRunsOf(shared.GetIndexer(), impl.EnqueueKey)))
 	return impl
 }
 
@@ -102,20 +88,6 @@ func enqueueRunsOf(indexer cache.Indexer, enqueue func(types.NamespacedName)) fu
 			}
 		}
 	}
-}
-
-// enqueueAll looks at every CustomRun of ours on promotion.
-func (r *Reconciler) enqueueAll(bucket reconciler.Bucket, enqueue func(reconciler.Bucket, types.NamespacedName)) error {
-	all, err := r.runs.List(labels.Everything())
-	if err != nil {
-		return fmt.Errorf("list CustomRuns: %w", err)
-	}
-	for _, run := range all {
-		if runs.OurCustomRun(run) {
-			enqueue(bucket, types.NamespacedName{Namespace: run.Namespace, Name: run.Name})
-		}
-	}
-	return nil
 }
 
 // trim makes the informer keep only what tells whose a CustomRun is, and of ours

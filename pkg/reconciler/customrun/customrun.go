@@ -12,13 +12,13 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/record"
 	"k8s.io/utils/clock"
 	"knative.dev/pkg/apis"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -56,14 +56,11 @@ var (
 // it from live reads: a stale CustomRun must not make a lease that nobody waits
 // for any more.
 func (r *Reconciler) Reconcile(ctx context.Context, key string) error {
-	namespace, name, err := cache.SplitMetaNamespaceKey(key)
+	at, err := kit.LedKey(&r.LeaderAwareFuncs, key)
 	if err != nil {
-		return controller.NewPermanentError(err)
+		return err
 	}
-	at := types.NamespacedName{Namespace: namespace, Name: name}
-	if !r.IsLeaderFor(at) {
-		return controller.NewSkipKey(key)
-	}
+	namespace, name := at.Namespace, at.Name
 	cached, err := r.runs.CustomRuns(namespace).Get(name)
 	if apierrors.IsNotFound(err) || (err == nil && !runs.OurCustomRun(cached)) {
 		return nil

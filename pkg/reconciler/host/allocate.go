@@ -7,9 +7,11 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/controller/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -20,7 +22,7 @@ import (
 // allocate reserves, claims and rolls back the hosts of one inventory. Each write
 // is a compare-and-swap, and its event triggers the next step.
 func (r *dependencies) allocate(ctx context.Context, namespace, name string) (time.Duration, error) {
-	inventory := r.hosts.Inventory(namespace, name)
+	inventory := r.Hosts.Inventory(namespace, name)
 	if inventory == nil {
 		return 0, nil
 	}
@@ -32,15 +34,15 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 		return i.Spec.Template.Host == nil || i.Spec.Template.Host.InventoryRef.Name != name
 	})
 	// The phase of a duplicate may lag behind the check of its twin.
-	hosts := slices.DeleteFunc(r.hosts.HostsOf(namespace, name), func(h *v1alpha1.Host) bool {
-		return r.hosts.Facts(inventory, h).Duplicate() != nil
+	hosts := slices.DeleteFunc(r.Hosts.HostsOf(namespace, name), func(h *v1alpha1.Host) bool {
+		return r.Hosts.Facts(inventory, h).Duplicate() != nil
 	})
-	next := plan.AllocateHosts(inventory, hosts, instances, r.clock.Now(), r.capi.SSHMachines.In(namespace)...)
+	next := plan.AllocateHosts(inventory, hosts, instances, r.Clock.Now(), r.CAPI.SSHMachines.In(namespace)...)
 	var errs []error
 	for _, h := range next.RollBack {
 		free := h.DeepCopy()
 		free.Spec.ConsumerRef = nil
-		err := r.hosts.Save(ctx, h, free)
+		err := r.Hosts.Save(ctx, h, free)
 		if err == nil {
 			decision.Log(ctx, h, "ReservationRolledBack", "cleared spec.consumerRef")
 		}
@@ -59,7 +61,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 	if _, wantsHosts, err := r.liveConsumer(ctx, namespace, consumer); !wantsHosts {
 		return err
 	}
-	cluster, err := r.namespaces.Get(metav1.NamespaceSystem)
+	cluster, err := r.Namespaces.Get(metav1.NamespaceSystem)
 	if err != nil {
 		return fmt.Errorf("identify the management cluster: %w", err)
 	}
@@ -67,7 +69,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 		reserved := reservation.Host.DeepCopy()
 		reserved.Spec.ConsumerRef = new(g.Consumer)
 		reserved.Spec.ConsumerRef.Role = reservation.Role
-		if err := r.hosts.Save(ctx, reservation.Host, reserved); err != nil {
+		if err := r.Hosts.Save(ctx, reservation.Host, reserved); err != nil {
 			return err
 		}
 		decision.Log(ctx, reserved, "HostReserved", fmt.Sprintf("reserved for %s %s as %s", consumer.Kind, consumer.Name, reservation.Role))
@@ -75,7 +77,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 	for _, h := range g.Claim {
 		claimed := h.DeepCopy()
 		claimed.Spec.Claim = &v1alpha1.HostClaim{ClusterUID: cluster.UID, HostUID: h.UID, ConsumerUID: consumer.UID}
-		if err := r.hosts.Save(ctx, h, claimed); err != nil {
+		if err := r.Hosts.Save(ctx, h, claimed); err != nil {
 			return err
 		}
 		decision.Log(ctx, h, "HostClaimed", "claimed for "+consumer.Kind+" "+consumer.Name)
@@ -86,11 +88,11 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 // liveConsumer reads the consumer with the UID of ref.
 func (r *dependencies) liveConsumer(ctx context.Context, namespace string, ref *v1alpha1.HostConsumer) (exists, wantsHosts bool, err error) {
 	if ref.Kind == infrav1.MachineKind {
-		m, err := r.capi.SSHMachines.Live(ctx, namespace, ref.Name)
+		m, err := r.CAPI.SSHMachines.Live(ctx, namespace, ref.Name)
 		exists = m != nil && m.UID == ref.UID
 		return exists, exists && plan.MachineWantsHost(m), err
 	}
-	i, err := r.client.GuestclusterV1alpha1().ClusterInstances(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
+	i, err := r.Client.GuestclusterV1alpha1().ClusterInstances(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 	if catalog.ObjectNotFound(err) || (err == nil && i.UID != ref.UID) {
 		return false, false, nil
 	}
@@ -98,4 +100,28 @@ func (r *dependencies) liveConsumer(ctx context.Context, namespace string, ref *
 		return false, false, fmt.Errorf("read %s %s: %w", ref.Kind, ref.Name, err)
 	}
 	return true, plan.WantsHosts(i), nil
+}
+
+// reportAllocation sets or removes the inventory's condition AllocationAllowed.
+func (r *dependencies) reportAllocation(ctx context.Context, cached *v1alpha1.HostInventory, err error) (after time.Duration, _ error) {
+	if err != nil && !denial.Is(err) {
+		return 0, err
+	}
+	inventory := cached.DeepCopy()
+	var changed bool
+	if err == nil {
+		changed = meta.RemoveStatusCondition(&inventory.Status.Conditions, v1alpha1.ConditionAllocationAllowed)
+	} else {
+		after = denial.RetryInterval
+		changed = meta.SetStatusCondition(&inventory.Status.Conditions, metav1.Condition{
+			Type: v1alpha1.ConditionAllocationAllowed, Status: metav1.ConditionFalse,
+			Reason: string(v1alpha1.ReasonRequestRefused), Message: denial.Message(err, cached.Status.Conditions),
+		})
+	}
+	if changed {
+		if _, err := r.Hosts.Inventories(inventory.Namespace).UpdateStatus(ctx, inventory, metav1.UpdateOptions{}); err != nil {
+			return 0, fmt.Errorf("write status: %w", err)
+		}
+	}
+	return after, nil
 }

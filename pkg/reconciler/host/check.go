@@ -14,6 +14,9 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/uuid"
 
+	"opdev.io/guestcluster/internal/controller/driver"
+	"opdev.io/guestcluster/internal/controller/hostrun"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -29,75 +32,68 @@ const checkTimeout = 10 * time.Minute
 func (r *dependencies) checkHosts(ctx context.Context, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) (time.Duration, error) {
 	facts := make([]plan.HostFacts, len(hosts))
 	for n, h := range hosts {
-		facts[n] = r.hosts.Facts(inventory, h)
+		facts[n] = r.Hosts.Facts(inventory, h)
 	}
-	batches, after := plan.DueChecks(facts, r.clock.Now())
+	batches, after := plan.DueChecks(facts, r.Clock.Now())
 	existing, err := r.ownedRuns(inventory.Name, inventory)
-	errs := []error{err}
+	errs, named := []error{err}, map[string][]plan.HostFacts{}
 	for _, run := range existing {
-		if left := r.timeLeft(run, checkTimeout); left > 0 {
-			after = min(after, left, follow.PollInterval)
-			errs = append(errs, r.runBlockage(ctx, run))
-		} else if run.DeletionTimestamp == nil {
-			errs = append(errs, r.finishCheck(ctx, inventory, run))
-		}
+		named[run.Name] = nil
 	}
-	for _, secret := range slices.Sorted(maps.Keys(batches)) {
-		name := runName(inventory, "check", secret)
-		if !slices.ContainsFunc(existing, func(run *pipelinev1.PipelineRun) bool { return run.Name == name }) {
-			errs = append(errs, r.startCheck(ctx, name, batches[secret]))
-			after = min(after, retryInterval)
+	for secret, batch := range batches {
+		named[hostrun.Name(inventory, "check", secret)] = batch
+	}
+	for _, name := range slices.Sorted(maps.Keys(named)) { // for a stable condition
+		build := func(time.Duration) (*pipelinev1.PipelineRun, error) { return r.buildCheck(ctx, name, named[name]) }
+		next, err := driver.Drive(ctx, r.Clients, hostJob(inventory, checkTimeout, build), v1alpha1.RunStatus{Name: name})
+		if err == nil && next.Step != plan.RunWait {
+			err = r.finishCheck(ctx, inventory, next)
 		}
+		after = min(after, cmp.Or(next.After, kit.RetryInterval))
+		errs = append(errs, cmp.Or(err, blockage(next)))
 	}
 	return after, errors.Join(errs...)
 }
 
-// startCheck starts a run, or records at once that the credentials are unusable.
-func (r *dependencies) startCheck(ctx context.Context, name string, batch []plan.HostFacts) error {
+// buildCheck returns a run, or records at once that the credentials are unusable.
+func (r *dependencies) buildCheck(ctx context.Context, name string, batch []plan.HostFacts) (*pipelinev1.PipelineRun, error) {
+	if len(batch) == 0 {
+		return nil, nil
+	}
 	inventory := batch[0].Inventory
 	job := hostjob.Check{ID: string(uuid.NewUUID())}
-	run := runRequest{name: name, pipeline: runs.CheckHosts, timeout: checkTimeout, inventory: inventory, owner: inventory.OwnerReference()}
+	run := hostrun.Request{Name: name, Pipeline: runs.CheckHosts, Timeout: checkTimeout, Inventory: inventory, Owner: inventory.OwnerReference()}
 	for _, facts := range batch {
 		target := facts.CheckTarget()
 		live, err := r.checkedHost(ctx, inventory, target)
 		if live == nil {
-			return err // the event of its change reconciles the inventory again
+			return nil, err // the event of its change reconciles the inventory again
 		}
-		job.Hosts, run.hosts = append(job.Hosts, target), append(run.hosts, live)
+		job.Hosts, run.Hosts = append(job.Hosts, target), append(run.Hosts, live)
 	}
-	problem, err := r.credentialsProblem(ctx, inventory.Namespace, job.Hosts[0].Target)
+	err := r.CheckCredentials(ctx, inventory.Namespace, job.Hosts[0].Target)
+	if problem, ok := errors.AsType[*v1alpha1.HostProblem](err); ok {
+		return nil, r.recordCheck(ctx, inventory, job, problem)
+	}
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if problem != nil {
-		return r.recordCheck(ctx, inventory, job, problem)
-	}
-	if run.job, err = json.Marshal(job); err != nil {
-		return fmt.Errorf("encode job: %w", err)
-	}
-	return r.startRun(ctx, run)
+	return hostrun.Build(ctx, r.Runner, run, job)
 }
 
-func (r *dependencies) finishCheck(ctx context.Context, inventory *v1alpha1.HostInventory, cached *pipelinev1.PipelineRun) error {
-	run, err := r.finder(cached.Namespace).Live(ctx, &v1alpha1.RunStatus{Name: cached.Name, UID: cached.UID})
-	if run == nil {
-		return err
-	}
-	if err := r.repeatRefused(ctx, run); err != nil {
+func (r *dependencies) finishCheck(ctx context.Context, inventory *v1alpha1.HostInventory, ended driver.Result) error {
+	run, err := follow.Finder{Client: r.Tekton, Namespace: inventory.Namespace}.Live(ctx, &ended.Status) // the cache lacks the job
+	if run == nil || run.DeletionTimestamp != nil {
 		return err
 	}
 	var job hostjob.Check
 	if err := json.Unmarshal(runs.HostJob(run), &job); err != nil {
-		return errors.Join(fmt.Errorf("decode job of PipelineRun %s: %w", run.Name, err), r.deleteRun(ctx, run))
+		return errors.Join(fmt.Errorf("decode job of PipelineRun %s: %w", run.Name, err), driver.Delete(ctx, r.Clients, run))
 	}
-	cause, err := r.noReportCause(ctx, run)
-	if err != nil {
+	if err := r.recordCheck(ctx, inventory, job, &v1alpha1.HostProblem{Reason: v1alpha1.ReasonCheckFailed, Message: noReportCause(ended)}); err != nil {
 		return err
 	}
-	if err := r.recordCheck(ctx, inventory, job, &v1alpha1.HostProblem{Reason: v1alpha1.ReasonCheckFailed, Message: cause}); err != nil {
-		return err
-	}
-	return r.deleteRun(ctx, run)
+	return driver.Delete(ctx, r.Clients, run)
 }
 
 // recordCheck writes each host's report to its Host, or the fallback if it has none.
@@ -112,7 +108,7 @@ func (r *dependencies) recordCheck(ctx context.Context, inventory *v1alpha1.Host
 			return err
 		}
 		report = cmp.Or(report, &hostjob.Report{ID: job.ID, Problem: fallback})
-		return r.hosts.Save(ctx, h, r.hosts.Facts(inventory, h).Record(*report, r.clock.Now()))
+		return r.Hosts.Save(ctx, h, r.Hosts.Facts(inventory, h).Record(*report, r.Clock.Now()))
 	}
 	var errs []error
 	for _, target := range job.Hosts {
@@ -123,8 +119,8 @@ func (r *dependencies) recordCheck(ctx context.Context, inventory *v1alpha1.Host
 
 // checkedHost reads a target's Host live. It returns nil if a result for the target would be out of date.
 func (r *dependencies) checkedHost(ctx context.Context, inventory *v1alpha1.HostInventory, target hostjob.CheckTarget) (*v1alpha1.Host, error) {
-	h, err := r.hosts.Hosts(inventory.Namespace).Get(ctx, target.Name, metav1.GetOptions{})
-	if catalog.ObjectNotFound(err) || (err == nil && r.hosts.Facts(inventory, h).CheckTarget().Revision != target.Revision) {
+	h, err := r.Hosts.Hosts(inventory.Namespace).Get(ctx, target.Name, metav1.GetOptions{})
+	if catalog.ObjectNotFound(err) || (err == nil && r.Hosts.Facts(inventory, h).CheckTarget().Revision != target.Revision) {
 		return nil, nil
 	}
 	if err != nil {

@@ -1,5 +1,5 @@
 // Package host holds the controllers of SSH hosts. The inventory
 // controller syncs and checks Hosts, the allocation controller gives them to
-// consumers, and the host controller derives their phase and resets them. Those of
-// SSHClusters and SSHMachines are the Cluster API provider. None opens an SSH connection: Tekton runs do.
+// consumers, and the host controller derives their phase and resets them.
+// None opens an SSH connection: Tekton runs do.
 package host

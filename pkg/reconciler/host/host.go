@@ -13,6 +13,7 @@ import (
 	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -21,7 +22,7 @@ import (
 )
 
 func (r *dependencies) reconcileHost(ctx context.Context, namespace, name string) (time.Duration, error) {
-	h := r.hosts.Host(namespace, name)
+	h := r.Hosts.Host(namespace, name)
 	if h == nil {
 		return 0, nil
 	}
@@ -31,8 +32,8 @@ func (r *dependencies) reconcileHost(ctx context.Context, namespace, name string
 	}
 	state := facts.State()
 	saved, after, err := r.advanceHost(ctx, facts, state)
-	if blocked := asProblem(err, h.Status.Conditions); blocked != nil {
-		state.Reason, state.Message, after = blocked.Reason, blocked.Message, cmp.Or(after, retryInterval)
+	if blocked := kit.Classify(err, h.Status.Conditions); blocked != nil {
+		state.Reason, state.Message, after = blocked.Reason, blocked.Message, cmp.Or(blocked.After, kit.RetryInterval)
 		if state.Phase == v1alpha1.HostResetting {
 			state.Message = denial.Message(errors.New("the reset waits: "+blocked.Message), h.Status.Conditions)
 		}
@@ -45,7 +46,7 @@ func (r *dependencies) reconcileHost(ctx context.Context, namespace, name string
 // advanceHost takes a Host's next step. Saved means that the step writes the Host, whose state is then out of date.
 func (r *dependencies) advanceHost(ctx context.Context, facts plan.HostFacts, state plan.HostState) (saved bool, after time.Duration, err error) {
 	h := facts.Host
-	if h.DeletionTimestamp != nil && (facts.Deletable() || r.terminating(h.Namespace)) {
+	if h.DeletionTimestamp != nil && (facts.Deletable() || r.Terminating(h.Namespace)) {
 		return true, 0, r.finalizeHost(ctx, facts)
 	}
 	if action := facts.Action(); action != nil {
@@ -54,7 +55,7 @@ func (r *dependencies) advanceHost(ctx context.Context, facts plan.HostFacts, st
 	if state.Reason == v1alpha1.ReasonHostResetting {
 		var ended *v1alpha1.Host
 		if ended, after, err = r.reset(ctx, facts); ended != nil {
-			return true, 0, r.hosts.Save(ctx, h, ended)
+			return true, 0, r.Hosts.Save(ctx, h, ended)
 		}
 	}
 	return false, after, errors.Join(err, r.deleteEarlierResets(ctx, h))
@@ -62,9 +63,9 @@ func (r *dependencies) advanceHost(ctx context.Context, facts plan.HostFacts, st
 
 // observe confirms by a live read what would quarantine the host.
 func (r *dependencies) observe(ctx context.Context, h *v1alpha1.Host) (plan.HostFacts, error) {
-	facts := r.hosts.Facts(r.hosts.Inventory(h.Namespace, h.Spec.InventoryRef.Name), h)
+	facts := r.Hosts.Facts(r.Hosts.Inventory(h.Namespace, h.Spec.InventoryRef.Name), h)
 	if facts.Inventory == nil {
-		live, err := r.hosts.Inventories(h.Namespace).Get(ctx, h.Spec.InventoryRef.Name, metav1.GetOptions{})
+		live, err := r.Hosts.Inventories(h.Namespace).Get(ctx, h.Spec.InventoryRef.Name, metav1.GetOptions{})
 		if err == nil {
 			facts.Inventory = live
 		} else if !catalog.ObjectNotFound(err) {
@@ -78,7 +79,7 @@ func (r *dependencies) observe(ctx context.Context, h *v1alpha1.Host) (plan.Host
 	if i, err := r.instances.ClusterInstances(h.Namespace).Get(ref.Name); err == nil && i.UID == ref.UID {
 		return facts, nil
 	}
-	if m := r.capi.SSHMachines.Cached(h.Namespace, ref.Name); m != nil && m.UID == ref.UID {
+	if m := r.CAPI.SSHMachines.Cached(h.Namespace, ref.Name); m != nil && m.UID == ref.UID {
 		return facts, nil
 	}
 	exists, _, err := r.liveConsumer(ctx, h.Namespace, ref)
@@ -90,14 +91,14 @@ func (r *dependencies) writeState(ctx context.Context, h *v1alpha1.Host, state p
 	updated := h.DeepCopy()
 	updated.MarkPhase(state.Phase, state.Reason, state.Message)
 	duplicate := ""
-	if others := r.hosts.SameHostname(h); len(others) > 0 {
+	if others := r.Hosts.SameHostname(h); len(others) > 0 {
 		duplicate = fmt.Sprintf("Host %s also has the hostname %q; both are usable, because Nodes are named after their Hosts", others[0].Name, h.Status.NodeInfo.Hostname)
 	}
 	updated.MarkDuplicateHostname(duplicate)
 	if h.DeletionTimestamp != nil {
 		updated.MarkRemovalPending("the Host is deleted after its consumer has released it and its reset has ended")
 	}
-	if err := r.hosts.Save(ctx, h, updated); err != nil {
+	if err := r.Hosts.Save(ctx, h, updated); err != nil {
 		return err
 	}
 	event.Transition(ctx, updated, h.Status.Conditions, updated.Status.Conditions)
@@ -106,7 +107,7 @@ func (r *dependencies) writeState(ctx context.Context, h *v1alpha1.Host, state p
 
 // apply removes an annotation in the write that acts on it, so it applies once.
 func (r *dependencies) apply(ctx context.Context, h *v1alpha1.Host, action *plan.HostAction) error {
-	if err := r.hosts.Save(ctx, h, action.Host); err != nil {
+	if err := r.Hosts.Save(ctx, h, action.Host); err != nil {
 		return err
 	}
 	events := controller.GetEventRecorder(ctx)
@@ -123,12 +124,12 @@ func (r *dependencies) finalizeHost(ctx context.Context, facts plan.HostFacts) e
 	if !slices.Contains(h.Finalizers, guestcluster.HostFinalizer) {
 		return nil
 	}
-	if err := r.deleteState(ctx, h); err != nil {
+	if err := r.DeleteState(ctx, h); err != nil {
 		return err
 	}
 	finalized := h.DeepCopy()
-	finalized.Finalizers = without(h.Finalizers, guestcluster.HostFinalizer)
-	if err := r.hosts.Save(ctx, h, finalized); err != nil || h.Spec.Claim == nil {
+	finalized.Finalizers = kit.Without(h.Finalizers, guestcluster.HostFinalizer)
+	if err := r.Hosts.Save(ctx, h, finalized); err != nil || h.Spec.Claim == nil {
 		return err
 	}
 	reason := facts.State().Reason

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/controller/decision"
-	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -22,11 +22,11 @@ import (
 )
 
 func (r *dependencies) reconcileInventory(ctx context.Context, namespace, name string) (time.Duration, error) {
-	inventory := r.hosts.Inventory(namespace, name)
+	inventory := r.Hosts.Inventory(namespace, name)
 	if inventory == nil {
 		return 0, nil
 	}
-	hosts := r.hosts.HostsOf(namespace, name)
+	hosts := r.Hosts.HostsOf(namespace, name)
 	sync := plan.SyncHosts(inventory, hosts)
 	var after time.Duration
 	done, err := r.syncFinalizer(ctx, inventory)
@@ -36,9 +36,9 @@ func (r *dependencies) reconcileInventory(ctx context.Context, namespace, name s
 		}
 		after, err = r.advanceInventory(ctx, inventory, hosts, sync)
 	}
-	blocked := asProblem(err, inventory.Status.Conditions)
-	if blocked != nil {
-		after = retryInterval
+	var blocked *v1alpha1.HostProblem
+	if wait := kit.Classify(err, inventory.Status.Conditions); wait != nil {
+		blocked, after = &v1alpha1.HostProblem{Reason: wait.Reason, Message: wait.Message}, kit.RetryInterval
 	} else if err != nil {
 		return 0, err
 	}
@@ -46,7 +46,7 @@ func (r *dependencies) reconcileInventory(ctx context.Context, namespace, name s
 	if equality.Semantic.DeepEqual(inventory.Status, updated.Status) {
 		return after, nil
 	}
-	if _, err := r.hosts.Inventories(namespace).UpdateStatus(ctx, updated, metav1.UpdateOptions{}); err != nil {
+	if _, err := r.Hosts.Inventories(namespace).UpdateStatus(ctx, updated, metav1.UpdateOptions{}); err != nil {
 		return 0, fmt.Errorf("write status: %w", err)
 	}
 	event.Transition(ctx, updated, inventory.Status.Conditions, updated.Status.Conditions)
@@ -61,19 +61,19 @@ func (r *dependencies) syncFinalizer(ctx context.Context, inventory *v1alpha1.Ho
 	case slices.Contains(inventory.Finalizers, guestcluster.InventoryFinalizer):
 		return false, nil
 	}
-	return true, r.hosts.SetInventoryFinalizers(ctx, inventory, append(slices.Clone(inventory.Finalizers), guestcluster.InventoryFinalizer))
+	return true, r.Hosts.SetInventoryFinalizers(ctx, inventory, append(slices.Clone(inventory.Finalizers), guestcluster.InventoryFinalizer))
 }
 
 func (r *dependencies) advanceInventory(ctx context.Context, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, sync plan.HostSync) (time.Duration, error) {
 	if inventory.DeletionTimestamp != nil {
 		return 0, r.syncHosts(ctx, inventory, sync)
 	}
-	if err := r.authorize(ctx, inventory.Namespace); err != nil {
+	if err := r.Authorize(ctx, inventory.Namespace, ""); err != nil {
 		return 0, err
 	}
 	err := r.syncHosts(ctx, inventory, sync)
 	if err == nil && len(sync.Create) > 0 {
-		return retryInterval, nil // check once the cache has the new Hosts, so that they share a run
+		return kit.RetryInterval, nil // check once the cache has the new Hosts, so that they share a run
 	}
 	after, checkErr := r.checkHosts(ctx, inventory, hosts)
 	return after, errors.Join(err, checkErr)
@@ -83,10 +83,10 @@ func (r *dependencies) syncHosts(ctx context.Context, inventory *v1alpha1.HostIn
 	if len(sync.Create)+len(sync.Update)+len(sync.Delete) == 0 {
 		return nil
 	}
-	if err := hostclient.Unchanged(ctx, r.hosts.Inventories(inventory.Namespace).Client, inventory); err != nil {
+	if err := kit.Unchanged(ctx, r.Hosts.Inventories(inventory.Namespace), inventory); err != nil {
 		return err
 	}
-	hosts := r.hosts.Hosts(inventory.Namespace)
+	hosts := r.Hosts.Hosts(inventory.Namespace)
 	var errs []error
 	for _, h := range sync.Create {
 		if _, err := hosts.Create(ctx, h, metav1.CreateOptions{}); err == nil {
@@ -96,7 +96,7 @@ func (r *dependencies) syncHosts(ctx context.Context, inventory *v1alpha1.HostIn
 		}
 	}
 	for _, update := range sync.Update {
-		errs = append(errs, r.hosts.Save(ctx, update.From, update.To))
+		errs = append(errs, r.Hosts.Save(ctx, update.From, update.To))
 	}
 	for _, h := range sync.Delete {
 		if err := hosts.Delete(ctx, h.Name, claim.OnlyThis(h.UID)); err == nil {
@@ -114,16 +114,12 @@ func (r *dependencies) finalizeInventory(ctx context.Context, inventory *v1alpha
 	if !slices.Contains(inventory.Finalizers, guestcluster.InventoryFinalizer) {
 		return true, nil
 	}
-	list, err := r.hosts.Hosts(inventory.Namespace).List(ctx, metav1.ListOptions{LabelSelector: guestcluster.InventoryLabel + "=" + inventory.Name})
+	list, err := r.Hosts.Hosts(inventory.Namespace).List(ctx, metav1.ListOptions{LabelSelector: guestcluster.InventoryLabel + "=" + inventory.Name})
 	if err != nil {
 		return false, fmt.Errorf("list Hosts: %w", err)
 	}
 	if slices.ContainsFunc(list.Items, func(h v1alpha1.Host) bool { return metav1.IsControlledBy(&h, inventory) }) {
 		return false, nil
 	}
-	return true, r.hosts.SetInventoryFinalizers(ctx, inventory, without(inventory.Finalizers, guestcluster.InventoryFinalizer))
-}
-
-func without(finalizers []string, name string) []string {
-	return slices.DeleteFunc(slices.Clone(finalizers), func(f string) bool { return f == name })
+	return true, r.Hosts.SetInventoryFinalizers(ctx, inventory, kit.Without(inventory.Finalizers, guestcluster.InventoryFinalizer))
 }

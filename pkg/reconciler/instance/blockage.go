@@ -34,12 +34,11 @@ type operand struct {
 	} `json:"status"`
 }
 
-// runBlockage inspects an unfinished run and the objects that its steps wait for.
-func (r *Reconciler) runBlockage(ctx context.Context, i *v1alpha1.ClusterInstance, run *pipelinev1.PipelineRun) (string, error) {
+// operandBlockage inspects the objects that the steps of an unfinished run wait for.
+func (r *Reconciler) operandBlockage(ctx context.Context, i *v1alpha1.ClusterInstance, run *pipelinev1.PipelineRun) (string, error) {
 	now := r.clock.Now()
-	cause, err := r.finder(i).Blockage(ctx, r.kube, run, now)
-	if cause != "" || err != nil || now.Sub(run.CreationTimestamp.Time) < follow.StartGrace {
-		return cause, err
+	if now.Sub(run.CreationTimestamp.Time) < follow.StartGrace {
+		return "", nil
 	}
 	for _, c := range r.provider(i).Teardown(i).Children {
 		if !slices.ContainsFunc(topology.Of(i.Spec.Type).Kinds, func(k topology.Kind) bool { return k.Resource == c.Resource }) {

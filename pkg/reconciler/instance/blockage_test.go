@@ -44,7 +44,7 @@ func TestFailedDiagnosisStillCreatesTheRoute(t *testing.T) {
 	w.kube.PrependReactor("list", "events", func(clienttesting.Action) (bool, runtime.Object, error) {
 		return true, nil, apierrors.NewTimeoutError("too many Events", 0)
 	})
-	if _, err := w.follow(w.ctx, i); !apierrors.IsTimeout(err) {
+	if _, err := w.provision(w.ctx, i); !apierrors.IsTimeout(err) {
 		t.Fatalf("got %v, want the timeout", err)
 	}
 	if _, err := w.dynamic.Resource(provider.Routes).Namespace(i.Namespace).Get(w.ctx, i.DerivedName(), metav1.GetOptions{}); err != nil {

@@ -8,6 +8,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -15,16 +16,15 @@ import (
 )
 
 func (r *Reconciler) makeChildren(ctx context.Context, i *v1alpha1.ClusterInstance, stepRole string, setup provider.Setup) error {
-	name := i.DerivedName()
 	core, rbac := r.kube.CoreV1(), r.kube.RbacV1()
-	if _, err := provider.Ensure(ctx, core.ServiceAccounts(i.Namespace), i, "ServiceAccount", name, provider.Always(resources.ServiceAccount(i))); err != nil {
+	if _, err := kit.EnsureOwned(ctx, core.ServiceAccounts(i.Namespace), kit.Owner{Object: i}, "ServiceAccount", resources.ServiceAccount(i)); err != nil {
 		return err
 	}
 	if err := r.makeSecrets(ctx, i, setup); err != nil {
 		return err
 	}
 	for _, want := range setup.ConfigMaps {
-		if _, err := provider.Ensure(ctx, core.ConfigMaps(i.Namespace), i, "ConfigMap", want.Name, provider.Always(want)); err != nil {
+		if _, err := kit.EnsureOwned(ctx, core.ConfigMaps(i.Namespace), kit.Owner{Object: i}, "ConfigMap", want); err != nil {
 			return err
 		}
 	}
@@ -37,17 +37,17 @@ func (r *Reconciler) makeChildren(ctx context.Context, i *v1alpha1.ClusterInstan
 		}
 		role.Rules = append(role.Rules, rule)
 	}
-	if _, err := provider.Ensure(ctx, rbac.Roles(i.Namespace), i, "Role", name, provider.Always(role)); err != nil {
+	if _, err := kit.EnsureOwned(ctx, rbac.Roles(i.Namespace), kit.Owner{Object: i}, "Role", role); err != nil {
 		return err
 	}
-	if _, err := provider.Ensure(ctx, rbac.RoleBindings(i.Namespace), i, "RoleBinding", name, provider.Always(resources.RoleBinding(i))); err != nil {
+	if _, err := kit.EnsureOwned(ctx, rbac.RoleBindings(i.Namespace), kit.Owner{Object: i}, "RoleBinding", resources.RoleBinding(i)); err != nil {
 		return err
 	}
 	if err := r.bindStepRole(ctx, i, stepRole); err != nil {
 		return err
 	}
 	for _, want := range setup.RoleBindings {
-		if _, err := provider.Ensure(ctx, rbac.RoleBindings(want.Namespace), i, "RoleBinding", want.Name, provider.Always(want)); err != nil {
+		if _, err := kit.EnsureOwned(ctx, rbac.RoleBindings(want.Namespace), kit.Owner{Object: i}, "RoleBinding", want); err != nil {
 			return mayNotBind(err, want.RoleRef.Name, "in namespace "+want.Namespace)
 		}
 	}
@@ -59,8 +59,8 @@ func (r *Reconciler) bindStepRole(ctx context.Context, i *v1alpha1.ClusterInstan
 	if role == "" {
 		return nil
 	}
-	name, want := resources.StepsBindingName(i), resources.StepsBinding(i, role)
-	_, err := provider.Ensure(ctx, r.kube.RbacV1().RoleBindings(i.Namespace), i, "RoleBinding", name, provider.Always(want))
+	want := resources.StepsBinding(i, role)
+	_, err := kit.EnsureOwned(ctx, r.kube.RbacV1().RoleBindings(i.Namespace), kit.Owner{Object: i}, "RoleBinding", want)
 	return mayNotBind(err, role, "annotation "+guestcluster.StepRoleAnnotation)
 }
 
@@ -69,7 +69,7 @@ func mayNotBind(err error, role, why string) error {
 	if err == nil || !strings.Contains(err.Error(), "attempting to grant RBAC permissions") {
 		return err
 	}
-	return &provider.WaitError{Reason: v1alpha1.ReasonAccessMissing, Denied: true, After: provider.RetryInterval, Message: fmt.Sprintf(
+	return &kit.WaitError{Reason: v1alpha1.ReasonAccessMissing, Denied: true, After: kit.RetryInterval, Message: fmt.Sprintf(
 		"the Pipeline's steps need ClusterRole %[1]s (%[2]s), which the controller may not bind; an admin must run: "+
 			"kubectl create clusterrole guestcluster-bind-%[1]s --verb=bind --resource=clusterroles --resource-name=%[1]s && "+
 			"kubectl create clusterrolebinding guestcluster-bind-%[1]s --clusterrole=guestcluster-bind-%[1]s --serviceaccount=%[3]s:guestcluster-controller",
@@ -90,22 +90,22 @@ func (r *Reconciler) makeSecrets(ctx context.Context, i *v1alpha1.ClusterInstanc
 		}
 		return secret, err
 	}
-	made, err := provider.Ensure(ctx, secrets, i, "Secret", i.IdentitySecretName(), identity)
+	made, err := kit.Ensure(ctx, secrets, i, "Secret", i.IdentitySecretName(), identity)
 	if err != nil {
 		return err
 	}
 	if setup.DerivedConfigMap != nil {
 		want := setup.DerivedConfigMap(i, made)
-		if _, err := provider.Ensure(ctx, r.kube.CoreV1().ConfigMaps(i.Namespace), i, "ConfigMap", want.Name, provider.Always(want)); err != nil {
+		if _, err := kit.EnsureOwned(ctx, r.kube.CoreV1().ConfigMaps(i.Namespace), kit.Owner{Object: i}, "ConfigMap", want); err != nil {
 			return err
 		}
 	}
 	if setup.DerivedSecret != nil {
 		want := setup.DerivedSecret(i, made)
-		if _, err := provider.Ensure(ctx, secrets, i, "Secret", want.Name, provider.Always(want)); err != nil {
+		if _, err := kit.EnsureOwned(ctx, secrets, kit.Owner{Object: i}, "Secret", want); err != nil {
 			return err
 		}
 	}
-	_, err = provider.Ensure(ctx, secrets, i, "Secret", i.KubeconfigSecretName(), provider.Always(resources.KubeconfigSecret(i)))
+	_, err = kit.EnsureOwned(ctx, secrets, kit.Owner{Object: i}, "Secret", resources.KubeconfigSecret(i))
 	return err
 }

@@ -9,7 +9,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/cache"
 	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 	"knative.dev/pkg/configmap"
@@ -18,6 +17,7 @@ import (
 	"knative.dev/pkg/logging"
 
 	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/internal/controller/readyz"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -74,53 +74,31 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 }
 
 func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
-	must := func(_ cache.ResourceEventHandlerRegistration, err error) {
-		if err != nil {
-			logging.FromContext(ctx).Fatalw("Cannot watch", "error", err)
+	kit.Watch(ctx, instanceinformer.Get(ctx).Informer(), func(i *v1alpha1.ClusterInstance) { impl.Enqueue(i) })
+	kit.WatchRuns(ctx, impl, v1alpha1.Kind("ClusterInstance"))
+	kit.Watch(ctx, leaseinformer.Get(ctx).Informer(), func(lease *v1alpha1.ClusterLease) {
+		if ref := lease.Status.InstanceRef; ref != nil {
+			impl.EnqueueKey(types.NamespacedName{Namespace: ref.Namespace, Name: ref.Name})
 		}
-	}
-	must(instanceinformer.Get(ctx).Informer().AddEventHandler(index.HandleAll(impl.Enqueue)))
-	must(pipelineruninformer.Get(ctx).Informer().AddEventHandler(cache.FilteringResourceEventHandler{
-		FilterFunc: index.FilterFinalState(controller.FilterControllerGK(v1alpha1.Kind("ClusterInstance"))),
-		Handler:    index.HandleAll(impl.EnqueueControllerOf),
-	}))
-	must(leaseinformer.Get(ctx).Informer().AddEventHandler(index.HandleAll(func(obj any) {
-		if key, ok := leasedInstance(obj); ok {
-			impl.EnqueueKey(key)
-		}
-	})))
-	must(poolinformer.Get(ctx).Informer().AddEventHandler(index.Gone(func(obj any) {
+	})
+	kit.Handle(ctx, poolinformer.Get(ctx).Informer(), index.Gone(func(obj any) {
 		if pool, ok := obj.(*v1alpha1.ClusterPool); ok {
 			r.enqueuePool(impl, pool)
 		}
-	})))
-	must(namespaceinformer.Get(ctx).Informer().AddEventHandler(index.HandleAll(func(obj any) {
-		if ns, ok := index.FinalState(obj).(*corev1.Namespace); ok {
-			r.enqueueUnready(impl, ns.Name)
-		}
-	})))
+	}))
+	kit.Watch(ctx, namespaceinformer.Get(ctx).Informer(), func(ns *corev1.Namespace) { r.enqueueUnready(impl, ns.Name) })
 	for _, w := range r.providers.Watches(ctx) {
 		if w.Instances == nil {
 			continue
 		}
-		must(w.Informer.AddEventHandler(provider.Handler(w.Instances, func(i *v1alpha1.ClusterInstance) {
+		kit.Handle(ctx, w.Informer, provider.Handler(w.Instances, func(i *v1alpha1.ClusterInstance) {
 			if w.Network {
 				r.repaired.forget(i.UID)
 			}
 			impl.Enqueue(i)
-		})))
+		}))
 	}
-	must(nil, r.catalog.AddHandler(func() { r.enqueueUnready(impl, corev1.NamespaceAll) }))
-}
-
-// leasedInstance is the instance that a lease, perhaps a deleted one, names.
-func leasedInstance(obj any) (types.NamespacedName, bool) {
-	lease, ok := index.FinalState(obj).(*v1alpha1.ClusterLease)
-	if !ok || lease.Status.InstanceRef == nil {
-		return types.NamespacedName{}, false
-	}
-	ref := lease.Status.InstanceRef
-	return types.NamespacedName{Namespace: ref.Namespace, Name: ref.Name}, true
+	kit.Must(ctx, r.catalog.AddHandler(func() { r.enqueueUnready(impl, corev1.NamespaceAll) }))
 }
 
 // enqueuePool looks at the instances that a pool which is gone left behind.

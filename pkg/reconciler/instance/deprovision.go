@@ -2,19 +2,18 @@ package instance
 
 import (
 	"context"
-	"errors"
 	"strconv"
 	"strings"
+	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/controller/driver"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/catalog"
-	"opdev.io/guestcluster/pkg/runs"
 )
 
 func specifiedDeprovision(i *v1alpha1.ClusterInstance) string {
@@ -61,51 +60,40 @@ func (r *Reconciler) runDone(i *v1alpha1.ClusterInstance, name string) bool {
 	return err == nil && run.IsDone()
 }
 
+// deprovision lets plan.Deprovision count the attempts, and the driver run each.
 func (r *Reconciler) deprovision(ctx context.Context, i *v1alpha1.ClusterInstance, pipeline string) (err error) {
-	facts := plan.DeprovisionFacts{Instance: i, Pipeline: pipeline, Timeout: runs.Timeout(i.Spec.Provisioning)}
-	var run *pipelinev1.PipelineRun
+	job := r.job(ctx, i)
+	job.SharedTimeout, job.Decide, job.Reported = false, plan.SingleRun, plan.DeprovisionBlockage(i)
+	facts := plan.DeprovisionFacts{Instance: i, Pipeline: pipeline, Timeout: job.Timeout}
+	var run driver.Result
 	if s := i.Status.Deprovision; s != nil && s.Run != nil && s.Run.UID != "" {
-		var observed plan.RunFacts
-		run, facts.Failure, err = r.observeRun(ctx, i, s.Run, &observed)
-		facts.State = observed.State
+		run, err = driver.Drive(ctx, r.clients(), job, *s.Run)
+		if facts.State, facts.Failure = run.State, run.Failure; run.Step == plan.RunFail && run.Reason == v1alpha1.ReasonProvisioningTimeout {
+			facts.State = plan.RunTimedOut
+		}
+		s.Run.UID = run.Status.UID
 	}
-	next, blocked := plan.Deprovision(facts, r.clock.Now()), ""
+	next := plan.Deprovision(facts, r.clock.Now())
 	switch {
 	case next.Reason == v1alpha1.ReasonDeprovisionAbandoned:
 		err = nil
 	case err != nil:
 		next.Status = *i.Status.Deprovision // the state of the run is unknown
+	case run.Reason == v1alpha1.ReasonRunBlocked:
+		err = kit.Waitf(run.Reason, "%s", run.Message)
 	case next.Start:
-		err = r.startDeprovision(ctx, i, &next)
-	case run != nil && !run.IsDone():
-		blocked, err = r.finder(i).Blockage(ctx, r.kube, run, r.clock.Now())
-	}
-	if err != nil {
-		if blocked = obstacle(err); blocked == "" {
-			return err
+		job.Build = func(time.Duration) (*pipelinev1.PipelineRun, error) { return r.buildDeprovision(ctx, i, next.Status) }
+		if run, err = driver.Drive(ctx, r.clients(), job, *next.Status.Run); err == nil {
+			next.Status.Run, next.Status.NextAttemptTime = &run.Status, nil
 		}
 	}
-	if blocked != "" {
-		next.Reason, next.Message = v1alpha1.ReasonDeprovisionBlocked, plan.DeprovisionMessage(i, blocked)
-		if c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionDeprovisioned); c != nil && denial.Is(err) && denial.Similar(c.Message, next.Message) {
-			next.Message = c.Message // a changing request ID must not cause writes
+	if wait := kit.Classify(err, []metav1.Condition{job.Reported}); wait != nil {
+		if next.Message = plan.DeprovisionMessage(i, wait.Message); wait.Reason != v1alpha1.ReasonDeprovisioning {
+			next.Reason = v1alpha1.ReasonDeprovisionBlocked
 		}
+	} else if err != nil {
+		return err
 	}
 	i.MarkDeprovision(next.Status, next.Reason, next.Message)
 	return nil
-}
-
-// obstacle describes an error that an administrator must resolve; empty for a transient one.
-func obstacle(err error) string {
-	_, wait := errors.AsType[*provider.WaitError](err)
-	_, foreign := errors.AsType[*provider.ForeignError](err)
-	switch {
-	case catalog.NotServed(err):
-		return catalog.ErrTektonMissing.Error()
-	case wait || foreign || catalog.Reason(err) != "":
-		return err.Error()
-	case denial.Is(err):
-		return denial.Message(err, nil)
-	}
-	return ""
 }

@@ -48,7 +48,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, i *v1alpha1.ClusterInstan
 	if err == nil {
 		clearDenial(i)
 	} else if denial.Is(err) {
-		wait := r.forbidden(ctx, i, err)
+		wait := r.classify(ctx, i, err)
 		i.MarkNotAllowed(wait.Reason, wait.Message)
 		i.MarkDeleting("cannot delete: " + wait.Message)
 		err = nil

@@ -8,6 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -24,7 +25,7 @@ func (r *Reconciler) chooseExposure(ctx context.Context, i *v1alpha1.ClusterInst
 	}
 	served, err := catalog.Serves(r.kube.Discovery(), provider.Routes)
 	if err != nil {
-		return "", &provider.WaitError{Reason: v1alpha1.ReasonPreparing, After: provider.RetryInterval, Message: err.Error() + "; see kubectl get apiservices"}
+		return "", &kit.WaitError{Reason: v1alpha1.ReasonPreparing, After: kit.RetryInterval, Message: err.Error() + "; see kubectl get apiservices"}
 	}
 	if served {
 		return exposure, nil

@@ -12,6 +12,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/reconciler/probe"
 	"opdev.io/guestcluster/pkg/runs"
 )
@@ -76,7 +77,7 @@ func (r *Reconciler) readHandoff(ctx context.Context, i *v1alpha1.ClusterInstanc
 
 // runResults are read live: the informer's transform drops them. A pruned run has none.
 func (r *Reconciler) runResults(ctx context.Context, i *v1alpha1.ClusterInstance) (map[string]string, error) {
-	run, err := r.finder(i).Live(ctx, i.Status.Run)
+	run, err := follow.Finder{Client: r.tekton, Namespace: i.Namespace}.Live(ctx, i.Status.Run)
 	if run == nil {
 		return nil, err
 	}

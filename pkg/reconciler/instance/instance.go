@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -10,9 +11,9 @@ import (
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/utils/clock"
-	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -64,18 +65,14 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, i *v1alpha1.ClusterInsta
 	original := i.DeepCopy()
 	after, err := r.advance(ctx, i)
 	if err != nil {
-		after, err = r.explain(ctx, i, err)
-	}
-	if left, between := r.timeToRetry(i); between && (after == 0 || left < after) {
-		after = max(left, time.Second)
+		var retry time.Duration
+		retry, err = r.explain(ctx, i, err)
+		after = min(cmp.Or(retry, after), cmp.Or(after, retry))
 	}
 	if writeErr := r.writeStatus(ctx, original, i); writeErr != nil {
 		return writeErr
 	}
-	if err == nil && after > 0 {
-		return controller.NewRequeueAfter(after)
-	}
-	return err
+	return kit.Requeue(after, err)
 }
 
 // advance does the next thing; the duration says when to look again at the
@@ -83,12 +80,11 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, i *v1alpha1.ClusterInsta
 func (r *Reconciler) advance(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
 	unwanted, err := r.deleteUnwanted(ctx, i)
 	supported := r.providers.Check(i.Spec.Type)
-	left, between := r.timeToRetry(i)
 	switch {
 	case err != nil || unwanted:
 		return 0, err
 	case !supported.OK:
-		return 0, &provider.WaitError{Reason: supported.Reason, Message: supported.Message, Denied: true}
+		return 0, &kit.WaitError{Reason: supported.Reason, Message: supported.Message, Denied: true}
 	case i.IsFailed():
 		after, err := r.cleanUp(ctx, i)
 		if err == nil {
@@ -99,15 +95,9 @@ func (r *Reconciler) advance(ctx context.Context, i *v1alpha1.ClusterInstance) (
 		return r.setUp(ctx, i)
 	case i.IsProvisioned():
 		return r.serve(ctx, i)
-	case i.Status.Run != nil && i.Status.Run.UID != "":
-		return r.follow(ctx, i)
-	case between && left <= 0:
-		r.markFailed(i, v1alpha1.ReasonProvisioningTimeout, v1alpha1.FailureStatus{
-			Message: "provisioning.timeout ended before the next attempt could start: " + readyMessage(i)})
-		return 0, nil
-	case !i.IsAssigned():
+	case !i.IsAssigned() && i.Status.Run == nil:
 		return 0, r.assign(ctx, i)
 	default:
-		return 0, r.prepare(ctx, i)
+		return r.provision(ctx, i)
 	}
 }

@@ -54,7 +54,7 @@ func TestRightsAreLookedForOnceWhileServing(t *testing.T) {
 func TestTheNextAttemptGetsRightsAnew(t *testing.T) {
 	i := provisioning()
 	w := newWorld(t, []runtime.Object{i}, rightsOf(i))
-	if _, err := w.follow(w.ctx, i); err != nil {
+	if _, err := w.provision(w.ctx, i); err != nil {
 		t.Fatal(err)
 	}
 	gone := len(deletions(w.dynamic.Actions(), "rolebindings")) + len(deletions(w.dynamic.Actions(), "roles"))

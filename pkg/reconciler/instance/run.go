@@ -4,137 +4,116 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/controller/driver"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/catalog"
-	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
-func (r *Reconciler) startRun(ctx context.Context, i *v1alpha1.ClusterInstance, want *pipelinev1.PipelineRun, attempt int32) error {
-	run, err := provider.Ensure(ctx, r.tekton.TektonV1().PipelineRuns(i.Namespace), i, "PipelineRun", want.Name, provider.IfFresh(ctx, r.client, i, want))
-	if err != nil {
-		return err
-	}
-	startedAt := metav1.NewTime(r.clock.Now()) // not the server's time: this clock measures how long it takes
-	if last := i.Status.Run; last != nil && last.StartedAt != nil {
-		startedAt = *last.StartedAt
-	}
-	i.MarkRun(v1alpha1.RunStatus{Name: run.Name, UID: run.UID, Attempt: attempt, StartedAt: &startedAt})
-	i.MarkProvisioning(v1alpha1.ReasonRunQueued, fmt.Sprintf("PipelineRun %s is waiting for Tekton", run.Name))
-	return nil
+// clients returns the reconciler's clients as the kit and the driver take them.
+func (r *Reconciler) clients() kit.Clients {
+	return kit.Clients{Client: r.client, Kube: r.kube, Tekton: r.tekton, Namespaces: r.namespaces, Runs: r.runs, Catalog: r.catalog, Access: r.access, Clock: r.clock}
 }
 
-// follow reads the run and does what follows from it.
-func (r *Reconciler) follow(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
-	run, err := r.finder(i).Recorded(ctx, i.Status.Run, i)
-	if catalog.NotServed(err) {
-		return 0, &provider.WaitError{Reason: v1alpha1.ReasonTektonMissing, Message: catalog.ErrTektonMissing.Error(), After: provider.RetryInterval}
+// job describes the provisioning runs of an instance. Its other runs are variants of that.
+func (r *Reconciler) job(ctx context.Context, i *v1alpha1.ClusterInstance) driver.Job {
+	job := driver.Job{
+		Owner: kit.InstanceOwner(ctx, r.client, i), Namespace: i.Namespace, Name: i.RunName,
+		Timeout: runs.Timeout(i.Spec.Provisioning), SharedTimeout: true, Decide: plan.Run, Diagnose: runs.Diagnose,
 	}
-	if err != nil {
-		return 0, err
-	}
-	if run != nil && run.UID != i.Status.Run.UID {
-		recorded := *i.Status.Run
-		recorded.UID = run.UID
-		i.MarkRun(recorded)
-		return 0, nil
-	}
-	facts, taskRuns, err := r.runFacts(ctx, i, run)
-	if err != nil {
-		return 0, err
-	}
-	poll, followErr := r.provider(i).Follow(ctx, i) // its error must not delay the end of the run
-	next := plan.Run(facts, r.clock.Now())
-	if next.Step == plan.RunAccept {
-		var interrupted provider.InterruptedError
-		if err := r.accept(ctx, i); !errors.As(err, &interrupted) {
-			return 0, err
+	for _, c := range i.Status.Conditions {
+		if (c.Type == v1alpha1.ConditionReady && job.Reported.Type == "") || (c.Type == v1alpha1.ConditionProvisioningAllowed && c.Status == metav1.ConditionFalse) {
+			job.Reported = c
 		}
-		facts.State, facts.Lost = plan.RunInterrupted, interrupted.Error()
-		next = plan.Run(facts, r.clock.Now())
 	}
+	return job
+}
+
+// provision drives the provisioning run.
+func (r *Reconciler) provision(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
+	status := *cmp.Or(i.Status.Run, &v1alpha1.RunStatus{Name: i.RunName(0)})
+	var poll time.Duration
+	var followErr error // it must not delay the end of the run
+	job := r.job(ctx, i)
+	job.Build = func(timeout time.Duration) (*pipelinev1.PipelineRun, error) {
+		return r.prepare(ctx, i, status.Attempt, timeout)
+	}
+	job.Inspect = func(a *driver.Attempt) error {
+		poll, followErr = r.provider(i).Follow(ctx, i)
+		return r.tryAccept(ctx, i, a)
+	}
+	job.Diagnose = func(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) v1alpha1.FailureStatus {
+		failure := runs.Failure(run, taskRuns)
+		failure.Message = r.withRouteHint(i, failure.Message)
+		return failure
+	}
+	next, err := driver.Drive(ctx, r.clients(), job, status)
+	following := next.Step == plan.RunWait && next.Run != nil && next.Run.UID == status.UID && !next.Run.IsDone()
+	if following && err == nil && next.Reason != v1alpha1.ReasonRunBlocked {
+		var cause string
+		if cause, err = r.operandBlockage(ctx, i, next.Run); cause != "" {
+			next.Reason, next.Message = v1alpha1.ReasonRunBlocked, cause
+		}
+	}
+	if err == nil {
+		err = r.recordProvisioning(ctx, i, next)
+	}
+	if following { // the run may wait for its Route
+		return min(next.After, cmp.Or(poll, next.After)), errors.Join(err, cmp.Or(followErr, r.repairSometimes(ctx, i)))
+	}
+	return next.After, err
+}
+
+// tryAccept accepts the kubeconfig of a run that succeeded, or that was deleted after it wrote one.
+func (r *Reconciler) tryAccept(ctx context.Context, i *v1alpha1.ClusterInstance, a *driver.Attempt) error {
+	if a.Run == nil {
+		secret, err := r.readHandoff(ctx, i)
+		if err != nil && !apierrors.IsNotFound(err) {
+			return err
+		}
+		a.HandedOff = err == nil && handoffProblem(i, secret) == ""
+	}
+	if a.State != plan.RunSucceeded && !a.HandedOff {
+		return nil
+	}
+	err := r.accept(ctx, i)
+	if interrupted, ok := errors.AsType[provider.InterruptedError](err); ok {
+		a.State, a.Lost, err = plan.RunInterrupted, interrupted.Error(), nil
+	}
+	return err
+}
+
+func (r *Reconciler) recordProvisioning(ctx context.Context, i *v1alpha1.ClusterInstance, next driver.Result) error {
 	switch next.Step {
+	case plan.RunFail:
+		r.markFailed(i, next.Reason, next.Failure)
+		return nil
 	case plan.RunRetry:
 		// The next attempt may be of a newer Pipeline, which needs other rights.
 		// A leader that slept must not take them from an attempt of its successor.
-		if err := provider.CheckFresh(ctx, r.client, i); err != nil {
-			return 0, err
+		if err := kit.CheckFresh(ctx, r.client, i); err != nil {
+			return err
 		}
 		if err := r.revoke(ctx, i); err != nil {
-			return 0, err
+			return err
 		}
-		attempt := i.Status.Run.Attempt + 1
-		i.MarkRun(v1alpha1.RunStatus{Name: i.RunName(attempt), Attempt: attempt, StartedAt: i.Status.Run.StartedAt})
+	}
+	if next.Reason != "" {
+		i.MarkRun(next.Status)
 		i.MarkProvisioning(next.Reason, next.Message)
-		return 0, nil
-	case plan.RunFail:
-		r.failRun(i, run, taskRuns, next)
-		return 0, nil
 	}
-	cause, err := r.runBlockage(ctx, i, run)
-	if err != nil {
-		return 0, errors.Join(err, r.repairSometimes(ctx, i)) // the run may wait for its Route
-	}
-	if cause != "" {
-		next.Reason, next.Message = v1alpha1.ReasonRunBlocked, cause
-	}
-	i.MarkProvisioning(next.Reason, next.Message)
-	return min(next.After, cmp.Or(poll, follow.PollInterval)), cmp.Or(followErr, r.repairSometimes(ctx, i))
-}
-
-func (r *Reconciler) runFacts(ctx context.Context, i *v1alpha1.ClusterInstance, run *pipelinev1.PipelineRun) (plan.RunFacts, []*pipelinev1.TaskRun, error) {
-	status := i.Status.Run
-	facts := plan.RunFacts{Name: status.Name, Attempt: status.Attempt, Timeout: runs.Timeout(i.Spec.Provisioning), StartedAt: r.clock.Now()}
-	if status.StartedAt != nil {
-		facts.StartedAt = status.StartedAt.Time
-	}
-	if run != nil {
-		taskRuns, err := r.finder(i).Stand(ctx, run, &facts)
-		return facts, taskRuns, err
-	}
-	secret, err := r.readHandoff(ctx, i)
-	facts.HandedOff = err == nil && handoffProblem(i, secret) == ""
-	if apierrors.IsNotFound(err) {
-		err = nil
-	}
-	return facts, nil, err
-}
-
-func (r *Reconciler) finder(i *v1alpha1.ClusterInstance) follow.Finder {
-	return follow.Finder{Client: r.tekton, Lister: r.runs.PipelineRuns(i.Namespace), Namespace: i.Namespace}
-}
-
-func (r *Reconciler) failRun(i *v1alpha1.ClusterInstance, run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun, next plan.RunPlan) {
-	failure := v1alpha1.FailureStatus{Run: i.Status.Run.Name, Message: next.Message}
-	if run != nil && next.Message == "" {
-		failure = runs.Failure(run, taskRuns)
-		failure.Message = r.withRouteHint(i, failure.Message)
-	}
-	if next.Reason == v1alpha1.ReasonProvisioningTimeout && i.Status.ReadyReason() == v1alpha1.ReasonRunBlocked {
-		failure.Message = readyMessage(i) + "; " + failure.Message
-	}
-	r.markFailed(i, next.Reason, failure)
+	return nil
 }
 
 func (r *Reconciler) markFailed(i *v1alpha1.ClusterInstance, reason v1alpha1.Reason, failure v1alpha1.FailureStatus) {
 	failure.Reason, failure.Time = string(reason), metav1.NewTime(r.clock.Now())
 	i.MarkFailed(failure)
-}
-
-// timeToRetry returns what is left of provisioning.timeout for an instance that is between two attempts.
-func (r *Reconciler) timeToRetry(i *v1alpha1.ClusterInstance) (left time.Duration, between bool) {
-	run := i.Status.Run
-	if run == nil || run.UID != "" || run.StartedAt == nil || i.IsFailed() {
-		return 0, false
-	}
-	return runs.Timeout(i.Spec.Provisioning) - r.clock.Since(run.StartedAt.Time), true
 }

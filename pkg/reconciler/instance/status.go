@@ -13,7 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/denial"
-	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/event"
@@ -21,19 +21,12 @@ import (
 
 // explain turns an error that a person can act on into conditions.
 func (r *Reconciler) explain(ctx context.Context, i *v1alpha1.ClusterInstance, err error) (time.Duration, error) {
-	var wait *provider.WaitError
-	var foreign *provider.ForeignError
-	var refused *provider.RefusedError
-	switch {
-	case errors.As(err, &refused):
+	if refused, ok := errors.AsType[*kit.RefusedError](err); ok {
 		r.markFailed(i, refused.Reason, v1alpha1.FailureStatus{Message: refused.Message})
 		return 0, nil
-	case errors.As(err, &wait):
-	case errors.As(err, &foreign):
-		wait = &provider.WaitError{Reason: v1alpha1.ReasonForeignObject, Message: foreign.Error(), After: provider.RetryInterval}
-	case denial.Is(err):
-		wait = r.forbidden(ctx, i, err)
-	default:
+	}
+	wait := r.classify(ctx, i, err)
+	if wait == nil {
 		return 0, err
 	}
 	switch {
@@ -48,19 +41,17 @@ func (r *Reconciler) explain(ctx context.Context, i *v1alpha1.ClusterInstance, e
 	return wait.After, nil
 }
 
-// forbidden names the command that gives the missing right, or what the API
-// server said when the right is there: a quota or a policy, for example.
-func (r *Reconciler) forbidden(ctx context.Context, i *v1alpha1.ClusterInstance, err error) *provider.WaitError {
-	wait := &provider.WaitError{Reason: v1alpha1.ReasonAccessMissing, Message: denial.Message(err, i.Status.Conditions), Denied: true, After: denial.RetryInterval}
-	if !apierrors.IsForbidden(err) {
-		wait.Reason = v1alpha1.ReasonRequestRefused
+// classify is kit.Classify. For a forbidden request it names the command that grants the missing
+// permission, or quotes the API server if that is there: a quota or a policy, for example.
+func (r *Reconciler) classify(ctx context.Context, i *v1alpha1.ClusterInstance, err error) *kit.WaitError {
+	wait := kit.Classify(err, i.Status.Conditions)
+	if wait == nil || wait.Reason != v1alpha1.ReasonRequestRefused || !apierrors.IsForbidden(err) {
 		return wait
 	}
+	wait.Reason = v1alpha1.ReasonAccessMissing
 	if apierrors.HasStatusCause(err, corev1.NamespaceTerminatingCause) {
 		wait.Reason = v1alpha1.ReasonNamespaceTerminating
-		return wait
-	}
-	if command, ok, askErr := r.access.Instances(ctx, i.Namespace, i.Spec.Type); askErr == nil && !ok {
+	} else if command, ok, askErr := r.access.Instances(ctx, i.Namespace, i.Spec.Type); askErr == nil && !ok {
 		wait.Message = plan.AccessMissing(i.Namespace, command)
 	}
 	return wait

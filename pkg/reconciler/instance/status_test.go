@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	clienttesting "k8s.io/client-go/testing"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -19,7 +20,7 @@ func TestMissingRouteAPIIsExplained(t *testing.T) {
 		return true, nil, notServedError(provider.Routes)
 	})
 	after, err := w.explain(w.ctx, i, w.provider(i).EnsureNetwork(w.ctx, i))
-	if err != nil || after != provider.RetryInterval || i.Status.ReadyReason() != v1alpha1.ReasonRouteAPIMissing {
+	if err != nil || after != kit.RetryInterval || i.Status.ReadyReason() != v1alpha1.ReasonRouteAPIMissing {
 		t.Errorf("after %s, error %v, Ready is %q", after, err, i.Status.ReadyReason())
 	}
 }
@@ -29,8 +30,8 @@ func TestForeignObjectIsExplainedOnceProvisioned(t *testing.T) {
 	i.MarkProvisioned("4.19.3")
 	i.MarkReachable(metav1.NewTime(worldNow))
 	w := newWorld(t, []runtime.Object{i}, nil)
-	after, err := w.explain(w.ctx, i, &provider.ForeignError{Kind: "Service", Namespace: "ci", Name: "x"})
-	if err != nil || after != provider.RetryInterval || !i.IsReady() {
+	after, err := w.explain(w.ctx, i, kit.Foreign("Service", "ci", "x"))
+	if err != nil || after != kit.RetryInterval || !i.IsReady() {
 		t.Errorf("after %s, error %v, Ready %t", after, err, i.IsReady())
 	}
 	c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionProvisioningAllowed)

@@ -11,8 +11,8 @@ import (
 	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
-	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	client "opdev.io/guestcluster/pkg/client/injection/client"
@@ -30,11 +30,8 @@ import (
 // NewController wires the lease reconciler to leases, their holders, instances and pools.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, "clusterlease-controller")
-	logger := logging.FromContext(ctx)
 	leases, instances, runs := leaseinformer.Get(ctx), instanceinformer.Get(ctx), pipelineruninformer.Get(ctx)
-	if err := index.Leases(leases.Informer()); err != nil {
-		logger.Fatalw("add lease indexes", "error", err)
-	}
+	kit.Must(ctx, index.Leases(leases.Informer()))
 	r := &Reconciler{
 		Client:    client.Get(ctx),
 		Kube:      kubeclient.Get(ctx),
@@ -52,9 +49,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	index.ReportDenials(event.NewRecorder(ctx, "guestcluster-lease"), impl, leases.Informer().GetStore(), r.reportDenial)
 	index.Persist(impl)
 	r.EnqueueAfter = impl.EnqueueAfter
-	if err := r.unseen.Forget(leases.Informer()); err != nil {
-		logger.Fatalw("add event handler", "error", err)
-	}
+	kit.Must(ctx, r.unseen.Forget(leases.Informer()))
 
 	handlers := map[cache.SharedIndexInformer]func(any){
 		leases.Informer():    impl.Enqueue,
@@ -62,20 +57,14 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		runs.Informer():      r.enqueueHeldLeases(impl, leases.Informer().GetIndexer()),
 	}
 	for informer, handle := range handlers {
-		if _, err := informer.AddEventHandler(index.HandleAll(handle)); err != nil {
-			logger.Fatalw("add event handler", "error", err)
-		}
+		kit.Handle(ctx, informer, index.HandleAll(handle))
 	}
 	for _, handler := range []cache.ResourceEventHandler{
 		index.Gone(r.countDeleted(ctx)), index.Gone(r.forget), cache.ResourceEventHandlerFuncs{UpdateFunc: r.observeRenewal},
 	} {
-		if _, err := leases.Informer().AddEventHandler(handler); err != nil {
-			logger.Fatalw("add event handler", "error", err)
-		}
+		kit.Handle(ctx, leases.Informer(), handler)
 	}
-	if _, err := poolinformer.Get(ctx).Informer().AddEventHandler(policyHandler(impl, leases.Informer().GetIndexer())); err != nil {
-		logger.Fatalw("add event handler", "error", err)
-	}
+	kit.Handle(ctx, poolinformer.Get(ctx).Informer(), policyHandler(impl, leases.Informer().GetIndexer()))
 	return impl
 }
 

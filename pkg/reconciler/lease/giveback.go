@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,9 +13,6 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/lease/resources"
 )
-
-// blockedPause is how often a hand-over that a person must unblock is tried.
-const blockedPause = 5 * time.Second
 
 // giveBack deletes the access Secret and the instance. Neither waits for the
 // other, and nothing waits for the guest, Tekton or a pod. left is a text about

@@ -15,6 +15,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -75,7 +76,7 @@ func (r *Reconciler) restore(ctx context.Context, lease *v1alpha1.ClusterLease, 
 		return r.end(ctx, lease, plan.LeasePlan{Step: plan.LeaseEnd, Reason: obstacle.Reason, Message: obstacle.Message})
 	default:
 		lease.MarkDegraded(obstacle.Reason, obstacle.Message)
-		r.EnqueueAfter(lease, blockedPause)
+		r.EnqueueAfter(lease, kit.RetryInterval)
 	}
 	return claim.WriteStatus(ctx, r.Client, before, lease)
 }
@@ -123,7 +124,7 @@ func (r *Reconciler) blocked(ctx context.Context, lease *v1alpha1.ClusterLease, 
 	}
 	before := lease.DeepCopy()
 	lease.MarkBlocked(o.Reason, o.Message)
-	r.EnqueueAfter(lease, blockedPause)
+	r.EnqueueAfter(lease, kit.RetryInterval)
 	err := claim.WriteStatus(ctx, r.Client, before, lease)
 	if err == nil && before.Status.BoundReason() != o.Reason {
 		controller.GetEventRecorder(ctx).Event(lease, corev1.EventTypeWarning, string(o.Reason), o.Message)

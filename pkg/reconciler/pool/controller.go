@@ -2,20 +2,17 @@ package pool
 
 import (
 	"context"
-	"errors"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
-	"knative.dev/pkg/logging"
 
 	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/client/injection/client"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
@@ -23,7 +20,6 @@ import (
 	poolinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterpool"
 	bundleinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/crcbundle"
 	poolreconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterpool"
-	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
@@ -39,14 +35,9 @@ const gatherEach = 6 * time.Millisecond
 // namespaces and the catalog of Pipelines.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, "clusterpool-controller")
-	logger := logging.FromContext(ctx)
 	pools, instances, leases := poolinformer.Get(ctx), instanceinformer.Get(ctx), leaseinformer.Get(ctx)
 	bundles, namespaces := bundleinformer.Get(ctx), namespaceinformer.Get(ctx)
-	for _, err := range []error{index.Leases(leases.Informer()), index.Instances(instances.Informer())} {
-		if err != nil {
-			logger.Fatalw("add indexes", "error", err)
-		}
-	}
+	kit.Must(ctx, index.Leases(leases.Informer()), index.Instances(instances.Informer()))
 	r := &Reconciler{
 		Client:     client.Get(ctx),
 		Kube:       kubeclient.Get(ctx),
@@ -66,13 +57,9 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	index.Persist(impl)
 	r.EnqueueAfter = impl.EnqueueAfter
 
-	if err := errors.Join(r.unseen.Forget(pools.Informer()), r.watchProviders(ctx, impl)); err != nil {
-		logger.Fatalw("add event handler", "error", err)
-	}
+	kit.Must(ctx, r.unseen.Forget(pools.Informer()), r.watchProviders(ctx, impl))
 	resync := func() { impl.GlobalResync(pools.Informer()) }
-	if err := r.Catalog.AddHandler(resync); err != nil {
-		logger.Fatalw("watch the catalog", "error", err)
-	}
+	kit.Must(ctx, r.Catalog.AddHandler(resync))
 	soon := func(key types.NamespacedName) {
 		var wait time.Duration
 		if pool, err := pools.Lister().ClusterPools(key.Namespace).Get(key.Name); err == nil {
@@ -81,30 +68,13 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		impl.EnqueueKeyAfter(key, wait)
 	}
 	handlers := map[cache.SharedIndexInformer]func(any){
-		pools.Informer():      impl.Enqueue,
-		instances.Informer():  index.EnqueuePoolOfInstance(soon),
-		leases.Informer():     index.EnqueuePoolOfLease(soon),
-		namespaces.Informer(): func(obj any) { r.enqueuePoolsOf(impl, pools.Lister(), obj) },
+		pools.Informer():     impl.Enqueue,
+		instances.Informer(): index.EnqueuePoolOfInstance(soon),
+		leases.Informer():    index.EnqueuePoolOfLease(soon),
 	}
 	for informer, handle := range handlers {
-		if _, err := informer.AddEventHandler(index.HandleAll(handle)); err != nil {
-			logger.Fatalw("add event handler", "error", err)
-		}
+		kit.Handle(ctx, informer, index.HandleAll(handle))
 	}
+	kit.WatchNamespaces(ctx, impl, pools.Informer())
 	return impl
-}
-
-// enqueuePoolsOf wakes the pools of a namespace whose label may have changed.
-func (r *Reconciler) enqueuePoolsOf(impl *controller.Impl, pools listers.ClusterPoolLister, obj any) {
-	namespace, ok := index.FinalState(obj).(*corev1.Namespace)
-	if !ok {
-		return
-	}
-	found, err := pools.ClusterPools(namespace.Name).List(labels.Everything())
-	if err != nil {
-		return
-	}
-	for _, p := range found {
-		impl.Enqueue(p)
-	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -11,7 +12,7 @@ import (
 // checkEgress validates the template's proxy, trusted CA and image mirrors.
 func (r *Reconciler) checkEgress(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
 	_, err := provider.Egress(ctx, r.Kube, pool.Namespace, &pool.Spec.Template)
-	if wait, ok := errors.AsType[*provider.WaitError](err); ok {
+	if wait, ok := errors.AsType[*kit.WaitError](err); ok {
 		r.EnqueueAfter(pool, wait.After) // ConfigMaps are not watched
 		return v1alpha1.Verdict{Reason: wait.Reason, Message: wait.Message}, nil
 	}

@@ -3,6 +3,7 @@ package pool
 import (
 	"context"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -11,7 +12,7 @@ import (
 func (r *Reconciler) checkSetup(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
 	_, problem, err := r.Catalog.Setup(ctx, pool.Namespace, pool.Spec.Template.Setup)
 	if problem != "" {
-		r.EnqueueAfter(pool, provider.RetryInterval)
+		r.EnqueueAfter(pool, kit.RetryInterval)
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem}, nil
 	}
 	return provider.Allowed(), err

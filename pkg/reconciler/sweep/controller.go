@@ -14,6 +14,7 @@ import (
 	"knative.dev/pkg/logging"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	client "opdev.io/guestcluster/pkg/client/injection/client"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
@@ -66,20 +67,13 @@ var (
 // NewController makes the controller that sweeps.
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, queueName)
-	logger := logging.FromContext(ctx)
 	r := &Reconciler{sweeper: New(ctx)}
-	r.PromoteFunc = func(bucket reconciler.Bucket, enqueue func(reconciler.Bucket, types.NamespacedName)) error {
-		enqueue(bucket, key)
-		return nil
-	}
 	r.DemoteFunc = func(reconciler.Bucket) { r.sweeper.publish(nil) }
 	for _, k := range kinds {
 		r.sweeper.Metrics.OrphansDeleted(ctx, k.name, 0)
 	}
-	if err := metrics.ObserveOrphans(ctx, r.sweeper.Counts); err != nil {
-		logger.Fatalw("register metrics", "error", err)
-	}
-	impl := controller.NewContext(ctx, r, controller.ControllerOptions{WorkQueueName: queueName, Logger: logger})
+	kit.Must(ctx, metrics.ObserveOrphans(ctx, r.sweeper.Counts))
+	impl := kit.Lead(ctx, queueName, r, &r.LeaderAwareFuncs, func() []types.NamespacedName { return []types.NamespacedName{key} })
 	impl.EnqueueKey(key) // who needs no election is never promoted
 	return impl
 }

@@ -1,7 +1,6 @@
 package broker
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -97,7 +96,7 @@ func (p *Provisioner) runOnHosts(ctx context.Context, run *pipelinev1.PipelineRu
 	}
 	reason, err := step(ctx, run)
 	if err != nil {
-		return p.set(ctx, run, corev1.ConditionFalse, cmp.Or(reason, pipelinev1.PipelineRunReasonFailed).String(), err.Error(), nil)
+		return p.fail(ctx, run, Act{ExitCode: 1, Message: err.Error(), TimeOut: reason == pipelinev1.PipelineRunReasonTimedOut})
 	}
 	return p.set(ctx, run, corev1.ConditionTrue, pipelinev1.PipelineRunReasonSuccessful.String(), "done", nil)
 }

@@ -67,6 +67,7 @@ type Provisioner struct {
 	namespace string
 	script    func(instance, attempt string) Act
 	lab       atomic.Pointer[Lab]
+	intercept atomic.Pointer[func(*pipelinev1.PipelineRun) bool]
 
 	mu   sync.Mutex
 	seen map[types.UID]bool
@@ -91,6 +92,9 @@ func StartProvisioner(t testing.TB, s *server.Server, guests *Guests, namespace 
 	return p
 }
 
+// Intercept leaves the runs for which taken returns true to the test.
+func (p *Provisioner) Intercept(taken func(*pipelinev1.PipelineRun) bool) { p.intercept.Store(&taken) }
+
 func (p *Provisioner) start(ctx context.Context, t testing.TB, run *pipelinev1.PipelineRun) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -99,6 +103,9 @@ func (p *Provisioner) start(ctx context.Context, t testing.TB, run *pipelinev1.P
 		return
 	}
 	p.seen[run.UID] = true
+	if taken := p.intercept.Load(); taken != nil && (*taken)(run) {
+		return
+	}
 	play := func() error { return p.runOnHosts(ctx, run) }
 	if name != "" {
 		act := p.script(name, hookOf(run)+run.Labels[guestcluster.AttemptLabel])
@@ -192,11 +199,15 @@ func (p *Provisioner) publish(ctx context.Context, run *pipelinev1.PipelineRun, 
 }
 
 func (p *Provisioner) fail(ctx context.Context, run *pipelinev1.PipelineRun, act Act) error {
+	reason := pipelinev1.PipelineRunReasonFailed
+	if act.TimeOut {
+		reason = pipelinev1.PipelineRunReasonTimedOut
+	}
 	isController := true
 	taskRun := &pipelinev1.TaskRun{
 		ObjectMeta: metav1.ObjectMeta{
 			Name: run.Name + "-boot", Namespace: run.Namespace,
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "tekton.dev/v1", Kind: "PipelineRun", Name: run.Name, UID: run.UID, Controller: &isController}},
+			OwnerReferences: []metav1.OwnerReference{{APIVersion: "tekton.dev/v1", Kind: "PipelineRun", Name: run.Name, UID: run.UID, Controller: &isController, BlockOwnerDeletion: &isController}},
 		},
 		Spec: pipelinev1.TaskRunSpec{TaskRef: &pipelinev1.TaskRef{Name: "boot"}},
 	}
@@ -218,7 +229,7 @@ func (p *Provisioner) fail(ctx context.Context, run *pipelinev1.PipelineRun, act
 	if err != nil {
 		return err
 	}
-	return p.set(ctx, run, corev1.ConditionFalse, pipelinev1.PipelineRunReasonFailed.String(), "Tasks Completed: 1 (Failed: 1)", func(s *pipelinev1.PipelineRunStatus) {
+	return p.set(ctx, run, corev1.ConditionFalse, reason.String(), "Tasks Completed: 1 (Failed: 1)", func(s *pipelinev1.PipelineRunStatus) {
 		s.ChildReferences = []pipelinev1.ChildStatusReference{{
 			TypeMeta: runtime.TypeMeta{APIVersion: "tekton.dev/v1", Kind: "TaskRun"}, Name: taskRun.Name, PipelineTaskName: "boot"}}
 		s.ChildReferences = append(s.ChildReferences, gathered...)

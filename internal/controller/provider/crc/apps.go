@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -24,7 +25,7 @@ func appsName(i *v1alpha1.ClusterInstance) string { return i.DerivedName() + "-a
 func appsHosts(i *v1alpha1.ClusterInstance) (appsroutes.Hosts, error) {
 	hosts, err := appsroutes.For(i, provider.EndpointHost(i))
 	if err != nil {
-		return hosts, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: "template.appsRoutes: " + err.Error()}
+		return hosts, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: "template.appsRoutes: " + err.Error()}
 	}
 	return hosts, nil
 }

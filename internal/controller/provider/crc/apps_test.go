@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned/fake"
@@ -41,7 +42,7 @@ func TestAppsRoutesWithoutARoutersReport(t *testing.T) {
 	} {
 		kube := kubefake.NewClientset(appsService(i, false))
 		p := Provider{provider.Base{Dynamic: client, Kube: kube, Client: fake.NewSimpleClientset(i), Clock: clock.RealClock{}}}
-		wait := &provider.WaitError{}
+		wait := &kit.WaitError{}
 		if err := p.ensureApps(t.Context(), i, false); err != nil && !errors.As(err, &wait) || wait.Reason != want {
 			t.Errorf("got %v, want %q", err, want)
 		}

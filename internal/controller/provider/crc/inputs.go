@@ -6,7 +6,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/inputs/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -41,7 +41,7 @@ func (p *Provider) bootKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 	}
 	ref := i.Spec.Template.BundleSSHKeyRef
 	if ref == nil {
-		return nil, &provider.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: "template.bundleSSHKeyRef is not set: it is required with template.releaseImage"}
+		return nil, &kit.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: "template.bundleSSHKeyRef is not set: it is required with template.releaseImage"}
 	}
 	secret, err := index.FindSecret(ctx, p.Kube, i.Namespace, ref.Name)
 	if err != nil {
@@ -51,7 +51,7 @@ func (p *Provider) bootKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 	if problem == "" {
 		return key, nil
 	}
-	return nil, &provider.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: fmt.Sprintf(
+	return nil, &kit.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: fmt.Sprintf(
 		"Secret %s/%s %s. Take id_ecdsa_crc from the bundle, delete the Secret if it exists, then run: kubectl -n %s create secret generic %s --from-file=%s=./id_ecdsa_crc",
 		i.Namespace, ref.Name, problem, i.Namespace, ref.Name, guestcluster.BootKeyKey)}
 }

@@ -12,7 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/controller/decision"
-	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
@@ -92,11 +92,11 @@ func serviceRule(i *v1alpha1.ClusterInstance, service *corev1.Service) networkin
 
 func (p *Provider) ensurePolicy(ctx context.Context, i *v1alpha1.ClusterInstance, want *networkingv1.NetworkPolicy) error {
 	client := p.Kube.NetworkingV1().NetworkPolicies(i.Namespace)
-	live, err := provider.Ensure(ctx, client, i, "NetworkPolicy", want.Name, provider.IfFresh(ctx, p.Client, i, want))
+	live, err := kit.EnsureOwned(ctx, client, kit.InstanceOwner(ctx, p.Client, i), "NetworkPolicy", want)
 	if err != nil || equality.Semantic.DeepEqual(live.Spec, want.Spec) {
 		return err
 	}
-	if err := provider.CheckFresh(ctx, p.Client, i); err != nil {
+	if err := kit.CheckFresh(ctx, p.Client, i); err != nil {
 		return err
 	}
 	live.Spec = want.Spec

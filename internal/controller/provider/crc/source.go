@@ -9,7 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/base/topology"
-	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -34,13 +34,13 @@ func (p *Provider) chooseBundle(ctx context.Context, i *v1alpha1.ClusterInstance
 	chosen, verdict := plan.CloneSource(i, bundle)
 	verdict = plan.WithBundleAge(verdict, &i.Spec.Template, bundle, p.Clock.Now())
 	if verdict.Reason == v1alpha1.ReasonBundleExpired { // waiting cannot help: the template is immutable
-		return &provider.RefusedError{Reason: verdict.Reason, Message: verdict.Message}
+		return &kit.RefusedError{Reason: verdict.Reason, Message: verdict.Message}
 	}
 	if !verdict.OK {
-		return &provider.WaitError{Reason: verdict.Reason, Message: verdict.Message}
+		return &kit.WaitError{Reason: verdict.Reason, Message: verdict.Message}
 	}
 	i.MarkBundle(chosen)
-	return &provider.WaitError{Reason: v1alpha1.ReasonPreparing, Message: "the disk will be cloned from CRCBundle " + chosen.Name}
+	return &kit.WaitError{Reason: v1alpha1.ReasonPreparing, Message: "the disk will be cloned from CRCBundle " + chosen.Name}
 }
 
 // bundleKey reads the boot key first and looks at the volume then: both are
@@ -66,7 +66,7 @@ func bundleChanged(i *v1alpha1.ClusterInstance, what string) error {
 	if i.Standalone() { // nobody else makes its bundle
 		advice = fmt.Sprintf("Recreate this instance when CRCBundle %[1]s is Ready; if it reports BundleLost, first run kubectl delete crcbundle %[1]s; if it does not exist, create it", i.Bundle())
 	}
-	return &provider.RefusedError{Reason: v1alpha1.ReasonBundleChanged, Message: what + " after the instance chose it. " + advice}
+	return &kit.RefusedError{Reason: v1alpha1.ReasonBundleChanged, Message: what + " after the instance chose it. " + advice}
 }
 
 // keepSource guards an attempt that has its identity but perhaps no disk yet:

@@ -14,7 +14,7 @@ import (
 	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/base/topology"
-	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/inputs/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -61,7 +61,7 @@ func (p *Provider) nameFree(ctx context.Context, i *v1alpha1.ClusterInstance) er
 		return err
 	}
 	if hosted != nil && !resources.Owns(i, hosted) {
-		return &provider.RefusedError{Reason: v1alpha1.ReasonForeignObject, Message: (&provider.ForeignError{Kind: "HostedCluster", Namespace: i.Namespace, Name: hosted.GetName()}).Error()}
+		return &kit.RefusedError{Reason: v1alpha1.ReasonForeignObject, Message: kit.Foreign("HostedCluster", i.Namespace, hosted.GetName()).Message}
 	}
 	name := i.ControlPlaneNamespace()
 	_, err = p.Namespaces.Get(name)
@@ -71,7 +71,7 @@ func (p *Provider) nameFree(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if err != nil {
 		return fmt.Errorf("read namespace %s: %w", name, err)
 	}
-	return &provider.RefusedError{Reason: v1alpha1.ReasonForeignObject, Message: fmt.Sprintf(
+	return &kit.RefusedError{Reason: v1alpha1.ReasonForeignObject, Message: fmt.Sprintf(
 		"namespace %s exists, and HyperShift would run the control plane in it: delete it if it is unused; the next instance gets another name", name)}
 }
 
@@ -84,7 +84,7 @@ func (p *Provider) nodeSSHKey(ctx context.Context, i *v1alpha1.ClusterInstance) 
 	if err != nil || in.Problem == "" {
 		return in.Value, err
 	}
-	return nil, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidSSHKey, Message: fmt.Sprintf(
+	return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidSSHKey, Message: fmt.Sprintf(
 		"Secret %s/%s %s. Delete the Secret if it exists, then run: kubectl -n %s create secret generic %s --from-file=%s=$HOME/.ssh/id_rsa.pub",
 		i.Namespace, ref.Name, in.Problem, i.Namespace, ref.Name, guestcluster.NodeSSHKeyKey)}
 }
@@ -111,7 +111,7 @@ func (p *Provider) referencedMirrors(ctx context.Context, i *v1alpha1.ClusterIns
 		sets = append(sets, set)
 	}
 	if len(sets) == 0 {
-		return nil, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidMirrors, Message: fmt.Sprintf(
+		return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidMirrors, Message: fmt.Sprintf(
 			"template.idmsRef names %s, but there is neither an ImageDigestMirrorSet nor an ImageContentSourcePolicy of that name: kubectl get imagedigestmirrorsets", ref.Name)}
 	}
 	return sets, nil
@@ -129,7 +129,7 @@ func (p *Provider) mirrors(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 	}
 	text, lost, err := plan.ImageContentSources(sets)
 	if err != nil {
-		return nil, &provider.RefusedError{Reason: v1alpha1.ReasonInvalidMirrors, Message: err.Error()}
+		return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidMirrors, Message: err.Error()}
 	}
 	if len(lost) > 0 {
 		controller.GetEventRecorder(ctx).Eventf(i, corev1.EventTypeWarning, string(v1alpha1.ReasonMirrorPolicyLost),

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
@@ -64,7 +65,7 @@ func uses(t *v1alpha1.HostTemplate, inventory string) bool {
 // Sync fails an instance that lost a Host, reports unready control planes and releases the bootstrap host.
 func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, _ provider.Monitor) (plan.GuestPlan, error) {
 	hosts, err := p.claimed(ctx, i)
-	if lost, ok := errors.AsType[*provider.RefusedError](err); ok {
+	if lost, ok := errors.AsType[*kit.RefusedError](err); ok {
 		return plan.GuestPlan{Step: plan.GuestGiveUp, Reason: lost.Reason, Message: lost.Message}, nil
 	}
 	if err == nil {
@@ -97,7 +98,7 @@ func (p *Provider) claimed(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 }
 
 func hostLost(i *v1alpha1.ClusterInstance) error {
-	return &provider.RefusedError{Reason: v1alpha1.ReasonGuestLost,
+	return &kit.RefusedError{Reason: v1alpha1.ReasonGuestLost,
 		Message: "a Host of this instance was deleted or lost its consumerRef, so the cluster is lost; see kubectl get chost -n " + i.Namespace}
 }
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
@@ -57,7 +57,7 @@ func (p *Provider) endpointFacts(i *v1alpha1.ClusterInstance, hosts []*v1alpha1.
 	facts := plan.HostEndpointFacts{Provisioned: i.IsProvisioned()}
 	inventory := p.Hosts.Inventory(i.Namespace, i.Spec.Template.Host.InventoryRef.Name)
 	if inventory == nil {
-		return facts, &provider.WaitError{Reason: v1alpha1.ReasonInventoryNotFound, After: provider.RetryInterval,
+		return facts, &kit.WaitError{Reason: v1alpha1.ReasonInventoryNotFound, After: kit.RetryInterval,
 			Message: fmt.Sprintf("HostInventory %s does not exist, so the API's endpoint is not maintained: create it again", i.Spec.Template.Host.InventoryRef.Name)}
 	}
 	for _, h := range hosts {
@@ -66,7 +66,7 @@ func (p *Provider) endpointFacts(i *v1alpha1.ClusterInstance, hosts []*v1alpha1.
 			break
 		}
 		if address == "" {
-			return facts, &provider.WaitError{Reason: v1alpha1.ReasonHostUnsupported,
+			return facts, &kit.WaitError{Reason: v1alpha1.ReasonHostUnsupported,
 				Message: fmt.Sprintf("Host %s reports no IPv4 address for the API server: give it one, then delete this instance", h.Name)}
 		}
 		facts.Servers = append(facts.Servers, plan.HostAPIServer{Name: h.Name, Address: address, Bootstrap: role == v1alpha1.HostRoleBootstrap})

@@ -9,6 +9,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/utils/ptr"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -55,7 +56,7 @@ func (p *Provider) newJob(ctx context.Context, i *v1alpha1.ClusterInstance) (*ho
 	}
 	hosts, waiting := plan.HostsOf(i, inventory, p.Hosts.HostsOf(i.Namespace, inventory.Name))
 	if hosts == nil && i.Status.Run == nil {
-		return nil, &provider.WaitError{Reason: v1alpha1.ReasonWaitingForHosts, Message: waiting}
+		return nil, &kit.WaitError{Reason: v1alpha1.ReasonWaitingForHosts, Message: waiting}
 	}
 	if hosts, err = p.claimed(ctx, i); err != nil {
 		return nil, err
@@ -84,7 +85,7 @@ func (p *Provider) storedJob(ctx context.Context, i *v1alpha1.ClusterInstance) (
 	}
 	job := &hostjob.Provision{}
 	if !resources.Owns(i, identity) || json.Unmarshal(identity.Data[hostjob.ProvisionKey], job) != nil {
-		return nil, &provider.ForeignError{Kind: "Secret", Namespace: i.Namespace, Name: identity.Name}
+		return nil, kit.Foreign("Secret", i.Namespace, identity.Name)
 	}
 	hosts, err := p.claimed(ctx, i)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/controller/decision"
-	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -36,7 +36,7 @@ type report struct {
 func (p *Provider) Follow(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
 	if !plan.SeveralAPIServers(i.Spec.Template.Host) {
 		_, err := p.syncProgress(ctx, i)
-		return provider.RetryInterval, err
+		return kit.RetryInterval, err
 	}
 	hosts, err := p.claimed(ctx, i)
 	if err != nil {

@@ -15,6 +15,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/bootstrap"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/hostsoftware"
@@ -35,10 +36,10 @@ const (
 // still allows instances, which hold their place in the queue.
 func (p *Provider) CheckPool(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
 	_, err := p.resolve(ctx, pool.Namespace, &pool.Spec.Template)
-	if wait, ok := errors.AsType[*provider.WaitError](err); ok {
+	if wait, ok := errors.AsType[*kit.WaitError](err); ok {
 		return v1alpha1.Verdict{Reason: wait.Reason, Message: wait.Message}, nil
 	}
-	if refused, ok := errors.AsType[*provider.RefusedError](err); ok {
+	if refused, ok := errors.AsType[*kit.RefusedError](err); ok {
 		return v1alpha1.Verdict{Reason: refused.Reason, Message: refused.Message}, nil
 	}
 	t := pool.Spec.Template.Host
@@ -87,7 +88,7 @@ func (p *Provider) inventory(namespace string, t *v1alpha1.HostTemplate) (*v1alp
 		}
 		state = "is being deleted"
 	}
-	return nil, &provider.WaitError{Reason: v1alpha1.ReasonInventoryNotFound, Denied: true,
+	return nil, &kit.WaitError{Reason: v1alpha1.ReasonInventoryNotFound, Denied: true,
 		Message: fmt.Sprintf("HostInventory %s/%s %s: create it, or change template.host.inventoryRef", namespace, t.InventoryRef.Name, state)}
 }
 
@@ -188,5 +189,5 @@ func encode(job *hostjob.Provision) ([]byte, error) {
 }
 
 func invalid(format string, args ...any) error {
-	return &provider.RefusedError{Reason: v1alpha1.ReasonInvalidHostTemplate, Message: fmt.Sprintf(format, args...)}
+	return &kit.RefusedError{Reason: v1alpha1.ReasonInvalidHostTemplate, Message: fmt.Sprintf(format, args...)}
 }

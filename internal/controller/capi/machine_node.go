@@ -1,4 +1,4 @@
-package host
+package capi
 
 import (
 	"cmp"
@@ -20,6 +20,7 @@ import (
 	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -49,14 +50,14 @@ func (t boundedTransport) RoundTrip(request *http.Request) (*http.Response, erro
 // withNodes calls use with the Nodes of the workload cluster that have a host's machine-id.
 func (r *clusterAPI) withNodes(ctx context.Context, f plan.MachineFacts, h *v1alpha1.Host, use func(typedcorev1.NodeInterface, []corev1.Node) error) error {
 	name, address := f.Cluster.Name+"-kubeconfig", f.Cluster.Spec.ControlPlaneEndpoint
-	secret, err := index.FindSecret(ctx, r.kube, f.Cluster.Namespace, name)
+	secret, err := index.FindSecret(ctx, r.Kube, f.Cluster.Namespace, name)
 	if err != nil {
 		return err
 	}
 	endpoint := "https://" + net.JoinHostPort(address.Host, fmt.Sprint(address.Port))
 	nodes, err := r.nodeClient(cmp.Or(secret, &corev1.Secret{}).Data[clusterapi.KubeconfigKey], endpoint)
 	if err != nil {
-		return problemf(v1alpha1.ReasonGuestAPIUnreachable, "Secret %s, which the control plane provider writes, is missing or unusable: %v", name, err)
+		return kit.Waitf(v1alpha1.ReasonGuestAPIUnreachable, "Secret %s, which the control plane provider writes, is missing or unusable: %v", name, err)
 	}
 	list, err := nodes.List(ctx, metav1.ListOptions{})
 	if err != nil {
@@ -69,7 +70,7 @@ func (r *clusterAPI) withNodes(ctx context.Context, f plan.MachineFacts, h *v1al
 
 func workloadProblem(f plan.MachineFacts, action string, err error) error {
 	err = fmt.Errorf("%s of Cluster %s: %w; check its API server, and that the management cluster reaches the endpoint", action, f.Cluster.Name, err)
-	return problemf(v1alpha1.ReasonGuestAPIUnreachable, "%s", denial.Message(err, f.Machine.Status.Conditions))
+	return kit.Waitf(v1alpha1.ReasonGuestAPIUnreachable, "%s", denial.Message(err, f.Machine.Status.Conditions))
 }
 
 // nodeClient takes only credentials from the kubeconfig, and keeps no connection open.
@@ -102,16 +103,16 @@ func (r *clusterAPI) nodeClient(kubeconfig []byte, endpoint string) (typedcorev1
 // refuses to join beside a Ready Node of the same name. It then records the first attempt.
 func (r *clusterAPI) prepareNode(ctx context.Context, f plan.MachineFacts) error {
 	m := f.Machine
-	if !r.capi.Machines.Informer.HasSynced() {
+	if !r.CAPI.Machines.Informer.HasSynced() {
 		return nil
 	}
-	if name := f.Predecessor(r.capi.Machines.In(m.Namespace)); name != "" {
-		return problemf(infrav1.ReasonWaitingForNodeRemoval, "Machine %s still refers to the Node of Host %s: waiting for its deletion", name, f.Host.Name)
+	if name := f.Predecessor(r.CAPI.Machines.In(m.Namespace)); name != "" {
+		return kit.Waitf(infrav1.ReasonWaitingForNodeRemoval, "Machine %s still refers to the Node of Host %s: waiting for its deletion", name, f.Host.Name)
 	}
 	if err := r.deleteNodes(ctx, f, f.Host, func() error { return r.machineUnchanged(ctx, m) }); err != nil {
 		return err
 	}
-	m.Status.Run = bootstrapAttempt(m, 0, nil)
+	m.Status.Run = &v1alpha1.RunStatus{Name: bootstrapName(m, 0)}
 	return nil
 }
 
@@ -138,7 +139,7 @@ func (r *clusterAPI) deleteNodes(ctx context.Context, f plan.MachineFacts, h *v1
 // Cluster API leaves it behind. A failure does not hold up the machine's deletion.
 func (r *clusterAPI) deleteUnlinkedNode(ctx context.Context, f plan.MachineFacts, h *v1alpha1.Host) {
 	m := f.Machine
-	if !f.LeavesNode(h, r.capi.SSHMachines.In(m.Namespace)) {
+	if !f.LeavesNode(h, r.CAPI.SSHMachines.In(m.Namespace)) {
 		return
 	}
 	if err := r.deleteNodes(ctx, f, h, func() error { return nil }); err != nil {
@@ -153,9 +154,9 @@ func (r *clusterAPI) linkNode(ctx context.Context, f plan.MachineFacts) error {
 	return r.withNodes(ctx, f, f.Host, func(nodes typedcorev1.NodeInterface, found []corev1.Node) error {
 		switch {
 		case len(found) == 0:
-			return problemf(infrav1.ReasonWaitingForNode, "no Node has the machine-id %s yet; if this lasts, read the kubelet's log on Host %s", id, f.Host.Name)
+			return kit.Waitf(infrav1.ReasonWaitingForNode, "no Node has the machine-id %s yet; if this lasts, read the kubelet's log on Host %s", id, f.Host.Name)
 		case len(found) > 1:
-			return problemf(infrav1.ReasonWaitingForNode, "Nodes %s and %s both have the machine-id %s: delete the stale one", found[0].Name, found[1].Name, id)
+			return kit.Waitf(infrav1.ReasonWaitingForNode, "Nodes %s and %s both have the machine-id %s: delete the stale one", found[0].Name, found[1].Name, id)
 		}
 		node := found[0]
 		providerID := cmp.Or(node.Spec.ProviderID, hostjob.ProviderID(id))

@@ -1,4 +1,4 @@
-package host
+package capi
 
 import (
 	"cmp"
@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/host/cloudconfig"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/hostsoftware"
@@ -17,14 +18,13 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
 // reconcileMachine takes one step. The event of its write triggers the next.
 func (r *clusterAPI) reconcileMachine(ctx context.Context, namespace, name string) (time.Duration, error) {
-	read := r.capi.SSHMachines.Cached(namespace, name)
+	read := r.CAPI.SSHMachines.Cached(namespace, name)
 	if read == nil {
 		return 0, nil
 	}
@@ -35,13 +35,13 @@ func (r *clusterAPI) reconcileMachine(ctx context.Context, namespace, name strin
 		m.MarkPaused(facts.Paused())
 		after, err = r.advanceMachine(ctx, facts)
 	}
-	if blocked := asProblem(err, read.Status.Conditions); blocked != nil {
+	if blocked := kit.Classify(err, read.Status.Conditions); blocked != nil {
 		m.MarkReady(blocked.Reason, blocked.Message)
-		after = cmp.Or(after, retryInterval)
+		after = cmp.Or(after, kit.RetryInterval)
 	} else if err != nil {
 		return 0, err
 	}
-	m, retry, err := saveOrReport(ctx, r.capi.API.SaveMachine, read, m, read.Status.Conditions)
+	m, retry, err := saveOrReport(ctx, r.CAPI.API.SaveMachine, read, m, read.Status.Conditions)
 	if err != nil {
 		return 0, err
 	}
@@ -50,10 +50,10 @@ func (r *clusterAPI) reconcileMachine(ctx context.Context, namespace, name strin
 }
 
 func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) (plan.MachineFacts, error) {
-	facts := plan.MachineFacts{Machine: m, Host: r.machineHost(m), Terminating: r.terminating(m.Namespace)}
-	machine, cluster := r.capi.Machines.Find, r.capi.Clusters.Find
+	facts := plan.MachineFacts{Machine: m, Host: r.machineHost(m), Terminating: r.Terminating(m.Namespace)}
+	machine, cluster := r.CAPI.Machines.Find, r.CAPI.Clusters.Find
 	if m.DeletionTimestamp != nil { // a stale cache must not hide a pause or a move from the release
-		machine, cluster = r.capi.Machines.Live, r.capi.Clusters.Live
+		machine, cluster = r.CAPI.Machines.Live, r.CAPI.Clusters.Live
 	}
 	ref := clusterapi.Owner(m, "Machine")
 	owner, err := machine(ctx, m.Namespace, ref.Name)
@@ -67,9 +67,9 @@ func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) 
 
 func (r *clusterAPI) machineHost(m *infrav1.SSHMachine) *v1alpha1.Host {
 	if m.Status.HostRef == nil {
-		return plan.MachineHost(m, r.hosts.HostsOf(m.Namespace, plan.MachineInventory(m))...)
+		return plan.MachineHost(m, r.Hosts.HostsOf(m.Namespace, plan.MachineInventory(m))...)
 	}
-	return plan.MachineHost(m, cmp.Or(r.hosts.Host(m.Namespace, m.Status.HostRef.Name), &v1alpha1.Host{}))
+	return plan.MachineHost(m, cmp.Or(r.Hosts.Host(m.Namespace, m.Status.HostRef.Name), &v1alpha1.Host{}))
 }
 
 // advanceMachine changes f.Machine, which the caller saves.
@@ -89,17 +89,15 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 		m.Status = plan.WithHost(m.Status, f.Host)
 		m.MarkReady(v1alpha1.ReasonPreparing, "claimed Host "+f.Host.Name)
 	case plan.MachineDeleteStaleNodes:
-		return plan.NodePollInterval(m, r.clock.Now()), r.prepareNode(ctx, f)
-	case plan.MachineStartRun:
-		return 0, r.startBootstrap(ctx, f)
-	case plan.MachineFollowRun:
-		return follow.PollInterval, r.followBootstrap(ctx, m)
+		return plan.NodePollInterval(m, r.Clock.Now()), r.prepareNode(ctx, f)
+	case plan.MachineStartRun, plan.MachineFollowRun:
+		return r.bootstrap(ctx, f)
 	case plan.MachineLinkNode:
-		return plan.NodePollInterval(m, r.clock.Now()), r.linkNode(ctx, f)
+		return plan.NodePollInterval(m, r.Clock.Now()), r.linkNode(ctx, f)
 	case plan.MachineRelease:
 		return 0, r.releaseMachine(ctx, f)
 	case plan.MachineAbandon:
-		m.Finalizers = without(m.Finalizers, infrav1.MachineFinalizer)
+		m.Finalizers = kit.Without(m.Finalizers, infrav1.MachineFinalizer)
 	}
 	return 0, nil
 }
@@ -107,7 +105,7 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 // requestHost checks everything that a run needs before it lets the allocator reserve a host.
 func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error {
 	m := f.Machine
-	if err := r.authorize(ctx, m.Namespace); err != nil {
+	if err := r.Authorize(ctx, m.Namespace, ""); err != nil {
 		return err
 	}
 	inventory, err := r.machineInventory(ctx, f)
@@ -115,19 +113,19 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error
 		return err
 	}
 	if inventory.DeletionTimestamp != nil {
-		return problemf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s is being deleted: create it again, or delete the Machine", inventory.Name)
+		return kit.Waitf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s is being deleted: create it again, or delete the Machine", inventory.Name)
 	}
 	request, err := f.HostRequest(inventory)
 	if err == nil {
 		err = kubeadm.Validate(&v1alpha1.HostTemplate{KubernetesVersion: request.KubernetesVersion})
 	}
 	if err != nil {
-		return problemf(infrav1.ReasonInvalidMachine, "%v", err)
+		return kit.Waitf(infrav1.ReasonInvalidMachine, "%v", err)
 	}
 	if _, err := hostsoftware.Resolve(inventory.Spec.HostSoftware, request.KubernetesVersion); err != nil {
-		return problemf(infrav1.ReasonInvalidMachine, "HostInventory %s: spec.%v", inventory.Name, err)
+		return kit.Waitf(infrav1.ReasonInvalidMachine, "HostInventory %s: spec.%v", inventory.Name, err)
 	}
-	if _, _, err := r.catalog.Lookup(runs.BootstrapMachine); err != nil {
+	if _, _, err := r.Catalog.Lookup(runs.BootstrapMachine); err != nil {
 		return err
 	}
 	if !plan.MachineWantsHost(m) { // a waiting machine is reconciled for each change of a Host
@@ -136,7 +134,7 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error
 		}
 	}
 	m.Status.HostRequest = request
-	m.MarkReady(v1alpha1.ReasonWaitingForHosts, plan.MachineWaiting(m, inventory, r.hosts.HostsOf(m.Namespace, inventory.Name)))
+	m.MarkReady(v1alpha1.ReasonWaitingForHosts, plan.MachineWaiting(m, inventory, r.Hosts.HostsOf(m.Namespace, inventory.Name)))
 	return nil
 }
 
@@ -147,7 +145,7 @@ func (r *clusterAPI) machineInventory(ctx context.Context, f plan.MachineFacts) 
 		ref, remedy = &request.InventoryRef, "delete the Machine"
 	}
 	if infrastructure := f.Cluster.Spec.InfrastructureRef; ref == nil && infrastructure.Kind == infrav1.ClusterKind {
-		c, err := r.capi.SSHClusters.Find(ctx, m.Namespace, infrastructure.Name)
+		c, err := r.CAPI.SSHClusters.Find(ctx, m.Namespace, infrastructure.Name)
 		if err != nil {
 			return nil, err
 		}
@@ -155,26 +153,26 @@ func (r *clusterAPI) machineInventory(ctx context.Context, f plan.MachineFacts) 
 		remedy = "correct spec.inventoryRef of SSHCluster " + infrastructure.Name
 	}
 	if ref == nil {
-		return nil, problemf(infrav1.ReasonInvalidMachine, "no inventory: set spec.inventoryRef of the SSHCluster or of this SSHMachine")
+		return nil, kit.Waitf(infrav1.ReasonInvalidMachine, "no inventory: set spec.inventoryRef of the SSHCluster or of this SSHMachine")
 	}
-	inventory := r.hosts.Inventory(m.Namespace, ref.Name)
+	inventory := r.Hosts.Inventory(m.Namespace, ref.Name)
 	if inventory == nil {
-		return nil, problemf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s/%s does not exist: create it, or %s", m.Namespace, ref.Name, remedy)
+		return nil, kit.Waitf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s/%s does not exist: create it, or %s", m.Namespace, ref.Name, remedy)
 	}
 	return inventory, nil
 }
 
 func (r *clusterAPI) checkBootstrapData(ctx context.Context, owner *clusterapi.Machine) error {
 	name := owner.Spec.Bootstrap.DataSecretName
-	secret, err := index.FindSecret(ctx, r.kube, owner.Namespace, name)
+	secret, err := index.FindSecret(ctx, r.Kube, owner.Namespace, name)
 	if err != nil {
 		return err
 	}
 	if secret == nil || len(secret.Data[hostjob.BootstrapDataKey]) == 0 {
-		return problemf(infrav1.ReasonWaitingForBootstrapData, "waiting for the key %s of Secret %s", hostjob.BootstrapDataKey, name)
+		return kit.Waitf(infrav1.ReasonWaitingForBootstrapData, "waiting for the key %s of Secret %s", hostjob.BootstrapDataKey, name)
 	}
 	if _, err := cloudconfig.Parse(secret.Data[hostjob.BootstrapDataKey]); err != nil {
-		return problemf(infrav1.ReasonUnsupportedBootstrapData, "Secret %s: %v", name, err)
+		return kit.Waitf(infrav1.ReasonUnsupportedBootstrapData, "Secret %s: %v", name, err)
 	}
 	return nil
 }
@@ -185,7 +183,7 @@ func (r *clusterAPI) releaseMachine(ctx context.Context, f plan.MachineFacts) er
 	if err := r.deleteBootstrapRuns(ctx, m); err != nil {
 		return err
 	}
-	if err := r.hosts.Release(ctx, m.Namespace, m.UID); err != nil {
+	if err := r.Hosts.Release(ctx, m.Namespace, m.UID); err != nil {
 		return err
 	}
 	// A cached Host from before the claim would look reset.
@@ -193,7 +191,7 @@ func (r *clusterAPI) releaseMachine(ctx context.Context, f plan.MachineFacts) er
 	if ref := m.Status.HostRef; ref != nil {
 		options = metav1.SingleObject(metav1.ObjectMeta{Name: ref.Name})
 	}
-	hosts, err := r.hosts.Hosts(m.Namespace).List(ctx, options)
+	hosts, err := r.Hosts.Hosts(m.Namespace).List(ctx, options)
 	if err != nil {
 		return fmt.Errorf("list Hosts: %w", err)
 	}
@@ -203,6 +201,6 @@ func (r *clusterAPI) releaseMachine(ctx context.Context, f plan.MachineFacts) er
 	if m.Status.Run != nil && len(hosts.Items) == 1 {
 		r.deleteUnlinkedNode(ctx, f, &hosts.Items[0])
 	}
-	m.Finalizers = without(m.Finalizers, infrav1.MachineFinalizer)
+	m.Finalizers = kit.Without(m.Finalizers, infrav1.MachineFinalizer)
 	return nil
 }

@@ -1,8 +1,8 @@
-package host
+// Package capi is the Cluster API infrastructure provider: the controllers of SSHClusters and SSHMachines.
+package capi
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -10,11 +10,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/cache"
-	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection/clients/dynamicclient"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/controller/hostrun"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/internal/controller/readyz"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -25,66 +26,66 @@ import (
 
 // clusterAPI reconciles the kinds of the Cluster API infrastructure provider.
 type clusterAPI struct {
-	*dependencies
+	hostrun.Runner
 	exposure provider.Exposure
 	network  provider.Base
 }
 
 // NewMachineController creates the controller of SSHMachines. It is idle while their CRD is absent.
-func NewMachineController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
-	r := &clusterAPI{dependencies: newDependencies(ctx), exposure: provider.ExposureFrom(ctx)}
-	impl := newImpl(ctx, "guestcluster-ssh-machine", r.capi.SSHMachines.Informer, r.reconcileMachine)
+func NewMachineController(ctx context.Context) *controller.Impl {
+	r := &clusterAPI{Runner: hostrun.New(ctx), exposure: provider.ExposureFrom(ctx)}
+	impl := kit.NewImpl(ctx, "guestcluster-ssh-machine", r.CAPI.SSHMachines.Informer, r.reconcileMachine)
 	enqueue := func(namespace string, concerned func(*infrav1.SSHMachine) bool) {
-		for _, m := range r.capi.SSHMachines.In(namespace) {
+		for _, m := range r.CAPI.SSHMachines.In(namespace) {
 			if concerned(m) {
 				impl.Enqueue(m)
 			}
 		}
 	}
-	watch(ctx, r.capi.SSHMachines.Informer, func(m *infrav1.SSHMachine) { impl.Enqueue(m) })
-	watch(ctx, r.capi.Machines.Informer, func(owner *clusterapi.Machine) {
+	kit.WatchBoth(ctx, r.CAPI.SSHMachines.Informer, func(m *infrav1.SSHMachine) { impl.Enqueue(m) })
+	kit.WatchBoth(ctx, r.CAPI.Machines.Informer, func(owner *clusterapi.Machine) {
 		enqueue(owner.Namespace, func(m *infrav1.SSHMachine) bool { return clusterapi.Owner(m, "Machine").UID == owner.UID })
 	})
-	watch(ctx, r.capi.Clusters.Informer, func(c *clusterapi.Cluster) {
+	kit.WatchBoth(ctx, r.CAPI.Clusters.Informer, func(c *clusterapi.Cluster) {
 		enqueue(c.Namespace, func(m *infrav1.SSHMachine) bool { return m.Labels[clusterapi.ClusterNameLabel] == c.Name })
 	})
-	watch(ctx, r.hosts.InventoryInformer, func(v *v1alpha1.HostInventory) {
+	kit.WatchBoth(ctx, r.Hosts.InventoryInformer, func(v *v1alpha1.HostInventory) {
 		enqueue(v.Namespace, func(m *infrav1.SSHMachine) bool { return m.Status.HostRef == nil })
 	})
-	watch(ctx, r.hosts.HostInformer, func(h *v1alpha1.Host) {
+	kit.WatchBoth(ctx, r.Hosts.HostInformer, func(h *v1alpha1.Host) {
 		enqueue(h.Namespace, func(m *infrav1.SSHMachine) bool {
 			return plan.MachineInventory(m) == h.Spec.InventoryRef.Name && (m.Status.HostRef == nil || m.Status.HostRef.Name == h.Name)
 		})
 	})
-	watchRuns(ctx, impl, infrav1.SchemeGroupVersion.WithKind(infrav1.MachineKind).GroupKind())
-	watchNamespaces(ctx, impl, r.capi.SSHMachines.Informer)
+	kit.WatchRuns(ctx, impl, infrav1.SchemeGroupVersion.WithKind(infrav1.MachineKind).GroupKind())
+	kit.WatchNamespaces(ctx, impl, r.CAPI.SSHMachines.Informer)
 	return impl
 }
 
 // NewClusterController creates the controller of SSHClusters. It is idle while their CRD is absent.
-func NewClusterController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
-	r := &clusterAPI{dependencies: newDependencies(ctx), exposure: provider.ExposureFrom(ctx)}
-	impl := newImpl(ctx, "guestcluster-ssh-cluster", r.capi.SSHClusters.Informer, r.reconcileCluster)
+func NewClusterController(ctx context.Context) *controller.Impl {
+	r := &clusterAPI{Runner: hostrun.New(ctx), exposure: provider.ExposureFrom(ctx)}
+	impl := kit.NewImpl(ctx, "guestcluster-ssh-cluster", r.CAPI.SSHClusters.Informer, r.reconcileCluster)
 	r.network = provider.Base{
-		Kube: r.kube, Dynamic: dynamicclient.Get(ctx), RouteLabels: r.exposure.RouteLabels,
+		Kube: r.Kube, Dynamic: dynamicclient.Get(ctx), RouteLabels: r.exposure.RouteLabels,
 		Readyz: readyz.New(ctx, r.exposure.Dial, func(c metav1.Object) { impl.EnqueueKey(cache.MetaObjectToName(c).AsNamespacedName()) }),
 	}
 	enqueue := func(namespace, cluster string) {
-		for _, c := range r.capi.SSHClusters.In(namespace) {
+		for _, c := range r.CAPI.SSHClusters.In(namespace) {
 			if clusterapi.Owner(c, "Cluster").Name == cluster {
 				impl.Enqueue(c)
 			}
 		}
 	}
-	watch(ctx, r.capi.SSHClusters.Informer, func(c *infrav1.SSHCluster) { impl.Enqueue(c) })
-	watch(ctx, r.capi.Clusters.Informer, func(c *clusterapi.Cluster) { enqueue(c.Namespace, c.Name) })
-	watch(ctx, r.capi.SSHMachines.Informer, func(m *infrav1.SSHMachine) { enqueue(m.Namespace, m.Labels[clusterapi.ClusterNameLabel]) })
-	watch(ctx, r.capi.Machines.Informer, func(m *clusterapi.Machine) {
+	kit.WatchBoth(ctx, r.CAPI.SSHClusters.Informer, func(c *infrav1.SSHCluster) { impl.Enqueue(c) })
+	kit.WatchBoth(ctx, r.CAPI.Clusters.Informer, func(c *clusterapi.Cluster) { enqueue(c.Namespace, c.Name) })
+	kit.WatchBoth(ctx, r.CAPI.SSHMachines.Informer, func(m *infrav1.SSHMachine) { enqueue(m.Namespace, m.Labels[clusterapi.ClusterNameLabel]) })
+	kit.WatchBoth(ctx, r.CAPI.Machines.Informer, func(m *clusterapi.Machine) {
 		if m.DeletionTimestamp != nil {
 			enqueue(m.Namespace, m.Spec.ClusterName)
 		}
 	})
-	watchNamespaces(ctx, impl, r.capi.SSHClusters.Informer)
+	kit.WatchNamespaces(ctx, impl, r.CAPI.SSHClusters.Informer)
 	return impl
 }
 
@@ -95,17 +96,13 @@ func saveOrReport[T interface {
 	MarkReady(v1alpha1.Reason, string)
 }](ctx context.Context, save func(context.Context, T, T) error, read, changed T, before []metav1.Condition) (T, time.Duration, error) {
 	err := save(ctx, read, changed)
-	refused := asProblem(err, before)
+	refused := kit.Classify(err, before)
 	if refused == nil {
 		return changed, 0, err
 	}
 	reported := read.DeepCopy()
 	reported.MarkReady(refused.Reason, refused.Message)
-	return reported, retryInterval, save(ctx, read, reported)
-}
-
-func problemf(reason v1alpha1.Reason, format string, args ...any) error {
-	return &v1alpha1.HostProblem{Reason: reason, Message: fmt.Sprintf(format, args...)}
+	return reported, kit.RetryInterval, save(ctx, read, reported)
 }
 
 func infrastructureOwner(kind string, owner metav1.Object) metav1.OwnerReference {

@@ -1,4 +1,4 @@
-package host
+package capi
 
 import (
 	"cmp"
@@ -11,7 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
-	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -24,19 +24,19 @@ import (
 const repairInterval = 30 * time.Second
 
 func (r *clusterAPI) reconcileCluster(ctx context.Context, namespace, name string) (time.Duration, error) {
-	read := r.capi.SSHClusters.Cached(namespace, name)
+	read := r.CAPI.SSHClusters.Cached(namespace, name)
 	if read == nil {
 		return 0, nil
 	}
 	c := read.DeepCopy()
 	after, err := r.advanceCluster(ctx, c)
-	if blocked := asProblem(err, read.Status.Conditions); blocked != nil {
+	if blocked := kit.Classify(err, read.Status.Conditions); blocked != nil {
 		c.MarkReady(blocked.Reason, blocked.Message)
-		after = retryInterval
+		after = kit.RetryInterval
 	} else if err != nil {
 		return 0, err
 	}
-	c, retry, err := saveOrReport(ctx, r.capi.API.SaveCluster, read, c, read.Status.Conditions)
+	c, retry, err := saveOrReport(ctx, r.CAPI.API.SaveCluster, read, c, read.Status.Conditions)
 	if err != nil {
 		return 0, err
 	}
@@ -46,11 +46,11 @@ func (r *clusterAPI) reconcileCluster(ctx context.Context, namespace, name strin
 
 func (r *clusterAPI) advanceCluster(ctx context.Context, c *infrav1.SSHCluster) (time.Duration, error) {
 	deleting := c.DeletionTimestamp != nil
-	if metav1.HasAnnotation(c.ObjectMeta, clusterapi.ManagedByAnnotation) || (deleting && r.terminating(c.Namespace)) {
+	if metav1.HasAnnotation(c.ObjectMeta, clusterapi.ManagedByAnnotation) || (deleting && r.Terminating(c.Namespace)) {
 		r.finalizeCluster(c)
 		return 0, nil
 	}
-	cluster, err := r.capi.Clusters.Find(ctx, c.Namespace, clusterapi.Owner(c, "Cluster").Name)
+	cluster, err := r.CAPI.Clusters.Find(ctx, c.Namespace, clusterapi.Owner(c, "Cluster").Name)
 	if err != nil {
 		return 0, err
 	}
@@ -68,7 +68,7 @@ func (r *clusterAPI) advanceCluster(ctx context.Context, c *infrav1.SSHCluster) 
 	case !slices.Contains(c.Finalizers, infrav1.ClusterFinalizer):
 		c.Finalizers = append(c.Finalizers, infrav1.ClusterFinalizer)
 		return 0, nil
-	case !r.capi.SSHMachines.Informer.HasSynced():
+	case !r.CAPI.SSHMachines.Informer.HasSynced():
 		return time.Second, nil // an empty cache would empty the EndpointSlice
 	}
 	c.Status.FailureDomains = c.Spec.FailureDomains
@@ -83,7 +83,7 @@ func (r *clusterAPI) advanceCluster(ctx context.Context, c *infrav1.SSHCluster) 
 // publishEndpoint writes the address of a Route only once that exists, because the field is immutable.
 func (r *clusterAPI) publishEndpoint(ctx context.Context, c *infrav1.SSHCluster, cluster *clusterapi.Cluster) error {
 	if !c.Status.Initialization.Provisioned { // a namespace that opts out keeps its running clusters
-		if err := r.authorize(ctx, c.Namespace); err != nil {
+		if err := r.Authorize(ctx, c.Namespace, ""); err != nil {
 			return err
 		}
 	}
@@ -98,8 +98,8 @@ func (r *clusterAPI) publishEndpoint(ctx context.Context, c *infrav1.SSHCluster,
 	if err == nil {
 		err = r.route(ctx, c, host)
 	}
-	if waiting, ok := errors.AsType[*provider.WaitError](err); ok {
-		return problemf(waiting.Reason, "%s; or set spec.controlPlaneEndpoint to your own load balancer or virtual IP", waiting.Message)
+	if waiting, ok := errors.AsType[*kit.WaitError](err); ok {
+		return kit.Waitf(waiting.Reason, "%s; or set spec.controlPlaneEndpoint to your own load balancer or virtual IP", waiting.Message)
 	}
 	if err == nil {
 		c.Spec.ControlPlaneEndpoint = &infrav1.APIEndpoint{Host: host, Port: 443}
@@ -127,24 +127,24 @@ func (r *clusterAPI) route(ctx context.Context, c *infrav1.SSHCluster, host stri
 		Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy, clusterapi.ClusterNameLabel: cluster},
 	}
 	if ref := c.Spec.InventoryRef; ref != nil {
-		if inventory := r.hosts.Inventory(c.Namespace, ref.Name); inventory != nil {
+		if inventory := r.Hosts.Inventory(c.Namespace, ref.Name); inventory != nil {
 			child = plan.InventoryTemplate(inventory).Meta(child)
 		}
 	}
 	facts := plan.MachineEndpoints(r.controlPlanes(c.Namespace, cluster))
 	facts.Ready = r.network.ProbeServers(c, facts.Servers)
-	owner := provider.Owner{Object: c, Fresh: func() error { return hostclient.Unchanged(ctx, r.capi.API.Clusters(c.Namespace).Client, c) }}
+	owner := kit.Owner{Object: c, Fresh: func() error { return kit.Unchanged(ctx, r.CAPI.API.Clusters(c.Namespace), c) }}
 	return r.network.ExposeHosts(ctx, owner, child, host, facts)
 }
 
 func (r *clusterAPI) controlPlanes(namespace, cluster string) (found []plan.ControlPlaneMachine) {
-	for _, m := range r.capi.MachinesOf(namespace, cluster) {
+	for _, m := range r.CAPI.MachinesOf(namespace, cluster) {
 		h := r.machineHost(m)
 		if h == nil || h.Spec.ConsumerRef.Role != v1alpha1.HostRoleControlPlane {
 			continue
 		}
-		inventory := cmp.Or(r.hosts.Inventory(namespace, h.Spec.InventoryRef.Name), &v1alpha1.HostInventory{})
-		owner := r.capi.Machines.Cached(namespace, clusterapi.Owner(m, "Machine").Name)
+		inventory := cmp.Or(r.Hosts.Inventory(namespace, h.Spec.InventoryRef.Name), &v1alpha1.HostInventory{})
+		owner := r.CAPI.Machines.Cached(namespace, clusterapi.Owner(m, "Machine").Name)
 		if address := plan.HostAPIAddress(inventory, h); address != "" {
 			found = append(found, plan.ControlPlaneMachine{Machine: m, Address: address, Leaving: m.DeletionTimestamp != nil || (owner != nil && owner.DeletionTimestamp != nil)})
 		}
@@ -155,7 +155,7 @@ func (r *clusterAPI) controlPlanes(namespace, cluster string) (found []plan.Cont
 // awaitMachines keeps the endpoint, through which nodes are drained, until a live list shows no machine.
 func (r *clusterAPI) awaitMachines(ctx context.Context, c *infrav1.SSHCluster) error {
 	cluster := cmp.Or(clusterapi.Owner(c, "Cluster").Name, c.Labels[clusterapi.ClusterNameLabel])
-	list, err := r.capi.API.Machines(c.Namespace).List(ctx, metav1.ListOptions{LabelSelector: clusterapi.ClusterNameLabel + "=" + cluster})
+	list, err := r.CAPI.API.Machines(c.Namespace).List(ctx, metav1.ListOptions{LabelSelector: clusterapi.ClusterNameLabel + "=" + cluster})
 	if err != nil && !catalog.NotServed(err) {
 		return fmt.Errorf("list SSHMachines: %w", err)
 	}
@@ -163,14 +163,14 @@ func (r *clusterAPI) awaitMachines(ctx context.Context, c *infrav1.SSHCluster) e
 		r.finalizeCluster(c)
 		return nil
 	}
-	if r.capi.SSHMachines.Informer.HasSynced() {
+	if r.CAPI.SSHMachines.Informer.HasSynced() {
 		err = r.repairRoute(ctx, c)
 	}
-	return cmp.Or(err, problemf(infrav1.ReasonWaitingForMachines, "waiting for the deletion of the SSHMachines of Cluster %s: %d left, such as %s", cluster, len(list.Items), list.Items[0].Name))
+	return cmp.Or[error](err, kit.Waitf(infrav1.ReasonWaitingForMachines, "waiting for the deletion of the SSHMachines of Cluster %s: %d left, such as %s", cluster, len(list.Items), list.Items[0].Name))
 }
 
 // finalizeCluster leaves the children to the garbage collector.
 func (r *clusterAPI) finalizeCluster(c *infrav1.SSHCluster) {
 	r.network.Readyz.Forget(c.UID)
-	c.Finalizers = without(c.Finalizers, infrav1.ClusterFinalizer)
+	c.Finalizers = kit.Without(c.Finalizers, infrav1.ClusterFinalizer)
 }
