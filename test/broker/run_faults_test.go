@@ -1,0 +1,253 @@
+package broker_test
+
+import (
+	"fmt"
+	"testing"
+	"time"
+
+	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	clocktesting "k8s.io/utils/clock/testing"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+	"opdev.io/guestcluster/test/internal/broker"
+)
+
+// These follow tektoncd/pipeline, pkg/reconciler/taskrun/taskrun.go: handlePodCreationError, checkPodFailed and terminateStepsInPod.
+const (
+	pullError        = `the step "boot" in TaskRun "run" failed to pull the image "example.org/boot". The pod errored with the message: "no such host."`
+	waitingStepEnded = `, "podName": "pod", "steps": [{"name": "boot", "terminationReason": "TaskRunImagePullFailed",
+		"terminated": {"exitCode": 1, "reason": "TaskRunImagePullFailed", "startedAt": "CREATED", "finishedAt": "CREATED"}}]`
+	noPod = `, "podName": ""`
+)
+
+// runKind is a row of TestEveryRunMeetsEveryFault.
+type runKind struct {
+	start func(*testing.T, *runWorld)
+	// repeats is set if a run that starts no step is replaced, and counts as no attempt.
+	repeats bool
+	// The reasons while the run waits for a quota, for Tekton's controller and for Tekton's API.
+	blocked, queued, missing v1alpha1.Reason
+	// The reasons after a pod could not start, and after the timeout.
+	refused, timedOut v1alpha1.Reason
+}
+
+func instanceRuns(verb string, change func(*v1alpha1.ClusterPoolSpec)) func(*testing.T, *runWorld) {
+	return func(t *testing.T, w *runWorld) {
+		w.run(newWorld(t, nil), verb)
+		w.applyManifest(broker.HookPipeline(w.namespace, "install"))
+		w.pool(change)
+		w.watch(v1alpha1.SchemeGroupVersion.WithResource("clusterinstances"), w.namespace, "pool-0")
+		w.healthy = func() { w.available(1) }
+	}
+}
+
+var runKinds = map[string]runKind{
+	"provision": {
+		start:   instanceRuns("pool-0", one),
+		blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunQueued, missing: v1alpha1.ReasonTektonMissing,
+		refused: v1alpha1.ReasonRunFailed, timedOut: v1alpha1.ReasonProvisioningTimeout,
+	},
+	"setup": {
+		start:   instanceRuns("-setup-", withSetup),
+		blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonSetupRunning, missing: v1alpha1.ReasonTektonMissing,
+		refused: v1alpha1.ReasonSetupFailed, timedOut: v1alpha1.ReasonSetupTimeout,
+	},
+	"deprovision": {
+		start: func(t *testing.T, w *runWorld) {
+			instanceRuns("-deprovision-", withDeprovision)(t, w)
+			w.lease(job, nil)
+			_, i := w.bound(job)
+			w.release(job)
+			w.skipBackoff = func() {
+				broker.Await(t, w.instances, i.Name, func(i *v1alpha1.ClusterInstance, _ bool) string {
+					if i.Status.Deprovision.NextAttemptTime == nil {
+						return "no attempt is scheduled"
+					}
+					return ""
+				})
+				w.clock.Step(time.Minute)
+				w.wake(i.Name)
+			}
+			w.healthy = func() {
+				w.skipBackoff()
+				w.destroyed(i)
+			}
+		},
+		blocked: v1alpha1.ReasonDeprovisionBlocked, queued: v1alpha1.ReasonDeprovisioning, missing: v1alpha1.ReasonDeprovisionBlocked,
+		refused: v1alpha1.ReasonDeprovisionFailed, timedOut: v1alpha1.ReasonDeprovisionFailed,
+	},
+	"bundle": {
+		start: func(t *testing.T, w *runWorld) {
+			b := newBundleWorld(t, func(string) prepareAct { return prepareAct{Intercept: w.intercept("")} })
+			w.world, b.clock = &world{t: t}, w.clock
+			b.start(w.hideTekton)
+			b.create(nil)
+			w.watch(v1alpha1.SchemeGroupVersion.WithResource("crcbundles"), "", b.name)
+			w.healthy = func() { b.ready() }
+			t.Cleanup(func() { w.away.Store(false) })
+		},
+		blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunQueued, missing: v1alpha1.ReasonTektonMissing,
+		refused: v1alpha1.ReasonRunBlocked, timedOut: v1alpha1.ReasonProvisioningTimeout,
+	},
+	"check": {
+		start: func(t *testing.T, w *runWorld) {
+			h := newHostWorld(t, broker.NewLab(t), nil)
+			w.run(h.world, "-check-")
+			h.inventory(hostA)
+			w.watch(v1alpha1.SchemeGroupVersion.WithResource("hostinventories"), w.namespace, broker.InventoryName)
+			w.healthy = func() { h.free(hostA) }
+			w.counted = func() {
+				h.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonCheckFailed, "low on memory")
+				w.clock.Step(time.Minute) // the backoff
+				h.list(hostA, hostB)
+			}
+		},
+		repeats: true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
+	},
+	"reset": {
+		start: func(t *testing.T, w *runWorld) {
+			h := newHostWorld(t, broker.NewLab(t), nil)
+			broker.Record(t, shared, h.namespace)
+			w.run(h.world, "-reset-")
+			h.leased(hostA)
+			w.watch(v1alpha1.SchemeGroupVersion.WithResource("hosts"), w.namespace, h.inUse(hostA).Name)
+			w.release(job)
+			w.healthy = func() { h.free(hostA) }
+		},
+		repeats: true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
+	},
+	"machine": {
+		start: func(t *testing.T, w *runWorld) {
+			c := newCAPIWorld(t, nil)
+			w.run(c.world, "-bootstrap-")
+			c.inventory(hostA)
+			c.sshCluster()
+			c.cluster()
+			c.connect()
+			c.register(hostA, "")
+			c.machine("worker", cloudConfig)
+			w.watch(infrav1.SchemeGroupVersion.WithResource("sshmachines"), w.namespace, "worker")
+			w.healthy = func() { c.machineIs("worker", v1alpha1.ReasonProvisioned) }
+		},
+		repeats: true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
+	},
+}
+
+// pastAnyTimeout exceeds the timeout of a bundle, which is the longest.
+const pastAnyTimeout = 5 * time.Hour
+
+// unstarted applies a fault that keeps the first step from starting. A kind that repeats
+// meets it as often as would use up its attempts, and then succeeds.
+func (k runKind) unstarted(w *runWorld, fault func(heldRun), then func(heldRun)) {
+	first := w.next()
+	if !k.repeats {
+		fault(first)
+		then(first)
+		return
+	}
+	for run, left := first, 3; left > 0; left-- {
+		if run.Name != first.Name {
+			w.t.Fatalf("%s counted as an attempt: the next run is %s", first.Name, run.Name)
+		}
+		run.patch(fmt.Sprintf(`"finalizers": [%q]`, keepRun))
+		fault(run)
+		w.hold.Store(left > 1)
+		run.after(pastAnyTimeout)
+		if run.replaced(); left > 1 {
+			run = w.next()
+		}
+	}
+	w.healthy()
+}
+
+// podNeverStarts is for a TaskRun that Tekton fails at once.
+func (k runKind) podNeverStarts(w *runWorld, reason, message, more, cause string) {
+	k.unstarted(w, func(run heldRun) {
+		run.setTask("False", "Failed", reason, message, more)
+		w.reports(k.refused, cause)
+	}, func(run heldRun) {
+		w.hold.Store(false)
+		if k.refused == v1alpha1.ReasonRunBlocked {
+			run.after(2 * time.Minute)
+		} else if w.skipBackoff == nil {
+			return // the instance has failed, and its pool replaces it
+		}
+		w.healthy()
+	})
+}
+
+var runFaults = map[string]func(runKind, *runWorld){
+	"lost pod": func(k runKind, w *runWorld) {
+		evict := func(run heldRun) {
+			run.setTask("False", "Failed", "PodEvicted", "The node was low on memory", `, "podName": "pod"`)
+		}
+		run := w.next()
+		if w.counted == nil {
+			first := run
+			if evict(first); w.skipBackoff != nil {
+				w.skipBackoff()
+			}
+			if run = w.next(); run.Name == first.Name {
+				w.t.Fatalf("%s was repeated, although its step may have started", first.Name)
+			}
+		}
+		w.hold.Store(false)
+		if evict(run); w.counted != nil {
+			w.counted()
+		}
+		w.healthy()
+	},
+	"refused pod": func(k runKind, w *runWorld) { k.podNeverStarts(w, "PodCreationFailed", podPolicy, noPod, "no-pods") },
+	"failed pull": func(k runKind, w *runWorld) {
+		k.podNeverStarts(w, "TaskRunImagePullFailed", pullError, waitingStepEnded, "no such host")
+	},
+	"full quota past the timeout": func(k runKind, w *runWorld) {
+		k.unstarted(w, func(run heldRun) {
+			run.setTask("Unknown", "Running", "ExceededResourceQuota", podQuota, noPod)
+			run.after(20 * time.Second)
+			w.reports(k.blocked, podQuota)
+			run.setTask("False", "PipelineRunTimeout", "TaskRunTimeout", "failed to finish in time", noPod)
+		}, func(heldRun) { w.reports(k.timedOut, podQuota) })
+	},
+	"Tekton stopped": func(k runKind, w *runWorld) {
+		k.unstarted(w, func(run heldRun) {
+			run.after(2 * time.Minute)
+			w.reports(k.queued, run.Name)
+		}, func(run heldRun) {
+			run.after(pastAnyTimeout)
+			w.reports(k.timedOut, "check that Tekton is running")
+		})
+	},
+	"Tekton removed": func(k runKind, w *runWorld) {
+		run := w.next()
+		w.hold.Store(false)
+		w.away.Store(true)
+		w.succeeds(shared.Tekton.TektonV1().PipelineRuns(run.Namespace).Delete(w.t.Context(), run.Name, metav1.DeleteOptions{}))
+		w.reports(k.missing, "tekton.dev")
+		if !k.repeats && w.skipBackoff == nil {
+			w.clock.Step(pastAnyTimeout)
+			w.reports(k.timedOut, "tekton.dev")
+			return
+		}
+		w.away.Store(false)
+		w.healthy()
+	},
+}
+
+// An attempt in which no step started names its cause, and neither quarantines a host nor fails a Machine.
+func TestEveryRunMeetsEveryFault(t *testing.T) {
+	t.Parallel()
+	for name, kind := range runKinds {
+		for fault, inject := range runFaults {
+			t.Run(name+"/"+fault, func(t *testing.T) {
+				t.Parallel()
+				w := &runWorld{clock: clocktesting.NewFakeClock(time.Now()), held: make(chan *pipelinev1.PipelineRun, 100)}
+				w.hold.Store(true)
+				kind.start(t, w)
+				inject(kind, w)
+			})
+		}
+	}
+}
