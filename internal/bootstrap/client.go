@@ -49,8 +49,13 @@ func sendJSON(ctx context.Context, request *rest.Request, body []byte) ([]byte, 
 	return send(ctx, request.SetHeader("Content-Type", runtime.ContentTypeJSON).Body(body))
 }
 
-func get[T any](ctx context.Context, client rest.Interface, path ...string) (object T, err error) {
-	body, err := send(ctx, client.Get().AbsPath(path...))
+func get[T any](ctx context.Context, client rest.Interface, path ...string) (T, error) {
+	return Read[T](ctx, client.Get().AbsPath(path...))
+}
+
+// Read sends a request once and decodes the response.
+func Read[T any](ctx context.Context, request *rest.Request) (object T, err error) {
+	body, err := send(ctx, request)
 	if err == nil {
 		err = json.Unmarshal(body, &object)
 	}

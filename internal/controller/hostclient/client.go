@@ -7,7 +7,6 @@ import (
 	"errors"
 	"fmt"
 
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/gentype"
@@ -43,25 +42,13 @@ func (a API) Inventories(namespace string) *gentype.ClientWithList[*v1alpha1.Hos
 // Save writes what differs between a Host as it was read and a changed copy:
 // metadata and spec, then status. The resourceVersion guards each write.
 func (a API) Save(ctx context.Context, read, changed *v1alpha1.Host) error {
-	hosts := a.Hosts(read.Namespace)
 	delete(changed.Labels, guestcluster.ConsumerUIDLabel)
 	if ref := changed.Spec.ConsumerRef; ref != nil {
 		metav1.SetMetaDataLabel(&changed.ObjectMeta, guestcluster.ConsumerUIDLabel, string(ref.UID))
 	}
 	base := *read
 	base.Status = changed.Status
-	if !equality.Semantic.DeepEqual(&base, changed) {
-		if err := patch(ctx, hosts.Client, &base, changed); err != nil {
-			return err
-		}
-	}
-	if equality.Semantic.DeepEqual(read.Status, changed.Status) {
-		return nil
-	}
-	if _, err := hosts.UpdateStatus(ctx, changed, metav1.UpdateOptions{}); err != nil {
-		return fmt.Errorf("write status of Host %s: %w", read.Name, err)
-	}
-	return nil
+	return save(ctx, a.Hosts(read.Namespace).Client, read, &base, changed)
 }
 
 // SetInventoryFinalizers replaces an inventory's finalizers, if it is as it was read.

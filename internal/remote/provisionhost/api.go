@@ -2,7 +2,6 @@ package provisionhost
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -41,14 +40,4 @@ func (a *guestAPI) delete(ctx context.Context, path string) error {
 		return err
 	}
 	return nil
-}
-
-func read[T any](ctx context.Context, request *rest.Request) (object T, err error) {
-	result := request.Do(ctx)
-	raw, err := result.Raw()
-	if err != nil {
-		return object, result.Error() // with the server's message
-	}
-	err = json.Unmarshal(raw, &object)
-	return object, err
 }

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	clientcmdv1 "k8s.io/client-go/tools/clientcmd/api/v1"
 
+	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -120,7 +121,7 @@ func (p *provisioner) removeNode(ctx context.Context, n *node, selector string) 
 		if err := p.api.delete(ctx, nodesPath+"/"+n.Name); err != nil {
 			return err
 		}
-		pods, err := read[corev1.PodList](ctx, p.api.get("/api/v1/pods").Param("fieldSelector", "spec.nodeName="+n.Name).Param("labelSelector", selector))
+		pods, err := bootstrap.Read[corev1.PodList](ctx, p.api.get("/api/v1/pods").Param("fieldSelector", "spec.nodeName="+n.Name).Param("labelSelector", selector))
 		for _, pod := range pods.Items {
 			if err == nil {
 				err = p.api.delete(ctx, path.Join("/api/v1/namespaces", pod.Namespace, "pods", pod.Name))

@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -35,7 +36,7 @@ func (p *provisioner) waitForNodes(ctx context.Context) error {
 
 // checkNode records the bridge's subnet in the Node, and returns why the Node cannot run pods yet.
 func (p *provisioner) checkNode(ctx context.Context, n *node) error {
-	object, err := read[corev1.Node](ctx, p.api.get(nodesPath+"/"+n.Name))
+	object, err := bootstrap.Read[corev1.Node](ctx, p.api.get(nodesPath+"/"+n.Name))
 	if err == nil && p.cluster.Bridge && object.Spec.PodCIDR == "" {
 		patch := fmt.Appendf(nil, `{"spec":{"podCIDR":%q,"podCIDRs":[%[1]q]}}`, p.cluster.NodeCIDR(n.index))
 		err = p.api.Patch(types.MergePatchType).AbsPath(nodesPath, n.Name).Body(patch).Do(ctx).Error()
@@ -68,7 +69,7 @@ func (p *provisioner) waitForDNS(ctx context.Context, n *node) error {
 		return step.UserError("encode a query for %s: %w", name, err)
 	}
 	return p.withPodProblem(ctx, p.poll(ctx, func(ctx context.Context) error {
-		service, err := read[corev1.Service](ctx, p.api.get("/api/v1/namespaces/kube-system/services/kube-dns"))
+		service, err := bootstrap.Read[corev1.Service](ctx, p.api.get("/api/v1/namespaces/kube-system/services/kube-dns"))
 		if err != nil {
 			return err
 		}
@@ -97,7 +98,7 @@ func (p *provisioner) waitForDNSReplicas(ctx context.Context) error {
 		Status struct{ ReadyReplicas int }
 	}
 	return p.withPodProblem(ctx, p.poll(ctx, func(ctx context.Context) error {
-		dns, err := read[deployment](ctx, p.api.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns"))
+		dns, err := bootstrap.Read[deployment](ctx, p.api.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns"))
 		if err != nil && !apierrors.IsNotFound(err) {
 			return err
 		}
@@ -136,7 +137,7 @@ func (p *provisioner) withPodProblem(ctx context.Context, err error) error {
 	if step.ExitCode(err) != step.ExitTimeout {
 		return err
 	}
-	pods, _ := read[corev1.PodList](ctx, p.api.get("/api/v1/pods").Param("limit", "100")) // best effort
+	pods, _ := bootstrap.Read[corev1.PodList](ctx, p.api.get("/api/v1/pods").Param("limit", "100")) // best effort
 	for _, pod := range pods.Items {
 		for _, c := range append(pod.Status.InitContainerStatuses, pod.Status.ContainerStatuses...) {
 			if w := c.State.Waiting; w != nil && w.Message != "" {
@@ -145,7 +146,7 @@ func (p *provisioner) withPodProblem(ctx context.Context, err error) error {
 		}
 	}
 	// A failure of the network plugin shows in no pod's status.
-	events, _ := read[corev1.EventList](ctx, p.api.get("/api/v1/events").Param("fieldSelector", "reason=FailedCreatePodSandBox").Param("limit", "1"))
+	events, _ := bootstrap.Read[corev1.EventList](ctx, p.api.get("/api/v1/events").Param("fieldSelector", "reason=FailedCreatePodSandBox").Param("limit", "1"))
 	if len(events.Items) > 0 {
 		e := events.Items[0]
 		return fmt.Errorf("%w; pod %s/%s: %s", err, e.InvolvedObject.Namespace, e.InvolvedObject.Name, e.Message)

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 )
 
@@ -40,7 +41,7 @@ func (p *provisioner) createToken(ctx context.Context) (string, error) {
 // deleteTokens deletes the tokens of all attempts, and the one that kubeadm init always creates.
 func (p *provisioner) deleteTokens(ctx context.Context) error {
 	return p.poll(ctx, func(ctx context.Context) error {
-		tokens, err := read[corev1.SecretList](ctx, p.api.get(secretsPath).Param("fieldSelector", "type="+string(corev1.SecretTypeBootstrapToken)))
+		tokens, err := bootstrap.Read[corev1.SecretList](ctx, p.api.get(secretsPath).Param("fieldSelector", "type="+string(corev1.SecretTypeBootstrapToken)))
 		for _, token := range tokens.Items {
 			if err == nil && string(token.Data["description"]) == kubeadm.TokenDescription {
 				err = p.api.delete(ctx, secretsPath+"/"+token.Name)

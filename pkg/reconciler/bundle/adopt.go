@@ -21,7 +21,7 @@ import (
 // accept takes over what the run left, once nothing writes to it.
 func (r *Reconciler) accept(ctx context.Context, b *v1alpha1.CRCBundle) (time.Duration, error) {
 	facts := plan.BundleFacts{Bundle: b}
-	run, err := follow.Finder{Client: r.tekton, Namespace: guestcluster.BundleNamespace}.Live(ctx, b.Status.Run)
+	run, err := follow.Finder{Client: r.clients.Tekton, Namespace: guestcluster.BundleNamespace}.Live(ctx, b.Status.Run)
 	if err != nil {
 		return 0, err
 	}
@@ -88,7 +88,7 @@ func (r *Reconciler) ownRemains(ctx context.Context, b *v1alpha1.CRCBundle) erro
 
 // own gives volume and key our owner reference: a person's run could not.
 func (r *Reconciler) own(ctx context.Context, b *v1alpha1.CRCBundle, volume, key *metav1.ObjectMeta) error {
-	core := r.kube.CoreV1()
+	core := r.clients.Kube.CoreV1()
 	if patch := ownerPatch(b, volume); patch != nil {
 		_, err := core.PersistentVolumeClaims(guestcluster.BundleNamespace).Patch(ctx, volume.Name, types.MergePatchType, patch, metav1.PatchOptions{})
 		if err != nil {

@@ -7,21 +7,18 @@ import (
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	pipelinelisters "github.com/tektoncd/pipeline/pkg/client/listers/pipeline/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/utils/clock"
 	"knative.dev/pkg/reconciler"
 
 	"opdev.io/guestcluster/internal/controller/driver"
 	"opdev.io/guestcluster/internal/controller/kit"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	bundlereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/crcbundle"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/metrics"
 	"opdev.io/guestcluster/pkg/runs"
 )
@@ -34,14 +31,8 @@ const lostCheck = 10 * time.Minute
 // written first and acted upon when it is read back.
 type Reconciler struct {
 	reader
-	clients kit.Clients
-	client  versioned.Interface
 	dynamic dynamic.Interface
 	bundles listers.CRCBundleLister
-	// runs are those of guestcluster-bundles, trimmed.
-	runs    pipelinelisters.PipelineRunNamespaceLister
-	catalog *catalog.Catalog
-	clock   clock.PassiveClock
 	metrics *metrics.Recorder
 }
 
@@ -91,7 +82,7 @@ func (r *Reconciler) begin(ctx context.Context, b *v1alpha1.CRCBundle) error {
 	if problem := plan.BundleSpecProblem(&b.Spec); problem != "" {
 		return &kit.WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem}
 	}
-	pipeline, tasks, err := r.catalog.PrepareBundle(ctx)
+	pipeline, tasks, err := r.clients.Catalog.PrepareBundle(ctx)
 	if err == nil {
 		err = runs.ValidateBundle(pipeline, tasks)
 	}
@@ -106,7 +97,7 @@ func (r *Reconciler) begin(ctx context.Context, b *v1alpha1.CRCBundle) error {
 // start follows the run that a person started, or else makes that of the
 // current attempt.
 func (r *Reconciler) start(ctx context.Context, b *v1alpha1.CRCBundle) (time.Duration, error) {
-	if err := kit.Unchanged(ctx, r.client.GuestclusterV1alpha1().CRCBundles(), b); err != nil {
+	if err := kit.Unchanged(ctx, r.clients.Client.GuestclusterV1alpha1().CRCBundles(), b); err != nil {
 		return 0, err
 	}
 	run, err := r.personsRun(ctx, b)
@@ -123,7 +114,7 @@ func (r *Reconciler) start(ctx context.Context, b *v1alpha1.CRCBundle) (time.Dur
 }
 
 func (r *Reconciler) buildRun(ctx context.Context, b *v1alpha1.CRCBundle, timeout time.Duration) (*pipelinev1.PipelineRun, error) {
-	pipeline, tasks, err := r.catalog.PrepareBundle(ctx)
+	pipeline, tasks, err := r.clients.Catalog.PrepareBundle(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -145,7 +136,7 @@ func (r *Reconciler) guard(ctx context.Context, b *v1alpha1.CRCBundle) (time.Dur
 		return 0, err
 	}
 	if lost := plan.BundleLost(b, volume, key); lost != "" {
-		b.MarkLost(lost, metav1.NewTime(r.clock.Now()))
+		b.MarkLost(lost, metav1.NewTime(r.clients.Clock.Now()))
 		return 0, nil
 	}
 	after, err := r.dropRuns(ctx, b)
@@ -158,11 +149,11 @@ func (r *Reconciler) guard(ctx context.Context, b *v1alpha1.CRCBundle) (time.Dur
 // dropRuns deletes the bundle's own ended runs when their time is over; until
 // then it says how much is left. A person's run is the person's to delete.
 func (r *Reconciler) dropRuns(ctx context.Context, b *v1alpha1.CRCBundle) (time.Duration, error) {
-	keep, left := plan.KeepBundleRun(b, r.clock.Now())
+	keep, left := plan.KeepBundleRun(b, r.clients.Clock.Now())
 	if keep {
 		return left, nil
 	}
-	own, err := r.runs.List(ofBundle(b))
+	own, err := r.clients.Runs.PipelineRuns(guestcluster.BundleNamespace).List(ofBundle(b))
 	if err != nil {
 		return 0, fmt.Errorf("list PipelineRuns: %w", err)
 	}

@@ -4,23 +4,18 @@ import (
 	"context"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	tektonclient "github.com/tektoncd/pipeline/pkg/client/injection/client"
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
-	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection/clients/dynamicclient"
 
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
-	client "opdev.io/guestcluster/pkg/client/injection/client"
 	bundleinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/crcbundle"
 	bundlereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/crcbundle"
-	"opdev.io/guestcluster/pkg/reconciler/catalog"
-	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/metrics"
@@ -33,14 +28,9 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, "crcbundle-controller")
 	bundles, runInformer := bundleinformer.Get(ctx), pipelineruninformer.Get(ctx)
 	r := &Reconciler{
-		reader:  reader{kube: kubeclient.Get(ctx), tekton: tektonclient.Get(ctx)},
-		clients: kit.NewClients(ctx),
-		client:  client.Get(ctx),
+		reader:  reader{kit.NewClients(ctx)},
 		dynamic: dynamicclient.Get(ctx),
 		bundles: bundles.Lister(),
-		runs:    runInformer.Lister().PipelineRuns(guestcluster.BundleNamespace),
-		catalog: catalog.FromContext(ctx),
-		clock:   clocks.From(ctx),
 		metrics: metrics.New(ctx),
 	}
 	impl := bundlereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
@@ -48,7 +38,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	})
 	index.ReportDenials(event.NewRecorder(ctx, "guestcluster-bundle"), impl, bundles.Informer().GetStore(), r.reportDenial)
 	index.Persist(impl)
-	kit.Must(ctx, r.catalog.AddHandler(func() { r.enqueueUnstarted(impl.EnqueueKey) }))
+	kit.Must(ctx, r.clients.Catalog.AddHandler(func() { r.enqueueUnstarted(impl.EnqueueKey) }))
 	kit.Handle(ctx, bundles.Informer(), index.HandleAll(impl.Enqueue))
 	kit.Watch(ctx, runInformer.Informer(), func(run *pipelinev1.PipelineRun) { r.enqueueBundlesOf(run, impl.EnqueueKey) })
 	return impl

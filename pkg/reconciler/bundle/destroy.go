@@ -59,12 +59,12 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, b *v1alpha1.CRCBundle) re
 	if err != nil {
 		return err
 	}
-	return controller.NewRequeueAfter(plan.DestroyPause(b.DeletionTimestamp.Time, r.clock.Now()))
+	return controller.NewRequeueAfter(plan.DestroyPause(b.DeletionTimestamp.Time, r.clients.Clock.Now()))
 }
 
 // stillThere skips a bundle that is gone and only stands in the cache.
 func (r *Reconciler) stillThere(ctx context.Context, b *v1alpha1.CRCBundle) error {
-	live, err := r.client.GuestclusterV1alpha1().CRCBundles().Get(ctx, b.Name, metav1.GetOptions{})
+	live, err := r.clients.Client.GuestclusterV1alpha1().CRCBundles().Get(ctx, b.Name, metav1.GetOptions{})
 	if catalog.ObjectNotFound(err) || (err == nil && live.UID != b.UID) {
 		return controller.NewSkipKey(b.Name)
 	}
@@ -76,7 +76,7 @@ func (r *Reconciler) stillThere(ctx context.Context, b *v1alpha1.CRCBundle) erro
 
 // namespaceGoes says whether the namespace of the bundles is gone or being deleted.
 func (r *Reconciler) namespaceGoes(ctx context.Context) bool {
-	ns, err := r.kube.CoreV1().Namespaces().Get(ctx, guestcluster.BundleNamespace, metav1.GetOptions{})
+	ns, err := r.clients.Kube.CoreV1().Namespaces().Get(ctx, guestcluster.BundleNamespace, metav1.GetOptions{})
 	return apierrors.IsNotFound(err) || (err == nil && ns.DeletionTimestamp != nil)
 }
 
@@ -121,7 +121,7 @@ func (r *Reconciler) destroy(ctx context.Context, b *v1alpha1.CRCBundle) ([]stri
 
 // runNames are the bundle's own runs and the person's run that it followed.
 func (r *Reconciler) runNames(ctx context.Context, b *v1alpha1.CRCBundle) ([]string, error) {
-	list, err := r.tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{LabelSelector: ofBundle(b).String()})
+	list, err := r.clients.Tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{LabelSelector: ofBundle(b).String()})
 	if err != nil && !catalog.NotServed(err) {
 		return nil, fmt.Errorf("list PipelineRuns: %w", err)
 	}

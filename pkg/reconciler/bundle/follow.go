@@ -96,6 +96,6 @@ func resume(b *v1alpha1.CRCBundle) {
 }
 
 func (r *Reconciler) fail(b *v1alpha1.CRCBundle, reason v1alpha1.Reason, failure v1alpha1.FailureStatus) {
-	failure.Reason, failure.Time = string(reason), metav1.NewTime(r.clock.Now())
+	failure.Reason, failure.Time = string(reason), metav1.NewTime(r.clients.Clock.Now())
 	b.MarkFailed(failure, plan.FailureText(&failure))
 }

@@ -15,7 +15,7 @@ func (r *Reconciler) fsGroup() (*int64, error) {
 		{Group: "route.openshift.io", Version: "v1", Resource: "routes"},
 		{Group: "security.openshift.io", Version: "v1", Resource: "securitycontextconstraints"},
 	} {
-		if openShift, err := catalog.Serves(r.kube.Discovery(), resource); openShift || err != nil {
+		if openShift, err := catalog.Serves(r.clients.Kube.Discovery(), resource); openShift || err != nil {
 			return nil, err
 		}
 	}

@@ -5,14 +5,13 @@ import (
 	"fmt"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/kubernetes"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -21,14 +20,11 @@ import (
 )
 
 // reader reads live what no informer holds.
-type reader struct {
-	kube   kubernetes.Interface
-	tekton tekton.Interface
-}
+type reader struct{ clients kit.Clients }
 
 // volume is the bundle's golden volume; nil when there is none.
 func (r *reader) volume(ctx context.Context, b *v1alpha1.CRCBundle) (*plan.BundleVolume, *metav1.ObjectMeta, error) {
-	pvc, err := r.kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Get(ctx, b.Name, metav1.GetOptions{})
+	pvc, err := r.clients.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Get(ctx, b.Name, metav1.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return nil, nil, nil
 	}
@@ -50,7 +46,7 @@ func (r *reader) volume(ctx context.Context, b *v1alpha1.CRCBundle) (*plan.Bundl
 
 // key is the bundle's boot key Secret; nil when there is none.
 func (r *reader) key(ctx context.Context, b *v1alpha1.CRCBundle) (*plan.BundleKey, *metav1.ObjectMeta, error) {
-	secret, err := index.FindSecret(ctx, r.kube, guestcluster.BundleNamespace, v1alpha1.BootKeySecretName(b.Name))
+	secret, err := index.FindSecret(ctx, r.clients.Kube, guestcluster.BundleNamespace, v1alpha1.BootKeySecretName(b.Name))
 	if secret == nil {
 		return nil, nil, err
 	}
@@ -62,7 +58,7 @@ func (r *reader) key(ctx context.Context, b *v1alpha1.CRCBundle) (*plan.BundleKe
 
 // podsThatMount are the pods that have not ended and mount a volume.
 func (r *reader) podsThatMount(ctx context.Context, volume string) ([]string, error) {
-	pods, err := r.kube.CoreV1().Pods(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{})
+	pods, err := r.clients.Kube.CoreV1().Pods(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("list pods: %w", err)
 	}
@@ -86,14 +82,14 @@ func mounts(pod *corev1.Pod, volume string) bool {
 
 // personsRun is the run that the bundle follows instead of its own, if any.
 func (r *reader) personsRun(ctx context.Context, b *v1alpha1.CRCBundle) (*plan.PreparingRun, error) {
-	list, err := r.tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{})
+	list, err := r.clients.Tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, fmt.Errorf("list PipelineRuns: %w", err)
 	}
 	var persons []plan.PreparingRun
 	for i := range list.Items {
 		run := &list.Items[i]
-		if runs.PreparesBundle(run) && !ownedByABundle(metav1.GetControllerOf(run)) {
+		if ofAPerson(run) {
 			persons = append(persons, preparingRun(run))
 		}
 	}

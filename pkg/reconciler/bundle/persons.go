@@ -5,12 +5,10 @@ import (
 	"fmt"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	tektonclient "github.com/tektoncd/pipeline/pkg/client/injection/client"
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
@@ -19,8 +17,6 @@ import (
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
-	client "opdev.io/guestcluster/pkg/client/injection/client"
 	bundleinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/crcbundle"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
@@ -36,7 +32,6 @@ const queueName = "guestcluster-bundle-runs"
 type PersonsRuns struct {
 	reconciler.LeaderAwareFuncs
 	reader
-	client  versioned.Interface
 	bundles listers.CRCBundleLister
 }
 
@@ -50,8 +45,7 @@ func NewPersonsRunsController(ctx context.Context, _ configmap.Watcher) *control
 	ctx = event.WithLog(ctx, "crcbundle-controller")
 	informer := pipelineruninformer.Get(ctx).Informer()
 	r := &PersonsRuns{
-		reader:  reader{kube: kubeclient.Get(ctx), tekton: tektonclient.Get(ctx)},
-		client:  client.Get(ctx),
+		reader:  reader{kit.NewClients(ctx)},
 		bundles: bundleinformer.Get(ctx).Lister(),
 	}
 	impl := kit.Lead(ctx, queueName, r, &r.LeaderAwareFuncs, func() []types.NamespacedName { return kit.Keys(informer, ofAPerson) })
@@ -74,7 +68,7 @@ func (r *PersonsRuns) Reconcile(ctx context.Context, key string) error {
 		return err
 	}
 	namespace, name := id.Namespace, id.Name
-	run, err := r.tekton.TektonV1().PipelineRuns(namespace).Get(ctx, name, metav1.GetOptions{})
+	run, err := r.clients.Tekton.TektonV1().PipelineRuns(namespace).Get(ctx, name, metav1.GetOptions{})
 	if catalog.ObjectNotFound(err) {
 		return nil
 	}
@@ -106,7 +100,7 @@ func (r *PersonsRuns) makeBundle(ctx context.Context, run *pipelinev1.PipelineRu
 	if !preparingRun(run).WantsBundle(volume) {
 		return nil
 	}
-	_, err = r.client.GuestclusterV1alpha1().CRCBundles().Create(ctx, bundle, metav1.CreateOptions{})
+	_, err = r.clients.Client.GuestclusterV1alpha1().CRCBundles().Create(ctx, bundle, metav1.CreateOptions{})
 	switch {
 	case apierrors.IsAlreadyExists(err):
 		return nil

@@ -38,7 +38,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, original, b *v1alpha1.CRCB
 	if equality.Semantic.DeepEqual(original.Status, b.Status) {
 		return nil
 	}
-	updated, err := r.client.GuestclusterV1alpha1().CRCBundles().UpdateStatus(ctx, b, metav1.UpdateOptions{})
+	updated, err := r.clients.Client.GuestclusterV1alpha1().CRCBundles().UpdateStatus(ctx, b, metav1.UpdateOptions{})
 	if err != nil {
 		return fmt.Errorf("write status of CRCBundle %s: %w", b.Name, err)
 	}

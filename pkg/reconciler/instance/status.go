@@ -106,10 +106,3 @@ func clearDenial(i *v1alpha1.ClusterInstance) {
 		meta.RemoveStatusCondition(&i.Status.Conditions, v1alpha1.ConditionProvisioningAllowed)
 	}
 }
-
-func readyMessage(i *v1alpha1.ClusterInstance) string {
-	if c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionReady); c != nil {
-		return c.Message
-	}
-	return ""
-}
