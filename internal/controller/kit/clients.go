@@ -21,6 +21,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
 )
 
 // Clients are the clients and caches of a controller that starts runs.
@@ -31,6 +32,7 @@ type Clients struct {
 
 	Namespaces corelisters.NamespaceLister
 	Runs       pipelinelisters.PipelineRunLister
+	Warnings   *follow.Warnings
 
 	Catalog *catalog.Catalog
 	Access  *access.Checker
@@ -41,7 +43,7 @@ type Clients struct {
 func NewClients(ctx context.Context) Clients {
 	return Clients{
 		Client: client.Get(ctx), Kube: kubeclient.Get(ctx), Tekton: tektonclient.Get(ctx),
-		Namespaces: namespaceinformer.Get(ctx).Lister(), Runs: pipelineruninformer.Get(ctx).Lister(),
+		Namespaces: namespaceinformer.Get(ctx).Lister(), Runs: pipelineruninformer.Get(ctx).Lister(), Warnings: follow.NewWarnings(),
 		Catalog: catalog.FromContext(ctx), Access: access.FromContext(ctx), Clock: clocks.From(ctx),
 	}
 }

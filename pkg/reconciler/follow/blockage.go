@@ -39,21 +39,24 @@ func (f Finder) Blockage(ctx context.Context, kube kubernetes.Interface, run *pi
 	if cause := refusal(run, taskRuns); cause != "" {
 		return cause, nil // finally tasks keep the run unfinished
 	}
-	s := snapshot{kube: kube, run: run, now: now}
+	s := snapshot{now: now}
+	if err := s.read(ctx, kube, f.Warnings, run); err != nil {
+		return "", err
+	}
 	for _, t := range taskRuns {
-		if cause := s.taskBlockage(ctx, t); cause != "" {
+		if cause := s.taskBlockage(t); cause != "" {
 			return describe(run, t, cause), nil
 		}
 	}
 	// Tekton retries a TaskRun that is refused with 403 or 500, and reports it only in an
 	// Event (tektoncd/pipeline, pkg/reconciler/pipelinerun: runNextSchedulableTask).
-	cause := s.newest(ctx, run.Name, func(e corev1.Event) bool {
+	cause := s.newest(func(e corev1.Event) bool {
 		created := func(name string) bool { return strings.Contains(e.Message, fmt.Sprintf("%q", name)) }
 		return e.InvolvedObject.UID == run.UID && e.Reason == "TaskRunsCreationFailed" && denial.Quoted(e.Message) &&
 			!slices.ContainsFunc(runs.Outcome(run).TaskRuns, created)
 	})
 	if cause == "" {
-		return "", s.err
+		return "", nil
 	}
 	return runs.Redact("PipelineRun " + run.Name + ": " + cause), nil
 }

@@ -3,6 +3,7 @@ package follow
 import (
 	"encoding/json"
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -51,18 +52,27 @@ func TestBlockage(t *testing.T) {
 			if err := errors.Join(json.Unmarshal([]byte("{"+row.pod+"}"), pod), json.Unmarshal([]byte("{"+row.event+"}"), event)); err != nil {
 				t.Fatal(err)
 			}
-			kube := kubefake.NewSimpleClientset(pod, event)
-			got, err := Finder{Client: tektonfake.NewSimpleClientset(task)}.Blockage(t.Context(), kube, run, now)
-			for _, action := range kube.Actions() {
-				if action.Matches("list", "events") {
-					if name, _ := action.(clienttesting.ListAction).GetListRestrictions().Fields.RequiresExactMatch("involvedObject.name"); name == "" {
-						t.Error("the warnings of the whole namespace were listed")
-					}
-				}
-			}
+			got, err := Finder{Client: tektonfake.NewSimpleClientset(task)}.Blockage(t.Context(), kubefake.NewSimpleClientset(pod, event), run, now)
 			if err != nil || !strings.Contains(got, row.want) || (got == "") != (row.want == "") {
 				t.Errorf("got %q, %v; want %q", got, err, row.want)
 			}
 		})
+	}
+}
+
+func TestRunsShareTheirWarnings(t *testing.T) {
+	warning := &corev1.Event{ObjectMeta: metav1.ObjectMeta{Namespace: "a"}, InvolvedObject: corev1.ObjectReference{UID: "run"}, Reason: "TaskRunsCreationFailed", Message: "exceeded quota"}
+	kube, finder := kubefake.NewSimpleClientset(warning), Finder{Warnings: NewWarnings()}
+	for range 50 {
+		for namespace, blocked := range map[string]bool{"a": true, "b": false} {
+			run := &pipelinev1.PipelineRun{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, UID: "run"}}
+			if cause, err := finder.Blockage(t.Context(), kube, run, time.Now()); err != nil || (cause != "") != blocked {
+				t.Fatalf("namespace %s: %q, %v", namespace, cause, err)
+			}
+		}
+	}
+	lists := slices.DeleteFunc(kube.Actions(), func(a clienttesting.Action) bool { return !a.Matches("list", "events") })
+	if len(lists) != 2 {
+		t.Errorf("%d lists of Events for two namespaces", len(lists))
 	}
 }

@@ -25,6 +25,8 @@ type Finder struct {
 	Client    tekton.Interface
 	Lister    listers.PipelineRunNamespaceLister
 	Namespace string
+	// Warnings may be nil.
+	Warnings *Warnings
 }
 
 // Recorded returns the run that a status names, trimmed as the informer has it,

@@ -11,19 +11,28 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/client-go/kubernetes"
 	"knative.dev/pkg/apis"
 
 	"opdev.io/guestcluster/internal/base/denial"
 )
 
-// snapshot reads the pods of a run, and the warnings about single objects. It keeps the first error.
+// snapshot holds the pods of a run and the warnings of its namespace.
 type snapshot struct {
-	kube kubernetes.Interface
-	run  *pipelinev1.PipelineRun
-	now  time.Time
-	err  error
+	now      time.Time
+	pods     []corev1.Pod
+	warnings []corev1.Event
+}
+
+// read tolerates a copy of an older role that lacks these permissions.
+func (s *snapshot) read(ctx context.Context, kube kubernetes.Interface, warnings *Warnings, run *pipelinev1.PipelineRun) (err error) {
+	if s.pods, err = listPods(ctx, kube, run); err != nil && !apierrors.IsForbidden(err) {
+		return err
+	}
+	if s.warnings, err = warnings.list(ctx, kube, run.Namespace); !apierrors.IsForbidden(err) {
+		return err
+	}
+	return nil
 }
 
 func listPods(ctx context.Context, kube kubernetes.Interface, run *pipelinev1.PipelineRun) ([]corev1.Pod, error) {
@@ -34,40 +43,27 @@ func listPods(ctx context.Context, kube kubernetes.Interface, run *pipelinev1.Pi
 	return pods.Items, nil
 }
 
-// keep tolerates a copy of an older role that lacks the permissions for pods and Events.
-func (s *snapshot) keep(err error) {
-	if !apierrors.IsForbidden(err) {
-		s.err = cmp.Or(s.err, err)
-	}
-}
-
-func (s *snapshot) taskBlockage(ctx context.Context, t *pipelinev1.TaskRun) string {
+func (s *snapshot) taskBlockage(t *pipelinev1.TaskRun) string {
 	c := t.Status.GetCondition(apis.ConditionSucceeded)
 	switch {
 	case c == nil || !c.IsUnknown():
 		return ""
 	case c.Reason == "ExceededResourceQuota":
 		return c.Message
-	case t.Status.PodName == "":
-		return ""
 	}
-	if c.Reason != pipelinev1.TaskRunReasonRunning.String() {
-		pods, err := listPods(ctx, s.kube, s.run)
-		s.keep(err)
-		for _, pod := range pods {
-			if pod.Name == t.Status.PodName && pod.Status.Phase == corev1.PodPending && s.now.Sub(pod.CreationTimestamp.Time) >= StartGrace {
-				return s.podBlockage(ctx, &pod)
-			}
+	for _, pod := range s.pods {
+		if pod.Name == t.Status.PodName && pod.Status.Phase == corev1.PodPending && s.now.Sub(pod.CreationTimestamp.Time) >= StartGrace {
+			return s.podBlockage(&pod)
 		}
 	}
-	return s.newest(ctx, t.Status.PodName, func(e corev1.Event) bool {
-		return e.Reason == denial.StepEvent && s.now.Sub(e.CreationTimestamp.Time) < stepEventLifetime
+	return s.newest(func(e corev1.Event) bool {
+		return e.Reason == denial.StepEvent && e.InvolvedObject.Name == t.Status.PodName && s.now.Sub(e.CreationTimestamp.Time) < stepEventLifetime
 	})
 }
 
 // podBlockage reads the pod because a TaskRun's condition omits init containers, volumes and which
 // resource the nodes lack (tektoncd/pipeline, pkg/pod/status.go: updateIncompleteTaskRunStatus).
-func (s *snapshot) podBlockage(ctx context.Context, pod *corev1.Pod) string {
+func (s *snapshot) podBlockage(pod *corev1.Pod) string {
 	started := false
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
@@ -83,28 +79,21 @@ func (s *snapshot) podBlockage(ctx context.Context, pod *corev1.Pod) string {
 	if started {
 		return ""
 	}
-	if pod.Spec.NodeName != "" {
-		return s.newest(ctx, pod.Name, func(e corev1.Event) bool { return e.InvolvedObject.UID == pod.UID && e.Reason != "FailedScheduling" })
-	}
-	cause := ""
-	for _, v := range pod.Spec.Volumes {
-		if v.PersistentVolumeClaim != nil && cause == "" {
-			cause = s.newest(ctx, v.PersistentVolumeClaim.ClaimName, func(e corev1.Event) bool { return e.InvolvedObject.Kind == "PersistentVolumeClaim" })
+	return s.newest(func(e corev1.Event) bool {
+		about := e.InvolvedObject
+		if pod.Spec.NodeName != "" {
+			return about.UID == pod.UID && e.Reason != "FailedScheduling"
 		}
-	}
-	return cause
+		return about.Kind == "PersistentVolumeClaim" && slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
+			return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == about.Name
+		})
+	})
 }
 
-// newest returns the message of the newest matching warning about the named object.
-func (s *snapshot) newest(ctx context.Context, name string, matches func(corev1.Event) bool) string {
-	selector := fields.Set{"type": corev1.EventTypeWarning, "involvedObject.name": name}.String()
-	events, err := s.kube.CoreV1().Events(s.run.Namespace).List(ctx, metav1.ListOptions{FieldSelector: selector})
-	if err != nil {
-		s.keep(fmt.Errorf("list Events: %w", err))
-		return ""
-	}
+// newest returns the message of the newest matching warning.
+func (s *snapshot) newest(matches func(corev1.Event) bool) string {
 	var found corev1.Event
-	for _, e := range events.Items {
+	for _, e := range s.warnings {
 		if matches(e) && !e.CreationTimestamp.Before(&found.CreationTimestamp) {
 			found = e
 		}

@@ -31,6 +31,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/event"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/metrics"
 )
@@ -50,7 +51,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister(),
 		pools: poolinformer.Get(ctx).Lister(), namespaces: namespaceinformer.Get(ctx).Lister(), runs: pipelineruninformer.Get(ctx).Lister(),
 		catalog: config.Catalog, access: config.Access, domain: config.IngressDomain, clock: config.Clock,
-		metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
+		warnings: follow.NewWarnings(), metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
 		turns: clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
 	}
 	var impl *controller.Impl

@@ -22,6 +22,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/reconciler/metrics"
 	"opdev.io/guestcluster/pkg/reconciler/probe"
 )
@@ -40,6 +41,7 @@ type Reconciler struct {
 	pools      listers.ClusterPoolLister
 	namespaces corelisters.NamespaceLister
 	runs       pipelinelisters.PipelineRunLister
+	warnings   *follow.Warnings
 	kinds      *kinds
 	providers  *provider.Registry // a pointer keeps Reconciler comparable
 

@@ -20,7 +20,10 @@ import (
 
 // clients returns the reconciler's clients as the kit and the driver take them.
 func (r *Reconciler) clients() kit.Clients {
-	return kit.Clients{Client: r.client, Kube: r.kube, Tekton: r.tekton, Namespaces: r.namespaces, Runs: r.runs, Catalog: r.catalog, Access: r.access, Clock: r.clock}
+	return kit.Clients{
+		Client: r.client, Kube: r.kube, Tekton: r.tekton, Namespaces: r.namespaces, Runs: r.runs, Warnings: r.warnings,
+		Catalog: r.catalog, Access: r.access, Clock: r.clock,
+	}
 }
 
 // job describes the provisioning runs of an instance. Its other runs are variants of that.
