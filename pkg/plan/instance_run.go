@@ -50,8 +50,9 @@ type RunFacts struct {
 	Timeout   time.Duration
 	// Unseen: no watch has shown the run yet, and if it goes first none will.
 	Unseen bool
-	// Unstarted is set if no step started, or if the run failed because a later pod could not start.
-	Unstarted bool
+	// Refused is set if the run failed because a pod was denied or an image was not pulled.
+	// Unstarted is set then, and whenever no step started.
+	Refused, Unstarted bool
 	// Cause says what an unfinished run waits for, or why an unstarted one ended.
 	Cause string
 	// CreatedAt is when this attempt began. DeletedAt is set while a run that is not recorded is terminating.

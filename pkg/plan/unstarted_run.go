@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	// StartLimit is how long RepeatUnstarted waits for the first step of a run. It is well below
-	// the timeouts of the host Tasks, which also count this wait.
-	StartLimit = 5 * time.Minute
+	// StartLimit is how long RepeatUnstarted waits for the first step of a run. Tekton's timeouts count
+	// this wait, and still leave a reset step its own 15 minutes.
+	StartLimit = 3 * time.Minute
 	// unstartedBackoff is the minimum time between runs that start no step.
 	unstartedBackoff = time.Minute
 )
@@ -22,7 +22,7 @@ type UnstartedPolicy int
 const (
 	// FailUnstarted is for an owner that is replaced or retried when it fails.
 	FailUnstarted UnstartedPolicy = iota
-	// RetryUnstarted starts further attempts until the timeout ends.
+	// RetryUnstarted starts further attempts after a refused pod or a failed pull, until the timeout ends.
 	RetryUnstarted
 	// RepeatUnstarted replaces the run without limit, and counts no attempt.
 	RepeatUnstarted
@@ -33,7 +33,7 @@ const (
 //	accepted                                        unchanged
 //	repeated, and being deleted                     repeat
 //	repeated, unstarted and ended or at StartLimit  repeat, after a backoff
-//	retried, unstarted, failed and within time      retry, after a backoff
+//	retried, refused and within time                retry, after a backoff
 //	waiting, with a cause                           wait as RunBlocked
 func (p UnstartedPolicy) Apply(f RunFacts, next RunPlan, now time.Time) RunPlan {
 	age, repeats := now.Sub(f.CreatedAt), p == RepeatUnstarted
@@ -50,7 +50,7 @@ func (p UnstartedPolicy) Apply(f RunFacts, next RunPlan, now time.Time) RunPlan 
 		if next = blocked; age >= unstartedBackoff {
 			next.Step = RunRepeat
 		}
-	case p == RetryUnstarted && f.Unstarted && f.State == RunFailed && now.Sub(f.StartedAt) < f.Timeout:
+	case p == RetryUnstarted && f.Refused && now.Sub(f.StartedAt) < f.Timeout:
 		if next = blocked; age >= unstartedBackoff {
 			next = RunPlan{Step: RunRetry, Reason: v1alpha1.ReasonPreparing, Message: "starting another run after " + blocked.Message}
 		}

@@ -20,19 +20,20 @@ func TestUnstartedPolicies(t *testing.T) {
 			CreatedAt: now.Add(-age), StartedAt: now.Add(-age), Timeout: time.Hour,
 		}
 		f.Unstarted = random.IntN(2) == 0 && f.State != RunSucceeded && f.State != RunMissing && f.State != RunInterrupted
+		f.Refused = f.Unstarted && f.State == RunFailed && random.IntN(2) == 0
 		plain := []func(RunFacts, time.Time) RunPlan{Run, SingleRun}[random.IntN(2)](f, now)
 		policy := UnstartedPolicy(random.IntN(int(RepeatUnstarted) + 1))
 		got := policy.Apply(f, plain, now)
 		seen[got.Step] = true
 		for rule, holds := range map[string]bool{
-			"a started run keeps its outcome":             f.Unstarted || got.Step == plain.Step,
-			"a failing policy keeps every outcome":        policy != FailUnstarted || got.Step == plain.Step,
-			"an end keeps its reason":                     got.Step != RunFail || got == plain,
-			"a repeated run counts as no attempt":         policy != RepeatUnstarted || !f.Unstarted || got.Step == RunWait || got.Step == RunRepeat,
-			"a run that is still unstarted is replaced":   policy != RepeatUnstarted || !f.Unstarted || age < StartLimit || got.Step == RunRepeat,
-			"replacements have a backoff":                 got.Step == plain.Step || got.Step == RunWait || age >= unstartedBackoff,
-			"retries end with the timeout":                policy != RetryUnstarted || age < f.Timeout || got.Step == plain.Step,
-			"a failed unstarted run is retried till then": policy != RetryUnstarted || !f.Unstarted || f.State != RunFailed || age >= f.Timeout || got.Step != RunFail,
+			"a started run keeps its outcome":           f.Unstarted || got.Step == plain.Step,
+			"a failing policy keeps every outcome":      policy != FailUnstarted || got.Step == plain.Step,
+			"an end keeps its reason":                   got.Step != RunFail || got == plain,
+			"a repeated run counts as no attempt":       policy != RepeatUnstarted || !f.Unstarted || got.Step == RunWait || got.Step == RunRepeat,
+			"a run that is still unstarted is replaced": policy != RepeatUnstarted || !f.Unstarted || age < StartLimit || got.Step == RunRepeat,
+			"replacements have a backoff":               got.Step == plain.Step || got.Step == RunWait || age >= unstartedBackoff,
+			"retries end with the timeout":              policy != RetryUnstarted || age < f.Timeout || got.Step == plain.Step,
+			"only a refused run is retried till then":   policy != RetryUnstarted || plain.Step != RunFail || age >= f.Timeout || (got.Step != RunFail) == f.Refused,
 			"a wait names its cause": f.Cause == "" || (got.Step != RunWait && got.Step != RunRepeat) ||
 				(got.Reason == v1alpha1.ReasonRunBlocked && strings.Contains(got.Message, f.Cause)),
 		} {

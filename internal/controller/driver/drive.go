@@ -24,8 +24,6 @@ type drive struct {
 	job    Job
 	finder follow.Finder
 	now    time.Time
-	// refused is set if the run failed because a pod was denied or an image was not pulled.
-	refused bool
 	Result
 }
 
@@ -33,7 +31,7 @@ type drive struct {
 // follows it otherwise. A job that repeats unstarted runs finds its run by name, so it need not store the status.
 func Drive(ctx context.Context, c kit.Clients, job Job, status v1alpha1.RunStatus) (Result, error) {
 	d := &drive{Clients: c, job: job, now: c.Clock.Now(), Result: Result{Status: status},
-		finder: follow.Finder{Client: c.Tekton, Lister: c.Runs.PipelineRuns(job.Namespace), Namespace: job.Namespace}}
+		finder: follow.Finder{Client: c.Tekton, Lister: c.Runs.PipelineRuns(job.Namespace), Namespace: job.Namespace, Warnings: c.Warnings}}
 	d.RunFacts = plan.RunFacts{Name: status.Name, Attempt: status.Attempt, Timeout: job.Timeout, StartedAt: d.now}
 	if status.StartedAt != nil {
 		d.StartedAt = status.StartedAt.Time
@@ -137,11 +135,13 @@ func (d *drive) observe(ctx context.Context) error {
 		return nil
 	}
 	if d.Cause, _, err = d.finder.Refusal(ctx, d.Run, d.now); err != nil || d.Cause != "" {
-		d.refused, d.Unstarted = true, true
+		d.Refused, d.Unstarted = true, true
 		return err
 	}
-	d.Cause = fmt.Sprintf("PipelineRun %s started no step: %s", d.Name, d.Failure.Message)
-	return d.observeStart(ctx)
+	if err = d.observeStart(ctx); d.Unstarted {
+		d.Cause = fmt.Sprintf("PipelineRun %s started no step: %s", d.Name, d.Failure.Message)
+	}
+	return err
 }
 
 func (d *drive) observeStart(ctx context.Context) error {
@@ -168,8 +168,9 @@ func (d *drive) unreadable(err error) error {
 
 func (d *drive) apply(ctx context.Context, recorded bool) error {
 	client := d.Tekton.TektonV1().PipelineRuns(d.job.Namespace)
-	if !recorded && (d.Step == plan.RunRetry || d.Step == plan.RunFail) {
+	if !recorded && d.Step != plan.RunAccept && d.Step != plan.RunRepeat && (d.Step != plan.RunWait || d.job.Name != nil) {
 		// The cache may still show a run that was deleted to repeat it, and whose TaskRuns are gone.
+		// It must neither count as an attempt nor be stored.
 		if err := kit.Unchanged(ctx, client, d.Run); err != nil {
 			return tektonError(err)
 		}
@@ -205,7 +206,7 @@ func (d *drive) explainFailure() {
 	if overdue {
 		cause = d.Cause
 	}
-	if d.job.Reported.Reason == string(v1alpha1.ReasonRunBlocked) && (overdue || d.State == plan.RunTimedOut || (d.Unstarted && !d.refused)) {
+	if d.job.Reported.Reason == string(v1alpha1.ReasonRunBlocked) && (overdue || d.State == plan.RunTimedOut || (d.Unstarted && !d.Refused)) {
 		cause = cmp.Or(cause, d.job.Reported.Message)
 	}
 	if cause != "" && !strings.Contains(cause, d.Failure.Message) {

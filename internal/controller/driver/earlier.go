@@ -38,7 +38,7 @@ func ownedBy(owner types.UID) metav1.ListOptions {
 }
 
 // AwaitEnd returns a WaitError with reason while a run of an instance or SSHMachine, other
-// than except, or a pod of such a run could still do something.
+// than except, or a pod of such a run could still do something. Without except, it waits for every pod of the owner.
 func AwaitEnd(ctx context.Context, c kit.Clients, namespace string, owner types.UID, except string, reason v1alpha1.Reason) error {
 	active := func(kind, name string) error {
 		return &kit.WaitError{Reason: reason, Message: "waiting for the end of " + kind + " " + name, After: podPollInterval}
@@ -58,7 +58,7 @@ func AwaitEnd(ctx context.Context, c kit.Clients, namespace string, owner types.
 	}
 	for _, pod := range pods.Items {
 		ended := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
-		if run := pod.Labels[pipeline.PipelineRunLabelKey]; run != "" && run != except && !ended {
+		if run := pod.Labels[pipeline.PipelineRunLabelKey]; !ended && (except == "" || (run != "" && run != except)) {
 			return active("pod", pod.Name)
 		}
 	}

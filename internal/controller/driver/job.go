@@ -17,7 +17,7 @@ import (
 type Job struct {
 	Owner     kit.Owner
 	Namespace string
-	// Name names an attempt. It is needed only if Decide or Unstarted retries.
+	// Name names an attempt. It is nil if the caller counts attempts itself.
 	Name func(attempt int32) string
 	// Build returns the run, after creating the objects that it needs; nil to start none yet.
 	Build func(timeout time.Duration) (*pipelinev1.PipelineRun, error)

@@ -23,7 +23,12 @@ func (f Finder) Started(ctx context.Context, kube kubernetes.Interface, run *pip
 	}
 	// While Tekton is stopped, a pod runs without a trace in its TaskRun.
 	pods, err := listPods(ctx, kube, run)
-	return slices.ContainsFunc(pods, func(pod corev1.Pod) bool { return pod.Status.Phase != corev1.PodPending }), err
+	return slices.ContainsFunc(pods, podStarted), err
+}
+
+// podStarted allows for Tekton's entrypoint, which holds the first step until the pod is annotated (pkg/pod/entrypoint.go).
+func podStarted(pod corev1.Pod) bool {
+	return pod.Status.Phase != corev1.PodPending && (pod.Status.Phase != corev1.PodRunning || pod.Annotations["tekton.dev/ready"] == "READY")
 }
 
 // stepStarted allows for the TaskRuns that Tekton fails itself: it then reports a waiting step as

@@ -16,6 +16,7 @@ func TestStarted(t *testing.T) {
 	for name, row := range map[string]struct {
 		step     string
 		pod      corev1.PodPhase
+		ready    string
 		taskGone bool
 		want     bool
 	}{
@@ -25,7 +26,8 @@ func TestStarted(t *testing.T) {
 		"a timeout while the step ran":         {step: `"terminated": {"reason": "TaskRunTimeout", ` + later + `}`, want: true},
 		"a timeout of a step that ran at once": {step: `"imageID": "sha256:0", "terminated": {"reason": "TaskRunTimeout", ` + created + `}`, want: true},
 		"a step that failed at once":           {step: `"terminated": {"reason": "Error", ` + created + `}`, want: true},
-		"a pod that Tekton has not seen run":   {step: `"waiting": {}`, pod: corev1.PodRunning, want: true},
+		"a pod that Tekton has not seen run":   {step: `"waiting": {}`, pod: corev1.PodRunning, ready: "READY", want: true},
+		"a pod that waits for Tekton":          {step: `"waiting": {}`, pod: corev1.PodRunning},
 		"a deleted TaskRun":                    {taskGone: true, want: true},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -38,7 +40,7 @@ func TestStarted(t *testing.T) {
 			if row.taskGone {
 				task.Name = "other"
 			}
-			pod := &corev1.Pod{Status: corev1.PodStatus{Phase: row.pod}}
+			pod := &corev1.Pod{ObjectMeta: metav1.ObjectMeta{Annotations: map[string]string{"tekton.dev/ready": row.ready}}, Status: corev1.PodStatus{Phase: row.pod}}
 			if row.pod != "" {
 				pod.Labels = map[string]string{"tekton.dev/pipelineRun": "run"}
 			}

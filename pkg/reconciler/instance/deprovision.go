@@ -7,8 +7,9 @@ import (
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/controller/driver"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
@@ -87,9 +88,12 @@ func (r *Reconciler) deprovision(ctx context.Context, i *v1alpha1.ClusterInstanc
 			next.Status.Run, next.Status.NextAttemptTime = &run.Status, nil
 		}
 	}
-	if wait := kit.Classify(err, []metav1.Condition{job.Reported}); wait != nil {
+	if wait := kit.Classify(err, nil); wait != nil {
 		if next.Message = plan.DeprovisionMessage(i, wait.Message); wait.Reason != v1alpha1.ReasonDeprovisioning {
 			next.Reason = v1alpha1.ReasonDeprovisionBlocked
+		}
+		if c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionDeprovisioned); c != nil && denial.Is(err) && denial.Similar(c.Message, next.Message) {
+			next.Message = c.Message // a changing request ID must not cause writes
 		}
 	} else if err != nil {
 		return err

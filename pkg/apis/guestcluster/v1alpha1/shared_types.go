@@ -265,7 +265,7 @@ type RunStatus struct {
 	// Attempt counts from 0; it increases when a run is deleted, is cancelled externally or loses a pod.
 	// +optional
 	Attempt int32 `json:"attempt,omitempty"`
-	// StartedAt is when the first attempt was created.
+	// StartedAt is when the timeout began: with the first attempt, or with the current one for deprovisioning and SSHMachines.
 	// +optional
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`
 }
