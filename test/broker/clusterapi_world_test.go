@@ -2,11 +2,8 @@ package broker_test
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -16,54 +13,32 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
-	"k8s.io/client-go/rest"
-	"sigs.k8s.io/yaml"
 
-	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
-	"opdev.io/guestcluster/test/internal/server"
 )
 
 const (
-	workload      = "workload"
-	cloudConfig   = "#cloud-config\nruncmd: [kubeadm join --token " + broker.Canary + "]\n"
-	clusterAPICRD = `
-apiVersion: apiextensions.k8s.io/v1
-kind: CustomResourceDefinition
-metadata: {name: %[2]ss.cluster.x-k8s.io}
-spec:
-  group: cluster.x-k8s.io
-  scope: Namespaced
-  names: {kind: %[1]s, plural: %[2]ss}
-  versions:
-  - {name: v1beta2, served: true, storage: true, schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}`
+	workload    = broker.Workload
+	cloudConfig = broker.CloudConfig
 )
 
 // capiWorld is a hostWorld in which the test acts as Cluster API's managers and as the kubelets.
-// The workload cluster's Nodes are stored in the shared API server.
 type capiWorld struct {
 	*hostWorld
-	api hostclient.Infrastructure
+	api      hostclient.Infrastructure
+	managers *broker.ClusterAPI
 }
 
 func newCAPIWorld(t *testing.T, acts script) *capiWorld {
 	t.Helper()
-	api, err := hostclient.NewInfrastructure(shared.Config)
-	w := &capiWorld{newHostWorld(t, broker.NewLab(t), acts), api}
+	w := newHostWorld(t, broker.NewLab(t), acts)
 	broker.Record(t, shared, w.namespace)
-	target, urlErr := url.Parse(shared.Config.Host)
-	transport, transportErr := rest.TransportFor(shared.Config)
-	w.must(errors.Join(err, urlErr, transportErr))
-	w.guests.Nodes.Store(&httputil.ReverseProxy{Transport: transport, Rewrite: func(r *httputil.ProxyRequest) {
-		r.SetURL(target)
-		r.Out.Header.Del("Authorization")
-	}})
-	return w
+	managers := broker.NewClusterAPI(t, shared, w.guests, w.namespace)
+	return &capiWorld{w, managers.API, managers}
 }
 
 // runningCluster has controllers, an inventory, and a Cluster with an endpoint.
@@ -78,110 +53,33 @@ func runningCluster(t *testing.T, acts script, addresses ...string) *capiWorld {
 	return w
 }
 
-func (w *capiWorld) objects(kind string) dynamic.ResourceInterface {
-	version := clusterapi.GroupVersion
-	if strings.HasPrefix(kind, "SSH") {
-		version = infrav1.SchemeGroupVersion
-	}
-	return shared.Dynamic.Resource(version.WithResource(strings.ToLower(kind) + "s")).Namespace(w.namespace)
+func (w *capiWorld) objects(kind string) dynamic.ResourceInterface { return w.managers.Objects(kind) }
+func (w *capiWorld) patch(kind, name, text string)                 { w.managers.Patch(kind, name, text) }
+func (w *capiWorld) remove(kind, name string)                      { w.managers.Remove(kind, name) }
+func (w *capiWorld) deleteOwner(name, stage string)                { w.managers.DeleteOwner(name, stage) }
+func (w *capiWorld) deleteMachine(name string)                     { w.managers.DeleteMachine(name) }
+func (w *capiWorld) adopt(owner *unstructured.Unstructured)        { w.managers.Adopt(owner) }
+func (w *capiWorld) sshCluster()                                   { w.managers.SSHCluster() }
+func (w *capiWorld) cluster()                                      { w.managers.Cluster() }
+func (w *capiWorld) machine(name, data string, spec ...string) {
+	w.managers.Machine(name, data, spec...)
 }
 
 func (w *capiWorld) create(version schema.GroupVersion, kind, name, fields string) *unstructured.Unstructured {
 	w.t.Helper()
-	object, err := server.Parse(fmt.Sprintf("{apiVersion: %s, kind: %s, metadata: {name: %s, labels: {%s: %s}}, %s}", version, kind, name, clusterapi.ClusterNameLabel, workload, fields))
-	w.must(err)
-	object, err = w.objects(kind).Create(w.t.Context(), object, metav1.CreateOptions{})
-	w.must(err)
-	return object
-}
-
-func (w *capiWorld) patch(kind, name, text string) {
-	w.t.Helper()
-	patch, err := yaml.YAMLToJSON([]byte(text))
-	w.must(err)
-	w.wrote(w.objects(kind).Patch(w.t.Context(), name, types.MergePatchType, patch, metav1.PatchOptions{}))
-}
-
-func (w *capiWorld) remove(kind, name string) {
-	w.t.Helper()
-	w.must(w.objects(kind).Delete(w.t.Context(), name, metav1.DeleteOptions{}))
-}
-
-// deleteOwner deletes a Machine, which stays at a stage of its deletion.
-func (w *capiWorld) deleteOwner(name, stage string) {
-	w.t.Helper()
-	w.patch("Machine", name, "{metadata: {finalizers: [example.com/machine]}, status: {conditions: [{type: Deleting, reason: "+stage+"}]}}")
-	w.remove("Machine", name)
-}
-
-// deleteMachine deletes an SSHMachine as Cluster API does after the drain.
-func (w *capiWorld) deleteMachine(name string) {
-	w.t.Helper()
-	w.deleteOwner(name, "WaitingForInfrastructureDeletion")
-	w.remove("SSHMachine", name)
-}
-
-// adopt makes a Cluster or Machine the owner of its namesake.
-func (w *capiWorld) adopt(owner *unstructured.Unstructured) {
-	w.t.Helper()
-	w.patch("SSH"+owner.GetKind(), owner.GetName(), fmt.Sprintf("metadata: {ownerReferences: [{apiVersion: %s, kind: %s, name: %s, uid: %q}]}",
-		owner.GetAPIVersion(), owner.GetKind(), owner.GetName(), owner.GetUID()))
-}
-
-func (w *capiWorld) sshCluster() {
-	w.t.Helper()
-	w.create(infrav1.SchemeGroupVersion, "SSHCluster", workload, "spec: {inventoryRef: {name: lab}, failureDomains: [{name: a}]}")
-}
-
-// cluster installs Cluster API's CRDs and creates the Cluster.
-func (w *capiWorld) cluster() {
-	w.t.Helper()
-	for _, kind := range []string{"Cluster", "Machine"} {
-		crd, err := server.Parse(fmt.Sprintf(clusterAPICRD, kind, strings.ToLower(kind)))
-		w.must(err)
-		w.must(shared.Apply(w.t.Context(), crd))
-	}
-	w.adopt(w.create(clusterapi.GroupVersion, "Cluster", workload, "spec: {infrastructureRef: {kind: SSHCluster, name: workload}}"))
+	return w.managers.Create(version, kind, name, fields)
 }
 
 // connect copies the endpoint to the Cluster and writes the kubeconfig.
 func (w *capiWorld) connect() {
 	w.t.Helper()
-	e := w.clusterIs(v1alpha1.ReasonProvisioned).Spec.ControlPlaneEndpoint
-	w.value(workload+"-kubeconfig", string(w.guests.Kubeconfig(fmt.Sprintf("https://%s:%d", e.Host, e.Port))))
-	w.patch("Cluster", workload, fmt.Sprintf("{spec: {controlPlaneEndpoint: {host: %s, port: %d}}, status: {initialization: {infrastructureProvisioned: true}}}", e.Host, e.Port))
-}
-
-func (w *capiWorld) value(secret, value string) {
-	w.t.Helper()
-	w.wrote(shared.Kube.CoreV1().Secrets(w.namespace).Create(w.t.Context(),
-		&corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: secret}, Type: "cluster.x-k8s.io/secret", StringData: map[string]string{"value": value}}, metav1.CreateOptions{}))
-}
-
-// machine creates a Machine and its SSHMachine. A name that starts with cp is a control plane.
-func (w *capiWorld) machine(name, data string, spec ...string) {
-	w.t.Helper()
-	w.value(name, data)
-	owner := w.create(clusterapi.GroupVersion, "Machine", name, "spec: {clusterName: workload, "+strings.Join(spec, ", ")+"}")
-	if strings.HasPrefix(name, "cp") {
-		w.patch("Machine", name, "metadata: {labels: {"+clusterapi.ControlPlaneLabel+": ''}}")
-	}
-	w.patch("Machine", name, "spec: {bootstrap: {dataSecretName: "+name+"}}")
-	w.create(infrav1.SchemeGroupVersion, "SSHMachine", name, "")
-	w.adopt(owner)
+	w.managers.Connect(w.clusterIs(v1alpha1.ReasonProvisioned).Spec.ControlPlaneEndpoint)
 }
 
 // register creates the Node of a host.
 func (w *capiWorld) register(address, providerID string) *corev1.Node {
 	w.t.Helper()
-	nodes := shared.Kube.CoreV1().Nodes()
-	node, err := nodes.Create(w.t.Context(), &corev1.Node{
-		ObjectMeta: metav1.ObjectMeta{GenerateName: "node-"}, Spec: corev1.NodeSpec{ProviderID: providerID},
-		Status: corev1.NodeStatus{NodeInfo: corev1.NodeSystemInfo{MachineID: w.lab.Machine(address).Info.MachineID}},
-	}, metav1.CreateOptions{})
-	w.must(err)
-	w.t.Cleanup(func() { _ = nodes.Delete(context.Background(), node.Name, metav1.DeleteOptions{}) })
-	return node
+	return w.managers.Register(w.lab.Machine(address), providerID)
 }
 
 func (w *capiWorld) provisioned(name, address string) *infrav1.SSHMachine {

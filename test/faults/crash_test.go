@@ -17,11 +17,28 @@ import (
 // briefly is how long nobody may write after each of many short plays.
 const briefly = time.Second
 
-// sampled reports whether the sample includes a point: for each scenario one of
-// the first five calls and one later call. Calls and ways rotate over the scenarios.
-func sampled(scenario, calls, at, way, ways int) bool {
-	early := min(1+scenario%5, max(calls/2, 1)) // the last calls vary between runs
-	return at == early && way == scenario%ways || at == 6+scenario && way == (scenario+ways/2)%ways
+// point is a call, from 1, and an index into broker.Ways.
+type point struct{ at, way int }
+
+// sample selects one of a scenario's first five calls, and any one of its calls.
+// Calls and ways rotate over the scenarios.
+func sample(scenario, calls int) []point {
+	ways := len(broker.Ways(1))
+	return []point{
+		{min(1+scenario%5, max(calls/2, 1)), scenario % ways},
+		{1 + (5+scenario)%max(calls, 1), (scenario + ways/2) % ways},
+	}
+}
+
+func TestSampleHasTwoFaultsWithinTheScenario(t *testing.T) {
+	for scenario := range 2 * len(scenarios) {
+		for calls := 1; calls <= 60; calls++ {
+			points := sample(scenario, calls)
+			if points[0] == points[1] || slices.ContainsFunc(points, func(p point) bool { return p.at < 1 || p.at > calls }) {
+				t.Fatalf("scenario %d with %d calls has the sample %v", scenario, calls, points)
+			}
+		}
+	}
 }
 
 // TestEveryCallFails lets every mutating call of every scenario fail in every
@@ -35,13 +52,18 @@ func TestEveryCallFails(t *testing.T) {
 			calls := s.play(t, broker.NewFailure(0, broker.Unsent, false))
 			t.Logf("%d calls", calls)
 			tally := broker.NewTally(t)
+			if !broker.Whole() {
+				for _, p := range sample(n, calls) {
+					t.Run(fmt.Sprint(broker.Ways(p.at)[p.way]), func(t *testing.T) {
+						t.Parallel()
+						tally.Crash(s.playUntilFired(t, p))
+					})
+				}
+				return
+			}
 			// A failure may add or join writes: look beyond the count.
 			for at := 1; at <= calls+1; at++ {
-				ways := broker.Ways(at)
-				for way, failure := range ways {
-					if !broker.Whole() && !sampled(n, calls, at, way, len(ways)) {
-						continue
-					}
+				for _, failure := range broker.Ways(at) {
 					t.Run(fmt.Sprint(failure), func(t *testing.T) {
 						t.Parallel()
 						defer tally.Crash(failure)
@@ -50,6 +72,45 @@ func TestEveryCallFails(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+// playUntilFired moves to an earlier call if a play ends before p: the number of calls varies.
+func (s scenario) playUntilFired(t *testing.T, p point) *broker.Crash {
+	for p.at > 0 {
+		failure := broker.Ways(p.at)[p.way]
+		calls := s.play(t, failure)
+		if failure.Call() != "" {
+			return failure
+		}
+		p.at = min(p.at-1, calls)
+	}
+	t.Fatal("no fault fired: the scenario has no call")
+	return nil
+}
+
+// write is a call of a scenario that is selected by its content.
+type write struct {
+	name     string
+	scenario scenario
+	matches  func(*http.Request) bool
+}
+
+// failEach fails the given occurrence of each write in every way. The sample has one way for each.
+func failEach(t *testing.T, occurrence int, writes []write) {
+	for n, write := range writes {
+		ways := broker.Ways(occurrence)
+		for way, failure := range ways {
+			if !broker.Whole() && way != n%len(ways) {
+				continue
+			}
+			failure.Only = write.matches
+			t.Run(fmt.Sprint(write.name, " ", failure), func(t *testing.T) {
+				t.Parallel()
+				defer broker.NewTally(t).Crash(failure)
+				write.scenario.play(t, failure)
+			})
+		}
 	}
 }
 
@@ -93,11 +154,7 @@ func writeOf(path, content string) func(*http.Request) bool {
 
 // play returns how many mutating calls there were.
 func (s scenario) play(t *testing.T, failure *broker.Crash) int {
-	w := newWorld(t)
-	first := w.start()
-	s.prepare(w)
-	first.Stop()
-	s.begin(w)
+	w := s.setUp(t)
 	faulty := w.start(failure.Wrap)
 	end := func(ctx context.Context) string {
 		if lacks := s.missing(ctx, w); lacks != "" {

@@ -53,7 +53,7 @@ func TestHeartbeatOutlastsAnOutageAndCausesNoWrites(t *testing.T) {
 	isRead := func(r *http.Request) bool {
 		return r.Method == http.MethodGet && strings.HasSuffix(r.URL.Path, "/clusterleases/"+job)
 	}
-	w.start(intercept(isRead, func() error {
+	w.start(w.intercept(isRead, func() error {
 		defer read.Store(true)
 		if down.Load() {
 			return errors.New("the API server is down")
@@ -93,7 +93,17 @@ func TestHeartbeatOutlastsAnOutageAndCausesNoWrites(t *testing.T) {
 func TestRenewalThatConflictsWithTheBinding(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.start(intercept(writeOf("/clusterleases/", `"instanceRef":`), sync.OnceValue(func() error { return w.tryPatchLease(job, renewal(0)) })))
+	reserves, conflicted := writeOf("/clusterleases/", `"instanceRef":`), w.mustHappen("a conflict of the reservation")
+	w.start(func(next http.RoundTripper) http.RoundTripper {
+		return transport(func(r *http.Request) (*http.Response, error) {
+			reservation := reserves(r)
+			response, err := next.RoundTrip(r)
+			if reservation && err == nil && response.StatusCode == http.StatusConflict {
+				conflicted()
+			}
+			return response, err
+		})
+	}, w.intercept(reserves, sync.OnceValue(func() error { return w.tryPatchLease(job, renewal(0)) })))
 	w.pool(1, 1)
 	w.available(1)
 	w.lease(job, withHeartbeat)

@@ -61,7 +61,7 @@ func TestHoldOutlastsHolderTTLAndRestart(t *testing.T) {
 func TestMaxHeldWithSimultaneousFailures(t *testing.T) {
 	t.Parallel()
 	w, names := newWorld(t), []string{"a", "b", "c"}
-	slow := intercept(writeOf("/clusterleases/", `"reason":"HeldOnFailure"`), func() error { time.Sleep(2 * time.Second); return nil })
+	slow := w.intercept(writeOf("/clusterleases/", `"reason":"HeldOnFailure"`), func() error { time.Sleep(2 * time.Second); return nil })
 	w.start(slow)
 	w.pool(4, 0)
 	for _, name := range append(names, job) {
@@ -151,21 +151,18 @@ func apiDuration(d time.Duration) *v1alpha1.Duration {
 }
 
 // intercept calls before for each matching request, which fails if that returns an error.
-func intercept(matches func(*http.Request) bool, before func() error) wrapper {
-	return func(next http.RoundTripper) http.RoundTripper { return interceptor{next, matches, before} }
-}
-
-type interceptor struct {
-	next    http.RoundTripper
-	matches func(*http.Request) bool
-	before  func() error
-}
-
-func (i interceptor) RoundTrip(r *http.Request) (*http.Response, error) {
-	if i.matches(r) {
-		if err := i.before(); err != nil {
-			return nil, err
-		}
+// The test fails if no request matches.
+func (w *world) intercept(matches func(*http.Request) bool, before func() error) wrapper {
+	fired := w.mustHappen("a request that the interceptor matches")
+	return func(next http.RoundTripper) http.RoundTripper {
+		return transport(func(r *http.Request) (*http.Response, error) {
+			if matches(r) {
+				fired()
+				if err := before(); err != nil {
+					return nil, err
+				}
+			}
+			return next.RoundTrip(r)
+		})
 	}
-	return i.next.RoundTrip(r)
 }

@@ -2,6 +2,9 @@ package faults_test
 
 import (
 	"context"
+	"net/http"
+	"strings"
+	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -55,10 +58,25 @@ var deprovisionRetry = scenario{
 	},
 }
 
+// TestEveryWriteOfADeprovisionFails selects the writes by content. The sample has one way for each.
+func TestEveryWriteOfADeprovisionFails(t *testing.T) {
+	t.Parallel()
+	failEach(t, 1, []write{
+		{"grant the state", deprovisionRetry, writeOf("/rolebindings", "-deprovision")},
+		{"first run", deprovisionRetry, writeOf("/pipelineruns", `-deprovision-0"`)},
+		{"record the failure", deprovisionRetry, writeOf("/clusterinstances/", `"nextAttemptTime":`)},
+		{"second run", deprovisionRetry, writeOf("/pipelineruns", `-deprovision-1"`)},
+		{"record the success", deprovisionRetry, writeOf("/clusterinstances/", `"completionTime":`)},
+		{"delete the state", deprovisionRetry, func(r *http.Request) bool {
+			return r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "-state")
+		}},
+		{"remove the finalizer", deprovisionRetry, writeOf("/clusterinstances/", `"finalizers":[]`)},
+	})
+}
+
 // The first instance is deprovisioned after its failure, and the second is set up.
 var externalFailure = scenario{
 	name:    "external failure",
-	prepare: func(w *world) { w.failOnce("0") },
-	begin:   func(w *world) { w.externalPool(1) },
+	begin:   func(w *world) { w.failOnce("0"); w.externalPool(1) },
 	missing: func(ctx context.Context, w *world) string { return w.lacksInstances(ctx, 1) },
 }

@@ -22,9 +22,8 @@ type phases = map[v1alpha1.HostPhase]int32
 
 // hostLease goes from a new inventory to a bound lease.
 var hostLease = scenario{
-	name:    "host lease",
-	prepare: func(*world) {},
-	begin:   func(w *world) { w.inventory(2); w.hostPool(1); w.lease(job, nil) },
+	name:  "host lease",
+	begin: func(w *world) { w.inventory(2); w.hostPool(1); w.lease(job, nil) },
 	missing: func(ctx context.Context, w *world) string {
 		return cmp.Or(w.lacksPhase(ctx, job, v1alpha1.LeaseBound), w.lacksHosts(ctx, phases{v1alpha1.HostInUse: 2}, 2))
 	},
@@ -42,12 +41,9 @@ var hostRelease = scenario{
 
 // hostContention has two instances that each want two of three hosts.
 var hostContention = scenario{
-	name: "host contention",
-	prepare: func(w *world) {
-		w.inventory(3)
-		w.eventually("the checks", func(ctx context.Context) string { return w.lacksHosts(ctx, phases{v1alpha1.HostAvailable: 3}, 0) })
-	},
-	begin: func(w *world) { w.hostPool(2); w.patchPool(`{"spec":{"warmSpares":2}}`) },
+	name:    "host contention",
+	prepare: func(w *world) { w.checkedInventory(3) },
+	begin:   func(w *world) { w.hostPool(2); w.patchPool(`{"spec":{"warmSpares":2}}`) },
 	missing: func(ctx context.Context, w *world) string {
 		return cmp.Or(w.lacksInstances(ctx, 2), w.lacksHosts(ctx, phases{v1alpha1.HostInUse: 2, v1alpha1.HostAvailable: 1}, 2))
 	},
@@ -71,35 +67,18 @@ var hostFailedReset = scenario{
 // leaves the set half done. The sample has one way for each write.
 func TestEveryWriteOfAHostFails(t *testing.T) {
 	t.Parallel()
-	for n, write := range []struct {
-		name     string
-		scenario scenario
-		matches  func(*http.Request) bool
-	}{
+	failEach(t, 2, []write{
 		{"reserve", hostContention, specPatch(`"consumerRef":{`)},
 		{"reset run", hostFailedReset, writeOf("/pipelineruns", "-reset-")},
 		{"claim", hostContention, specPatch(`"claim":{`)},
 		{"end of reset", hostRelease, specPatch(`"claim":null`)},
 		{"release", hostRelease, specPatch(`"consumerRef":null`)},
-	} {
-		for way, failure := range broker.Ways(2) {
-			if !broker.Whole() && way != n {
-				continue
-			}
-			failure.Only = write.matches
-			t.Run(fmt.Sprint(write.name, " ", failure), func(t *testing.T) {
-				t.Parallel()
-				defer broker.NewTally(t).Crash(failure)
-				write.scenario.play(t, failure)
-			})
-		}
-	}
+	})
 }
 
 // hostPivot goes from a new inventory to a leased cluster whose bootstrap host is free again.
 var hostPivot = scenario{
-	name:    "host pivot",
-	prepare: func(*world) {},
+	name: "host pivot",
 	begin: func(w *world) {
 		w.inventory(3)
 		_, err := w.pools.Create(w.t.Context(), &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: poolName}, Spec: broker.PivotPool(2)}, metav1.CreateOptions{})
@@ -114,25 +93,13 @@ var hostPivot = scenario{
 // TestEveryWriteOfAPivotFails has one way for each write in the sample.
 func TestEveryWriteOfAPivotFails(t *testing.T) {
 	t.Parallel()
-	for n, write := range []struct{ name, path, content string }{
-		{"record the release", "/clusterinstances/", `"releasedHost"`},
-		{"release", "/hosts/", `"consumerRef":null`},
-		{"confirm the drain", "/configmaps/", `"drained"`},
-		{"complete", "/clusterinstances/", `"stage":"Complete"`},
-		{"move the endpoint", "/endpointslices/", ""},
-	} {
-		for way, failure := range broker.Ways(1) {
-			if !broker.Whole() && way != n {
-				continue
-			}
-			failure.Only = writeOf(write.path, write.content)
-			t.Run(fmt.Sprint(write.name, " ", failure), func(t *testing.T) {
-				t.Parallel()
-				defer broker.NewTally(t).Crash(failure)
-				hostPivot.play(t, failure)
-			})
-		}
-	}
+	failEach(t, 1, []write{
+		{"record the release", hostPivot, writeOf("/clusterinstances/", `"releasedHost"`)},
+		{"release", hostPivot, writeOf("/hosts/", `"consumerRef":null`)},
+		{"confirm the drain", hostPivot, writeOf("/configmaps/", `"drained"`)},
+		{"complete", hostPivot, writeOf("/clusterinstances/", `"stage":"Complete"`)},
+		{"move the endpoint", hostPivot, writeOf("/endpointslices/", "")},
+	})
 }
 
 func specPatch(content string) func(*http.Request) bool {
@@ -154,6 +121,12 @@ func (w *world) inventory(hosts int) {
 	w.must(err)
 	_, err = w.hostAPI().Inventories(w.namespace).Create(w.t.Context(), broker.NewInventory(addresses[:hosts]...), metav1.CreateOptions{})
 	w.must(err)
+}
+
+func (w *world) checkedInventory(hosts int32) {
+	w.t.Helper()
+	w.inventory(int(hosts))
+	w.eventually("the checks", func(ctx context.Context) string { return w.lacksHosts(ctx, phases{v1alpha1.HostAvailable: hosts}, 0) })
 }
 
 // hostPool creates a pool of clusters with two hosts.

@@ -13,12 +13,14 @@ import (
 var shared *server.Server
 
 func TestMain(m *testing.M) {
-	flag.Parse()
-	if !broker.Whole() {
-		if err := flag.Set("rapid.checks", "5"); err != nil {
-			fmt.Fprintln(os.Stderr, err)
-			os.Exit(1)
-		}
+	traces := 5
+	if broker.Whole() {
+		traces = 100
+	}
+	// The command line is parsed later, and can override this.
+	if err := flag.Set("rapid.checks", fmt.Sprint(traces/traceWorkers)); err != nil {
+		fmt.Fprintln(os.Stderr, err)
+		os.Exit(1)
 	}
 	broker.Main(m, &shared)
 }

@@ -25,13 +25,21 @@ func TestRandomTraces(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	soak, err := time.ParseDuration(os.Getenv("SOAK"))
-	for round := 0; ; round++ {
-		rapid.Check(t, trace(t))
-		if err != nil || time.Since(began) > soak {
-			return
-		}
+	for worker := range traceWorkers {
+		t.Run(fmt.Sprint("worker ", worker), func(t *testing.T) {
+			t.Parallel()
+			for {
+				rapid.Check(t, trace(t))
+				if err != nil || time.Since(began) > soak {
+					return
+				}
+			}
+		})
 	}
 }
+
+// traceWorkers share the traces, because a trace mostly waits and rapid runs one at a time.
+const traceWorkers = 5
 
 func trace(t *testing.T) func(*rapid.T) {
 	return func(r *rapid.T) {

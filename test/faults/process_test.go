@@ -68,7 +68,7 @@ func (w *world) serveMany(n int) {
 func TestTwoControllersAtOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	late := delayed("clusterinstances", 300*time.Millisecond)
+	late := w.delayed("clusterinstances", 300*time.Millisecond)
 	w.recorder.TwoAtOnce()
 	w.start()
 	w.start(late)
@@ -156,11 +156,13 @@ func claimsWait(underway chan<- struct{}, arrive <-chan struct{}) wrapper {
 }
 
 // delayed makes every stream of a kind late.
-func delayed(resource string, by time.Duration) wrapper {
+func (w *world) delayed(resource string, by time.Duration) wrapper {
+	fired := w.mustHappen("a watch of " + resource)
 	return func(next http.RoundTripper) http.RoundTripper {
 		return transport(func(r *http.Request) (*http.Response, error) {
 			response, err := next.RoundTrip(r)
 			if err == nil && strings.HasSuffix(r.URL.Path, "/"+resource) && r.URL.Query().Get("watch") == "true" {
+				fired()
 				response.Body = broker.Late(response.Body, by)
 			}
 			return response, err
@@ -186,7 +188,7 @@ func TestTenthOfAllRequestsFails(t *testing.T) {
 	w := newWorld(t)
 	var failing atomic.Bool
 	var mu sync.Mutex
-	random := rand.New(rand.NewPCG(1, 2))
+	random, fired := rand.New(rand.NewPCG(1, 2)), w.mustHappen("a failed request")
 	w.start(func(next http.RoundTripper) http.RoundTripper {
 		return transport(func(r *http.Request) (*http.Response, error) {
 			mu.Lock()
@@ -200,6 +202,7 @@ func TestTenthOfAllRequestsFails(t *testing.T) {
 					_ = response.Body.Close()
 				}
 			}
+			fired()
 			return status(r, http.StatusInternalServerError, metav1.StatusReasonInternalError), nil
 		})
 	})
@@ -217,9 +220,11 @@ func TestRightsTakenAway(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	var forbidden atomic.Bool
+	fired := w.mustHappen("a forbidden request")
 	w.start(func(next http.RoundTripper) http.RoundTripper {
 		return transport(func(r *http.Request) (*http.Response, error) {
 			if forbidden.Load() && !strings.Contains(r.URL.Path, "accessreviews") {
+				fired()
 				return status(r, http.StatusForbidden, metav1.StatusReasonForbidden), nil
 			}
 			return next.RoundTrip(r)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net/http"
 	"strings"
+	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -15,11 +16,23 @@ import (
 // scenario is something that the controllers do in several writes.
 type scenario struct {
 	name string
-	// prepare runs with sound controllers; begin when they have stopped and the
+	// prepare, if any, runs with sound controllers; begin when they have stopped and the
 	// ones with a fault have not started.
 	prepare, begin func(w *world)
 	// missing says what is not yet as it must be in the end.
 	missing func(ctx context.Context, w *world) string
+}
+
+// setUp returns a world in which the scenario has begun and no controller runs.
+func (s scenario) setUp(t *testing.T) *world {
+	w := newWorld(t)
+	if s.prepare != nil {
+		first := w.start()
+		s.prepare(w)
+		first.Stop()
+	}
+	s.begin(w)
+	return w
 }
 
 const ttl = 10 * time.Minute
@@ -56,11 +69,11 @@ func claiming(w *world) {
 }
 
 var scenarios = []scenario{
-	{name: "provision", prepare: func(w *world) {
+	{name: "provision", begin: func(w *world) {
 		// Long enough for a second run to begin beside the first.
 		w.script(func(string, string) broker.Act { return broker.Act{Delay: 300 * time.Millisecond} })
+		w.pool(1, 1)
 	},
-		begin:   func(w *world) { w.pool(1, 1) },
 		missing: func(ctx context.Context, w *world) string { return w.lacksInstances(ctx, 1) }},
 	{name: "bind", prepare: func(w *world) { w.pool(1, 1); w.available(1) },
 		begin:   func(w *world) { w.lease(job, nil) },
@@ -76,7 +89,7 @@ var scenarios = []scenario{
 	},
 		begin:   func(w *world) { w.release(job) },
 		missing: ended(v1alpha1.ReasonReleased, 1)},
-	{name: "release while claiming", prepare: func(w *world) { w.t.Helper() },
+	{name: "release while claiming",
 		begin:   func(w *world) { claiming(w); w.release(job) },
 		missing: ended(v1alpha1.ReasonReleased, 1)},
 	{name: "release while bound", prepare: leased,
@@ -85,7 +98,7 @@ var scenarios = []scenario{
 	{name: "delete lease", prepare: leased,
 		begin:   func(w *world) { w.deleteLease(job) },
 		missing: ended("", 0)},
-	{name: "delete lease while claiming", prepare: func(w *world) { w.t.Helper() },
+	{name: "delete lease while claiming",
 		begin:   func(w *world) { claiming(w); w.deleteLease(job) },
 		missing: ended("", 1)},
 	{name: "ttl", prepare: func(w *world) {
@@ -110,7 +123,7 @@ var scenarios = []scenario{
 	},
 		begin:   func(w *world) { w.skip(3 * time.Minute) },
 		missing: func(ctx context.Context, w *world) string { return w.lacksInstances(ctx, 1) }},
-	{name: "failure and retry", prepare: func(w *world) {
+	{name: "failure and retry", begin: func(w *world) {
 		// Lost, then failed for good: a second attempt, then a second instance.
 		failed := false
 		w.script(func(_, attempt string) broker.Act {
@@ -123,8 +136,8 @@ var scenarios = []scenario{
 			failed = true
 			return broker.Act{Fail: true, ExitCode: 11, Message: "no room"}
 		})
+		w.pool(1, 1)
 	},
-		begin:   func(w *world) { w.pool(1, 1) },
 		missing: func(ctx context.Context, w *world) string { return w.lacksInstances(ctx, 1) }},
 	{name: "holder death", prepare: func(w *world) {
 		w.pool(1, 0)
@@ -145,4 +158,5 @@ var scenarios = []scenario{
 	hostLease, hostRelease, hostContention, hostFailedReset,
 	holdGranted, holdExpiry, heartbeatLost,
 	deprovisionRetry, externalFailure,
+	machineCreation, machineDeletion,
 }

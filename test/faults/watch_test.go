@@ -13,7 +13,7 @@ import (
 )
 
 // watched are the kinds whose events the controllers need.
-var watched = []string{"clusterpools", "clusterinstances", "clusterleases", "pipelineruns", "hosts", "hostinventories"}
+var watched = []string{"clusterpools", "clusterinstances", "clusterleases", "pipelineruns", "hosts", "hostinventories", "sshclusters", "sshmachines"}
 
 // blindFor is how long the other controllers' watches run ahead: until nobody
 // has written for this long.
@@ -68,17 +68,15 @@ func TestEveryEventIsLate(t *testing.T) {
 func TestRunThatCameAndWentUnseen(t *testing.T) {
 	t.Parallel()
 	n := slices.IndexFunc(scenarios, func(s scenario) bool { return s.name == "failure and retry" })
-	scenarios[n].hide(t, broker.NewBlindfold("pipelineruns", 1, broker.Missed))
+	blind := broker.NewBlindfold("pipelineruns", 1, broker.Missed)
+	defer broker.NewTally(t).Watch(blind)
+	scenarios[n].hide(t, blind)
 }
 
 // countEvents runs a scenario without a fault and counts the events of each
 // watched kind that has any. Those of the final cleanup cannot be hidden.
 func (s scenario) countEvents(t *testing.T) map[string]int {
-	w := newWorld(t)
-	first := w.start()
-	s.prepare(w)
-	first.Stop()
-	s.begin(w)
+	w := s.setUp(t)
 	var counters []*broker.Blindfold
 	var wraps []wrapper
 	for _, resource := range watched {
@@ -103,12 +101,8 @@ func (s scenario) countEvents(t *testing.T) map[string]int {
 
 // hide plays a scenario with a blindfold.
 func (s scenario) hide(t *testing.T, blind *broker.Blindfold) {
-	w := newWorld(t)
+	w := s.setUp(t)
 	defer blind.Release()
-	first := w.start()
-	s.prepare(w)
-	first.Stop()
-	s.begin(w)
 	set := w.start(blind.Wrap)
 	end := func(ctx context.Context) string {
 		if lacks := s.missing(ctx, w); lacks != "" {

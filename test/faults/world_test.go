@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"path"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -18,6 +20,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	typed "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
 	"opdev.io/guestcluster/test/internal/server"
@@ -42,6 +45,8 @@ type world struct {
 	tekton    *broker.Provisioner
 	// lab is nil until a scenario creates an inventory.
 	lab *broker.Lab
+	// workload is nil until a scenario creates a Cluster.
+	workload *workload
 
 	pools     typed.ClusterPoolInterface
 	instances typed.ClusterInstanceInterface
@@ -132,6 +137,17 @@ func (w *world) must(err error) {
 	}
 }
 
+// mustHappen fails the test at its end unless the returned function was called.
+func (w *world) mustHappen(what string) func() {
+	var happened atomic.Bool
+	w.t.Cleanup(func() {
+		if !happened.Load() {
+			w.t.Errorf("the test ended without %s", what)
+		}
+	})
+	return func() { happened.Store(true) }
+}
+
 type wrapper = func(http.RoundTripper) http.RoundTripper
 
 // start runs controllers that see nothing but this world; wraps are their faults.
@@ -185,6 +201,9 @@ func (w *world) end(quiet time.Duration) {
 	ctx := context.Background()
 	w.must(w.leases.DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
 	w.must(w.pools.DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
+	if w.workload != nil {
+		w.deleteCluster()
+	}
 	if w.lab != nil {
 		w.must(w.hostAPI().Inventories(w.namespace).Delete(ctx, broker.InventoryName, metav1.DeleteOptions{}))
 	}
@@ -227,6 +246,10 @@ func (w *world) still(quiet time.Duration) {
 	})
 }
 
+func ours(group string) bool {
+	return group == guestcluster.GroupName || group == infrav1.SchemeGroupVersion.Group
+}
+
 // left names an object of the product that still exists (L3, L4).
 func (w *world) left(ctx context.Context) string {
 	for _, kind := range broker.Kinds {
@@ -238,11 +261,11 @@ func (w *world) left(ctx context.Context) string {
 			return err.Error()
 		}
 		for _, o := range list {
-			if kind.Group == guestcluster.GroupName {
+			if ours(kind.Group) {
 				return kind.Resource + " " + o.GetName() + " is left"
 			}
 			for _, owner := range o.GetOwnerReferences() {
-				if strings.HasPrefix(owner.APIVersion, guestcluster.GroupName) || owner.Kind == "PipelineRun" {
+				if ours(path.Dir(owner.APIVersion)) || owner.Kind == "PipelineRun" {
 					return fmt.Sprintf("%s %s of %s %s is left", kind.Resource, o.GetName(), owner.Kind, owner.Name)
 				}
 			}

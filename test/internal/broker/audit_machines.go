@@ -12,10 +12,15 @@ import (
 const clusterAPISecret = "cluster.x-k8s.io/secret"
 
 // seeMachine accepts an SSHMachine that disappears without a release, as in a move.
-// A later reset of its host then breaks invariant 15.
+// A later reset of its host then breaks invariant 15. After a release, the finalizer must outlast the reset.
 func (a *Audit) seeMachine(m *infrav1.SSHMachine, gone bool) {
 	if gone {
 		delete(a.machines, m.UID)
+		for _, h := range a.hosts {
+			if h.Spec.Claim != nil && h.Spec.Claim.ConsumerUID == m.UID && h.Spec.Reset != nil && !m.Spec.IgnoreResetError {
+				a.breach("8: SSHMachine %s is gone before the reset of Host %s has ended", m.Name, h.Name)
+			}
+		}
 		return
 	}
 	a.machines[m.UID] = m

@@ -24,7 +24,10 @@ func machineHistory(t *testing.T) (names []string, writes []Revision) {
 			write.Object.SetOwnerReferences([]metav1.OwnerReference{*owner})
 		}
 	}
-	return names, writes
+	// Unlike an instance, an SSHMachine waits for the reset.
+	gone, after := slices.Index(names, "instance gone"), slices.Index(names, "free")+1
+	names, writes = slices.Insert(names, after, "machine gone"), slices.Insert(writes, after, writes[gone])
+	return slices.Delete(names, gone, gone+1), slices.Delete(writes, gone, gone+1)
 }
 
 func TestAuditFindsAMissingWriteOfAMachine(t *testing.T) {
@@ -35,6 +38,7 @@ func TestAuditFindsAMissingWriteOfAMachine(t *testing.T) {
 		"delete":   "15: .* no consumer released it",
 		"claim":    "17: run provision starts with 0 of 1",
 		"run gone": "19: ",
+		"free":     "8: SSHMachine i is gone before the reset",
 	} {
 		audit, skip := NewAudit(), slices.Index(names, omitted)
 		for n, write := range writes {

@@ -26,7 +26,7 @@ import (
 // those that a server does not serve there is nothing to see.
 var Kinds = []schema.GroupVersionResource{
 	ours("clusterpools"), ours("clusterinstances"), ours("clusterleases"), ours("crcbundles"), ours("hostinventories"), ours("hosts"),
-	infrav1.SchemeGroupVersion.WithResource("sshmachines"),
+	infrav1.SchemeGroupVersion.WithResource("sshclusters"), infrav1.SchemeGroupVersion.WithResource("sshmachines"),
 	{Version: "v1", Resource: "configmaps"}, {Group: "discovery.k8s.io", Version: "v1", Resource: "endpointslices"},
 	{Version: "v1", Resource: "secrets"}, {Version: "v1", Resource: "services"}, {Version: "v1", Resource: "serviceaccounts"},
 	{Version: "v1", Resource: "persistentvolumeclaims"}, {Version: "v1", Resource: "events"},
