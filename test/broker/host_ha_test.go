@@ -12,6 +12,7 @@ import (
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -84,7 +85,7 @@ func (w *hostWorld) nodesConnect(i *v1alpha1.ClusterInstance, endpoint string, a
 		if err != nil {
 			return err.Error()
 		}
-		return cmp.Diff(want, route.GetAnnotations()[provider.AllowlistAnnotation])
+		return cmp.Diff(want, route.GetAnnotations()[expose.AllowlistAnnotation])
 	})
 }
 

@@ -11,8 +11,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/kit"
-	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -93,8 +93,8 @@ func (r *clusterAPI) publishEndpoint(ctx context.Context, c *infrav1.SSHCluster,
 	if c.Spec.ControlPlaneEndpoint != nil {
 		return r.repairRoute(ctx, c)
 	}
-	domain, err := provider.IngressDomain(ctx, r.network.Dynamic, r.exposure.IngressDomain)
-	host := namesOf(c).Hostname(domain)
+	domain, err := r.network.Domain(ctx)
+	host := v1alpha1.Hostname(c, domain)
 	if err == nil {
 		err = r.route(ctx, c, host)
 	}
@@ -108,11 +108,6 @@ func (r *clusterAPI) publishEndpoint(ctx context.Context, c *infrav1.SSHCluster,
 	return err
 }
 
-// namesOf derives the names of an SSHCluster's children in the same way as an instance's.
-func namesOf(c *infrav1.SSHCluster) *v1alpha1.ClusterInstance {
-	return &v1alpha1.ClusterInstance{ObjectMeta: c.ObjectMeta}
-}
-
 func (r *clusterAPI) repairRoute(ctx context.Context, c *infrav1.SSHCluster) error {
 	if c.Spec.ControlPlaneEndpoint == nil || !metav1.HasAnnotation(c.ObjectMeta, infrav1.RouteAnnotation) {
 		return nil
@@ -123,7 +118,7 @@ func (r *clusterAPI) repairRoute(ctx context.Context, c *infrav1.SSHCluster) err
 func (r *clusterAPI) route(ctx context.Context, c *infrav1.SSHCluster, host string) error {
 	cluster := clusterapi.Owner(c, "Cluster").Name
 	child := metav1.ObjectMeta{
-		Namespace: c.Namespace, Name: namesOf(c).DerivedName(), OwnerReferences: []metav1.OwnerReference{infrastructureOwner(infrav1.ClusterKind, c)},
+		Namespace: c.Namespace, Name: v1alpha1.DerivedName(c), OwnerReferences: []metav1.OwnerReference{infrastructureOwner(infrav1.ClusterKind, c)},
 		Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy, clusterapi.ClusterNameLabel: cluster},
 	}
 	if ref := c.Spec.InventoryRef; ref != nil {
@@ -132,9 +127,11 @@ func (r *clusterAPI) route(ctx context.Context, c *infrav1.SSHCluster, host stri
 		}
 	}
 	facts := plan.MachineEndpoints(r.controlPlanes(c.Namespace, cluster))
-	facts.Ready = r.network.ProbeServers(c, facts.Servers)
+	facts.Ready = r.readyz.Servers(c, facts.Servers)
 	owner := kit.Owner{Object: c, Fresh: func() error { return kit.Unchanged(ctx, r.CAPI.API.Clusters(c.Namespace), c) }}
-	return r.network.ExposeHosts(ctx, owner, child, host, facts)
+	api := expose.Target{Client: r.network, Owner: owner, Child: child, Endpoint: "https://" + host, Hosts: true}
+	// A problem with one of them must not stop a failover.
+	return cmp.Or(api.EnsureAPIService(ctx), api.EnsureEndpoints(ctx, facts), api.EnsureAPIRoute(ctx))
 }
 
 func (r *clusterAPI) controlPlanes(namespace, cluster string) (found []plan.ControlPlaneMachine) {
@@ -171,6 +168,6 @@ func (r *clusterAPI) awaitMachines(ctx context.Context, c *infrav1.SSHCluster) e
 
 // finalizeCluster leaves the children to the garbage collector.
 func (r *clusterAPI) finalizeCluster(c *infrav1.SSHCluster) {
-	r.network.Readyz.Forget(c.UID)
+	r.readyz.Forget(c.UID)
 	c.Finalizers = kit.Without(c.Finalizers, infrav1.ClusterFinalizer)
 }

@@ -14,9 +14,9 @@ import (
 	"knative.dev/pkg/injection/clients/dynamicclient"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/hostrun"
 	"opdev.io/guestcluster/internal/controller/kit"
-	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/internal/controller/readyz"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -27,13 +27,13 @@ import (
 // clusterAPI reconciles the kinds of the Cluster API infrastructure provider.
 type clusterAPI struct {
 	hostrun.Runner
-	exposure provider.Exposure
-	network  provider.Base
+	network expose.Client
+	readyz  *readyz.Monitor
 }
 
 // NewMachineController creates the controller of SSHMachines. It is idle while their CRD is absent.
 func NewMachineController(ctx context.Context) *controller.Impl {
-	r := &clusterAPI{Runner: hostrun.New(ctx), exposure: provider.ExposureFrom(ctx)}
+	r := &clusterAPI{Runner: hostrun.New(ctx), network: expose.Client{Settings: expose.SettingsFrom(ctx)}}
 	impl := kit.NewImpl(ctx, "guestcluster-ssh-machine", r.CAPI.SSHMachines.Informer, r.reconcileMachine)
 	enqueue := func(namespace string, concerned func(*infrav1.SSHMachine) bool) {
 		for _, m := range r.CAPI.SSHMachines.In(namespace) {
@@ -64,12 +64,10 @@ func NewMachineController(ctx context.Context) *controller.Impl {
 
 // NewClusterController creates the controller of SSHClusters. It is idle while their CRD is absent.
 func NewClusterController(ctx context.Context) *controller.Impl {
-	r := &clusterAPI{Runner: hostrun.New(ctx), exposure: provider.ExposureFrom(ctx)}
+	r := &clusterAPI{Runner: hostrun.New(ctx)}
 	impl := kit.NewImpl(ctx, "guestcluster-ssh-cluster", r.CAPI.SSHClusters.Informer, r.reconcileCluster)
-	r.network = provider.Base{
-		Kube: r.Kube, Dynamic: dynamicclient.Get(ctx), RouteLabels: r.exposure.RouteLabels,
-		Readyz: readyz.New(ctx, r.exposure.Dial, func(c metav1.Object) { impl.EnqueueKey(cache.MetaObjectToName(c).AsNamespacedName()) }),
-	}
+	r.network = expose.Client{Settings: expose.SettingsFrom(ctx), Kube: r.Kube, Dynamic: dynamicclient.Get(ctx), Clock: r.Clock}
+	r.readyz = readyz.New(ctx, r.network.Dial, func(c metav1.Object) { impl.EnqueueKey(cache.MetaObjectToName(c).AsNamespacedName()) })
 	enqueue := func(namespace, cluster string) {
 		for _, c := range r.CAPI.SSHClusters.In(namespace) {
 			if clusterapi.Owner(c, "Cluster").Name == cluster {

@@ -85,7 +85,7 @@ func (r *clusterAPI) nodeClient(kubeconfig []byte, endpoint string) (typedcorev1
 	}
 	config := &rest.Config{
 		Host: endpoint, BearerToken: credentials.Token, Timeout: nodeTimeout, WarningHandler: rest.NoWarnings{},
-		Transport: boundedTransport{&http.Transport{DialContext: r.exposure.Dial, TLSClientConfig: tlsConfig, TLSHandshakeTimeout: nodeTimeout, DisableKeepAlives: true}},
+		Transport: boundedTransport{&http.Transport{DialContext: r.network.Dial, TLSClientConfig: tlsConfig, TLSHandshakeTimeout: nodeTimeout, DisableKeepAlives: true}},
 	}
 	httpClient, err := rest.HTTPClientFor(config)
 	if err != nil {

@@ -1,11 +1,13 @@
 package provider
 
 import (
+	"cmp"
 	"context"
 	"time"
 
 	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
@@ -13,6 +15,7 @@ import (
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/readyz"
@@ -34,21 +37,13 @@ type Base struct {
 	// Hosts is nil in a reconciler that was built without injection.
 	Hosts *hostclient.Client
 
-	// RouteLabels are set on every Route. RouteSourceRanges extend every template.allowedSourceRanges.
-	RouteLabels       map[string]string
-	RouteSourceRanges []string
-
-	// Tekton, Dynamic, Readyz and Cached are needed only by the methods that take an instance.
-	Tekton  tekton.Interface
-	Dynamic dynamic.Interface
-	Readyz  *readyz.Monitor
+	// Exposure, Tekton, Dynamic, Readyz and Cached are needed only by the methods that take an instance.
+	Exposure expose.Settings
+	Tekton   tekton.Interface
+	Dynamic  dynamic.Interface
+	Readyz   *readyz.Monitor
 	// Cached returns the last watched state of an object of a topology.Kind, or nil.
 	Cached func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured
-}
-
-// Owner returns an instance as a kit.Owner.
-func (b *Base) Owner(ctx context.Context, i *v1alpha1.ClusterInstance) kit.Owner {
-	return kit.InstanceOwner(ctx, b.Client, i)
 }
 
 // Watches returns none.
@@ -82,7 +77,7 @@ func (*Base) Prepare(context.Context, *v1alpha1.ClusterInstance) (Setup, error) 
 
 // EnsureNetwork exposes the pod that carries the instance's endpoint label.
 func (b *Base) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstance) error {
-	return b.Expose(ctx, i, resources.Service(i))
+	return b.Target(ctx, i).Ensure(ctx)
 }
 
 // Follow waits for the end of the run.
@@ -105,3 +100,32 @@ func (*Base) Teardown(i *v1alpha1.ClusterInstance) Teardown {
 
 // Release has nothing to return.
 func (*Base) Release(context.Context, *v1alpha1.ClusterInstance) error { return nil }
+
+// Target describes an instance's API, whose backend is the pod with the instance's endpoint label.
+func (b *Base) Target(ctx context.Context, i *v1alpha1.ClusterInstance) expose.Target {
+	return expose.Target{
+		Client:       expose.Client{Settings: b.Exposure, Kube: b.Kube, Dynamic: b.Dynamic, Clock: b.Clock},
+		Owner:        kit.InstanceOwner(ctx, b.Client, i),
+		Child:        i.ChildMeta(i.DerivedName()),
+		Exposure:     v1alpha1.Exposure{Type: i.Status.Exposure, Address: cmp.Or(i.Spec.Template.Exposure, &v1alpha1.Exposure{}).Address},
+		SourceRanges: i.Spec.Template.AllowedSourceRanges,
+		Endpoint:     i.Status.APIEndpoint,
+		Selector:     resources.Service(i).Spec.Selector,
+		Hosts:        i.Spec.Template.Host != nil,
+		Unreachable:  meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable),
+		Lost:         func(message string) error { return endpointLost(i, message) },
+	}
+}
+
+// endpointLost fails a spare, which its pool replaces. A cluster that may be in use is kept.
+func endpointLost(i *v1alpha1.ClusterInstance, message string) error {
+	if i.Status.ReadyTime == nil || (i.Spec.ClaimRef == nil && !i.Standalone()) {
+		return &kit.RefusedError{Reason: v1alpha1.ReasonEndpointLost, Message: message}
+	}
+	return &kit.WaitError{Reason: v1alpha1.ReasonEndpointLost, Denied: true, After: 30 * time.Second, Message: message + "; restore the endpoint, or lease another cluster"}
+}
+
+// EndpointHost is the hostname in the certificate of the instance's API.
+func EndpointHost(i *v1alpha1.ClusterInstance) string {
+	return expose.Hostname(i.ProvisioningEndpoint())
+}

@@ -40,8 +40,6 @@ type Provider interface {
 
 	// Admit validates an instance before it gets its endpoint.
 	Admit(context.Context, *v1alpha1.ClusterInstance) error
-	// ReserveEndpoint allocates a node port or a load balancer, and returns its URL.
-	ReserveEndpoint(context.Context, *v1alpha1.ClusterInstance) (string, error)
 	// Prepare validates the inputs of a provisioning attempt and creates nothing.
 	Prepare(context.Context, *v1alpha1.ClusterInstance) (Setup, error)
 	// EnsureNetwork creates or repairs the objects that expose the guest API.

@@ -7,14 +7,14 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
 // Resources of children that several packages name.
 var (
-	Routes       = resources.RouteGVK.GroupVersion().WithResource("routes")
+	Routes       = expose.Routes
 	RoleBindings = rbacv1.SchemeGroupVersion.WithResource("rolebindings")
 	ConfigMaps   = corev1.SchemeGroupVersion.WithResource("configmaps")
 	Secrets      = corev1.SchemeGroupVersion.WithResource("secrets")
@@ -56,7 +56,7 @@ func Credentials(i *v1alpha1.ClusterInstance, identityLast bool) []Child {
 	}
 }
 
-// CommonChildren lists Credentials and what Expose creates.
+// CommonChildren lists Credentials and what EnsureNetwork creates.
 func CommonChildren(i *v1alpha1.ClusterInstance) []Child {
 	return append(Credentials(i, false),
 		Child{Resource: Routes, Kind: "Route", Name: i.DerivedName()},

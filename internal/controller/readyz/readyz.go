@@ -14,6 +14,8 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 const (
@@ -57,6 +59,19 @@ func New(ctx context.Context, dial func(context.Context, string, string) (net.Co
 		Transport: transport, Timeout: timeout,
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}}
+}
+
+// Servers returns the Results of an owner's API servers, if there are several to choose from.
+func (m *Monitor) Servers(owner metav1.Object, servers []plan.HostAPIServer) map[string]bool {
+	if len(servers) < 2 {
+		m.Forget(owner.GetUID())
+		return nil
+	}
+	var addresses []string
+	for _, s := range servers {
+		addresses = append(addresses, s.Address)
+	}
+	return m.Results(owner, addresses)
 }
 
 // Results sets the addresses to probe for an owner, and returns those results that exist. It does not block.

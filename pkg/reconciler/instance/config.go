@@ -7,7 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/clock"
 
-	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
@@ -39,7 +39,7 @@ type configKey struct{}
 
 // WithConfig hands a Config to NewController.
 func WithConfig(ctx context.Context, c Config) context.Context {
-	ctx = provider.WithExposure(ctx, provider.Exposure{IngressDomain: c.IngressDomain, RouteLabels: c.Routes.labels, Dial: c.Dial})
+	ctx = expose.WithSettings(ctx, expose.Settings{IngressDomain: c.IngressDomain, RouteLabels: c.Routes.labels, AlwaysAllowed: c.Routes.sourceRanges, Dial: c.Dial})
 	return context.WithValue(ctx, configKey{}, c)
 }
 

@@ -16,6 +16,7 @@ import (
 	"knative.dev/pkg/injection/clients/dynamicclient"
 	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
@@ -50,14 +51,13 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		client: client.Get(ctx), kube: kubeclient.Get(ctx), tekton: pipelineclient.Get(ctx), dynamic: dynamicclient.Get(ctx),
 		instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister(),
 		pools: poolinformer.Get(ctx).Lister(), namespaces: namespaceinformer.Get(ctx).Lister(), runs: pipelineruninformer.Get(ctx).Lister(),
-		catalog: config.Catalog, access: config.Access, domain: config.IngressDomain, clock: config.Clock,
+		catalog: config.Catalog, access: config.Access, clock: config.Clock,
 		warnings: follow.NewWarnings(), metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
 		turns: clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
 	}
 	var impl *controller.Impl
 	r.useProviders(provider.Base{
-		Hosts: hostclient.From(ctx), Bundles: bundleinformer.Get(ctx).Lister(),
-		RouteLabels: config.Routes.labels, RouteSourceRanges: config.Routes.sourceRanges,
+		Hosts: hostclient.From(ctx), Bundles: bundleinformer.Get(ctx).Lister(), Exposure: expose.SettingsFrom(ctx),
 		Readyz: readyz.New(ctx, config.Dial, func(i metav1.Object) {
 			r.repaired.forget(i.GetUID())
 			impl.EnqueueKey(types.NamespacedName{Namespace: i.GetNamespace(), Name: i.GetName()})

@@ -3,38 +3,54 @@ package instance
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/topology"
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/kit"
-	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/probe"
 )
 
 // chooseExposure decides for the life of an instance, so it fails unless discovery gives an answer.
 func (r *Reconciler) chooseExposure(ctx context.Context, i *v1alpha1.ClusterInstance) (v1alpha1.ExposureType, error) {
 	exposure := plan.Exposure(i.Spec.Type, &i.Spec.Template, true)
-	if exposure != v1alpha1.ExposureRoute || r.kinds.watches(provider.Routes) {
+	if exposure != v1alpha1.ExposureRoute || r.kinds.watches(expose.Routes) {
 		return exposure, nil
 	}
-	served, err := catalog.Serves(r.kube.Discovery(), provider.Routes)
-	if err != nil {
-		return "", &kit.WaitError{Reason: v1alpha1.ReasonPreparing, After: kit.RetryInterval, Message: err.Error() + "; see kubectl get apiservices"}
+	absent, err := r.base.Target(ctx, i).CheckRoutes(ctx)
+	if !errors.Is(err, expose.ErrRouteAPIMissing) {
+		return exposure, err
 	}
-	if served {
-		return exposure, nil
+	if exposure = plan.Exposure(i.Spec.Type, &i.Spec.Template, !absent); exposure == v1alpha1.ExposureRoute {
+		return "", routeRequired(i)
 	}
-	return provider.ExposureWithoutRoutes(ctx, r.dynamic, i)
+	if conflict := plan.ExposureConflict(exposure, &i.Spec.Template); conflict != "" {
+		return "", &kit.WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Denied: true, Message: conflict}
+	}
+	return exposure, nil
+}
+
+// routeRequired adds the template change that would avoid the Route, if there is one.
+func routeRequired(i *v1alpha1.ClusterInstance) error {
+	wait := *expose.ErrRouteAPIMissing
+	switch {
+	case i.Spec.Template.AppsRoutes != "":
+		wait.Message += ", or remove template.appsRoutes"
+	case !topology.Of(i.Spec.Type).RoutesInAllNamespaces:
+		wait.Message += ", or choose another template.exposure.type"
+	}
+	return &wait
 }
 
 func (r *Reconciler) reserveEndpoint(ctx context.Context, i *v1alpha1.ClusterInstance) error {
-	endpoint, err := r.provider(i).ReserveEndpoint(ctx, i)
+	endpoint, err := r.base.Target(ctx, i).Reserve(ctx)
 	if err == nil {
 		i.MarkExposure(i.Status.Exposure, endpoint)
 		i.MarkProvisioning(v1alpha1.ReasonPreparing, "the endpoint is "+endpoint)
@@ -47,7 +63,7 @@ func (r *Reconciler) assignedEndpoint(ctx context.Context, i *v1alpha1.ClusterIn
 	if exposure != v1alpha1.ExposureRoute {
 		return "", nil
 	}
-	domain, err := provider.IngressDomain(ctx, r.dynamic, r.domain)
+	domain, err := r.base.Target(ctx, i).Domain(ctx)
 	if err != nil {
 		return "", err
 	}

@@ -44,11 +44,11 @@ type Reconciler struct {
 	warnings   *follow.Warnings
 	kinds      *kinds
 	providers  *provider.Registry // a pointer keeps Reconciler comparable
+	base       *provider.Base
 
 	catalog  *catalog.Catalog
 	access   *access.Checker
 	prober   probe.Prober
-	domain   string
 	clock    clock.Clock
 	metrics  *metrics.Recorder
 	repaired *times

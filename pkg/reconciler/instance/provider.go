@@ -20,7 +20,7 @@ func (r *Reconciler) useProviders(base provider.Base) {
 	base.Cached = func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured {
 		return r.kinds.get(gvr, namespace, name) // r.kinds is set later
 	}
-	r.providers = new(builtin.Providers(base))
+	r.base, r.providers = &base, new(builtin.Providers(base))
 }
 
 // provider returns the instance's provider. advance and FinalizeKind check that there is one.

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/labels"
 
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -52,7 +53,7 @@ func (r *Reconciler) withRouteHint(i *v1alpha1.ClusterInstance, message string) 
 	}
 	for _, namespace := range []string{i.Namespace, i.ControlPlaneNamespace()} {
 		if route := r.kinds.get(provider.Routes, namespace, i.DerivedName()); route != nil && strings.Contains(message, provider.EndpointHost(i)) {
-			return message + provider.RouteHint(route)
+			return message + expose.RouteHint(route)
 		}
 	}
 	return message

@@ -8,6 +8,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
@@ -37,8 +38,8 @@ func TestRouteMetadata(t *testing.T) {
 		i := provisioning()
 		i.Spec.Template.AllowedSourceRanges = ranges
 		w := newWorld(t, []runtime.Object{i}, nil)
-		base := provider.Base{Client: w.client, Dynamic: w.dynamic, RouteLabels: config.labels, RouteSourceRanges: config.sourceRanges}
-		refused := base.EnsureRoute(w.ctx, i, resources.HostedRoute(i, "api.test"))
+		base := provider.Base{Client: w.client, Dynamic: w.dynamic, Exposure: expose.SettingsFrom(WithConfig(w.ctx, Config{Routes: *config}))}
+		refused := base.Target(w.ctx, i).EnsureRoute(w.ctx, resources.HostedRoute(i, "api.test"))
 		route, err := w.dynamic.Resource(provider.Routes).Namespace(i.ControlPlaneNamespace()).Get(w.ctx, i.DerivedName(), metav1.GetOptions{})
 		if want == noRoute && refused != nil && err != nil {
 			continue
@@ -46,7 +47,7 @@ func TestRouteMetadata(t *testing.T) {
 		if refused != nil || err != nil {
 			t.Fatal(refused, err)
 		}
-		if got := route.GetAnnotations(); got[provider.WhitelistAnnotation] != want || !resources.Owns(i, route) || route.GetLabels()["shard"] != "ci" {
+		if got := route.GetAnnotations(); got[expose.WhitelistAnnotation] != want || !resources.Owns(i, route) || route.GetLabels()["shard"] != "ci" {
 			t.Errorf("%v: labels %v, annotations %v", ranges, route.GetLabels(), got)
 		}
 		if updates := len(w.dynamic.Actions()) - 3; updates != 0 {

@@ -5,7 +5,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"opdev.io/guestcluster/internal/base/topology"
-	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/controller/expose"
 )
 
 // trim keeps of a watched object what is read or compared: machines are large.
@@ -21,7 +21,7 @@ func trim(obj any) (any, error) {
 		{"metadata", "labels"}, {"metadata", "ownerReferences"}, {"metadata", "deletionTimestamp"},
 		{"spec", "runStrategy"}, {"spec", "running"},
 		{"spec", "host"}, {"spec", "to"}, {"spec", "port"}, {"spec", "tls", "termination"},
-		{"metadata", "annotations", provider.AllowlistAnnotation}, {"metadata", "annotations", provider.WhitelistAnnotation},
+		{"metadata", "annotations", expose.AllowlistAnnotation}, {"metadata", "annotations", expose.WhitelistAnnotation},
 		{"status", "phase"}, {"status", "ingress"},
 	} {
 		if value, found, err := unstructured.NestedFieldNoCopy(full.Object, path...); found && err == nil {

@@ -69,7 +69,8 @@ func (p *Provider) ensureApps(ctx context.Context, i *v1alpha1.ClusterInstance, 
 	if !hosts.Enabled() {
 		return err
 	}
-	if err := p.EnsureService(ctx, i, appsService(i, open)); err != nil {
+	api := p.Target(ctx, i)
+	if _, err := api.EnsureService(ctx, appsService(i, open)); err != nil {
 		return err
 	}
 	var errs []error
@@ -78,8 +79,8 @@ func (p *Provider) ensureApps(ctx context.Context, i *v1alpha1.ClusterInstance, 
 		if err != nil {
 			return fmt.Errorf("build Route %s: %w", r.name, err)
 		}
-		if err = p.EnsureRoute(ctx, i, route); err == nil && i.Status.Run == nil {
-			err = p.AwaitAdmission(ctx, i, r.name)
+		if err = api.EnsureRoute(ctx, route); err == nil && i.Status.Run == nil {
+			err = api.AwaitAdmission(ctx, r.name)
 		}
 		errs = append(errs, err)
 	}

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -38,23 +39,20 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 	if err := p.ensurePolicy(ctx, i, policy); err != nil {
 		return err
 	}
-	return cmp.Or(p.ensureAPI(ctx, i, service, open), p.ensureApps(ctx, i, open))
+	return cmp.Or(ensureAPI(ctx, p.Target(ctx, i), open), p.ensureApps(ctx, i, open))
 }
 
-func (p *Provider) ensureAPI(ctx context.Context, i *v1alpha1.ClusterInstance, service *corev1.Service, open bool) error {
+func ensureAPI(ctx context.Context, api expose.Target, open bool) error {
 	if open {
-		return p.Expose(ctx, i, service)
+		return api.Ensure(ctx)
 	}
-	if i.Status.Exposure.IsService() {
+	if api.Type.IsService() {
 		// The Service holds the address, so it stays and selects no pod.
-		closed := service.DeepCopy()
-		closed.Spec.Selector[guestcluster.EndpointLabel] += "-closed"
-		return p.Expose(ctx, i, closed)
-	}
-	if err := p.DeleteRoute(ctx, i); err != nil {
+		api.Selector[guestcluster.EndpointLabel] += "-closed"
+	} else if err := api.DeleteRoute(ctx); err != nil {
 		return err
 	}
-	return p.EnsureService(ctx, i, service)
+	return api.EnsureAPIService(ctx)
 }
 
 // isolation admits only the pods of the instance's runs. Live migration needs no rule:

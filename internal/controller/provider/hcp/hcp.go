@@ -91,7 +91,7 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 	if err != nil {
 		return fmt.Errorf("read control-plane namespace: %w", err)
 	}
-	return p.EnsureRoute(ctx, i, resources.HostedRoute(i, provider.EndpointHost(i)))
+	return p.Target(ctx, i).EnsureRoute(ctx, resources.HostedRoute(i, provider.EndpointHost(i)))
 }
 
 // Teardown keeps the objects that HyperShift reads until the hosted cluster is gone.

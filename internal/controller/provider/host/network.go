@@ -12,7 +12,6 @@ import (
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
 // nodeEndpoint returns the instance's endpoint as host:port.
@@ -30,14 +29,12 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 	if err != nil {
 		return err
 	}
-	service := resources.Service(i)
-	service.Spec.Selector = nil
-	base := p.Base
+	api := p.Target(ctx, i)
 	if plan.NodesUseEndpoint(i.Spec.Template.Host) {
-		base.RouteSourceRanges = slices.Concat(base.RouteSourceRanges, sourceAddresses(hosts))
+		api.AlwaysAllowed = slices.Concat(api.AlwaysAllowed, sourceAddresses(hosts))
 	}
 	// A problem with the Route must not stop a failover.
-	return cmp.Or(base.Expose(ctx, i, service), p.syncEndpoints(ctx, i, hosts))
+	return cmp.Or(api.Ensure(ctx), p.syncEndpoints(ctx, i, hosts))
 }
 
 // sourceAddresses are the known IP addresses of hosts, which template.allowedSourceRanges must not lock out.
@@ -71,7 +68,7 @@ func (p *Provider) endpointFacts(i *v1alpha1.ClusterInstance, hosts []*v1alpha1.
 		}
 		facts.Servers = append(facts.Servers, plan.HostAPIServer{Name: h.Name, Address: address, Bootstrap: role == v1alpha1.HostRoleBootstrap})
 	}
-	facts.Ready = p.ProbeServers(i, facts.Servers)
+	facts.Ready = p.Readyz.Servers(i, facts.Servers)
 	return facts, nil
 }
 
@@ -93,7 +90,7 @@ func (p *Provider) syncEndpoints(ctx context.Context, i *v1alpha1.ClusterInstanc
 		return err
 	}
 	facts.Progress = progress.Progress
-	if err := p.EnsureEndpoints(ctx, p.Owner(ctx, i), i.ChildMeta(i.DerivedName()), facts); err != nil || !progress.awaitsDrain || !facts.Servers[0].Bootstrap {
+	if err := p.Target(ctx, i).EnsureEndpoints(ctx, facts); err != nil || !progress.awaitsDrain || !facts.Servers[0].Bootstrap {
 		return err
 	}
 	return p.confirmDrain(ctx, i, facts.Servers[0].Name)

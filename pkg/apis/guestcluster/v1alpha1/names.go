@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"strings"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 )
 
@@ -30,28 +32,34 @@ const (
 // DerivedName is the name of the instance's Service, Route, ServiceAccount, Role
 // and RoleBindings, and the start of all its others'. It hashes namespace, name
 // and UID: a slot's next instance shares nothing with the last.
-func (i *ClusterInstance) DerivedName() string {
-	return fmt.Sprintf("gc-%s-%s", i.readable(readableNameLength), i.hash(5))
+func (i *ClusterInstance) DerivedName() string { return DerivedName(i) }
+
+// DerivedName is the name of the children of an instance or an SSHCluster.
+func DerivedName(owner metav1.Object) string {
+	return fmt.Sprintf("gc-%s-%s", readable(owner, readableNameLength), hashOf(owner, 5))
 }
 
 // Hostname is the external host of the guest API below an ingress domain:
 // api-<part>-<hash>. A long domain shortens the part, never the hash, which
 // alone keeps tenant/a-b and tenant-a/b, and two lives of a slot, apart.
-func (i *ClusterInstance) Hostname(domain string) string {
-	hash := i.hash(8)
+func (i *ClusterInstance) Hostname(domain string) string { return Hostname(i, domain) }
+
+// Hostname is the host of the Route of an instance or an SSHCluster.
+func Hostname(owner metav1.Object, domain string) string {
+	hash := hashOf(owner, 8)
 	room := min(maxLabelLength, maxHostLength-len("."+domain)) - len("api--"+hash)
-	return fmt.Sprintf("api-%s-%s.%s", i.readable(max(room, 1)), hash, domain)
+	return fmt.Sprintf("api-%s-%s.%s", readable(owner, max(room, 1)), hash, domain)
 }
 
-// readable is the start of the instance's name as part of a DNS label.
-func (i *ClusterInstance) readable(length int) string {
-	part := strings.ReplaceAll(i.Name, ".", "-")
+// readable is the start of an object's name as part of a DNS label.
+func readable(o metav1.Object, length int) string {
+	part := strings.ReplaceAll(o.GetName(), ".", "-")
 	return strings.TrimRight(part[:min(length, len(part))], "-")
 }
 
-// hash of who this instance is. No part of an identity contains the separator.
-func (i *ClusterInstance) hash(bytes int) string {
-	sum := sha256.Sum256([]byte(i.Namespace + "/" + i.Name + "/" + string(i.UID)))
+// hashOf hashes the identity of an object. No part of an identity contains the separator.
+func hashOf(o metav1.Object, bytes int) string {
+	sum := sha256.Sum256([]byte(o.GetNamespace() + "/" + o.GetName() + "/" + string(o.GetUID())))
 	return hex.EncodeToString(sum[:bytes])
 }
 
@@ -93,9 +101,9 @@ func (i *ClusterInstance) ServingSecretName() string {
 // gc-<part>-<16 hex>. HyperShift runs its control plane in a namespace called
 // <namespace>-<this>, so a long namespace shortens the part, never the hash.
 func (i *ClusterInstance) HostedClusterName() string {
-	hash := i.hash(8)
+	hash := hashOf(i, 8)
 	room := maxLabelLength - len(i.Namespace+"-gc--"+hash)
-	part := i.readable(min(max(room, 0), readableNameLength))
+	part := readable(i, min(max(room, 0), readableNameLength))
 	if part == "" {
 		return "gc-" + hash
 	}

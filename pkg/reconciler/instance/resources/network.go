@@ -1,9 +1,11 @@
 package resources
 
 import (
-	"reflect"
+	"cmp"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -43,13 +45,21 @@ func APIService(meta metav1.ObjectMeta) *corev1.Service {
 
 // RepairService returns the Service as it should be, or nil when nothing differs.
 func RepairService(live, want *corev1.Service) *corev1.Service {
-	if reflect.DeepEqual(live.Spec.Selector, want.Spec.Selector) && len(live.Spec.Ports) == 1 &&
-		live.Spec.Ports[0].Name == want.Spec.Ports[0].Name && live.Spec.Ports[0].Port == want.Spec.Ports[0].Port &&
-		live.Spec.Ports[0].TargetPort == want.Spec.Ports[0].TargetPort {
+	fixed, restricted := live.DeepCopy(), len(want.Spec.LoadBalancerSourceRanges) > 0
+	spec := &fixed.Spec
+	spec.Type, spec.Selector = cmp.Or(want.Spec.Type, spec.Type), want.Spec.Selector
+	if restricted {
+		spec.LoadBalancerSourceRanges, spec.AllocateLoadBalancerNodePorts = want.Spec.LoadBalancerSourceRanges, want.Spec.AllocateLoadBalancerNodePorts
+	}
+	if !slices.EqualFunc(spec.Ports, want.Spec.Ports, func(is, wanted corev1.ServicePort) bool {
+		anyNodePort := wanted.NodePort == 0 && !restricted
+		return is.Name == wanted.Name && is.Port == wanted.Port && is.TargetPort == wanted.TargetPort && (anyNodePort || is.NodePort == wanted.NodePort)
+	}) {
+		spec.Ports = want.Spec.Ports
+	}
+	if equality.Semantic.DeepEqual(live, fixed) {
 		return nil
 	}
-	fixed := live.DeepCopy()
-	fixed.Spec.Selector, fixed.Spec.Ports = want.Spec.Selector, want.Spec.Ports
 	return fixed
 }
 

@@ -1,7 +1,6 @@
-package provider
+package expose
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -18,30 +17,6 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
-// ExposeHosts routes a hostname to API servers on hosts. Service, Route and EndpointSlice get the metadata child.
-func (b *Base) ExposeHosts(ctx context.Context, o kit.Owner, child metav1.ObjectMeta, host string, facts plan.HostEndpointFacts) error {
-	route, err := resources.APIRoute(child, host)
-	if err != nil {
-		return fmt.Errorf("build Route: %w", err)
-	}
-	// A problem with one of them must not stop a failover.
-	return cmp.Or(b.ensureService(ctx, o, resources.APIService(child)), b.EnsureEndpoints(ctx, o, child, facts),
-		b.ensureRoute(ctx, o, route, routeMetadata{labels: b.RouteLabels}))
-}
-
-// ProbeServers returns the results of /readyz by address, if there are servers to choose from.
-func (b *Base) ProbeServers(owner metav1.Object, servers []plan.HostAPIServer) map[string]bool {
-	if len(servers) < 2 {
-		b.Readyz.Forget(owner.GetUID())
-		return nil
-	}
-	var addresses []string
-	for _, s := range servers {
-		addresses = append(addresses, s.Address)
-	}
-	return b.Readyz.Results(owner, addresses)
-}
-
 func endpointSlice(child metav1.ObjectMeta, addresses []string) *discoveryv1.EndpointSlice {
 	port := resources.APIService(child).Spec.Ports[0]
 	slice := &discoveryv1.EndpointSlice{
@@ -57,18 +32,18 @@ func endpointSlice(child metav1.ObjectMeta, addresses []string) *discoveryv1.End
 	return slice
 }
 
-// EnsureEndpoints creates or updates the EndpointSlice of the Service that has the metadata child.
-func (b *Base) EnsureEndpoints(ctx context.Context, o kit.Owner, child metav1.ObjectMeta, facts plan.HostEndpointFacts) error {
-	want := endpointSlice(child, facts.Addresses())
-	client := b.Kube.DiscoveryV1().EndpointSlices(child.Namespace)
-	live, err := kit.EnsureOwned(ctx, client, o, "EndpointSlice", want)
+// EnsureEndpoints creates or updates the EndpointSlice of a Service whose backends are Hosts.
+func (t Target) EnsureEndpoints(ctx context.Context, facts plan.HostEndpointFacts) error {
+	want := endpointSlice(t.Child, facts.Addresses())
+	client := t.Kube.DiscoveryV1().EndpointSlices(t.Child.Namespace)
+	live, err := kit.EnsureOwned(ctx, client, t.Owner, "EndpointSlice", want)
 	if err != nil {
 		return err
 	}
 	for _, endpoint := range live.Endpoints {
 		facts.Listed = append(facts.Listed, endpoint.Addresses...)
 	}
-	want = endpointSlice(child, facts.Addresses())
+	want = endpointSlice(t.Child, facts.Addresses())
 	fixed := live.DeepCopy()
 	fixed.Labels, fixed.Endpoints, fixed.Ports = labels.Merge(live.Labels, want.Labels), want.Endpoints, want.Ports
 	if equality.Semantic.DeepEqual(live, fixed) {
@@ -77,6 +52,6 @@ func (b *Base) EnsureEndpoints(ctx context.Context, o kit.Owner, child metav1.Ob
 	if _, err := client.Update(ctx, fixed, metav1.UpdateOptions{}); err != nil {
 		return fmt.Errorf("repair EndpointSlice %s: %w", want.Name, err)
 	}
-	decision.Log(ctx, o.Object, "ChildRepaired", "updated EndpointSlice "+want.Name+" to "+strings.Join(facts.Addresses(), ", "))
+	decision.Log(ctx, t.Owner.Object, "ChildRepaired", "updated EndpointSlice "+want.Name+" to "+strings.Join(facts.Addresses(), ", "))
 	return nil
 }

@@ -1,64 +1,68 @@
-package provider
+package expose
 
 import (
+	"cmp"
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
 
-// Annotations that limit a Route's clients. Routers before OpenShift 4.18 read only
-// the second, and later ones prefer the first, so both are set.
-const (
-	AllowlistAnnotation = "haproxy.router.openshift.io/ip_allowlist"
-	WhitelistAnnotation = "haproxy.router.openshift.io/ip_whitelist"
+var (
+	// Routes is the resource of OpenShift's Routes.
+	Routes    = resources.RouteGVK.GroupVersion().WithResource("routes")
+	ingresses = schema.GroupVersionResource{Group: "config.openshift.io", Version: "v1", Resource: "ingresses"}
+
+	// ErrRouteAPIMissing reports that a Route is needed and cannot be created.
+	ErrRouteAPIMissing = kit.Waitf(v1alpha1.ReasonRouteAPIMissing, "the management cluster does not serve %s: install OpenShift's Route CRD and a router", Routes.GroupVersion())
 )
 
-// routeMetadata is what the controller maintains on a Route besides its spec.
-type routeMetadata struct{ labels, annotations labels.Set }
-
-func (b *Base) routeMetadata(i *v1alpha1.ClusterInstance) (routeMetadata, error) {
-	m := routeMetadata{labels: b.RouteLabels}
-	ranges, err := b.sourceRanges(i)
-	if len(ranges) == 0 {
-		return m, err
-	}
-	list := strings.Join(ranges, " ")
-	m.annotations = labels.Set{AllowlistAnnotation: list, WhitelistAnnotation: list}
-	return m, nil
-}
-
-// sourceRanges returns the CIDRs that may reach an instance's API; none if all may.
-func (b *Base) sourceRanges(i *v1alpha1.ClusterInstance) ([]string, error) {
-	if len(i.Spec.Template.AllowedSourceRanges) == 0 {
-		return nil, nil
-	}
-	ranges, err := plan.SourceRanges(slices.Concat(i.Spec.Template.AllowedSourceRanges, b.RouteSourceRanges))
+// CheckRoutes returns nil if Routes are served. Otherwise it reports whether the cluster
+// has none at all, so that a default may be another exposure.
+func (c Client) CheckRoutes(ctx context.Context) (absent bool, err error) {
+	served, err := catalog.Serves(c.Kube.Discovery(), Routes)
 	if err != nil {
-		return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: "template.allowedSourceRanges: " + err.Error()}
+		return false, kit.Waitf(v1alpha1.ReasonPreparing, "%v; see kubectl get apiservices", err)
 	}
-	return ranges, nil
+	if served {
+		return false, nil
+	}
+	// OpenShift's ingress configuration is a CRD, so it outlasts an outage of the aggregated Route API.
+	_, found, err := c.ingressConfig(ctx)
+	return !found && err == nil, cmp.Or[error](err, ErrRouteAPIMissing)
 }
 
-// apply reports whether it changed the Route.
-func (m routeMetadata) apply(route *unstructured.Unstructured) bool {
-	newLabels, newAnnotations := labels.Merge(route.GetLabels(), m.labels), labels.Merge(route.GetAnnotations(), m.annotations)
-	if labels.Equals(newLabels, route.GetLabels()) && labels.Equals(newAnnotations, route.GetAnnotations()) {
-		return false
+// Domain returns the domain of Routes: that of the settings, or else that of the cluster.
+func (c Client) Domain(ctx context.Context) (string, error) {
+	if c.IngressDomain != "" {
+		return c.IngressDomain, nil
 	}
-	route.SetLabels(newLabels)
-	route.SetAnnotations(newAnnotations)
-	return true
+	if domain, _, err := c.ingressConfig(ctx); err != nil || domain != "" {
+		return domain, err
+	}
+	return "", kit.Waitf(v1alpha1.ReasonIngressDomainMissing, "ingresses.config.openshift.io/cluster has no spec.domain: set it, or start the controller with --ingress-domain")
+}
+
+func (c Client) ingressConfig(ctx context.Context) (domain string, found bool, err error) {
+	config, err := c.Dynamic.Resource(ingresses).Get(ctx, "cluster", metav1.GetOptions{})
+	if apierrors.IsNotFound(err) {
+		return "", false, nil
+	} else if err != nil {
+		return "", false, fmt.Errorf("read ingress configuration: %w", err)
+	}
+	domain, _, _ = unstructured.NestedString(config.Object, "spec", "domain")
+	return domain, true, nil
 }
 
 // admissions returns how many routers admitted a Route, and why the others refused it.
@@ -106,15 +110,15 @@ func checkAdmitted(route *unstructured.Unstructured) error {
 // admissionGrace is how long routers have to report on a new Route.
 const admissionGrace = 30 * time.Second
 
-// AwaitAdmission returns a kit.WaitError while a Route is refused, or is new and has no status.
-func (b *Base) AwaitAdmission(ctx context.Context, i *v1alpha1.ClusterInstance, name string) error {
-	route, err := b.Dynamic.Resource(Routes).Namespace(i.Namespace).Get(ctx, name, metav1.GetOptions{})
+// AwaitAdmission returns a WaitError while a Route is refused, or is new and has no status.
+func (t Target) AwaitAdmission(ctx context.Context, name string) error {
+	route, err := t.Dynamic.Resource(Routes).Namespace(t.Child.Namespace).Get(ctx, name, metav1.GetOptions{})
 	if err != nil {
 		return fmt.Errorf("read Route %s: %w", name, err)
 	}
-	age := b.Clock.Since(route.GetCreationTimestamp().Time).Abs() // the API server's clock may be ahead
+	age := t.Clock.Since(route.GetCreationTimestamp().Time).Abs() // the API server's clock may be ahead
 	if admitted, refusals := admissions(route); admitted+len(refusals) == 0 && age < admissionGrace {
-		return &kit.WaitError{Reason: v1alpha1.ReasonPreparing, After: kit.RetryInterval, Message: "waiting for a router to admit Route " + name}
+		return kit.Waitf(v1alpha1.ReasonPreparing, "waiting for a router to admit Route %s", name)
 	}
 	return checkAdmitted(route)
 }
