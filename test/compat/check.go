@@ -8,9 +8,11 @@ import (
 	"strings"
 )
 
-// Check compares two source trees and returns one line for each change that
-// may break a user of the released one.
-type Check func(released, current string) ([]string, error)
+// Check reads the source trees of releases.
+type Check func(released ...string) (Compare, error)
+
+// Compare returns one line for each change in a source tree that may break a user of any of the releases.
+type Compare func(current string) ([]string, error)
 
 // Checks are all checks, by subject.
 var Checks = map[string]Check{
@@ -19,26 +21,42 @@ var Checks = map[string]Check{
 	"tekton":     newCheck(readTekton, compareMembers),
 	"controller": newCheck(readControllerFlags, compareMembers),
 	"steps":      newCheck(readStepFlags, compareMembers),
+	"plugin":     newCheck(readPluginFlags, compareMembers),
+	"json":       newCheck(readPluginOutput, compareOutput),
+	"bootstrap":  newCheck(readBootstrapFlags, compareMembers),
 	"metrics":    newCheck(readMetrics, compareMembers),
 	"make":       newCheck(readMakeTargets, compareMembers),
 }
 
-// newCheck reads named items from both trees. Each released item must still
-// exist and pass compare; new items are compatible.
+// newCheck reads named items from each tree. Each released item must still
+// exist and pass compare; new items are compatible. A release may predate a
+// subject, but not all of them.
 func newCheck[T any](read func(tree string) (map[string]T, error), compare func(old, now T) []string) Check {
-	return func(released, current string) ([]string, error) {
-		old, err := read(released)
-		if err != nil {
-			return nil, fmt.Errorf("read the release: %w", err)
+	return func(released ...string) (Compare, error) {
+		var releases []map[string]T
+		for _, tree := range released {
+			old, err := read(tree)
+			if err != nil {
+				return nil, fmt.Errorf("read the release in %s: %w", tree, err)
+			}
+			if len(old) > 0 {
+				releases = append(releases, old)
+			}
 		}
-		if len(old) == 0 {
-			return nil, fmt.Errorf("nothing to compare in %s", released)
+		if len(releases) == 0 {
+			return nil, fmt.Errorf("nothing to compare in %v", released)
 		}
-		now, err := read(current)
-		if err != nil {
-			return nil, fmt.Errorf("read the working tree: %w", err)
-		}
-		return compareEach(old, now, compare), nil
+		return func(current string) (changes []string, _ error) {
+			now, err := read(current)
+			if err != nil {
+				return nil, fmt.Errorf("read the working tree: %w", err)
+			}
+			for _, old := range releases {
+				changes = append(changes, compareEach(old, now, compare)...)
+			}
+			slices.Sort(changes)
+			return slices.Compact(changes), nil
+		}, nil
 	}
 }
 

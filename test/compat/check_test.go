@@ -1,7 +1,9 @@
 package compat
 
 import (
+	"errors"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -60,13 +62,44 @@ var edits = map[string]map[string]edit{
 	"controller": {
 		"a new flag":      {"flag.Parse()", `flag.Bool("x", true, ""); flag.Parse()`, ""},
 		"a renamed flag":  {"dry-run", "report", "controller: --dry-run: removed"},
-		"another default": {"32", "16", "controller: --threads: default changed from 32 to 16"},
+		"another default": {", 32", ", 16", "controller: --threads: default changed from 32 to 16"},
 		"another type":    {"flag.Int", "flag.Uint", "controller: --threads: type changed from int to uint"},
 	},
 	"steps": {
 		"a reworded usage": {`"slot", "", ""`, `"slot", "", "which cluster"`, ""},
 		"a renamed step":   {`"release"`, `"free"`, "release: removed"},
 		"a renamed flag":   {`"slot"`, `"name"`, "release: --name: newly required\nrelease: --slot: removed"},
+	},
+	"plugin": {
+		"a new flag":            {"return status", `status.Flags().Bool("all", false, ""); return status`, ""},
+		"a renamed command":     {`"diagnostics"`, `"gather"`, "diagnostics: removed"},
+		"a renamed subcommand":  {`"bash"`, `"sh"`, "completion bash: removed"},
+		"a removed shorthand":   {`"watch", "w"`, `"watch", ""`, "status: -w: removed"},
+		"another flag default":  {`"limit", 10`, `"limit", 20`, "status: --limit: default changed from 10 to 20"},
+		"another flag type":     {"Flags().Int(", "Flags().Uint(", "status: --limit: type changed from int to uint"},
+		"a newly required flag": {"Rows in a table", "Rows (required)", "status: --limit: newly required"},
+		"a flag no longer global": {"root.PersistentFlags()", "root.Flags()",
+			"completion bash: --context: removed\ncompletion: --context: removed\ndiagnostics: --context: removed\nstatus: --context: removed"},
+	},
+	"json": {
+		"a new field":             {"Hidden ", "Added bool; Hidden ", ""},
+		"a renamed Go field":      {"Free ", "Idle ", ""},
+		"a field no longer empty": {"problem,omitempty", "problem", ""},
+		"an unprinted field":      {"Hidden int", "Hidden bool", ""},
+		"a renamed key":           {`json:"free"`, `json:"idle"`, "status: .pools[].free: removed"},
+		"another field type":      {"int32", "string", "status: .pools[].free: type changed from number to string"},
+		"a field now omitted":     {`json:"free"`, `json:"free,omitempty"`, "status: .pools[].free: now omitted when empty"},
+		"a renamed embedded key":  {`json:"name"`, `json:"id"`, "status: .pools[].name: removed"},
+		"a renamed value":         {`"pass"`, `"ok"`, `status: .checks.*="pass": removed`},
+		"another encoding":        {"time.Time", "time.Duration", "status: .created: type changed from Time to number"},
+		"an end of nesting":       {"[]*Report", "[]string", "status: .children[]: type changed from recursive to string"},
+		"an output dropped":       {"printStructured(0, Version{})", "", "version: removed"},
+	},
+	"bootstrap": {
+		"a reworded description": {"limit for the pods", "how long to wait", ""},
+		"a renamed option":       {"asset-dir", "assets", "start: --asset-dir: removed\nstart: --assets: newly required"},
+		"another timeout":        {"time.Hour", "time.Minute", "start: --timeout: default changed from 1h0m0s to 1m0s"},
+		"another switch default": {`"early", true`, `"early", false`, "start: --early: default changed from true to none"},
 	},
 	"metrics": {
 		"a new metric":     {"leases phase", "hosts phase\nleases phase", ""},
@@ -85,9 +118,13 @@ func TestChecks(t *testing.T) {
 		if len(edits[subject]) == 0 {
 			t.Errorf("check %s has no test", subject)
 		}
+		compare, err := check(released)
+		if err != nil {
+			t.Fatal(err)
+		}
 		for name, e := range edits[subject] {
 			t.Run(subject+"/"+name, func(t *testing.T) {
-				changes, err := check(released, editedTree(t, e))
+				changes, err := compare(editedTree(t, e))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -116,12 +153,30 @@ func editedTree(t *testing.T, e edit) string {
 	if err := os.CopyFS(tree, files); err != nil {
 		t.Fatal(err)
 	}
+	for _, file := range []string{"go.mod", "go.sum"} {
+		text, err := os.ReadFile(filepath.Join("..", "..", file))
+		if err = errors.Join(err, os.WriteFile(filepath.Join(tree, file), text, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
 	return tree
+}
+
+func TestEveryReleaseIsCompared(t *testing.T) {
+	first, second := editedTree(t, edit{from: "leases phase", to: "first\nboth\nleases phase"}), editedTree(t, edit{from: "leases phase", to: "second\nboth\nleases phase"})
+	compare, err := Checks["metrics"](first, second)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changes, err := compare(editedTree(t, edit{}))
+	if diff := cmp.Diff([]string{"both: removed", "first: removed", "second: removed"}, changes); diff != "" || err != nil {
+		t.Error(diff, err)
+	}
 }
 
 func TestChecksRejectAnEmptyRelease(t *testing.T) {
 	for subject, check := range Checks {
-		if _, err := check(t.TempDir(), t.TempDir()); err == nil {
+		if _, err := check(t.TempDir()); err == nil {
 			t.Errorf("check %s passed with nothing to compare", subject)
 		}
 	}
@@ -139,7 +194,7 @@ func TestExportWithoutTheReleaseCommit(t *testing.T) {
 	if _, err := Output(repository, "git", "init"); err != nil {
 		t.Fatal(err)
 	}
-	if err := Export(repository, t.TempDir()); err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
+	if err := Export(repository, Releases[0], t.TempDir()); err == nil || !strings.Contains(err.Error(), "git fetch --unshallow") {
 		t.Errorf("got %v, want an error that names the remedy", err)
 	}
 }

@@ -1,4 +1,4 @@
-// Package compat finds changes that would break users of the last release.
-// Package static applies its checks to the working tree, and package upgrade
-// upgrades a running installation on the rig.
+// Package compat finds changes that would break users of a release.
+// Package static applies its checks to the working tree, package upgrade upgrades
+// a running installation on the rig, and package stored upgrades recorded objects.
 package compat

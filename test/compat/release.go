@@ -7,22 +7,25 @@ import (
 	"strings"
 )
 
-// Release is the commit that the working tree must stay compatible with.
-const Release = "03b45f7fb7fe66b03042c927db8720e274d86d52"
+// Releases are the commits that the working tree must stay compatible with, oldest first.
+var Releases = []string{
+	"03b45f7fb7fe66b03042c927db8720e274d86d52",
+	"8c29f0598dbda6be044a35c5146b34bde2afc7d3",
+}
 
-// Export writes the files of Release from a repository into an existing folder.
-func Export(repository, folder string) error {
-	if _, err := Output(repository, "git", "cat-file", "-e", Release+"^{commit}"); err != nil {
-		return fmt.Errorf("release %.7s is not in this checkout's history; in a shallow clone, run git fetch --unshallow: %w", Release, err)
+// Export writes the files of a release from a repository into an existing folder.
+func Export(repository, release, folder string) error {
+	if _, err := Output(repository, "git", "cat-file", "-e", release+"^{commit}"); err != nil {
+		return fmt.Errorf("release %.7s is not in this checkout's history; in a shallow clone, run git fetch --unshallow: %w", release, err)
 	}
-	archive, err := Output(repository, "git", "archive", Release)
+	archive, err := Output(repository, "git", "archive", release)
 	if err != nil {
 		return err
 	}
 	tar := exec.Command("tar", "-x", "-C", folder)
 	tar.Stdin = strings.NewReader(archive)
 	if out, err := tar.CombinedOutput(); err != nil {
-		return fmt.Errorf("extract release %.7s: %w\n%s", Release, err, out)
+		return fmt.Errorf("extract release %.7s: %w\n%s", release, err, out)
 	}
 	return nil
 }

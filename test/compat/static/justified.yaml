@@ -1,4 +1,4 @@
-# Reported changes that break no user of the release, by check. Each entry has
+# Reported changes that break no user of a release, by check. Each entry has
 # the change as the test prints it, and the reason why it is compatible.
 crds:
   - change: 'CRCBundle v1alpha1: .spec.version: schema changed from {"type":"string","pattern":"^[0-9]+\\.[0-9]+\\.[0-9]+([-.+][0-9a-z.-]+)?$"} to {"type":"string"}'
@@ -58,6 +58,20 @@ go:
     reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
   - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: Version: value changed from \"4.19.3\" to \"4.22.7\""
     reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
+  - change: "opdev.io/guestcluster/pkg/plan: HostEndpointFacts.Progress: changed from opdev.io/guestcluster/internal/hostjob.Progress to opdev.io/guestcluster/internal/host/hostjob.Progress"
+    reason: The type moved unchanged between internal packages, which other modules cannot name.
+  - change: "opdev.io/guestcluster/pkg/plan: HostFacts.CheckTarget: changed from func() opdev.io/guestcluster/internal/hostjob.CheckTarget to func() opdev.io/guestcluster/internal/host/hostjob.CheckTarget"
+    reason: The type moved unchanged between internal packages, which other modules cannot name.
+  - change: "opdev.io/guestcluster/pkg/plan: HostFacts.EndReset: changed from func(*opdev.io/guestcluster/internal/hostjob.Report, string, bool, time.Time) *opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1.Host to func(*opdev.io/guestcluster/internal/host/hostjob.Report, string, bool, time.Time) *opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1.Host"
+    reason: The type moved unchanged between internal packages, which other modules cannot name.
+  - change: "opdev.io/guestcluster/pkg/plan: HostFacts.Record: changed from func(opdev.io/guestcluster/internal/hostjob.Report, time.Time) *opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1.Host to func(opdev.io/guestcluster/internal/host/hostjob.Report, time.Time) *opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1.Host"
+    reason: The type moved unchanged between internal packages, which other modules cannot name.
+  - change: "opdev.io/guestcluster/pkg/plan: MachineFacts.Cluster: changed from *opdev.io/guestcluster/internal/clusterapi.Cluster to *opdev.io/guestcluster/internal/base/clusterapi.Cluster"
+    reason: The type moved unchanged between internal packages, which other modules cannot name.
+  - change: "opdev.io/guestcluster/pkg/plan: MachineFacts.Owner: changed from *opdev.io/guestcluster/internal/clusterapi.Machine to *opdev.io/guestcluster/internal/base/clusterapi.Machine"
+    reason: The type moved unchanged between internal packages, which other modules cannot name.
+  - change: "opdev.io/guestcluster/pkg/plan: MachineFacts.Predecessor: changed from func([]*opdev.io/guestcluster/internal/clusterapi.Machine) string to func([]*opdev.io/guestcluster/internal/base/clusterapi.Machine) string"
+    reason: The type moved unchanged between internal packages, which other modules cannot name.
 steps:
   - change: "acquire: --acquire-timeout: type changed from duration to value"
     reason: It accepts every Go duration, and also days.

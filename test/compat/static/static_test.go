@@ -11,10 +11,14 @@ import (
 
 const root = "../../.."
 
-func TestCompatibleWithRelease(t *testing.T) {
-	released := t.TempDir()
-	if err := compat.Export(root, released); err != nil {
-		t.Fatal(err)
+func TestCompatibleWithReleases(t *testing.T) {
+	var released []string
+	for _, release := range compat.Releases {
+		tree := t.TempDir()
+		if err := compat.Export(root, release, tree); err != nil {
+			t.Fatal(err)
+		}
+		released = append(released, tree)
 	}
 	text, err := os.ReadFile("justified.yaml")
 	if err != nil {
@@ -26,13 +30,17 @@ func TestCompatibleWithRelease(t *testing.T) {
 	}
 	for subject, check := range compat.Checks {
 		t.Run(subject, func(t *testing.T) {
-			changes, err := check(released, root)
+			compare, err := check(released...)
+			if err != nil {
+				t.Fatal(err)
+			}
+			changes, err := compare(root)
 			if err != nil {
 				t.Fatal(err)
 			}
 			open, unused := compat.Unjustified(changes, justified[subject])
 			for _, change := range open {
-				t.Errorf("possibly incompatible with %.7s; revert it, or add it with a reason under %q in test/compat/static/justified.yaml:\n- change: %q", compat.Release, subject, change)
+				t.Errorf("possibly incompatible with a release; revert it, or add it with a reason under %q in test/compat/static/justified.yaml:\n- change: %q", subject, change)
 			}
 			for _, change := range unused {
 				t.Errorf("no longer reported; delete it from test/compat/static/justified.yaml:\n- change: %q", change)

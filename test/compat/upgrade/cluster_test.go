@@ -39,7 +39,7 @@ func installRelease(t *testing.T) *cluster {
 	release := *head
 	release.Root = t.TempDir()
 	c := &cluster{t: t, head: head, release: &release}
-	c.must(compat.Export(head.Root, release.Root))
+	c.must(compat.Export(head.Root, compat.Releases[0], release.Root))
 	// Compile first: the rig cannot download modules, and a run in flight has a deadline.
 	for _, tree := range []*rigtest.Rig{c.head, c.release} {
 		c.run(tree, "go", "build", "./cmd/...", "./examples/...")
