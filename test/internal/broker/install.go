@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
 	"testing"
 
@@ -65,6 +66,7 @@ func Main(m *testing.M, shared **server.Server) {
 		fmt.Fprintln(os.Stderr, err)
 		os.Exit(1)
 	}
+	runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), 8)) // an idle P ends the spin that runControllers describes
 	server.Main(Counting{M: m}, server.Options{Tekton: true, ControllerManager: true, Prepare: Install}, shared)
 }
 

@@ -152,9 +152,22 @@ func (s *Set) run(ctx context.Context, config *rest.Config, constructors []injec
 	}
 	go func() {
 		defer close(s.done)
-		_ = controller.StartAll(ctx, all...)
+		runControllers(ctx, all)
 	}()
 	return nil
+}
+
+// runControllers is controller.StartAll, but stops one controller at a time. Knative's work queue
+// spins from the end of its first lane until the second is scheduled (two_lane_queue.go, runConsumer).
+// When ten do so at once they occupy every P, for a whole time slice each.
+func runControllers(ctx context.Context, all []*controller.Impl) {
+	for _, impl := range all {
+		own, cancel := context.WithCancel(context.WithoutCancel(ctx))
+		var running sync.WaitGroup
+		running.Go(func() { _ = impl.Run(own) })
+		defer func() { cancel(); running.Wait() }()
+	}
+	<-ctx.Done()
 }
 
 // newRecorder replaces the one that every reconciler would make: knative stops
