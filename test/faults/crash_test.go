@@ -156,12 +156,7 @@ func writeOf(path, content string) func(*http.Request) bool {
 func (s scenario) play(t *testing.T, failure *broker.Crash) int {
 	w := s.setUp(t)
 	faulty := w.start(failure.Wrap)
-	end := func(ctx context.Context) string {
-		if lacks := s.missing(ctx, w); lacks != "" {
-			return lacks
-		}
-		return w.settled(ctx)
-	}
+	end := s.lacksEnd(w)
 	w.eventually("the end or the failure", func(ctx context.Context) string {
 		select {
 		case <-failure.Dead():

@@ -35,6 +35,26 @@ func (s scenario) setUp(t *testing.T) *world {
 	return w
 }
 
+// lacksEnd returns the check for the scenario's end. To spare the API server, it repeats
+// a failure for up to a second while objects keep changing or have not changed at all.
+func (s scenario) lacksEnd(w *world) func(context.Context) string {
+	var polled, checked int // numbers of revisions
+	var checkedAt time.Time
+	var lacks string
+	return func(ctx context.Context) string {
+		before := polled
+		polled = w.recorder.Revisions()
+		if lacks != "" && (polled != before || polled == checked) && time.Since(checkedAt) < time.Second {
+			return lacks
+		}
+		checked, checkedAt = polled, time.Now()
+		if lacks = s.missing(ctx, w); lacks == "" {
+			lacks = w.settled(ctx)
+		}
+		return lacks
+	}
+}
+
 const ttl = 10 * time.Minute
 
 func ended(reason v1alpha1.Reason, instances int) func(context.Context, *world) string {

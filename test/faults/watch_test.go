@@ -1,7 +1,6 @@
 package faults_test
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -84,7 +83,7 @@ func (s scenario) countEvents(t *testing.T) map[string]int {
 		counters, wraps = append(counters, counter), append(wraps, counter.Wrap)
 	}
 	w.start(wraps...)
-	w.eventually("the end", func(ctx context.Context) string { return cmp.Or(s.missing(ctx, w), w.settled(ctx)) })
+	w.eventually("the end", s.lacksEnd(w))
 	w.idle(blindFor)
 	counts := map[string]int{}
 	for _, counter := range counters {
@@ -104,12 +103,7 @@ func (s scenario) hide(t *testing.T, blind *broker.Blindfold) {
 	w := s.setUp(t)
 	defer blind.Release()
 	set := w.start(blind.Wrap)
-	end := func(ctx context.Context) string {
-		if lacks := s.missing(ctx, w); lacks != "" {
-			return lacks
-		}
-		return w.settled(ctx)
-	}
+	end := s.lacksEnd(w)
 	w.eventually("the end or the blindness", func(ctx context.Context) string {
 		select {
 		case <-blind.Begun():
