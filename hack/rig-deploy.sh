@@ -5,9 +5,10 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 rig=${RIG_CACHE:-$HOME/.cache/guestcluster-rig}/rig
-go build -o /dev/null ./cmd/controller ./cmd/steps
+go list -export ./cmd/controller ./cmd/steps >/dev/null # ko links
 "$rig" exec -- ko apply -f config/ -f tasks/ -f pipelines/
 # The rig's mirror signs its lists with a key of its own.
+# shellcheck disable=SC2016 # the rig's shell expands it
 "$rig" exec -- bash -c 'kubectl -n guestcluster-bundles create configmap trusted-keys --from-file=$RIG_STATE/bundle/signing-key.asc \
   --dry-run=client -o yaml | kubectl apply -f -'
 "$rig" exec -- kubectl -n guestcluster-system rollout status deployment/guestcluster-controller --timeout=180s

@@ -85,6 +85,8 @@ func (r *rig) variables() []string {
 		"RIG_BASE_IMAGE=" + baseImage,
 		"KO_DOCKER_REPO=" + registryAddress + "/guestcluster",
 		"KO_DEFAULTBASEIMAGE=" + baseImage,
+		// With a cache, ko links and compresses only programs that have changed.
+		"KOCACHE=" + r.state.Path("ko"),
 		// The module proxy is out of reach inside; modules come from the cache.
 		"GOPROXY=off",
 		"GOFLAGS=-buildvcs=false",
