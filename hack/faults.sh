@@ -3,7 +3,8 @@
 # of its own. The last line sums up. Arguments go to go test, so that a patched
 # copy of the tree can run a part of it: hack/faults.sh -run X
 set -uo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/.." || exit
+source hack/test-env.sh
 
 log=$(mktemp)
 tried=$(mktemp)
@@ -11,7 +12,7 @@ trap 'rm -f "$log" "$tried"' EXIT
 code=0
 prove() { # package, then go test arguments
   local package=$1; shift
-  PATIENCE=5m FAULTS=all FAULTS_TRIED=$tried go test -count=1 -parallel "${PARALLEL:-8}" -timeout 6h "$@" "$package" 2>&1 | tee -a "$log" || code=1
+  PATIENCE=5m FAULTS=all FAULTS_TRIED=$tried go test -count=1 -vet=off -parallel "${PARALLEL:-10}" -timeout 6h "$@" "$package" 2>&1 | tee -a "$log" || code=1
 }
 prove ./test/broker -run '(Bundle|CRC|HCP|CustomRun)Crash' "$@"
 prove ./test/faults "$@"
