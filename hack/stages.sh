@@ -1,8 +1,9 @@
+# shellcheck shell=bash
 # Sourced by hack/test.sh: runs its stage_NAME functions, selects tests and reports.
 
-# go_test ARGS... runs go test for the current stage and fails if no test ran.
+# go_test ARGS... runs go test for the current stage and fails if no test ran. make verify runs go vet.
 go_test() {
-  "$gotestsum" --format pkgname --format-hide-empty-pkg --jsonfile "$results/$stage.json" -- -timeout 90m "$@" || return
+  "$gotestsum" --format pkgname --format-hide-empty-pkg --jsonfile "$results/$stage.json" -- -vet=off -timeout 90m "$@" || return
   grep -q '"Test":' "$results/$stage.json" || { echo "test: stage $stage ran no test: correct hack/test.sh" >&2; return 1; }
 }
 

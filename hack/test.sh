@@ -1,19 +1,21 @@
 #!/usr/bin/env bash
 # Runs the stages of a test tier: hack/test.sh [default|all].
 # STAGES="a b" runs only those stages. The last line counts the tests.
+# shellcheck disable=SC2034 # only and except read the lists by name
 set -uo pipefail
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/.." || exit
+source hack/test-env.sh
 
 tier=${1:-default}
 case $tier in
-default) stages=(unit promql apiserver faults e2e) ;;
+default) stages=(unit promql apiserver faults hosts e2e plain) ;;
 all) stages=(unit fuzz promql release compat rig apiserver faults race guests hosts conformance capi e2e plain install upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
 # The default tier runs only these end-to-end tests: full names, as go test -v prints them.
 default_e2e=(
-  TestCRC/a_pipeline_tests_on_a_leased_guest,_and_nothing_is_left
+  'TestCRC/a_pipeline_tests_on_a_leased_guest,_and_nothing_is_left'
   TestHostedClusters/a_leased_hosted_cluster_tells_what_ails_it
   TestHostLease
   TestLeases/a_pipeline_tests_on_a_leased_cluster
@@ -23,21 +25,18 @@ default_e2e=(
   TestOtherTasksRunInTheCINamespace
   TestMetricsAreServed
 )
+default_hosts=(
+  TestClaimIsExclusiveAndFollowsTheBaseline
+  TestResetFencesEarlierCommands
+  TestResetRestoresTheHost
+  TestResetDeletesNothingThroughMountsOrLinks
+)
+default_plain=(TestPlainKubernetes/custom)
 # The default tier leaves out these top-level tests.
 slow_apiserver=(
   TestNewCredentials
   TestHostPivotWithoutProbes
   TestBundleCrashBetweenAnyTwoWrites
-  TestClusterAPIDeletionDuringBootstrap
-  TestClusterAPIEndpointFollowsControlPlanes
-  TestClusterAPIFailedBootstrapAndReset
-  TestClusterAPIInstalledLater
-  TestClusterAPIPause
-  TestClusterAPIRefusesBeforeReserving
-  TestClusterAPIReportsAFailedNodeWrite
-  TestClusterAPIRetriesAFailedDownload
-  TestClusterAPIReusedHost
-  TestClusterAPIWithoutRoutes
   TestCRCCrashBetweenAnyTwoWrites
   TestEveryDeniedWriteByType
   TestHCPCrashBetweenAnyTwoWrites
@@ -47,29 +46,37 @@ slow_apiserver=(
   TestStatusWith5000Leases
 )
 slow_faults=(TestRealController)
-[ "$tier" = default ] || default_e2e=() slow_apiserver=() slow_faults=()
+[ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() slow_apiserver=() slow_faults=()
 
 stage_unit() {
   hack/need.sh qemu-img:qemu-utils &&
     go_test ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat ./test/demo ./test/hostconformance
 }
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
-stage_promql() { (cd test/promql && go_test ./...); } # a module of its own
+stage_promql() { (cd test/promql && go_test -vet= ./...); } # a module of its own, which make verify does not vet
 stage_release() { (cd hack/release && go_test -count=1 ./...); } # a module of its own
 stage_compat() { go_test -count=1 ./test/compat/static; }
 stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/...; }
-stage_apiserver() { except slow_apiserver -count=1 -p 1 -parallel 6 ./test/cel/... ./test/cli/... ./test/broker/... ./test/bootstrap ./test/diagnostics; }
-stage_faults() { except slow_faults -count=1 -parallel 6 ./test/faults/...; }
+stage_apiserver() { except slow_apiserver -count=1 -p 2 -parallel 12 ./test/broker/... ./test/cel/... ./test/cli/... ./test/bootstrap ./test/diagnostics; }
+stage_faults() { except slow_faults -count=1 -parallel 8 ./test/faults/...; }
 stage_race() {
   hack/need.sh gcc /usr/include/stdlib.h:libc6-dev &&
-    CGO_ENABLED=1 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
+    CGO_ENABLED=1 GOGC=100 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
 }
 stage_guests() { go_test -count=1 ./test/crc/...; }
-stage_hosts() { go_test -count=1 -p 1 -tags e2e ./test/rig/hosts ./test/hosts ./test/bootstrap; }
+stage_hosts() {
+  local packages=(./test/rig/hosts ./test/hosts ./test/bootstrap)
+  [ "$tier" = all ] || packages=(./test/hosts)
+  only default_hosts -count=1 -p 1 -tags e2e "${packages[@]}"
+}
 stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e2e ./test/conformance; }
 stage_capi() { hack/rig-deploy.sh && go_test -count=1 -tags e2e ./test/capi; }
-stage_e2e() { hack/rig-deploy.sh && only default_e2e -count=1 -p 1 -parallel 6 -tags e2e ./test/e2e/...; }
-stage_plain() { hack/rig-deploy.sh && go_test -count=1 -parallel 3 -tags e2e ./test/plain; }
+stage_e2e() {
+  local overlap=true
+  [ "$tier" = default ] || overlap=false
+  hack/rig-deploy.sh && only default_e2e -count=1 -parallel 6 -tags e2e ./test/e2e -overlap=$overlap
+}
+stage_plain() { hack/rig-deploy.sh && only default_plain -count=1 -parallel 3 -tags e2e ./test/plain; }
 stage_install() { hack/need.sh git && go_test -count=1 -tags e2e ./test/install; }
 stage_upgrade() { go_test -count=1 -tags e2e ./test/compat/upgrade; }
 

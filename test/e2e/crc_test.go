@@ -54,6 +54,7 @@ func TestCRC(t *testing.T) {
 	if err := rig.ApplyText(t.Context(), poolNamespace, rigtest.PullSecret(guestcluster.DefaultPullSecret)); err != nil {
 		t.Fatal(err)
 	}
+	mayOverlap(t)
 	if err := rig.ApplyText(t.Context(), "", crcPoolYAML); err != nil {
 		t.Fatal(err)
 	}

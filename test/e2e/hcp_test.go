@@ -32,6 +32,7 @@ func TestHostedClusters(t *testing.T) {
 	if err := rig.ApplyText(t.Context(), poolNamespace, rigtest.PullSecret(guestcluster.DefaultPullSecret)); err != nil {
 		t.Fatal(err)
 	}
+	mayOverlap(t)
 	if err := rig.Apply(t.Context(), "", "examples/hcp/rbac.yaml"); err != nil {
 		t.Fatal(err)
 	}

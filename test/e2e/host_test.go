@@ -16,6 +16,7 @@ import (
 )
 
 func TestHostLease(t *testing.T) {
+	mayOverlap(t)
 	ctx := t.Context()
 	w := newHostWorld(t, "host-lease", 13, 14)
 	const run = "test-a-workload-1"

@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"flag"
 	"fmt"
 	"os"
 	"strings"
@@ -27,6 +28,15 @@ const (
 )
 
 var rig *rigtest.Rig
+
+var overlap = flag.Bool("overlap", false, "run the topologies in parallel; the rig has room for only one cluster of each")
+
+// mayOverlap makes a test of one topology parallel under the flag -overlap.
+func mayOverlap(t *testing.T) {
+	if *overlap {
+		t.Parallel()
+	}
+}
 
 func TestMain(m *testing.M) {
 	ctx := context.Background()
