@@ -38,7 +38,7 @@ lint: ## run gofmt, go vet and staticcheck
 	$(TOOL) staticcheck -tags e2e,kubevirt $$(go list -tags e2e,kubevirt ./... | grep -v /pkg/client/)
 	staticcheck=$$($(TOOL) -n staticcheck) && cd hack/release && go vet ./... && "$$staticcheck" ./...
 
-verify: ## check generated files, lint and API compatibility
+verify: ## check generated files, lint, shell scripts and API compatibility
 	hack/verify.sh
 
 # STAGES="unit faults" runs only those stages of test or test-all; not all need the rig.

@@ -9,6 +9,7 @@ for patch in test/faults/mutations/*.patch; do
   git apply -p0 --check "$patch" || { echo "verify: make $patch anew: its code has changed" >&2; exit 1; }
   grep -q '^Expect: .' "$patch" || { echo "verify: $patch has no Expect header: add the message that its test fails with" >&2; exit 1; }
 done
+hack/shellcheck.sh
 before=$(git status --porcelain)
 hack/update-codegen.sh
 go mod tidy
