@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Regenerates, tidies and lints; any difference to what is committed is an error.
-# So is an incompatible change since the last release.
+# So is an incompatible change since a release.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

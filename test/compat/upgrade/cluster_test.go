@@ -4,95 +4,116 @@ package upgrade
 
 import (
 	"context"
+	"flag"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"k8s.io/apimachinery/pkg/util/wait"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
-	"opdev.io/guestcluster/test/compat"
+	"opdev.io/guestcluster/test/compat/stored"
 	"opdev.io/guestcluster/test/rigtest"
 )
 
 const (
-	poolNamespace = "upgrade"
-	ciNamespace   = "upgrade-ci"
-	patience      = 12 * time.Minute
+	patience = 12 * time.Minute
+	plugin   = "kubectl-guestcluster"
+	phase    = "{.status.phase}"
+	uid      = "{.metadata.uid}"
+	// names lists the objects of a kind.
+	names = "{.items[*].metadata.name}"
 )
 
-// cluster is the rig, with manifests from the working tree or from the release.
+var record = flag.Bool("record", false, "write the objects that the release stores to test/compat/stored/testdata")
+
+// cluster is the rig as one scenario sees it, with namespaces of its own.
 type cluster struct {
-	t             *testing.T
-	head, release *rigtest.Rig
+	*installation
+	t         *testing.T
+	name      string
+	pools, ci stored.Namespace
+
+	markPrepared, markReady func()
 }
 
-// installRelease replaces any installation by the release. The working tree is
-// installed when the test ends, even if it fails.
-func installRelease(t *testing.T) *cluster {
-	head, err := rigtest.Connect()
-	if err != nil {
-		t.Fatal(err)
+func (c *cluster) start(t *testing.T, name string) {
+	c.t, c.name = t, name
+	c.pools = stored.Namespace{T: t, Client: c.head.Dynamic, Name: "upgrade-" + name, Patience: patience}
+	c.ci = c.pools
+	c.ci.Name += "-ci"
+	deleteNamespaces := func() {
+		c.kubectl("delete", "namespace", c.ci.Name, c.pools.Name, "--ignore-not-found", "--timeout=5m")
 	}
-	release := *head
-	release.Root = t.TempDir()
-	c := &cluster{t: t, head: head, release: &release}
-	c.must(compat.Export(head.Root, compat.Releases[0], release.Root))
-	// Compile first: the rig cannot download modules, and a run in flight has a deadline.
-	for _, tree := range []*rigtest.Rig{c.head, c.release} {
-		c.run(tree, "go", "build", "./cmd/...", "./examples/...")
+	deleteNamespaces()
+	t.Cleanup(deleteNamespaces)
+	c.applyExample(c.release, "ci-namespace.yaml")
+}
+
+// leave lets the other scenarios continue without this one.
+func (c *cluster) leave() {
+	c.markPrepared()
+	c.markReady()
+}
+
+// awaitOthers returns shortly before the upgrade, when all scenarios have finished their slow preparations.
+func (c *cluster) awaitOthers() {
+	c.t.Log(time.Now().Format(time.TimeOnly), "prepared")
+	c.markPrepared()
+	c.prepared.Wait()
+}
+
+// record saves the scenario's objects for the test in package stored, if -record is set.
+func (c *cluster) record() {
+	if *record {
+		stored.Record(filepath.Join("..", "stored", "testdata", c.commit[:7], c.name+".jsonl"), c.pools, c.ci)
 	}
-	t.Cleanup(func() {
-		c.run(head, "hack/rig-deploy.sh")
-		c.deleteNamespaces()
-	})
-	c.run(head, "env", "ON="+head.Program()+" exec --", "hack/undeploy.sh")
-	c.deleteNamespaces()
-	c.run(c.release, "hack/rig-deploy.sh")
-	return c
 }
 
-func (c *cluster) deleteNamespaces() {
-	c.kubectl("delete", "namespace", ciNamespace, poolNamespace, "--ignore-not-found", "--timeout=5m")
-}
-
-// upgrade installs the working tree and waits until the old controller has exited.
+// upgrade installs the working tree when all scenarios are ready, and requires that it keeps this one's objects.
 func (c *cluster) upgrade() {
-	c.run(c.head, "hack/rig-deploy.sh")
-	image := c.kubectl("-n", guestcluster.SystemNamespace, "get", "deployment/guestcluster-controller", "-o", "jsonpath={.spec.template.spec.containers[0].image}")
-	c.await(guestcluster.SystemNamespace, "pods", "{.items[*].spec.containers[0].image}", image)
-}
-
-// applyExample applies an example of the release in the test's namespaces,
-// with more replacements as pairs of old and new text.
-func (c *cluster) applyExample(file string, replacements ...string) {
 	c.t.Helper()
-	c.applyExampleOf(c.release, file, replacements...)
+	pools, ci := c.pools.Snapshot(), c.ci.Snapshot()
+	c.leave()
+	c.ready.Wait()
+	c.must(c.deployHead())
+	c.pools.RequireKept(pools)
+	c.ci.RequireKept(ci)
+	c.t.Log(time.Now().Format(time.TimeOnly), "upgraded")
 }
 
-func (c *cluster) applyExampleOf(tree *rigtest.Rig, file string, replacements ...string) {
+// applyExample applies an example in the scenario's namespaces, with more replacements as pairs of old and new text.
+func (c *cluster) applyExample(tree *rigtest.Rig, file string, replacements ...string) {
 	c.t.Helper()
 	text, err := os.ReadFile(filepath.Join(tree.Root, "examples", file))
 	c.must(err)
-	replacements = append([]string{": clusters\n", ": " + poolNamespace + "\n", ": ci\n", ": " + ciNamespace + "\n"}, replacements...)
-	c.must(c.release.ApplyText(c.t.Context(), "", strings.NewReplacer(replacements...).Replace(string(text))))
+	replacements = append([]string{": clusters\n", ": " + c.pools.Name + "\n", ": ci\n", ": " + c.ci.Name + "\n"}, replacements...)
+	c.apply("", strings.NewReplacer(replacements...).Replace(string(text)))
 }
 
-// await waits until a JSONPath of an object or a list has a value.
-func (c *cluster) await(namespace, object, path, want string) {
+func (c *cluster) apply(namespace, text string) {
 	c.t.Helper()
-	var got string
-	var last error
-	err := wait.PollUntilContextTimeout(c.t.Context(), 3*time.Second, patience, true, func(context.Context) (bool, error) {
-		got, last = c.head.Exec(c.t.Context(), "", "kubectl", "--namespace="+namespace, "get", object, "-o", "jsonpath="+path)
-		return last == nil && got == want, nil
-	})
-	if err != nil {
-		c.t.Fatalf("%s of %s is %q (error: %v) after %s, want %q\n%s", path, object, got, last, patience, want,
-			c.kubectl("get", "crcbundles,clusterpools,clusterinstances,clusterleases,pipelineruns", "--all-namespaces", "-o", "wide"))
+	c.must(c.head.ApplyText(c.t.Context(), namespace, text))
+}
+
+// onLeasedCluster runs kubectl with the kubeconfig of a lease.
+func (c *cluster) onLeasedCluster(lease string, args ...string) {
+	c.t.Helper()
+	secret, err := c.head.Kube.CoreV1().Secrets(c.ci.Name).Get(c.t.Context(), lease+"-access", metav1.GetOptions{})
+	c.must(err)
+	c.withKubeconfig(string(secret.Data[guestcluster.KubeconfigKey]), args...)
+}
+
+func (c *cluster) withKubeconfig(kubeconfig string, args ...string) string {
+	c.t.Helper()
+	if kubeconfig == "" { // kubectl would fall back to another cluster
+		c.t.Fatal("the kubeconfig is empty")
 	}
+	file := filepath.Join(c.t.TempDir(), "kubeconfig")
+	c.must(os.WriteFile(file, []byte(kubeconfig), 0o600))
+	return c.kubectl(append([]string{"--kubeconfig", file}, args...)...)
 }
 
 // kubectl also works during cleanup, when the test's context has ended.
@@ -103,15 +124,24 @@ func (c *cluster) kubectl(args ...string) string {
 	return out
 }
 
-func (c *cluster) run(tree *rigtest.Rig, command ...string) {
+// tryPlugin runs a command of the release's plugin in the CI namespace.
+func (c *cluster) tryPlugin(command string, args ...string) (string, error) {
+	return c.head.Exec(c.t.Context(), "", append([]string{filepath.Join(c.bin, plugin), command, "--namespace=" + c.ci.Name}, args...)...)
+}
+
+func (c *cluster) plugin(command string, args ...string) string {
 	c.t.Helper()
-	_, err := compat.Output(tree.Root, command...)
+	out, err := c.tryPlugin(command, args...)
 	c.must(err)
+	return out
+}
+
+// leaseFlags are the plugin's flags for a new lease, followed by more.
+func (c *cluster) leaseFlags(name, pool string, more ...string) []string {
+	return append([]string{"--name=" + name, "--pool=" + c.pools.Name + "/" + pool, "--requested-by=test", "--acquire-timeout=" + patience.String()}, more...)
 }
 
 func (c *cluster) must(err error) {
 	c.t.Helper()
-	if err != nil {
-		c.t.Fatal(err)
-	}
+	must(c.t, err)
 }

@@ -1,0 +1,131 @@
+//go:build e2e
+
+package upgrade
+
+import (
+	"context"
+	"strings"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/test/rig/hosts"
+	"opdev.io/guestcluster/test/rigtest"
+)
+
+const (
+	// hostState prints the claim, the baseline, the journal and the kubelet's process ID.
+	hostState = "cd /var/lib/guestcluster && cat claim && md5sum baseline journal/*.entry && pidof kubelet"
+	// tenantFile is a change that a reset does not undo.
+	tenantFile = "/etc/cron.d/tenant"
+	// stallReset makes a reset wait at its first systemctl, while stallFile exists.
+	stallFile  = "/run/stall-reset"
+	stallReset = `touch ` + stallFile + `; install /dev/stdin /usr/local/sbin/systemctl <<'END'
+#!/bin/sh
+while [ -e ` + stallFile + ` ] && grep -qs resetting /var/lib/guestcluster/claim; do touch /run/stalled; sleep 1; done
+exec /usr/bin/systemctl "$@"
+END`
+)
+
+// leasedHostCluster keeps a cluster running. The new steps reset its host from the release's baseline, claim and journal.
+func leasedHostCluster(c *cluster) {
+	pool := c.startHosts(91)
+	c.leaseHosts(pool)
+	c.onLeasedCluster("job", "create", "namespace", "before-upgrade")
+	c.awaitOthers()
+	before := c.sh(pool.Machines[0], hostState)
+	c.record()
+
+	c.upgrade()
+	c.requireUntouched(pool.Machines[0], before)
+	c.onLeasedCluster("job", "get", "namespace", "before-upgrade")
+	c.plugin("release", "job")
+	c.awaitClean(pool)
+}
+
+// resetInFlightAndQuarantine releases two hosts before the upgrade. The release's step
+// is still resetting one, and has quarantined the other.
+func resetInFlightAndQuarantine(c *cluster) {
+	pool := c.startHosts(92, 93)
+	c.sh(pool.Machines[1], stallReset)
+	c.t.Cleanup(func() { _, _ = pool.Machines[1].Run(context.Background(), "rm -f "+stallFile) })
+	c.leaseHosts(pool)
+	c.sh(pool.Machines[0], "echo '@daily root true' >"+tenantFile)
+	quarantined, resetting := c.hostOf(pool, 0), c.hostOf(pool, 1)
+	c.awaitOthers()
+	c.plugin("release", "job")
+	c.pools.Await(quarantined, phase, string(v1alpha1.HostQuarantined))
+	c.sh(pool.Machines[1], "timeout 5m sh -c 'until [ -e /run/stalled ]; do sleep 1; done'")
+	c.pools.Await("ClusterInstance", names, "")
+	c.pools.Await(resetting, phase, string(v1alpha1.HostResetting))
+	run := c.pools.RunOf(resetting)
+	c.record()
+
+	c.upgrade()
+	c.sh(pool.Machines[1], "rm "+stallFile)
+	c.pools.Await(resetting, phase, string(v1alpha1.HostAvailable))
+	if got := c.pools.Get(resetting, "{.status.lastCheck.id}"); got != run {
+		c.t.Errorf("the host was freed by run %q, want the release's run %q", got, run)
+	}
+
+	c.retryReset(quarantined)
+	if failure := c.pools.AwaitChange(quarantined, "{.spec.reset.failure.message}", ""); !strings.HasSuffix(failure, ": new file "+tenantFile) {
+		c.t.Errorf("the new step reports %q, want only %s as the difference from the release's baseline", failure, tenantFile)
+	}
+	c.sh(pool.Machines[0], "rm "+tenantFile)
+	c.retryReset(quarantined)
+	c.pools.Await(quarantined, phase, string(v1alpha1.HostAvailable))
+	c.awaitClean(pool)
+}
+
+// startHosts boots test hosts and creates the release's example inventory of them.
+func (c *cluster) startHosts(numbers ...int) *rigtest.HostPool {
+	pool, err := c.release.HostPool(c.pools.Name, numbers...)
+	c.must(err)
+	c.t.Cleanup(func() { c.must(pool.Stop(c.t.Context())) })
+	c.must(pool.StartInventory(c.t.Context()))
+	return pool
+}
+
+// leaseHosts creates the lease job, on a cluster of all the pool's hosts.
+func (c *cluster) leaseHosts(pool *rigtest.HostPool) {
+	pool.Pool.Spec.MinSize = 0
+	pool.Pool.Spec.AllowedNamespaces.MatchLabels["kubernetes.io/metadata.name"] = v1alpha1.LabelValue(c.ci.Name)
+	c.must(pool.CreatePool(c.t.Context()))
+	c.plugin("acquire", c.leaseFlags("job", pool.Pool.Name)...)
+}
+
+// hostOf names the Host of one of the pool's test hosts.
+func (c *cluster) hostOf(pool *rigtest.HostPool, index int) string {
+	return "Host/" + c.pools.Get("Host", `{.items[?(@.spec.address=="`+pool.Inventory.Spec.Hosts[index].Address+`")].metadata.name}`)
+}
+
+// retryReset returns when the controller has applied the annotation.
+func (c *cluster) retryReset(host string) {
+	c.pools.Await(host, phase, string(v1alpha1.HostQuarantined))
+	generation := c.pools.Get(host, "{.spec.reset.generation}")
+	c.pools.Patch(host, "metadata: {annotations: {"+guestcluster.RetryResetAnnotation+": '"+c.pools.Get(host, "{.spec.machineID}")+"'}}")
+	c.pools.AwaitChange(host, "{.spec.reset.generation}", generation)
+}
+
+func (c *cluster) requireUntouched(host hosts.Host, before string) {
+	c.t.Helper()
+	if after := c.sh(host, hostState); after != before {
+		c.t.Errorf("the upgrade changed %s from\n%s\nto\n%s", host.Name(), before, after)
+	}
+}
+
+// awaitClean also requires that the journal was undone, which alone records the old value of ip_forward.
+func (c *cluster) awaitClean(pool *rigtest.HostPool) {
+	c.t.Helper()
+	c.must(pool.WaitClean(c.t.Context()))
+	for _, host := range pool.Machines {
+		c.sh(host, "grep -x 0 /proc/sys/net/ipv4/ip_forward && test ! -e /var/lib/guestcluster/journal")
+	}
+}
+
+func (c *cluster) sh(host hosts.Host, script string) string {
+	c.t.Helper()
+	out, err := host.Run(c.t.Context(), script)
+	c.must(err)
+	return out
+}
