@@ -8,7 +8,7 @@ source hack/test-env.sh
 
 tier=${1:-default}
 case $tier in
-default) stages=(unit promql apiserver faults hosts e2e plain) ;;
+default) stages=(unit promql apiserver faults hosts e2e plain upgrade) ;;
 all) stages=(unit fuzz promql release compat rig apiserver faults race guests hosts conformance capi e2e plain install upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
@@ -32,6 +32,7 @@ default_hosts=(
   TestResetDeletesNothingThroughMountsOrLinks
 )
 default_plain=(TestPlainKubernetes/custom)
+default_upgrade=(TestStoredObjects)
 # The default tier leaves out these top-level tests.
 slow_apiserver=(
   TestNewCredentials
@@ -46,7 +47,7 @@ slow_apiserver=(
   TestStatusWith5000Leases
 )
 slow_faults=(TestRealController)
-[ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() slow_apiserver=() slow_faults=()
+[ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() default_upgrade=() slow_apiserver=() slow_faults=()
 
 stage_unit() {
   hack/need.sh qemu-img:qemu-utils &&
@@ -78,7 +79,7 @@ stage_e2e() {
 }
 stage_plain() { hack/rig-deploy.sh && only default_plain -count=1 -parallel 3 -tags e2e ./test/plain; }
 stage_install() { hack/need.sh git && go_test -count=1 -tags e2e ./test/install; }
-stage_upgrade() { go_test -count=1 -tags e2e ./test/compat/upgrade; }
+stage_upgrade() { only default_upgrade -count=1 -p 1 -parallel 4 -tags e2e ./test/compat/stored ./test/compat/upgrade; }
 
 source hack/stages.sh
 [ -z "${STAGES:-}" ] || read -ra stages <<<"$STAGES"

@@ -46,6 +46,8 @@ type Server struct {
 	Watcher *rest.Config
 	// Kubeconfig is a file with the same rights, for kubectl.
 	Kubeconfig string
+	// Etcd is the URL of etcd's client port.
+	Etcd string
 	// Dir holds the state and the logs.
 	Dir string
 
@@ -130,6 +132,7 @@ func start(ctx context.Context, options Options, kube, etcd string) (_ *Server, 
 		return nil, err
 	}
 	plan := controlplane.Plan{Dir: server.Dir, Address: "127.0.0.1", API: ports[0], Etcd: ports[1], EtcdPeer: ports[2]}
+	server.Etcd = fmt.Sprintf("http://127.0.0.1:%d", plan.Etcd)
 	if err := server.identify(plan); err != nil {
 		return nil, err
 	}

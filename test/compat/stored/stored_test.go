@@ -1,0 +1,187 @@
+package stored
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/wait"
+
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/runs"
+	"opdev.io/guestcluster/test/internal/broker"
+	"opdev.io/guestcluster/test/internal/server"
+)
+
+const (
+	phase = "{.status.phase}"
+	names = "{.items[*].metadata.name}"
+)
+
+var shared *server.Server
+
+func TestMain(m *testing.M) { broker.Main(m, &shared) }
+
+// continuations use the objects of a recording after the upgrade, by the recording's name.
+var continuations = map[string]func(pools, ci Namespace){
+	"custom":  useLeasesAndSpare,
+	"host":    releaseHostCluster,
+	"reset":   finishResetAndRetry,
+	"machine": deleteMachine,
+}
+
+// TestStoredObjects restores what TestUpgrade recorded from a release, and starts the current controllers.
+func TestStoredObjects(t *testing.T) {
+	apply(t, "testdata/owner-crds.yaml", "../../../tasks/publish-kubeconfig.yaml",
+		"../../../examples/custom-topology/boot-kubernetes.yaml", "../../../examples/custom-topology/single-pod-kubernetes.yaml")
+	guests := broker.NewGuests(t)
+	tests := map[string]func(*testing.T){}
+	for name, use := range continuations {
+		pools, ci := restore(t, filepath.Join("testdata", "8c29f05", name+".jsonl"), guests)
+		endCompletedPods(pools)
+		poolsBefore, ciBefore := pools.Snapshot(), ci.Snapshot()
+		if _, ok := ciBefore["ClusterLease/heartbeat"]; ok {
+			renew(ci, "heartbeat")
+		}
+		tests[name] = func(t *testing.T) {
+			t.Parallel()
+			pools.T, ci.T = t, t
+			pools.RequireKept(poolsBefore)
+			ci.RequireKept(ciBefore)
+			use(pools, ci)
+		}
+	}
+	broker.StartSet(t, shared.Config, broker.SetOptions{Guests: guests})
+	for name, test := range tests {
+		t.Run(name, test)
+	}
+}
+
+// apply turns ko references into image names, without which a pool would refuse to replace a spare.
+func apply(t *testing.T, files ...string) {
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for document := range strings.SplitSeq(strings.ReplaceAll(string(text), "ko://", ""), "\n---\n") {
+			object, err := server.Parse(document)
+			if err == nil {
+				err = shared.Apply(t.Context(), object)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+}
+
+// endCompletedPods acts as the kubelet, which sets a pod's phase some seconds after its last container has exited.
+func endCompletedPods(n Namespace) {
+	for _, pod := range n.list(findKind("Pod")) {
+		if n.field(&pod, readyReason) == "PodCompleted" {
+			n.Patch("Pod/"+pod.GetName(), "status: {phase: Succeeded}", "status")
+		}
+	}
+}
+
+func useLeasesAndSpare(pools, ci Namespace) {
+	for lease, field := range map[string][2]string{"held": {"holdOnFailure", "heldUntil"}, "heartbeat": {"ttl", "expiresAt"}} {
+		end := "{.status." + field[1] + "}"
+		before := ci.Get("ClusterLease/"+lease, end)
+		ci.Patch("ClusterLease/"+lease, "spec: {"+field[0]+": 2h}")
+		ci.AwaitChange("ClusterLease/"+lease, end, before)
+		ci.Await("ClusterLease/"+lease, phase, string(v1alpha1.LeaseBound))
+	}
+
+	pools.Await("ClusterPool/demo-pool", `{.status.conditions[?(@.type=="ProvisioningAllowed")].status}`, "True")
+	pools.Patch("ClusterPool/demo-pool", "spec: {paused: true}")
+	lease := &v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: "after"}}
+	lease.Spec.PoolRef.Namespace, lease.Spec.PoolRef.Name = pools.Name, "demo-pool"
+	_, err := shared.Guest.GuestclusterV1alpha1().ClusterLeases(ci.Name).Create(ci.T.Context(), lease, metav1.CreateOptions{})
+	ci.must(err)
+	ci.Await("ClusterLease/after", phase, string(v1alpha1.LeaseBound)) // nothing provisions here, so it has the old spare
+
+	for _, name := range []string{"held", "heartbeat", "after"} {
+		release(ci, name)
+	}
+	pools.Await("ClusterInstance", names, "")
+}
+
+func releaseHostCluster(pools, ci Namespace) {
+	release(ci, "job")
+	finishReset(pools, "Host/"+pools.Get("Host", names))
+	pools.Await("ClusterInstance", names, "")
+}
+
+func finishResetAndRetry(pools, _ Namespace) {
+	hostIn := func(phase v1alpha1.HostPhase) string {
+		return "Host/" + pools.AwaitChange("Host", `{.items[?(@.status.phase=="`+string(phase)+`")].metadata.name}`, "")
+	}
+	finishReset(pools, hostIn(v1alpha1.HostResetting))
+
+	host := hostIn(v1alpha1.HostQuarantined)
+	failed := pools.RunOf(host)
+	pools.Patch(host, "metadata: {annotations: {"+guestcluster.RetryResetAnnotation+": '"+pools.Get(host, "{.spec.machineID}")+"'}}")
+	pools.Await("PipelineRun", `{.items[?(@.metadata.name=="`+failed+`")].kind}`, "")
+	finishReset(pools, host)
+}
+
+func deleteMachine(pools, _ Namespace) {
+	pools.DeleteMachine("workload", func() { finishReset(pools, "Host/"+pools.Get("Host", names)) })
+}
+
+func release(ci Namespace, lease string) {
+	ci.Patch("ClusterLease/"+lease, "spec: {release: true}")
+	ci.Await("ClusterLease/"+lease, phase, string(v1alpha1.LeaseReleased))
+}
+
+// finishReset acts as Tekton and the step for a Host's reset run. It requires that the run
+// has the claim of the stored baseline, and that its report frees the Host.
+func finishReset(pools Namespace, host string) {
+	ctx, client := pools.T.Context(), shared.Tekton.TektonV1().PipelineRuns(pools.Name)
+	run, err := client.Get(ctx, pools.RunOf(host), metav1.GetOptions{})
+	pools.must(err)
+	var job hostjob.Reset
+	pools.must(json.Unmarshal(runs.HostJob(run), &job))
+	state := "ConfigMap/" + job.Host.State
+	if claim := job.Host.Claim; claim == nil || !strings.Contains(pools.Get(state, "{.data.baseline}"), string(claim.ConsumerUID)) {
+		pools.T.Fatalf("%s has no baseline for the claim %+v of run %s", state, claim, run.Name)
+	}
+
+	var report hostjob.Report
+	pools.must(json.Unmarshal([]byte(pools.Get(state, "{.data.report}")), &report))
+	report.ID, report.Problem = job.ID, nil
+	text, err := json.Marshal(report)
+	pools.must(err)
+	pools.Patch(state, fmt.Sprintf("data: {report: %q}", text))
+	broker.SetRun(run, corev1.ConditionTrue, pipelinev1.PipelineRunReasonSuccessful.String(), "done")
+	_, err = client.UpdateStatus(ctx, run, metav1.UpdateOptions{})
+	pools.must(err)
+	pools.Await(host, phase+" {.status.lastCheck.id} {.spec.claim}", string(v1alpha1.HostAvailable)+" "+run.Name+" ")
+}
+
+// renew sends the heartbeats of a lease until the test ends, as its plugin would.
+func renew(ci Namespace, lease string) {
+	var done sync.WaitGroup
+	ci.T.Cleanup(done.Wait)
+	done.Go(func() {
+		wait.UntilWithContext(ci.T.Context(), func(ctx context.Context) {
+			patch := fmt.Appendf(nil, `{"spec":{"renewTime":%q}}`, time.Now().Format(time.RFC3339))
+			// A lost heartbeat ends the lease, which the test reports.
+			_, _ = shared.Guest.GuestclusterV1alpha1().ClusterLeases(ci.Name).Patch(ctx, lease, types.MergePatchType, patch, metav1.PatchOptions{})
+		}, time.Second)
+	})
+}
