@@ -86,7 +86,7 @@ func (a *acquirer) preflight(ctx context.Context, s *session, lease *v1alpha1.Cl
 func (a *acquirer) deliver(ctx context.Context, s *session, lease *v1alpha1.ClusterLease) error {
 	s.reportBound(lease)
 	s.reportInternal(ctx, lease)
-	connect := fmt.Sprintf("%s --file %s.kubeconfig", leaseCommand("kubeconfig", lease), lease.Name)
+	connect := fmt.Sprintf("%s --file %s.kubeconfig", s.leaseCommand("kubeconfig", lease), lease.Name)
 	if a.file != "" {
 		access, err := s.credentials(ctx, lease)
 		if err != nil {
@@ -97,7 +97,7 @@ func (a *acquirer) deliver(ctx context.Context, s *session, lease *v1alpha1.Clus
 		}
 		connect = "set KUBECONFIG to " + a.file
 	}
-	s.printf("  Connect:  %s\n  Release:  %s", connect, leaseCommand("release", lease))
+	s.printf("  Connect:  %s\n  Release:  %s", connect, s.leaseCommand("release", lease))
 	if lease.Status.ExpiresAt == nil {
 		s.printf("warning: the lease never expires, because neither --ttl nor the pool sets a limit")
 	}

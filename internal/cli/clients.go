@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"regexp"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -21,8 +22,10 @@ import (
 type clients struct {
 	// namespace comes from --namespace, the context or the pod's ServiceAccount.
 	namespace string
-	config    *rest.Config
-	http      *http.Client
+	// flags select the same cluster in a command that the user copies.
+	flags  string
+	config *rest.Config
+	http   *http.Client
 
 	guest         guestclient.GuestclusterV1alpha1Interface
 	core          coreclient.CoreV1Interface
@@ -36,7 +39,7 @@ func (o *options) clients() (*clients, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &clients{config: config}
+	c := &clients{config: config, flags: shellFlag("kubeconfig", *o.kube.KubeConfig) + shellFlag("context", *o.kube.Context)}
 	if c.namespace, _, err = o.kube.ToRawKubeConfigLoader().Namespace(); err != nil {
 		return nil, err
 	}
@@ -54,6 +57,19 @@ func (o *options) clients() (*clients, error) {
 	}
 	c.dynamic, err = dynamic.NewForConfigAndClient(config, c.http)
 	return c, err
+}
+
+var shellWord = regexp.MustCompile(`^[\w@:./-]+$`)
+
+// shellFlag returns a flag with a leading space, or nothing for an empty value.
+func shellFlag(name, value string) string {
+	if value == "" {
+		return ""
+	}
+	if !shellWord.MatchString(value) {
+		value = "'" + strings.ReplaceAll(value, "'", `'\''`) + "'"
+	}
+	return " --" + name + "=" + value
 }
 
 func (o *options) restConfig() (*rest.Config, error) {

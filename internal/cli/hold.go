@@ -32,9 +32,9 @@ func (s *session) hold(ctx context.Context, lease *v1alpha1.ClusterLease) bool {
 		s.printf("The command failed. Lease %s is held until %s", leaseKey(lease), timestamp(lease.Status.HeldUntil))
 		s.warnIfCapped(lease)
 	}
-	s.printf("  Connect:  %s --file %s.kubeconfig", leaseCommand("kubeconfig", lease), lease.Name)
+	s.printf("  Connect:  %s --file %s.kubeconfig", s.leaseCommand("kubeconfig", lease), lease.Name)
 	s.reportConsole(lease)
-	s.printf("  Extend:   %s --by 1h", leaseCommand("extend", lease))
-	s.printf("  Release:  %s", leaseCommand("release", lease))
+	s.printf("  Extend:   %s --by 1h", s.leaseCommand("extend", lease))
+	s.printf("  Release:  %s", s.leaseCommand("release", lease))
 	return true
 }

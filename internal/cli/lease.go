@@ -97,8 +97,8 @@ func boundCondition(lease *v1alpha1.ClusterLease) string {
 }
 
 // leaseCommand is a command line for the user to copy.
-func leaseCommand(verb string, lease *v1alpha1.ClusterLease) string {
-	return fmt.Sprintf("%s %s -n %s %s", displayName, verb, lease.Namespace, lease.Name)
+func (c *clients) leaseCommand(verb string, lease *v1alpha1.ClusterLease) string {
+	return fmt.Sprintf("%s %s -n %s %s%s", displayName, verb, lease.Namespace, lease.Name, c.flags)
 }
 
 // printLease writes the lease to stdout if --output is set.

@@ -129,7 +129,7 @@ func (s *session) create(ctx context.Context, wanted *v1alpha1.ClusterLease) (le
 	case apierrors.IsNotFound(err):
 		return nil, fmt.Errorf("%w; '%s check' tests the installation and the namespace", err, displayName)
 	case err != nil && transient(err):
-		s.printf("warning: the lease may have been created; to be sure, run: %s --ignore-not-found", leaseCommand("release", wanted))
+		s.printf("warning: the lease may have been created; to be sure, run: %s --ignore-not-found", s.leaseCommand("release", wanted))
 		return nil, err
 	case err != nil:
 		return nil, err

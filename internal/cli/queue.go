@@ -73,7 +73,7 @@ func (s *session) reportBound(lease *v1alpha1.ClusterLease) {
 
 func (s *session) reportConsole(lease *v1alpha1.ClusterLease) {
 	if lease.Status.ConsoleURL != "" {
-		s.printf("  Console:  %s\n  Password: %s --kubeadmin-password", lease.Status.ConsoleURL, leaseCommand("kubeconfig", lease))
+		s.printf("  Console:  %s\n  Password: %s --kubeadmin-password", lease.Status.ConsoleURL, s.leaseCommand("kubeconfig", lease))
 	}
 }
 

@@ -120,7 +120,7 @@ func (s *session) releaseOrWarn(ctx context.Context, lease *v1alpha1.ClusterLeas
 		return
 	}
 	if _, err := s.release(ctx, lease); err != nil {
-		advice := "run: " + leaseCommand("release", lease)
+		advice := "run: " + s.leaseCommand("release", lease)
 		if timeout := lease.Spec.HeartbeatTimeout; timeout != nil {
 			advice = fmt.Sprintf("the controller ends it after %s without a heartbeat", shortDuration(timeout.Duration.Duration))
 		}

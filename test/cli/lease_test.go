@@ -3,6 +3,7 @@ package cli
 import (
 	"net/http"
 	"regexp"
+	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -123,4 +124,15 @@ func TestDiagnosticsPrecedeAndNeverPreventRelease(t *testing.T) {
 	w.run("run --pool p --diagnostics slow --diagnostics-timeout 200ms -- false", 1, "incomplete")
 	w.plugin("release c --diagnostics slow --diagnostics-timeout 1h").start().prints("Collecting").signal(syscall.SIGINT).exits(0)
 	w.expectNoLiveLease()
+}
+
+func TestPrintedCommandsSelectTheSameCluster(t *testing.T) {
+	w := working(t)
+	w.shell(`mv hub "it's a hub" && kubectl config --kubeconfig "it's a hub" unset current-context`).start().exits(0)
+	acquired := w.run(`acquire --pool p --name dev --kubeconfig "it's a hub" --context hub`, 0)
+	release := strings.TrimPrefix(regexp.MustCompile("Release:.*").FindString(acquired.stderr.String()), "Release:")
+	w.shell(release).start().exits(0)
+	if w.lease("dev").Wanted() {
+		t.Errorf("%s did not release the lease", release)
+	}
 }
