@@ -7,12 +7,15 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/httpstream"
 	"k8s.io/client-go/tools/clientcmd"
+	"k8s.io/client-go/tools/portforward"
 	"k8s.io/client-go/transport/spdy"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -47,7 +50,7 @@ func (s *session) reportInternal(ctx context.Context, lease *v1alpha1.ClusterLea
 		return
 	}
 	service, _, _ := strings.Cut(host, ".")
-	s.printf("  Forward a port:  kubectl port-forward -n %s service/%s 8443:443", lease.Status.InstanceRef.Namespace, service)
+	s.printf("  Forward a port:  kubectl port-forward -n %s service/%s 8443:443%s", lease.Status.InstanceRef.Namespace, service, s.flags)
 	s.printf("  Add the flags:   --server https://127.0.0.1:8443 --tls-server-name %s", host)
 }
 
@@ -135,7 +138,7 @@ func (s *session) dialPod(ctx context.Context, instance v1alpha1.ObjectReference
 	if len(pods.Items) == 0 {
 		return nil, nil, errors.New("no running pod serves the API")
 	}
-	// The SPDY client waits for a response without regard to any context, and a broken node may never send one.
+	// The dialers wait for a response without regard to any context, and a broken node may never send one.
 	type result struct {
 		stream io.ReadWriteCloser
 		tunnel io.Closer
@@ -161,12 +164,7 @@ func (s *session) dialPod(ctx context.Context, instance v1alpha1.ObjectReference
 }
 
 func (s *session) openTunnel(namespace, pod string) (stream io.ReadWriteCloser, tunnel io.Closer, err error) {
-	transport, upgrader, err := spdy.RoundTripperFor(s.config)
-	if err != nil {
-		return nil, nil, err
-	}
-	url := s.core.RESTClient().Post().Namespace(namespace).Resource("pods").Name(pod).SubResource("portforward").URL()
-	connection, _, err := spdy.NewDialer(upgrader, &http.Client{Transport: transport}, http.MethodPost, url).Dial("portforward.k8s.io")
+	connection, err := s.upgrade(s.core.RESTClient().Post().Namespace(namespace).Resource("pods").Name(pod).SubResource("portforward").URL())
 	if err != nil {
 		return nil, nil, fmt.Errorf("pod %s: %w", pod, err)
 	}
@@ -183,4 +181,25 @@ func (s *session) openTunnel(namespace, pod string) (stream io.ReadWriteCloser, 
 		}
 	}
 	return stream, connection, nil
+}
+
+// upgrade tries a WebSocket, which needs the verb get, and then SPDY, which needs only create.
+func (s *session) upgrade(target *url.URL) (httpstream.Connection, error) {
+	webSocket, err := portforward.NewSPDYOverWebsocketDialer(target, s.config)
+	if err != nil {
+		return nil, err
+	}
+	connection, _, webSocketErr := webSocket.Dial(portforward.PortForwardProtocolV1Name)
+	if webSocketErr == nil {
+		return connection, nil
+	}
+	transport, upgrader, err := spdy.RoundTripperFor(s.config)
+	if err != nil {
+		return nil, err
+	}
+	connection, _, err = spdy.NewDialer(upgrader, &http.Client{Transport: transport}, http.MethodPost, target).Dial(portforward.PortForwardProtocolV1Name)
+	if err != nil {
+		return nil, fmt.Errorf("with SPDY: %w; with a WebSocket: %w", err, webSocketErr)
+	}
+	return connection, nil
 }
