@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"pgregory.net/rapid"
 
@@ -84,7 +85,7 @@ func TestHeartbeatOutlastsAnOutageAndCausesNoWrites(t *testing.T) {
 		w.still(3 * pause)
 	}
 	after, err := w.leases.Get(t.Context(), job, metav1.GetOptions{})
-	if err != nil || after.Status.ObservedGeneration != before.Status.ObservedGeneration {
+	if err != nil || !equality.Semantic.DeepEqual(after.Status, before.Status) {
 		t.Errorf("renewals caused a status write: %+v, %v", after.Status, err)
 	}
 	w.end(briefly)

@@ -27,7 +27,7 @@ var ErrTaken = errors.New("instance is claimed by another lease")
 // WriteStatus writes a lease's status once, guarded by the resourceVersion that
 // was read. A conflict is returned: whoever wrote before wakes us again.
 func WriteStatus(ctx context.Context, client versioned.Interface, before, after *v1alpha1.ClusterLease) error {
-	if equality.Semantic.DeepEqual(significant(before), significant(after)) {
+	if equality.Semantic.DeepEqual(before.Status, after.Status) {
 		return nil
 	}
 	written, err := client.GuestclusterV1alpha1().ClusterLeases(after.Namespace).UpdateStatus(ctx, after, metav1.UpdateOptions{})
@@ -36,19 +36,6 @@ func WriteStatus(ctx context.Context, client versioned.Interface, before, after 
 	}
 	after.ResourceVersion = written.ResourceVersion
 	return nil
-}
-
-// significant is the status without the generations that renewals raise.
-func significant(l *v1alpha1.ClusterLease) *v1alpha1.ClusterLeaseStatus {
-	if l.Spec.HeartbeatTimeout == nil {
-		return &l.Status
-	}
-	status := l.Status.DeepCopy()
-	status.ObservedGeneration = 0
-	for i := range status.Conditions {
-		status.Conditions[i].ObservedGeneration = 0
-	}
-	return status
 }
 
 // Write sets the instance's claimRef to the lease, guarded by the UID and

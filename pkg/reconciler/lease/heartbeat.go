@@ -14,10 +14,33 @@ import (
 // heartbeatRetry is the delay after a failed live read.
 const heartbeatRetry = 10 * time.Second
 
-// observeRenewal records the time of a renewal, which enqueues nothing.
+// observeRenewal records the time of a renewal, which enqueues the lease only to remove a generation.
 func (r *Reconciler) observeRenewal(_, obj any) {
-	if lease, ok := obj.(*v1alpha1.ClusterLease); ok && plan.NeedsHeartbeat(lease) {
+	lease, ok := obj.(*v1alpha1.ClusterLease)
+	if ok && plan.NeedsHeartbeat(lease) {
 		r.heartbeats.Store(lease.UID, r.heartbeat(lease).Observe(lease, r.Clock.Now()))
+	}
+	if ok && generationOutdated(lease) {
+		r.EnqueueAfter(lease, 0)
+	}
+}
+
+// confirmTerm lets clients see that the status answers their request for a ttl or a hold.
+// A lease with a heartbeat has an observedGeneration only from then until its next renewal.
+func confirmTerm(lease *v1alpha1.ClusterLease) { lease.Status.ObservedGeneration = lease.Generation }
+
+func generationOutdated(lease *v1alpha1.ClusterLease) bool {
+	observed := lease.Status.ObservedGeneration
+	return lease.Spec.HeartbeatTimeout != nil && lease.Status.Phase == v1alpha1.LeaseBound && observed != 0 && observed != lease.Generation
+}
+
+// dropOutdatedGeneration keeps kubectl wait working without a status write for each renewal.
+func dropOutdatedGeneration(lease *v1alpha1.ClusterLease) {
+	if generationOutdated(lease) {
+		lease.Status.ObservedGeneration = 0
+		for n := range lease.Status.Conditions {
+			lease.Status.Conditions[n].ObservedGeneration = 0
+		}
 	}
 }
 

@@ -45,6 +45,7 @@ func (r *Reconciler) requestHold(ctx context.Context, lease *v1alpha1.ClusterLea
 func (r *Reconciler) writeHold(ctx context.Context, lease *v1alpha1.ClusterLease, term plan.HoldTerm) error {
 	before := lease.DeepCopy()
 	lease.MarkHeld(term.Since, term.Until, term.Limit)
+	confirmTerm(lease)
 	if err := claim.WriteStatus(ctx, r.Client, before, lease); err != nil {
 		return err
 	}

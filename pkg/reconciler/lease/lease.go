@@ -197,6 +197,7 @@ func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen
 		return r.handOver(ctx, lease, seen.instance, next.TTL)
 	case plan.LeaseKeep:
 		lease.MarkReachable(seen.instance.Status.Conditions)
+		dropOutdatedGeneration(lease)
 		return errors.Join(claim.WriteStatus(ctx, r.Client, before, lease), r.restore(ctx, lease, seen.instance))
 	case plan.LeaseRequestHold:
 		return r.requestHold(ctx, lease, next.Term)
@@ -205,6 +206,7 @@ func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen
 			return r.writeHold(ctx, lease, next.Term)
 		}
 		lease.MarkTTL(next.TTL)
+		confirmTerm(lease)
 		return logged(ctx, lease, "TTLChanged", fmt.Sprintf("status.expiresAt is %v", lease.Status.ExpiresAt), claim.WriteStatus(ctx, r.Client, before, lease))
 	case plan.LeaseEnd:
 		return r.end(ctx, lease, next)

@@ -175,7 +175,7 @@ func (l *ClusterLease) MarkReachable(instance []metav1.Condition) {
 	if c == nil || (c.Status != metav1.ConditionFalse && meta.FindStatusCondition(l.Status.Conditions, ConditionGuestAPIReachable) == nil) {
 		return
 	}
-	setCondition(&l.Status.Conditions, l.Generation, ConditionGuestAPIReachable, c.Status, Reason(c.Reason), c.Message)
+	setCondition(&l.Status.Conditions, l.statusGeneration(), ConditionGuestAPIReachable, c.Status, Reason(c.Reason), c.Message)
 }
 
 // MarkReleasing says that the instance is being given back, and why.
@@ -193,7 +193,16 @@ func (l *ClusterLease) MarkEnded(reason Reason, message string, now metav1.Time)
 }
 
 func (l *ClusterLease) setBound(status metav1.ConditionStatus, reason Reason, message string) {
-	l.Status.ObservedGeneration = l.Generation
-	setCondition(&l.Status.Conditions, l.Generation, ConditionBound, status, reason, message)
-	setCondition(&l.Status.Conditions, l.Generation, ConditionReady, status, reason, message)
+	l.Status.ObservedGeneration = l.statusGeneration()
+	setCondition(&l.Status.Conditions, l.statusGeneration(), ConditionBound, status, reason, message)
+	setCondition(&l.Status.Conditions, l.statusGeneration(), ConditionReady, status, reason, message)
+}
+
+// statusGeneration is zero, and so omitted, for a lease with a heartbeat. Each renewal raises
+// its generation, and kubectl wait ignores a condition whose observedGeneration is lower.
+func (l *ClusterLease) statusGeneration() int64 {
+	if l.Spec.HeartbeatTimeout != nil {
+		return 0
+	}
+	return l.Generation
 }
