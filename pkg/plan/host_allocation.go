@@ -13,14 +13,13 @@ import (
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
 
-// starvationAge is how long a request waits before it holds back matching hosts.
-const starvationAge = 10 * time.Minute
-
 // HostAllocation is the next step in allocating an inventory's hosts.
 type HostAllocation struct {
 	// RollBack lists hosts whose reservation ends. None has a claim.
 	RollBack []*v1alpha1.Host
 	Grants   []HostGrant
+	// Withheld says which free hosts are kept for whom. While it is set, time alone can change the allocation.
+	Withheld string
 }
 
 // HostGrant advances one consumer. It has either Reserve or Claim.
@@ -75,9 +74,10 @@ func AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, in
 		slices.SortFunc(next.RollBack, byHostName)
 		return next
 	}
-	starved := starvedRequest(waiting, hosts, now)
+	starved, kept := starvedRequest(waiting, supply.remaining(), hosts, newHostReleases(instances, machines, now))
 	if starved != nil && !next.reserve(starved, starved.needs, supply) {
-		supply.withhold(starved.needs)
+		supply.withhold(kept)
+		next.Withheld = withheldMessage(kept, starved.consumer)
 	}
 	for _, r := range waiting {
 		if r != starved {
@@ -138,29 +138,17 @@ func hostRequests(inventory *v1alpha1.HostInventory, instances []*v1alpha1.Clust
 	return requests
 }
 
-// starvedRequest is the oldest request past starvationAge that the healthy hosts could satisfy.
-func starvedRequest(waiting []*hostRequest, hosts []*v1alpha1.Host, now time.Time) *hostRequest {
-	old := slices.DeleteFunc(slices.Clone(waiting), func(r *hostRequest) bool { return now.Sub(r.since) < starvationAge })
-	if len(old) == 0 {
-		return nil
-	}
-	slices.SortStableFunc(old, func(a, b *hostRequest) int { return a.since.Compare(b.since) })
-	healthy := newHostSupply(slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool {
-		return h.Spec.Paused || h.DeletionTimestamp != nil || h.Status.Phase == v1alpha1.HostUnavailable || h.Status.Phase == v1alpha1.HostQuarantined
-	}))
-	for _, r := range old {
-		if healthy.take(r.needs) != nil {
-			return r
-		}
-	}
-	return nil
-}
-
 // allocatable requires a phase that was derived from the current spec and check.
 func allocatable(h *v1alpha1.Host) bool {
 	ready, check := hostReady(h), h.Status.LastCheck
 	return h.Status.Phase == v1alpha1.HostAvailable && ready != nil && ready.ObservedGeneration == h.Generation &&
 		check != nil && check.Problem == nil && hostIsFree(h) && !h.Spec.Paused && h.DeletionTimestamp == nil
+}
+
+// inService reports whether a host can get a consumer, at least after its release and reset.
+func inService(h *v1alpha1.Host) bool {
+	return !h.Spec.Paused && h.DeletionTimestamp == nil && !needsAdministrator(h) &&
+		h.Status.Phase != v1alpha1.HostUnavailable && h.Status.Phase != v1alpha1.HostQuarantined
 }
 
 func hostReady(h *v1alpha1.Host) *metav1.Condition {

@@ -101,7 +101,8 @@ func TestAllocateHosts(t *testing.T) {
 		"a version pin must match": {func(w *hostWorld) {
 			w.hosts[0].Spec.KubernetesVersion, w.hosts[1].Spec.KubernetesVersion = "v1.35.0", "v1.36.3"
 		}, "-aa"},
-		"a starved request holds hosts back": {func(w *hostWorld) { claimFor(w.hosts[0], "x"); w.instances = append(w.instances, aged(2)) }, "x--"},
+		"a starved request holds hosts back": {func(w *hostWorld) { leased(w.occupy(0, "x", 0)); w.instances = append(w.instances, aged(2)) }, "x--"},
+		"not for a permanent consumer":       {func(w *hostWorld) { w.occupy(0, "x", time.Hour); w.instances = append(w.instances, aged(2)) }, "xaa"},
 		"and is served first":                {func(w *hostWorld) { w.instances = append(w.instances, aged(2)) }, "zzz"},
 		"unless the healthy hosts are too few": {func(w *hostWorld) {
 			w.hosts[0].Status.Phase, w.instances = v1alpha1.HostQuarantined, append(w.instances, aged(2))

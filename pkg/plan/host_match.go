@@ -1,6 +1,10 @@
 package plan
 
-import "opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+import (
+	"slices"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
 
 // hostSupply is a set of hosts from which requests are served. Requests with
 // equal selectors share a candidate list, so a pool's requests scan the hosts once.
@@ -38,12 +42,19 @@ func (s *hostSupply) skipTaken(list []int) []int {
 	return list
 }
 
-// withhold removes every host that matches one of the needs.
-func (s *hostSupply) withhold(needs []hostNeed) {
-	for _, need := range needs {
-		for _, n := range s.candidatesFor(need) {
-			s.taken[n] = true
+// remaining returns the hosts that are not taken.
+func (s *hostSupply) remaining() (hosts []*v1alpha1.Host) {
+	for n, h := range s.hosts {
+		if !s.taken[n] {
+			hosts = append(hosts, h)
 		}
+	}
+	return hosts
+}
+
+func (s *hostSupply) withhold(hosts []*v1alpha1.Host) {
+	for _, h := range hosts {
+		s.taken[slices.Index(s.hosts, h)] = true
 	}
 }
 

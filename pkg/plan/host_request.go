@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -156,8 +157,42 @@ func (r *hostRequest) waiting(namespace string, inventory *v1alpha1.HostInventor
 	}
 	if newHostSupply(hosts).take(r.needs) == nil {
 		waiting += "; too few hosts match, even if all were Available: add hosts or change " + field
+	} else {
+		waiting += r.competitors(inventory, hosts)
 	}
 	return waiting + "; see kubectl get chost --show-labels -n " + namespace
+}
+
+// competitors names the consumers for which matching hosts are withheld or in use.
+func (r *hostRequest) competitors(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) (text string) {
+	var consumers []string
+	allocation := meta.FindStatusCondition(inventory.Status.Conditions, v1alpha1.ConditionAllocationAllowed)
+	for _, h := range hosts {
+		switch ref := h.Spec.ConsumerRef; {
+		case !r.matches(h):
+		case ref != nil:
+			consumers = append(consumers, ref.Kind+" "+ref.Name)
+		case allocatable(h) && allocation != nil && allocation.Reason == string(v1alpha1.ReasonHostsWithheld):
+			text = "; " + allocation.Message
+		}
+	}
+	if len(consumers) > 0 {
+		text += "; hosts are in use by " + nameSome(consumers)
+	}
+	return text
+}
+
+func (r *hostRequest) matches(h *v1alpha1.Host) bool {
+	return slices.ContainsFunc(r.needs, func(n hostNeed) bool { return n.matches(h) })
+}
+
+// nameSome lists the first two distinct names and counts the others.
+func nameSome(names []string) string {
+	names = slices.Compact(slices.Sorted(slices.Values(names)))
+	if len(names) > 2 {
+		return fmt.Sprintf("%s, %s and %d more", names[0], names[1], len(names)-2)
+	}
+	return strings.Join(names, " and ")
 }
 
 func (n hostNeed) describe(hosts []*v1alpha1.Host) string {

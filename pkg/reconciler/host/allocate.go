@@ -51,7 +51,7 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	for _, grant := range next.Grants {
 		errs = append(errs, r.grant(ctx, namespace, grant))
 	}
-	return r.reportAllocation(ctx, inventory, errors.Join(errs...))
+	return r.reportAllocation(ctx, inventory, next.Withheld, errors.Join(errs...))
 }
 
 // grant reads the consumer live. If it is deleted after that read, its release
@@ -103,14 +103,19 @@ func (r *dependencies) liveConsumer(ctx context.Context, namespace string, ref *
 }
 
 // reportAllocation sets or removes the inventory's condition AllocationAllowed.
-func (r *dependencies) reportAllocation(ctx context.Context, cached *v1alpha1.HostInventory, err error) (after time.Duration, _ error) {
+func (r *dependencies) reportAllocation(ctx context.Context, cached *v1alpha1.HostInventory, withheld string, err error) (after time.Duration, _ error) {
 	if err != nil && !denial.Is(err) {
 		return 0, err
 	}
 	inventory := cached.DeepCopy()
 	var changed bool
-	if err == nil {
+	if err == nil && withheld == "" {
 		changed = meta.RemoveStatusCondition(&inventory.Status.Conditions, v1alpha1.ConditionAllocationAllowed)
+	} else if err == nil {
+		after = time.Minute // no event reports that a release is overdue
+		changed = meta.SetStatusCondition(&inventory.Status.Conditions, metav1.Condition{
+			Type: v1alpha1.ConditionAllocationAllowed, Status: metav1.ConditionTrue, Reason: string(v1alpha1.ReasonHostsWithheld), Message: withheld,
+		})
 	} else {
 		after = denial.RetryInterval
 		changed = meta.SetStatusCondition(&inventory.Status.Conditions, metav1.Condition{

@@ -6,7 +6,11 @@ import (
 )
 
 // ConditionAllocationAllowed is present, and False, on a HostInventory while its Hosts cannot be reserved or claimed.
+// It is True, with ReasonHostsWithheld, while some are kept for one consumer.
 const ConditionAllocationAllowed = "AllocationAllowed"
+
+// ReasonHostsWithheld means that Available Hosts are kept for the consumer that has waited longest.
+const ReasonHostsWithheld Reason = "HostsWithheld"
 
 // Reasons for waits that need an administrator and clear when their cause is removed.
 const (
@@ -17,7 +21,7 @@ const (
 // MarkDegraded reports a problem of a bound or ending lease in Ready. Bound keeps
 // its reason, which decides the lease's outcome.
 func (l *ClusterLease) MarkDegraded(reason Reason, message string) {
-	setCondition(&l.Status.Conditions, l.Generation, ConditionReady, metav1.ConditionFalse, reason, message)
+	setCondition(&l.Status.Conditions, l.statusGeneration(), ConditionReady, metav1.ConditionFalse, reason, message)
 }
 
 // MarkRecovered undoes MarkDegraded.
