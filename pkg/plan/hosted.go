@@ -52,7 +52,7 @@ func Hosted(f HostedFacts, now time.Time) GuestPlan {
 	default:
 		return GuestPlan{Step: GuestRuns}
 	}
-	if !f.Claimed && !outage(f.Ready, f.Peers, f.Failing) && !f.Since.IsZero() && now.Sub(f.Since) >= unreachableTooLong {
+	if !f.Claimed && degradedTooLong(f.Ready, f.Since, f.Peers, f.Failing, now) {
 		ails.Step = GuestGiveUp
 	}
 	return ails

@@ -31,6 +31,8 @@ type ProbeFacts struct {
 	Good bool
 	// Down: no machine stands behind the API, so the network is not to blame.
 	Down bool
+	// Degraded is true if it counts as unreachable for a cause other than its probes.
+	Degraded bool
 	// Misses is how many failed in a row.
 	Misses int
 	// Guests is how many are probed in all.
@@ -108,7 +110,7 @@ func probeVerdict(f ProbeFacts, now time.Time) ProbeVerdict {
 		return ProbeUndecided
 	case f.Good:
 		return ProbeReachable
-	case f.Misses == 0 || (f.Misses < probeMisses && !unreachable):
+	case f.Misses == 0 || (f.Misses < probeMisses && (!unreachable || f.Degraded)):
 		return ProbeUndecided
 	case f.Claimed || !unreachable || now.Sub(f.UnreachableSince) < unreachableTooLong:
 		return ProbeUnreachable
@@ -122,6 +124,11 @@ func probeVerdict(f ProbeFacts, now time.Time) ProbeVerdict {
 // never was Ready may be.
 func outage(ready bool, peers, failing int) bool {
 	return ready && peers > 1 && 2*failing > peers
+}
+
+// degradedTooLong reports whether a spare that is unhealthy since some time is replaced.
+func degradedTooLong(ready bool, since time.Time, peers, failing int, now time.Time) bool {
+	return !since.IsZero() && now.Sub(since) >= unreachableTooLong && !outage(ready, peers, failing)
 }
 
 // upkeepPerSecond is how many healthy leased guests are looked after in a second:

@@ -108,6 +108,9 @@ func TestHostPivotMovesTheEndpointAndFreesTheBootstrapHost(t *testing.T) {
 	stages <- v1alpha1.HostStageDrainingBootstrapHost
 	w.endpointsAre(i, controlPlanes[1])
 	w.inUse(bootstrapHost)
+	for _, address := range controlPlanes {
+		w.guests.Silence(address, false)
+	}
 
 	w.edit(func(s *v1alpha1.HostInventorySpec) { s.Paused = true })
 	w.inventoryIs(v1alpha1.ReasonHostPaused)

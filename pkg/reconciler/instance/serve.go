@@ -107,6 +107,7 @@ func (r *Reconciler) probe(i *v1alpha1.ClusterInstance, guest plan.GuestPlan) ti
 	facts := r.probeFacts(i, result)
 	facts.Good, facts.Awaited = facts.Good && !guest.Down(), guest.Reason != "" && guest.Step != plan.GuestAils
 	facts.Down = guest.Step == plan.GuestStart || guest.Step == plan.GuestDown // one that ails may do so with all others
+	facts.Degraded = guest.Step == plan.GuestAils
 	next := plan.Probe(facts, r.clock.Now())
 	r.applyProbe(i, next.Verdict, guest, result)
 	if next.Now && !i.IsFailed() {

@@ -159,3 +159,18 @@ func TestPausedSparesAreHeldTogether(t *testing.T) {
 		}
 	}
 }
+
+func TestOneMissedProbeDoesNotFailAnInstanceThatWaitsForAReset(t *testing.T) {
+	for misses, want := range map[int]bool{1: false, 3: true} {
+		i := provisioning()
+		i.MarkProvisioned("v1.36.3")
+		i.MarkUnreachable(v1alpha1.ReasonBootstrapHostResetting, "the Host is paused")
+		w := newWorld(t, []runtime.Object{i}, nil)
+		clock := clocktesting.NewFakeClock(time.Now().Add(time.Hour)) // conditions have real times
+		w.clock, w.prober = clock, oneResult{of: probed(i), result: probe.Result{At: clock.Now(), Err: errors.New("refused"), Misses: misses}}
+		w.probe(i, plan.GuestPlan{Step: plan.GuestAils, Reason: v1alpha1.ReasonBootstrapHostResetting})
+		if i.IsFailed() != want {
+			t.Errorf("after %d misses: failed is %t, want %t", misses, i.IsFailed(), want)
+		}
+	}
+}

@@ -63,7 +63,7 @@ func uses(t *v1alpha1.HostTemplate, inventory string) bool {
 }
 
 // Sync fails an instance that lost a Host, reports unready control planes and releases the bootstrap host.
-func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, _ provider.Monitor) (plan.GuestPlan, error) {
+func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m provider.Monitor) (plan.GuestPlan, error) {
 	hosts, err := p.claimed(ctx, i)
 	if lost, ok := errors.AsType[*kit.RefusedError](err); ok {
 		return plan.GuestPlan{Step: plan.GuestGiveUp, Reason: lost.Reason, Message: lost.Message}, nil
@@ -72,6 +72,10 @@ func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, _ prov
 		p.reportUnready(i, hosts)
 	}
 	next, resetErr := p.resetBootstrapHost(ctx, i)
+	if next.Step == plan.GuestRuns {
+		since, peers, failing := m.Unreachable()
+		next = plan.HostControlPlanes(i, since, peers, failing, m.Now())
+	}
 	return next, errors.Join(err, resetErr)
 }
 
