@@ -149,6 +149,9 @@ func WaitFor(pool *v1alpha1.ClusterPool, position, queued int) Wait {
 	case position > int(s.ProvisioningInstances) && conditionReason(pool, v1alpha1.ConditionCapacityAvailable) == v1alpha1.ReasonAtCapacity:
 		w.Reason = v1alpha1.ReasonAtCapacity
 		w.Message = "every slot of the pool is in use: wait for a release or raise maxSize; " + numbers
+		if _, cause, ok := strings.Cut(conditionMessage(pool, v1alpha1.ConditionCapacityAvailable), "; "); ok {
+			w.Message = "every slot of the pool is in use; " + cause + "; " + numbers
+		}
 		if s.LeasedInstances == 0 && s.ConsecutiveFailures > 0 { // nobody can release anything
 			w.Message = "no instance is Ready yet; the last one failed: " + quote(FailureText(s.LastFailure)) + "; " + numbers
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -24,6 +25,34 @@ func HostShortage(t *v1alpha1.HostTemplate, inventory *v1alpha1.HostInventory, h
 		inventory.Name, inventory.Namespace)
 }
 
+// ReplaceableSpares returns those outdated spares whose replacement can get hosts: all if
+// unused hosts satisfy the template, or else the spares that have the hosts that it needs.
+func ReplaceableSpares(t *v1alpha1.HostTemplate, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, outdated []types.UID) []types.UID {
+	request, err := newHostRequest(t, inventory)
+	if err != nil || inventory.Spec.Paused {
+		return nil
+	}
+	var unused, ofSpares []*v1alpha1.Host
+	for _, h := range hosts {
+		switch ref := h.Spec.ConsumerRef; {
+		case !inService(h):
+		case ref == nil:
+			unused = append(unused, h)
+		case slices.Contains(outdated, ref.UID):
+			ofSpares = append(ofSpares, h)
+		}
+	}
+	if newHostSupply(unused).take(request.needs) != nil {
+		return outdated
+	}
+	found := newHostSupply(append(unused, ofSpares...)).take(request.needs)
+	return slices.DeleteFunc(slices.Clone(outdated), func(spare types.UID) bool {
+		return !slices.ContainsFunc(found, func(r HostReservation) bool {
+			return r.Host.Spec.ConsumerRef != nil && r.Host.Spec.ConsumerRef.UID == spare
+		})
+	})
+}
+
 // obstacle quotes the inventory or the Host that keeps a request from being met.
 func (r *hostRequest) obstacle(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) string {
 	subject := "HostInventory " + inventory.Name + ": "
@@ -34,7 +63,7 @@ func (r *hostRequest) obstacle(inventory *v1alpha1.HostInventory, hosts []*v1alp
 	var usable, unusable []*v1alpha1.Host
 	for _, h := range hosts {
 		switch {
-		case !slices.ContainsFunc(r.needs, func(n hostNeed) bool { return n.matches(h) }):
+		case !r.matches(h):
 		case needsAdministrator(h):
 			unusable = append(unusable, h)
 		case checks == "" || cmp.Or(h.Status.Phase, v1alpha1.HostChecking) != v1alpha1.HostChecking:

@@ -39,6 +39,8 @@ type PoolInstance struct {
 	Claimed, Named bool
 	// Stale: was made from another template.
 	Stale bool
+	// Irreplaceable is set on a stale spare if its deletion would not provide hosts for its replacement.
+	Irreplaceable bool
 	// ReadyTime is when it first became Ready; Failure says why it never will be.
 	ReadyTime time.Time
 	Failure   *v1alpha1.FailureStatus
@@ -50,6 +52,8 @@ type PoolInstance struct {
 	// Blocked is its InstanceBlockage. NoStatusSince is zero once it has a condition.
 	Blocked       string
 	NoStatusSince time.Time
+	// UnstartedSince is zero once its provisioning timeout applies.
+	UnstartedSince time.Time
 }
 
 func (i PoolInstance) deleting() bool { return !i.DeletionTime.IsZero() }
@@ -112,6 +116,9 @@ type PoolPlan struct {
 //	stale, never Ready           | delete at once: what it waits for may never come
 //	stale or over-age spares     | Recreate: stale ones at once; else one at a time while nothing waits or is missing
 //	waiting for hosts, 5 min     | delays no replacement or creation; deleted if not wanted
+//	no hosts for a replacement   | keep the spare
+//	terminating, 2 min           | delays no deletion; after 30 min the pool is complete without its slot
+//	blocked before a run, 30 min | create as if it were not there
 func Pool(f PoolFacts, now time.Time) PoolPlan {
 	p := &poolPlanner{PoolFacts: f, now: now, deleting: map[string]bool{}}
 	p.count()
@@ -138,9 +145,11 @@ type poolPlanner struct {
 	deleting map[string]bool
 
 	live, claimed, provisioning, available, held, wanted int
-	// slots are those below maxSize that nobody else's objects occupy.
+	// slots are those below maxSize that neither foreign objects nor stuck deletions occupy.
 	slots       int
 	breakerOpen bool
+	// delay says why outdated spares are not replaced now.
+	delay string
 	// waiting and stalled have waited for hosts for hostWaitGrace and hostWaitStalled.
 	waiting, stalled []PoolInstance
 }
@@ -162,15 +171,21 @@ func (p *poolPlanner) count() {
 		switch {
 		case i.deleting():
 			s.TerminatingInstances++
+			if p.lasted(i.DeletionTime, stuckAfter) {
+				p.slots--
+			}
 		case i.Failed:
 			s.FailedInstances++
 		case !i.wasReady():
 			s.ProvisioningInstances++
 		}
-		if !i.live() {
+		if !i.live() || p.stuckBeforeRun(i) {
 			continue
 		}
 		p.live++
+		if !i.wasReady() {
+			p.provisioning++
+		}
 		if i.Claimed {
 			s.LeasedInstances++
 		}
@@ -184,7 +199,7 @@ func (p *poolPlanner) count() {
 			s.AvailableInstances++
 		}
 	}
-	p.claimed, p.provisioning, p.available = int(s.LeasedInstances), int(s.ProvisioningInstances), int(s.AvailableInstances)
+	p.claimed, p.available = int(s.LeasedInstances), int(s.AvailableInstances)
 	p.wanted = min(max(int(p.Spec.MinSize), p.claimed+p.Pending+int(p.Spec.WarmSpares)), int(p.Spec.MaxSize))
 	p.plan.Status = s
 }
@@ -194,9 +209,7 @@ func (p *poolPlanner) isHeld(i PoolInstance) bool {
 	if !i.live() || !i.free() || !i.wasReady() || i.UnreachableSince.IsZero() {
 		return false
 	}
-	silent := p.now.Sub(i.UnreachableSince)
-	p.lookAgain(spareable - silent)
-	return silent >= spareable
+	return p.lasted(i.UnreachableSince, spareable)
 }
 
 // unserved counts the leases that neither claimed an instance nor are about to.
@@ -212,7 +225,7 @@ func (p *poolPlanner) unserved() int {
 
 // withheld instances are never handed out.
 func (p *poolPlanner) withheld(i PoolInstance) bool {
-	return i.Stale && p.Spec.UpdateStrategy == v1alpha1.UpdateRecreate
+	return i.Stale && p.Spec.UpdateStrategy == v1alpha1.UpdateRecreate && !p.lacksHosts()
 }
 
 func (p *poolPlanner) removeFailed() {
@@ -231,10 +244,8 @@ func (p *poolPlanner) removeFailed() {
 
 // replaceStale deletes spares that are stale or over-age; scaleUp makes new ones.
 func (p *poolPlanner) replaceStale() {
-	// A pool that is short waits for its last replacement, which may have failed:
-	// a template that cannot work must not cost the spares that do.
-	whole := p.live >= min(p.wanted, p.slots) && p.progressing() == 0 && p.plan.Status.TerminatingInstances == 0
-	calm := whole && p.Pending == 0 && !p.breakerOpen && p.Allowed.OK
+	p.delay = p.replacementDelay()
+	calm := p.delay == ""
 	for _, i := range p.Instances {
 		if !i.live() || !i.free() {
 			continue
@@ -245,13 +256,15 @@ func (p *poolPlanner) replaceStale() {
 			p.remove(i, "its template is stale and updateStrategy is Recreate")
 		case i.Stale && !i.wasReady():
 			p.remove(i, "its template is stale and it was never Ready")
+		case calm && i.Irreplaceable:
+			p.delay = "the hosts that the template selects are in use"
 		case calm && (i.Stale || overAge) && i.wasReady():
 			why := "its template is stale"
 			if overAge {
 				why = "it is older than spareMaxAge"
 			}
 			p.remove(i, why)
-			calm = false
+			calm, p.delay = false, ""
 		}
 	}
 }
@@ -366,7 +379,7 @@ func (p *poolPlanner) vacate(slots int) {
 			held = append(held, i)
 		}
 	}
-	calm := p.provisioning == 0 && p.plan.Status.TerminatingInstances == 0 && len(p.plan.Create) == 0
+	calm := p.provisioning == 0 && p.recentDeletion() == "" && len(p.plan.Create) == 0
 	if slots > 0 && calm && len(failed) == 0 && len(held) > 0 {
 		p.remove(held[0], "it is unreachable and its slot is needed")
 	}
@@ -384,9 +397,7 @@ func (p *poolPlanner) makesRoom(i PoolInstance) bool {
 	if !i.deleting() {
 		return p.deleting[i.Name]
 	}
-	left := SurplusDelay - p.now.Sub(i.DeletionTime)
-	p.lookAgain(left)
-	return left > 0
+	return !p.lasted(i.DeletionTime, SurplusDelay)
 }
 
 func (p *poolPlanner) remove(i PoolInstance, why string) {
@@ -419,6 +430,9 @@ func (p *poolPlanner) verdicts() {
 	if stale > 0 {
 		p.plan.Current = v1alpha1.Verdict{Reason: v1alpha1.ReasonStaleInstances,
 			Message: fmt.Sprintf("%d unclaimed instances have an older template; updateStrategy is %s", stale, p.Spec.UpdateStrategy)}
+		if p.delay != "" {
+			p.plan.Current.Message += "; replacement waits because " + quote(p.delay)
+		}
 	}
 }
 
@@ -428,8 +442,11 @@ func (p *poolPlanner) capacity() v1alpha1.Verdict {
 	case len(p.waiting) > 0:
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonWaitingForHosts, Message: "instance " + p.waiting[0].Name + ": " + p.waiting[0].WaitingFor}
 	case waiting > p.available+p.provisioning && p.freeSlots() == 0:
-		return v1alpha1.Verdict{Reason: v1alpha1.ReasonAtCapacity, Message: fmt.Sprintf(
-			"%d leases are pending and all %d slots are in use: wait for a release or raise maxSize", waiting, p.Spec.MaxSize)}
+		message := fmt.Sprintf("%d leases are pending and all %d slots are in use: wait for a release or raise maxSize", waiting, p.Spec.MaxSize)
+		if slow := p.first(func(i PoolInstance) bool { return p.lasted(i.DeletionTime, SurplusDelay) }); slow != "" {
+			message += "; " + slow + " is still terminating: see its condition Deleting"
+		}
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonAtCapacity, Message: message}
 	case p.claimed+int(p.Spec.WarmSpares) > int(p.Spec.MaxSize):
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonMaxSizeTooSmall, Message: fmt.Sprintf(
 			"%d leased and %d warm spares need more than maxSize %d: raise maxSize or lower warmSpares", p.claimed, p.Spec.WarmSpares, p.Spec.MaxSize)}

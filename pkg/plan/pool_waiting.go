@@ -43,7 +43,7 @@ func (p *poolPlanner) progressing() int { return p.provisioning - len(p.stalled)
 // relieveStalled deletes a stalled instance that is no longer wanted, or else an
 // unreachable spare whose hosts a lease is waiting for.
 func (p *poolPlanner) relieveStalled() {
-	if len(p.stalled) == 0 || len(p.plan.Delete) > 0 || p.plan.Status.TerminatingInstances > 0 {
+	if len(p.stalled) == 0 || len(p.plan.Delete) > 0 || p.recentDeletion() != "" {
 		return
 	}
 	if p.live-p.held > p.wanted {

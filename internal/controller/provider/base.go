@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
@@ -66,6 +67,9 @@ func (*Base) PreparePool(context.Context, *v1alpha1.ClusterPool, *v1alpha1.Verdi
 func (*Base) PoolInputs(context.Context, *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
 	return nil, nil
 }
+
+// Replaceable returns all spares.
+func (*Base) Replaceable(_ *v1alpha1.ClusterPool, outdated []types.UID) []types.UID { return outdated }
 
 // Admit accepts any instance.
 func (*Base) Admit(context.Context, *v1alpha1.ClusterInstance) error { return nil }

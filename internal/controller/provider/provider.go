@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -37,6 +38,8 @@ type Provider interface {
 	PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, allowed *v1alpha1.Verdict) (time.Duration, error)
 	// PoolInputs reads what goes into status.inputsHash; nil for nothing.
 	PoolInputs(context.Context, *v1alpha1.ClusterPool) (*plan.PoolInputs, error)
+	// Replaceable returns those outdated spares whose replacement can get its resources.
+	Replaceable(pool *v1alpha1.ClusterPool, outdated []types.UID) []types.UID
 
 	// Admit validates an instance before it gets its endpoint.
 	Admit(context.Context, *v1alpha1.ClusterInstance) error

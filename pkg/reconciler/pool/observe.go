@@ -10,6 +10,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -25,8 +26,26 @@ func (r *Reconciler) observe(pool *v1alpha1.ClusterPool, hash string, allowed v1
 	if facts.Instances, err = r.instances(pool, hash); err != nil {
 		return facts, err
 	}
+	if allowed.OK {
+		r.markIrreplaceable(pool, facts.Instances)
+	}
 	facts.Pending, err = r.pending(pool)
 	return facts, err
+}
+
+func (r *Reconciler) markIrreplaceable(pool *v1alpha1.ClusterPool, instances []plan.PoolInstance) {
+	var outdated []types.UID
+	for _, i := range instances {
+		if i.Stale && !i.Foreign && !i.Claimed && !i.Named && i.DeletionTime.IsZero() {
+			outdated = append(outdated, i.UID)
+		}
+	}
+	if p, ok := r.providers()[pool.Spec.Type]; ok && len(outdated) > 0 {
+		replaceable := p.Replaceable(pool, outdated)
+		for n, i := range instances {
+			instances[n].Irreplaceable = slices.Contains(outdated, i.UID) && !slices.Contains(replaceable, i.UID)
+		}
+	}
 }
 
 // instances are all objects whose name is a slot of the pool, whoever owns them.
@@ -77,6 +96,9 @@ func instanceFacts(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, slot
 	}
 	if len(i.Status.Conditions) == 0 {
 		f.NoStatusSince = i.CreationTimestamp.Time
+	}
+	if i.Status.Run == nil || i.Status.Run.StartedAt == nil {
+		f.UnstartedSince = i.CreationTimestamp.Time
 	}
 	if i.Status.ReadyTime != nil {
 		f.ReadyTime = i.Status.ReadyTime.Time

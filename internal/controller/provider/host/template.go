@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/bootstrap"
@@ -49,6 +50,15 @@ func (p *Provider) CheckPool(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 		}
 	}
 	return provider.Allowed(), err
+}
+
+// Replaceable keeps the spares whose replacement would wait for the hosts of other consumers.
+func (p *Provider) Replaceable(pool *v1alpha1.ClusterPool, outdated []types.UID) []types.UID {
+	inventory, err := p.inventory(pool.Namespace, pool.Spec.Template.Host)
+	if err != nil {
+		return nil
+	}
+	return plan.ReplaceableSpares(pool.Spec.Template.Host, inventory, p.Hosts.HostsOf(pool.Namespace, inventory.Name), outdated)
 }
 
 // PreparePool requeues a pool with an invalid template.

@@ -1,0 +1,70 @@
+package plan
+
+import (
+	"time"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// stuckAfter is how long other work waits for a deletion, a reset or a blocked instance.
+const stuckAfter = 30 * time.Minute
+
+// lasted reports whether a state has reached a limit, and requeues the pool for when it does.
+func (p *poolPlanner) lasted(since time.Time, limit time.Duration) bool {
+	if since.IsZero() {
+		return false
+	}
+	left := limit - p.now.Sub(since)
+	p.lookAgain(left)
+	return left <= 0
+}
+
+// stuckBeforeRun reports whether an instance no longer counts as supply. No timeout ends it, because it has no run.
+func (p *poolPlanner) stuckBeforeRun(i PoolInstance) bool {
+	return i.live() && !i.wasReady() && i.Blocked != "" && i.WaitingSince.IsZero() && p.lasted(i.UnstartedSince, stuckAfter)
+}
+
+// recentDeletion names an instance whose deletion delays the next one, or is empty.
+func (p *poolPlanner) recentDeletion() string {
+	return p.first(func(i PoolInstance) bool { return i.deleting() && !p.lasted(i.DeletionTime, SurplusDelay) })
+}
+
+// first names the pool's own matching instance in the lowest slot, or is empty.
+func (p *poolPlanner) first(matches func(PoolInstance) bool) (name string) {
+	slot := int32(-1)
+	for _, i := range p.Instances {
+		if !i.Foreign && matches(i) && (slot < 0 || i.Slot < slot) {
+			name, slot = "instance "+i.Name, i.Slot
+		}
+	}
+	return name
+}
+
+// lacksHosts reports whether too few usable hosts match the template.
+func (p *poolPlanner) lacksHosts() bool { return p.Allowed.Reason == v1alpha1.ReasonWaitingForHosts }
+
+// replacementDelay says why no Ready spare is replaced now; empty if one can be. A pool that
+// is short waits for its last replacement: a template that cannot work must not cost the spares that do.
+func (p *poolPlanner) replacementDelay() string {
+	short := p.live < min(p.wanted, p.slots)
+	terminating := p.recentDeletion()
+	if terminating == "" && short {
+		terminating = p.first(func(i PoolInstance) bool { return i.deleting() && !p.lasted(i.DeletionTime, stuckAfter) })
+	}
+	switch {
+	case !p.Allowed.OK || p.lacksHosts():
+		return "the pool cannot create instances: " + p.Allowed.Message
+	case p.breakerOpen:
+		return "the circuit breaker is open"
+	case p.unserved() > 0:
+		return "leases are pending"
+	case terminating != "":
+		return terminating + " is terminating"
+	case !short && p.progressing() == 0:
+		return ""
+	}
+	if unready := p.first(func(i PoolInstance) bool { return !i.deleting() && (i.Failed || !i.wasReady()) }); unready != "" {
+		return unready + " is not ready"
+	}
+	return "the pool has too few instances"
+}
