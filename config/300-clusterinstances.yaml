@@ -1121,7 +1121,9 @@ spec:
                         maxLength: 253
                         type: string
                       startedAt:
-                        description: StartedAt is when the first attempt was created.
+                        description: 'StartedAt is when the timeout began: with the
+                          first attempt, or with the current one for deprovisioning
+                          and SSHMachines.'
                         format: date-time
                         type: string
                       uid:
@@ -1297,7 +1299,8 @@ spec:
                     maxLength: 253
                     type: string
                   startedAt:
-                    description: StartedAt is when the first attempt was created.
+                    description: 'StartedAt is when the timeout began: with the first
+                      attempt, or with the current one for deprovisioning and SSHMachines.'
                     format: date-time
                     type: string
                   uid:
@@ -1320,7 +1323,8 @@ spec:
                     maxLength: 253
                     type: string
                   startedAt:
-                    description: StartedAt is when the first attempt was created.
+                    description: 'StartedAt is when the timeout began: with the first
+                      attempt, or with the current one for deprovisioning and SSHMachines.'
                     format: date-time
                     type: string
                   uid:

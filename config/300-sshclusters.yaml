@@ -64,10 +64,20 @@ spec:
             default: {}
             description: SSHClusterSpec holds what the machines of a cluster share.
             properties:
+              allowedSourceRanges:
+                description: AllowedSourceRanges are the addresses and CIDRs that
+                  may use the Route or load balancer, besides the cluster's hosts;
+                  default all.
+                items:
+                  maxLength: 49
+                  type: string
+                maxItems: 60
+                type: array
+                x-kubernetes-list-type: atomic
               controlPlaneEndpoint:
                 description: |-
                   ControlPlaneEndpoint is your load balancer or virtual IP. If neither this nor the
-                  Cluster has one, the controller creates a Route and writes its address here.
+                  Cluster has one, the controller creates one as exposure specifies and writes its address here.
                 properties:
                   host:
                     description: Host is a DNS name or an IP address.
@@ -87,6 +97,35 @@ spec:
                 required:
                 - host
                 type: object
+              exposure:
+                description: |-
+                  Exposure selects the endpoint that the controller creates; default Route, or NodePort if Routes are
+                  not served. With External it waits for a controlPlaneEndpoint. Immutable once the endpoint is published.
+                properties:
+                  address:
+                    description: Address is the DNS name or IP address at which clients
+                      reach node ports; default is that of a Ready node.
+                    maxLength: 253
+                    type: string
+                  type:
+                    description: Type of the endpoint. With External, the provisioning
+                      Pipeline reports the cluster's own address.
+                    enum:
+                    - Route
+                    - NodePort
+                    - LoadBalancer
+                    - ClusterIP
+                    - External
+                    type: string
+                required:
+                - type
+                type: object
+                x-kubernetes-validations:
+                - message: 'hosts cannot reach a ClusterIP: use NodePort, LoadBalancer
+                    or Route'
+                  rule: self.type != 'ClusterIP'
+                - message: address is for type NodePort only
+                  rule: self.type == 'NodePort' || !has(self.address)
               failureDomains:
                 description: FailureDomains are the zones over which Cluster API spreads
                   machines.
@@ -193,6 +232,16 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              exposure:
+                description: Exposure is the type of the published endpoint; External
+                  for your own.
+                enum:
+                - Route
+                - NodePort
+                - LoadBalancer
+                - ClusterIP
+                - External
+                type: string
               failureDomains:
                 description: FailureDomains are those of the spec.
                 items:
@@ -226,6 +275,12 @@ spec:
                 type: object
             type: object
         type: object
+        x-kubernetes-validations:
+        - message: spec.exposure is immutable once the endpoint is published
+          rule: '!has(oldSelf.status) || !has(oldSelf.status.exposure) || (has(oldSelf.spec.exposure)
+            ? has(self.spec.exposure) && self.spec.exposure == oldSelf.spec.exposure
+            : !has(self.spec.exposure) || (self.spec.exposure.type == oldSelf.status.exposure
+            && !has(self.spec.exposure.address)))'
     served: true
     storage: true
     subresources:

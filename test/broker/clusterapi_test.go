@@ -108,21 +108,6 @@ func TestClusterAPIEndpointFollowsControlPlanes(t *testing.T) {
 	w.routed(second)
 }
 
-func TestClusterAPIWithoutRoutes(t *testing.T) {
-	t.Parallel()
-	for _, kind := range []string{"Cluster", "SSHCluster"} {
-		w := newCAPIWorld(t, nil)
-		w.start(hideGroup{group: "route.openshift.io", hidden: func() bool { return true }}.wrap)
-		w.sshCluster()
-		w.cluster()
-		w.clusterIs(v1alpha1.ReasonRouteAPIMissing, "spec.controlPlaneEndpoint")
-		w.patch(kind, workload, "spec: {controlPlaneEndpoint: {host: lb.example.com, port: 8443}}")
-		if got := w.clusterIs(v1alpha1.ReasonProvisioned).Spec.ControlPlaneEndpoint; *got != (infrav1.APIEndpoint{Host: "lb.example.com", Port: 8443}) {
-			t.Errorf("the endpoint of the %s became %v", kind, got)
-		}
-	}
-}
-
 func TestClusterAPIRefusesBeforeReserving(t *testing.T) {
 	t.Parallel()
 	w := runningCluster(t, nil, hostA)

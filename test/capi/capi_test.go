@@ -27,6 +27,7 @@ func TestClusterAPI(t *testing.T) {
 		{"the control plane rolls to another host", world.replaceControlPlane},
 		{"clusterctl move is blocked", world.blockedMove},
 		{"delete the cluster", world.deleteCluster},
+		{"a cluster behind a node port outlives its Service", world.nodePort},
 		{"a ClusterClass with unsupported bootstrap data takes no host", world.clusterClass},
 		{"a forced move resets no host", world.forcedMove},
 		{"clusterctl generate provider keeps the components", world.generateProvider},

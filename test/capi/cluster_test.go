@@ -109,6 +109,24 @@ func (w world) deleteCluster() {
 	}))
 }
 
+func (w world) nodePort() {
+	w.c.Exposure = v1alpha1.ExposureNodePort
+	defer func() { w.c.Exposure = "" }()
+	noError(w, w.c.Create(w.Context(), "WORKER_MACHINE_COUNT=0"))
+	noError(w, w.c.Connect(w.Context()))
+	w.ready(1)
+	service := strings.TrimSpace(w.kubectl("get", "services", "--selector=cluster.x-k8s.io/cluster-name="+capi.Name, "--output=name"))
+	port := func() string { return w.kubectl("get", service, "--output=jsonpath=:{.spec.ports[0].nodePort}") }
+	w.contains(string(w.c.Kubeconfig), port())
+	w.kubectl("delete", service)
+	w.kubectl("wait", service, "--for=create", timeout)
+	noError(w, rigtest.Wait(w.Context(), "the API behind the new Service", capi.Timeout, func(ctx context.Context) (bool, string, error) {
+		_, err := w.c.Pool.Kubectl(ctx, w.c.Kubeconfig, "", "get", "nodes")
+		return err == nil, fmt.Sprint(port(), err), nil
+	}))
+	w.deleteCluster()
+}
+
 func (w world) clusterClass() {
 	w.kubectl("apply", "--filename=test/capi/testdata/class.yaml")
 	machine := w.waitReason(infrav1.ReasonUnsupportedBootstrapData)

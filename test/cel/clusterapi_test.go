@@ -22,6 +22,26 @@ func TestSSHClusterSpec(t *testing.T) {
 	run(t, kind{group: infrastructureGroup, resource: "sshclusters", base: "kind: SSHCluster"}, rows)
 }
 
+func TestSSHClusterExposure(t *testing.T) {
+	const (
+		nodePort, balancer   = "spec: {exposure: {type: NodePort}}", "spec: {exposure: {type: LoadBalancer}}"
+		published, immutable = "exposure: NodePort", "immutable once the endpoint is published"
+		address              = "spec: {exposure: {type: NodePort, address: nodes.example.com}}"
+	)
+	run(t, kind{group: infrastructureGroup, resource: "sshclusters", base: "kind: SSHCluster"}, []row{
+		{name: "a ClusterIP", with: "spec: {exposure: {type: ClusterIP}}", refused: "hosts cannot reach"},
+		{name: "a load balancer with an address", with: "spec: {exposure: {type: LoadBalancer, address: a}}", refused: "NodePort only"},
+		{name: "another type while pending", with: balancer, update: nodePort},
+		{name: "another type", with: nodePort, setStatus: published, update: balancer, refused: immutable},
+		{name: "a later address", with: nodePort, setStatus: published, update: address, refused: immutable},
+		{name: "the exposure removed", with: address, setStatus: published, update: "spec: null", refused: immutable},
+		{name: "the default spelled out", setStatus: published, update: nodePort},
+		{name: "the default replaced", setStatus: published, update: balancer, refused: immutable},
+		{name: "the default with an address", setStatus: published, update: address, refused: immutable},
+		{name: "later source ranges", with: balancer, setStatus: "exposure: LoadBalancer", update: "spec: {allowedSourceRanges: [192.0.2.0/24]}"},
+	})
+}
+
 func TestSSHMachineSpec(t *testing.T) {
 	const linked = "spec: {providerID: 'guestcluster://a'}"
 	run(t, kind{group: infrastructureGroup, resource: "sshmachines", base: "kind: SSHMachine"}, []row{
@@ -41,6 +61,8 @@ func TestSSHTemplates(t *testing.T) {
 		{name: "another inventory", with: spec("inventoryRef: {name: a}"), update: spec("inventoryRef: {name: b}")},
 	})
 	run(t, kind{group: infrastructureGroup, resource: "sshclustertemplates", base: "kind: SSHClusterTemplate"}, []row{
+		{name: "a ClusterIP", with: spec("exposure: {type: ClusterIP}"), refused: "hosts cannot reach"},
+		{name: "another exposure", with: spec("exposure: {type: NodePort}"), update: spec("exposure: {type: LoadBalancer}")},
 		{name: "another endpoint", with: spec("controlPlaneEndpoint: {host: a}"), update: spec("controlPlaneEndpoint: {host: b}")},
 	})
 }

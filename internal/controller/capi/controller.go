@@ -110,7 +110,7 @@ func infrastructureOwner(kind string, owner metav1.Object) metav1.OwnerReference
 // progress lists the reasons of an ordinary start. By Cluster API's convention Ready is False meanwhile.
 var progress = []v1alpha1.Reason{
 	infrav1.ReasonWaitingForOwner, infrav1.ReasonWaitingForClusterInfrastructure, infrav1.ReasonWaitingForBootstrapData, v1alpha1.ReasonWaitingForHosts,
-	v1alpha1.ReasonPreparing, infrav1.ReasonWaitingForNodeRemoval, v1alpha1.ReasonRunQueued, v1alpha1.ReasonRunRunning, infrav1.ReasonWaitingForNode,
+	v1alpha1.ReasonPreparing, infrav1.ReasonWaitingForNodeRemoval, v1alpha1.ReasonRunQueued, v1alpha1.ReasonRunRunning, infrav1.ReasonWaitingForNode, v1alpha1.ReasonEndpointPending,
 }
 
 // recordTransition is event.Transition without warnings for progress.

@@ -3,16 +3,20 @@
 package expose
 
 import (
+	"cmp"
 	"context"
 	"net"
+	"net/netip"
 	"slices"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/controller/kit"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -61,8 +65,10 @@ type Target struct {
 	// The backends are Hosts, which EnsureEndpoints lists, or else the pods that match Selector.
 	Selector map[string]string
 	Hosts    bool
-	// Unreachable makes EnsureAPIService check that the node of a node port still exists.
-	Unreachable bool
+	// CheckNode makes EnsureAPIService list the nodes, to check that one still has the address of a node port.
+	CheckNode bool
+	// Field is the parent of the field exposure, and Alternatives are its types that need no load balancer. Messages name both.
+	Field, Alternatives string
 	// Lost returns the error for an Endpoint that the Service no longer serves.
 	Lost func(message string) error
 }
@@ -82,7 +88,34 @@ func (t Target) allowed() ([]string, error) {
 	}
 	ranges, err := plan.SourceRanges(slices.Concat(t.SourceRanges, t.AlwaysAllowed))
 	if err != nil {
-		return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: "template.allowedSourceRanges: " + err.Error()}
+		return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidTemplate, Message: t.Field + ".allowedSourceRanges: " + err.Error()}
 	}
 	return ranges, nil
+}
+
+// AllowHosts keeps SourceRanges from locking out hosts whose nodes use the endpoint.
+func (t *Target) AllowHosts(hosts []*v1alpha1.Host) {
+	var addresses []string
+	for _, h := range hosts {
+		for _, address := range []string{h.Spec.Address, cmp.Or(h.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).InternalIP} {
+			if ip, err := netip.ParseAddr(address); err == nil && ip.IsGlobalUnicast() {
+				addresses = append(addresses, ip.Unmap().String())
+			}
+		}
+	}
+	t.AlwaysAllowed = slices.Concat(t.AlwaysAllowed, slices.Compact(addresses))
+}
+
+// restrictedAnnotation marks a child whose source ranges the controller set, and may therefore remove.
+const restrictedAnnotation = guestcluster.GroupName + "/restricted"
+
+// markRestricted updates that annotation, and reports whether the child had it.
+func markRestricted(child metav1.Object, ranges []string) bool {
+	annotations := labels.Merge(child.GetAnnotations(), nil)
+	marked := annotations.Has(restrictedAnnotation)
+	if delete(annotations, restrictedAnnotation); len(ranges) > 0 {
+		annotations[restrictedAnnotation] = "true"
+	}
+	child.SetAnnotations(annotations)
+	return marked
 }

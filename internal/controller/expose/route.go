@@ -85,16 +85,19 @@ func (t Target) EnsureRoute(ctx context.Context, want *unstructured.Unstructured
 
 // annotate sets the labels and the allowlist of a Route, and reports whether that changed it.
 func (t Target) annotate(route *unstructured.Unstructured, ranges []string) bool {
-	newLabels, newAnnotations := labels.Merge(route.GetLabels(), t.RouteLabels), labels.Merge(route.GetAnnotations(), nil)
-	if list := strings.Join(ranges, " "); list != "" {
-		newAnnotations[AllowlistAnnotation], newAnnotations[WhitelistAnnotation] = list, list
+	before := route.DeepCopy()
+	wasRestricted := markRestricted(route, ranges)
+	annotations := route.GetAnnotations()
+	for _, key := range []string{AllowlistAnnotation, WhitelistAnnotation} {
+		if len(ranges) > 0 {
+			annotations[key] = strings.Join(ranges, " ")
+		} else if wasRestricted {
+			delete(annotations, key)
+		}
 	}
-	if labels.Equals(newLabels, route.GetLabels()) && labels.Equals(newAnnotations, route.GetAnnotations()) {
-		return false
-	}
-	route.SetLabels(newLabels)
-	route.SetAnnotations(newAnnotations)
-	return true
+	route.SetAnnotations(annotations)
+	route.SetLabels(labels.Merge(route.GetLabels(), t.RouteLabels))
+	return !labels.Equals(before.GetLabels(), route.GetLabels()) || !labels.Equals(before.GetAnnotations(), annotations)
 }
 
 // recreateRoute avoids an update, because changing a Route's host needs a further permission.
@@ -106,29 +109,5 @@ func (t Target) recreateRoute(ctx context.Context, c plain, live, want *unstruct
 		return fmt.Errorf("create Route %s: %w", want.GetName(), err)
 	}
 	decision.Log(ctx, t.Owner.Object, "ChildRepaired", "recreated Route "+want.GetName())
-	return nil
-}
-
-// DeleteRoute deletes the API's Route. It reports what would prevent its creation later.
-func (t Target) DeleteRoute(ctx context.Context) error {
-	c, name := t.Dynamic.Resource(Routes).Namespace(t.Child.Namespace), t.Child.Name
-	live, err := c.Get(ctx, name, metav1.GetOptions{})
-	switch {
-	case catalog.NotServed(err):
-		return ErrRouteAPIMissing
-	case apierrors.IsNotFound(err):
-		return nil
-	case err != nil:
-		return fmt.Errorf("read Route %s: %w", name, err)
-	case !metav1.IsControlledBy(live, t.Owner.Object):
-		return kit.Foreign("Route", t.Child.Namespace, name)
-	}
-	if err := t.Owner.Fresh(); err != nil {
-		return err
-	}
-	if err := c.Delete(ctx, name, claim.OnlyThis(live.GetUID())); err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("delete Route %s: %w", name, err)
-	}
-	decision.Deleted(ctx, t.Owner.Object, "Route", name)
 	return nil
 }

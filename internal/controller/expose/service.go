@@ -1,6 +1,7 @@
 package expose
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -34,6 +36,9 @@ func (t Target) Reserve(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if live.DeletionTimestamp != nil { // its address is about to be released
+		return "", kit.Waitf(v1alpha1.ReasonEndpointPending, "waiting for the deletion of Service %s, to recreate it", live.Name)
+	}
 	endpoints, err := t.endpoints(ctx, live)
 	if err != nil {
 		return "", err
@@ -47,7 +52,7 @@ func (t Target) EnsureAPIService(ctx context.Context) error {
 	if apierrors.IsInvalid(err) && strings.Contains(err.Error(), "port is already allocated") {
 		return t.Lost(fmt.Sprintf("endpoint %s is lost: another Service has taken its node port", t.Endpoint))
 	}
-	if check := t.Type == v1alpha1.ExposureLoadBalancer || (t.Type == v1alpha1.ExposureNodePort && t.Unreachable); err != nil || !check {
+	if check := t.Type == v1alpha1.ExposureLoadBalancer || (t.Type == v1alpha1.ExposureNodePort && t.CheckNode); err != nil || !check {
 		return err
 	}
 	endpoints, err := t.endpoints(ctx, live)
@@ -82,7 +87,7 @@ func (t Target) ensureAPIService(ctx context.Context) (*corev1.Service, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(ranges) > 0 {
+	if markRestricted(service, ranges); len(ranges) > 0 {
 		// Node ports would bypass the ranges.
 		spec.LoadBalancerSourceRanges, spec.AllocateLoadBalancerNodePorts = ranges, new(false)
 	}
@@ -96,8 +101,11 @@ func (t Target) EnsureService(ctx context.Context, want *corev1.Service) (*corev
 	if err != nil {
 		return nil, err
 	}
-	fixed := resources.RepairService(live, want)
-	if fixed == nil {
+	fixed := live.DeepCopy()
+	if ranges := want.Spec.LoadBalancerSourceRanges; markRestricted(fixed, ranges) && len(ranges) == 0 {
+		fixed.Spec.LoadBalancerSourceRanges, fixed.Spec.AllocateLoadBalancerNodePorts = nil, nil
+	}
+	if fixed = cmp.Or(resources.RepairService(fixed, want), fixed); equality.Semantic.DeepEqual(live, fixed) {
 		return live, nil
 	}
 	if err := t.Owner.Fresh(); err != nil {
@@ -115,7 +123,7 @@ func (t Target) endpoints(ctx context.Context, service *corev1.Service) (endpoin
 	nodes := &corev1.NodeList{}
 	if t.Type == v1alpha1.ExposureNodePort && t.Address == "" {
 		if nodes, err = t.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{}); err != nil {
-			return nil, fmt.Errorf("list nodes, because template.exposure.address is not set: %w", err)
+			return nil, fmt.Errorf("list nodes, because %s.exposure.address is not set: %w", t.Field, err)
 		}
 	}
 	if t.Endpoint == "" {
@@ -126,9 +134,9 @@ func (t Target) endpoints(ctx context.Context, service *corev1.Service) (endpoin
 	}
 	if t.Type == v1alpha1.ExposureNodePort {
 		return nil, &kit.WaitError{Reason: v1alpha1.ReasonEndpointPending, Denied: true, After: kit.RetryInterval,
-			Message: fmt.Sprintf("no Ready, schedulable node has an address for Service %s: set template.exposure.address", service.Name)}
+			Message: fmt.Sprintf("no Ready, schedulable node has an address for Service %s: set %s.exposure.address", service.Name, t.Field)}
 	}
 	return nil, &kit.WaitError{Reason: v1alpha1.ReasonEndpointPending, Denied: t.Clock.Since(service.CreationTimestamp.Time) > loadBalancerGrace, After: kit.RetryInterval,
 		Message: fmt.Sprintf("the load balancer has no address yet: see kubectl describe service -n %s %s; "+
-			"if this cluster has no load balancers, set template.exposure.type to NodePort or ClusterIP", service.Namespace, service.Name)}
+			"if this cluster has no load balancers, set %s.exposure.type to %s", service.Namespace, service.Name, t.Field, t.Alternatives)}
 }

@@ -116,7 +116,9 @@ func (b *Base) Target(ctx context.Context, i *v1alpha1.ClusterInstance) expose.T
 		Endpoint:     i.Status.APIEndpoint,
 		Selector:     resources.Service(i).Spec.Selector,
 		Hosts:        i.Spec.Template.Host != nil,
-		Unreachable:  meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable),
+		CheckNode:    meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable),
+		Field:        "template",
+		Alternatives: "NodePort or ClusterIP",
 		Lost:         func(message string) error { return endpointLost(i, message) },
 	}
 }

@@ -49,6 +49,8 @@ crds:
     reason: It holds for every object without deprovisionPipeline, which the release does not have.
   - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type == 'custom' || !has(self.template.exposure) || self.template.exposure.type != 'External'"
     reason: It holds for every object without exposure, which the release does not have.
+  - change: "SSHCluster v1alpha1: .: CEL rule added: !has(oldSelf.status) || !has(oldSelf.status.exposure) || (has(oldSelf.spec.exposure) ? has(self.spec.exposure) && self.spec.exposure == oldSelf.spec.exposure : !has(self.spec.exposure) || (self.spec.exposure.type == oldSelf.status.exposure && !has(self.spec.exposure.address)))"
+    reason: It holds for every object without status.exposure, and for every update that does not set spec.exposure. No release has either field.
 go:
   - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: Dir: value changed from \"/pub/openshift-v4/clients/crc/bundles/openshift/4.19.3/\" to \"/pub/cgw/crc/bundles/openshift/4.22.7/\""
     reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.

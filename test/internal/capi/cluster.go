@@ -14,6 +14,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/rig/hosts"
 	"opdev.io/guestcluster/test/rigtest"
 )
@@ -38,6 +39,8 @@ type Cluster struct {
 	Log  func(string)
 	// Flavor selects another template.
 	Flavor string
+	// Exposure is the type of the SSHCluster's endpoint; empty for the default.
+	Exposure v1alpha1.ExposureType
 	// Kubeconfig is set by Connect.
 	Kubeconfig []byte
 
@@ -90,6 +93,9 @@ func (c *Cluster) Create(ctx context.Context, variables ...string) error {
 		}
 	}
 	overlay := strings.ReplaceAll(kustomization, "COMPONENTS", strconv.Quote(components))
+	if c.Exposure != "" {
+		overlay += fmt.Sprintf("- target: {kind: SSHCluster}\n  patch: |\n    - {op: add, path: /spec/exposure, value: {type: %s}}\n", c.Exposure)
+	}
 	if err := errors.Join(os.WriteFile(filepath.Join(dir, "cluster.yaml"), []byte(generated), 0o600),
 		os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(overlay), 0o600)); err != nil {
 		return err

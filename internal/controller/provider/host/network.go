@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"net/netip"
 	"net/url"
-	"slices"
 	"strings"
 
 	"opdev.io/guestcluster/internal/controller/kit"
@@ -31,22 +29,10 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 	}
 	api := p.Target(ctx, i)
 	if plan.NodesUseEndpoint(i.Spec.Template.Host) {
-		api.AlwaysAllowed = slices.Concat(api.AlwaysAllowed, sourceAddresses(hosts))
+		api.AllowHosts(hosts)
 	}
 	// A problem with the Route must not stop a failover.
 	return cmp.Or(api.Ensure(ctx), p.syncEndpoints(ctx, i, hosts))
-}
-
-// sourceAddresses are the known IP addresses of hosts, which template.allowedSourceRanges must not lock out.
-func sourceAddresses(hosts []*v1alpha1.Host) (addresses []string) {
-	for _, h := range hosts {
-		for _, address := range []string{h.Spec.Address, cmp.Or(h.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).InternalIP} {
-			if ip, err := netip.ParseAddr(address); err == nil && ip.IsGlobalUnicast() {
-				addresses = append(addresses, ip.Unmap().String())
-			}
-		}
-	}
-	return slices.Compact(addresses)
 }
 
 // endpointFacts lists the API servers, with the results of their probes if there is a choice.

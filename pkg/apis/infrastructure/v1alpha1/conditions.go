@@ -25,6 +25,7 @@ const (
 	ReasonWaitingForClusterInfrastructure Reason = "WaitingForClusterInfrastructure"
 	ReasonWaitingForBootstrapData         Reason = "WaitingForBootstrapData"
 	ReasonUnsupportedBootstrapData        Reason = "UnsupportedBootstrapData"
+	ReasonInvalidExposure                 Reason = "InvalidExposure"
 	ReasonInvalidMachine                  Reason = "InvalidMachine"
 	ReasonWaitingForNodeRemoval           Reason = "WaitingForNodeRemoval"
 	ReasonWaitingForNode                  Reason = "WaitingForNode"

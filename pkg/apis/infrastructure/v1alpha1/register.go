@@ -23,6 +23,9 @@ const (
 // RouteAnnotation marks an SSHCluster whose endpoint the controller assigned and routes.
 const RouteAnnotation = guestcluster.GroupName + "/route"
 
+// ServiceAnnotation has the type of the Service at which the controller assigned an SSHCluster's endpoint.
+const ServiceAnnotation = guestcluster.GroupName + "/service"
+
 // SchemeGroupVersion is infrastructure.cluster.x-k8s.io/v1alpha1.
 var SchemeGroupVersion = schema.GroupVersion{Group: "infrastructure.cluster.x-k8s.io", Version: "v1alpha1"}
 

@@ -18,6 +18,7 @@ import (
 // +kubebuilder:printcolumn:name="Ready",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].status`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.exposure) || (has(oldSelf.spec.exposure) ? has(self.spec.exposure) && self.spec.exposure == oldSelf.spec.exposure : !has(self.spec.exposure) || (self.spec.exposure.type == oldSelf.status.exposure && !has(self.spec.exposure.address)))",message="spec.exposure is immutable once the endpoint is published"
 type SSHCluster struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
@@ -34,9 +35,20 @@ type SSHClusterSpec struct {
 	// +optional
 	InventoryRef *v1alpha1.LocalReference `json:"inventoryRef,omitempty"`
 	// ControlPlaneEndpoint is your load balancer or virtual IP. If neither this nor the
-	// Cluster has one, the controller creates a Route and writes its address here.
+	// Cluster has one, the controller creates one as exposure specifies and writes its address here.
 	// +optional
 	ControlPlaneEndpoint *APIEndpoint `json:"controlPlaneEndpoint,omitempty"`
+	// Exposure selects the endpoint that the controller creates; default Route, or NodePort if Routes are
+	// not served. With External it waits for a controlPlaneEndpoint. Immutable once the endpoint is published.
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="self.type != 'ClusterIP'",message="hosts cannot reach a ClusterIP: use NodePort, LoadBalancer or Route"
+	Exposure *v1alpha1.Exposure `json:"exposure,omitempty"`
+	// AllowedSourceRanges are the addresses and CIDRs that may use the Route or load balancer, besides the cluster's hosts; default all.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=60
+	// +kubebuilder:validation:items:MaxLength=49
+	AllowedSourceRanges []string `json:"allowedSourceRanges,omitempty"`
 	// FailureDomains are the zones over which Cluster API spreads machines.
 	// +optional
 	// +listType=map
@@ -83,6 +95,9 @@ type SSHClusterStatus struct {
 	// Initialization is provisioned when the endpoint is published.
 	// +optional
 	Initialization Initialization `json:"initialization,omitempty,omitzero"`
+	// Exposure is the type of the published endpoint; External for your own.
+	// +optional
+	Exposure v1alpha1.ExposureType `json:"exposure,omitempty"`
 	// FailureDomains are those of the spec.
 	// +optional
 	// +listType=map

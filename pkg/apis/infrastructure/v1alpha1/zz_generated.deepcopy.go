@@ -173,6 +173,16 @@ func (in *SSHClusterSpec) DeepCopyInto(out *SSHClusterSpec) {
 		*out = new(APIEndpoint)
 		**out = **in
 	}
+	if in.Exposure != nil {
+		in, out := &in.Exposure, &out.Exposure
+		*out = new(guestclusterv1alpha1.Exposure)
+		**out = **in
+	}
+	if in.AllowedSourceRanges != nil {
+		in, out := &in.AllowedSourceRanges, &out.AllowedSourceRanges
+		*out = make([]string, len(*in))
+		copy(*out, *in)
+	}
 	if in.FailureDomains != nil {
 		in, out := &in.FailureDomains, &out.FailureDomains
 		*out = make([]FailureDomain, len(*in))
