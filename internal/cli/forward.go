@@ -7,13 +7,11 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/url"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/httpstream"
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/portforward"
 	"k8s.io/client-go/transport/spdy"
@@ -163,10 +161,21 @@ func (s *session) dialPod(ctx context.Context, instance v1alpha1.ObjectReference
 	}
 }
 
+// openTunnel tries a WebSocket, which needs the verb get, and then SPDY, which needs only create.
 func (s *session) openTunnel(namespace, pod string) (stream io.ReadWriteCloser, tunnel io.Closer, err error) {
-	connection, err := s.upgrade(s.core.RESTClient().Post().Namespace(namespace).Resource("pods").Name(pod).SubResource("portforward").URL())
+	url := s.core.RESTClient().Post().Namespace(namespace).Resource("pods").Name(pod).SubResource("portforward").URL()
+	webSocket, webSocketErr := portforward.NewSPDYOverWebsocketDialer(url, s.config)
+	transport, upgrader, err := spdy.RoundTripperFor(s.config)
+	if err := errors.Join(webSocketErr, err); err != nil {
+		return nil, nil, err
+	}
+	dialer := portforward.NewFallbackDialer(webSocket, spdy.NewDialer(upgrader, &http.Client{Transport: transport}, http.MethodPost, url), func(err error) bool {
+		webSocketErr = err
+		return true
+	})
+	connection, _, err := dialer.Dial(portforward.PortForwardProtocolV1Name)
 	if err != nil {
-		return nil, nil, fmt.Errorf("pod %s: %w", pod, err)
+		return nil, nil, fmt.Errorf("pod %s: with SPDY: %w; with a WebSocket: %w", pod, err, webSocketErr)
 	}
 	for _, kind := range []string{corev1.StreamTypeError, corev1.StreamTypeData} {
 		header := http.Header{}
@@ -181,25 +190,4 @@ func (s *session) openTunnel(namespace, pod string) (stream io.ReadWriteCloser, 
 		}
 	}
 	return stream, connection, nil
-}
-
-// upgrade tries a WebSocket, which needs the verb get, and then SPDY, which needs only create.
-func (s *session) upgrade(target *url.URL) (httpstream.Connection, error) {
-	webSocket, err := portforward.NewSPDYOverWebsocketDialer(target, s.config)
-	if err != nil {
-		return nil, err
-	}
-	connection, _, webSocketErr := webSocket.Dial(portforward.PortForwardProtocolV1Name)
-	if webSocketErr == nil {
-		return connection, nil
-	}
-	transport, upgrader, err := spdy.RoundTripperFor(s.config)
-	if err != nil {
-		return nil, err
-	}
-	connection, _, err = spdy.NewDialer(upgrader, &http.Client{Transport: transport}, http.MethodPost, target).Dial(portforward.PortForwardProtocolV1Name)
-	if err != nil {
-		return nil, fmt.Errorf("with SPDY: %w; with a WebSocket: %w", err, webSocketErr)
-	}
-	return connection, nil
 }
