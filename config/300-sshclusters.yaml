@@ -99,8 +99,8 @@ spec:
                 type: object
               exposure:
                 description: |-
-                  Exposure selects the endpoint that the controller creates; default Route, or NodePort if Routes are
-                  not served. With External it waits for a controlPlaneEndpoint. Immutable once the endpoint is published.
+                  Exposure selects the endpoint that the controller creates; default Route.
+                  With External it waits for a controlPlaneEndpoint. Immutable once the endpoint is published.
                 properties:
                   address:
                     description: Address is the DNS name or IP address at which clients

@@ -24,7 +24,7 @@ metadata:
 spec:
   inventoryRef:
     name: "${HOST_INVENTORY}"
-  # The endpoint is a Route, or else a node port.
+  # The endpoint is a Route. Without Routes, add exposure: {type: NodePort} or LoadBalancer.
 ---
 apiVersion: controlplane.cluster.x-k8s.io/v1beta2
 kind: KubeadmControlPlane

@@ -8,16 +8,14 @@ import (
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
 
-// ClusterExposure returns how the endpoint of an SSHCluster is served. Without
-// Routes the default is a node port, because hosts cannot reach a ClusterIP.
-func ClusterExposure(c *infrav1.SSHCluster, routesServed bool) v1alpha1.Exposure {
+// ClusterExposure returns how the endpoint of an SSHCluster is served. The default is a Route even
+// without the Route API: the endpoint is immutable, and a user or another controller may still supply one.
+func ClusterExposure(c *infrav1.SSHCluster) v1alpha1.Exposure {
 	exposure := *cmp.Or(c.Spec.Exposure, &v1alpha1.Exposure{})
 	_, routed := c.Annotations[infrav1.RouteAnnotation]
 	switch service := v1alpha1.ExposureType(c.Annotations[infrav1.ServiceAnnotation]); {
-	case c.Spec.ControlPlaneEndpoint == nil && routesServed:
-		exposure.Type = cmp.Or(exposure.Type, v1alpha1.ExposureRoute)
 	case c.Spec.ControlPlaneEndpoint == nil:
-		exposure.Type = cmp.Or(exposure.Type, v1alpha1.ExposureNodePort)
+		exposure.Type = cmp.Or(exposure.Type, v1alpha1.ExposureRoute)
 	case routed:
 		exposure.Type = v1alpha1.ExposureRoute
 	case service == v1alpha1.ExposureNodePort || service == v1alpha1.ExposureLoadBalancer:

@@ -17,24 +17,22 @@ func TestClusterExposure(t *testing.T) {
 		spec        infrav1.SSHClusterSpec
 		annotations map[string]string
 		status      v1alpha1.ExposureType
-		routes      bool
 		want        v1alpha1.ExposureType
 		problem     string
 	}{
-		"the default is a Route":                      {routes: true, want: "Route"},
-		"the default without Routes is a node port":   {want: "NodePort"},
-		"the spec overrides the default":              {spec: infrav1.SSHClusterSpec{Exposure: nodePort}, routes: true, want: "NodePort"},
-		"an own endpoint is external":                 {spec: infrav1.SSHClusterSpec{ControlPlaneEndpoint: endpoint}, routes: true, want: "External"},
-		"a Route outlasts the Route API":              {spec: infrav1.SSHClusterSpec{ControlPlaneEndpoint: endpoint}, annotations: map[string]string{infrav1.RouteAnnotation: "true"}, want: "Route"},
-		"a node port outlasts the arrival of Routes":  {spec: infrav1.SSHClusterSpec{ControlPlaneEndpoint: endpoint}, annotations: map[string]string{infrav1.ServiceAnnotation: "NodePort"}, routes: true, want: "NodePort"},
+		"the default is a Route":                      {want: "Route"},
+		"the spec overrides the default":              {spec: infrav1.SSHClusterSpec{Exposure: nodePort}, want: "NodePort"},
+		"an own endpoint is external":                 {spec: infrav1.SSHClusterSpec{ControlPlaneEndpoint: endpoint}, want: "External"},
+		"a published Route stays":                     {spec: infrav1.SSHClusterSpec{ControlPlaneEndpoint: endpoint}, annotations: map[string]string{infrav1.RouteAnnotation: "true"}, want: "Route"},
+		"a published node port stays":                 {spec: infrav1.SSHClusterSpec{ControlPlaneEndpoint: endpoint}, annotations: map[string]string{infrav1.ServiceAnnotation: "NodePort"}, want: "NodePort"},
 		"the status replaces a mistyped annotation":   {spec: infrav1.SSHClusterSpec{ControlPlaneEndpoint: endpoint}, annotations: map[string]string{infrav1.ServiceAnnotation: "x"}, status: "LoadBalancer", want: "LoadBalancer"},
 		"an own endpoint excludes an exposure":        {spec: infrav1.SSHClusterSpec{ControlPlaneEndpoint: endpoint, Exposure: nodePort}, want: "External", problem: "remove spec.exposure"},
 		"a published Route cannot become a node port": {spec: infrav1.SSHClusterSpec{ControlPlaneEndpoint: endpoint, Exposure: nodePort}, status: "Route", want: "Route", problem: "set it to Route"},
-		"a range must be a CIDR":                      {spec: infrav1.SSHClusterSpec{AllowedSourceRanges: []string{"office"}}, routes: true, want: "Route", problem: `spec.allowedSourceRanges: "office"`},
+		"a range must be a CIDR":                      {spec: infrav1.SSHClusterSpec{AllowedSourceRanges: []string{"office"}}, want: "Route", problem: `spec.allowedSourceRanges: "office"`},
 		"an address must not be local":                {spec: infrav1.SSHClusterSpec{Exposure: &v1alpha1.Exposure{Type: "NodePort", Address: "localhost"}}, want: "NodePort", problem: "hosts and pods"},
 		"an address has no port":                      {spec: infrav1.SSHClusterSpec{Exposure: &v1alpha1.Exposure{Type: "NodePort", Address: "a:1"}}, want: "NodePort", problem: `spec.exposure.address "a:1" is invalid`},
 	} {
-		got := ClusterExposure(&infrav1.SSHCluster{ObjectMeta: metav1.ObjectMeta{Annotations: c.annotations}, Spec: c.spec, Status: infrav1.SSHClusterStatus{Exposure: c.status}}, c.routes).Type
+		got := ClusterExposure(&infrav1.SSHCluster{ObjectMeta: metav1.ObjectMeta{Annotations: c.annotations}, Spec: c.spec, Status: infrav1.SSHClusterStatus{Exposure: c.status}}).Type
 		if problem := ClusterExposureProblem(&c.spec, got); got != c.want || !strings.Contains(problem, c.problem) || (problem == "") != (c.problem == "") {
 			t.Errorf("%s: got %s and %q, want %s and %q", name, got, problem, c.want, c.problem)
 		}
@@ -52,10 +50,7 @@ func TestClusterExposureHonoursOrRefusesEverySetting(t *testing.T) {
 			c.Spec.ControlPlaneEndpoint, c.Status.Exposure = &infrav1.APIEndpoint{}, types[r.IntN(5)]
 			c.Annotations = map[string]string{infrav1.ServiceAnnotation: string(types[r.IntN(5)])}
 		}
-		if c.Spec.ControlPlaneEndpoint != nil && ClusterExposure(c, true) != ClusterExposure(c, false) {
-			t.Fatalf("the exposure of a published endpoint depends on the Route API: %+v", c)
-		}
-		got := ClusterExposure(c, r.IntN(2) == 0).Type
+		got := ClusterExposure(c).Type
 		honoured := (c.Spec.Exposure == nil || c.Spec.Exposure.Type == got) && (len(c.Spec.AllowedSourceRanges) == 0 || got == "Route" || got == "LoadBalancer")
 		if problem := ClusterExposureProblem(&c.Spec, got); honoured != (problem == "") {
 			t.Fatalf("%+v has exposure %s and problem %q", c, got, problem)

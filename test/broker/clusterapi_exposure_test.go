@@ -94,12 +94,12 @@ func (w *capiWorld) childrenAre(c *infrav1.SSHCluster, want string) {
 	}
 }
 
-func TestClusterAPIDefaultsToANodePort(t *testing.T) {
+func TestClusterAPINodePortOfANode(t *testing.T) {
 	t.Parallel()
 	const address = "198.51.100.20"
 	w, nodes := newCAPIWorld(t, nil), shared.Kube.CoreV1().Nodes()
 	set := w.start(withoutRoutes)
-	w.exposedCluster("allowedSourceRanges: [192.0.2.0/24]")
+	w.exposedCluster("exposure: {type: NodePort}, allowedSourceRanges: [192.0.2.0/24]")
 	w.childrenAre(w.unpublished(infrav1.ReasonInvalidExposure, "cannot be enforced with exposure NodePort"), "")
 	w.patch("SSHCluster", workload, "spec: {allowedSourceRanges: null}")
 	c := w.unpublished(v1alpha1.ReasonEndpointPending, "set spec.exposure.address")
@@ -259,7 +259,7 @@ func TestClusterAPIWithoutRoutes(t *testing.T) {
 	for _, kind := range []string{"Cluster", "SSHCluster"} {
 		w := newCAPIWorld(t, nil)
 		w.start(withoutRoutes)
-		w.exposedCluster("exposure: {type: Route}")
+		w.exposedCluster("")
 		w.unpublished(v1alpha1.ReasonRouteAPIMissing, "spec.exposure.type to NodePort", "spec.controlPlaneEndpoint")
 		w.patch("SSHCluster", workload, "spec: {exposure: {type: External}}")
 		w.unpublished(v1alpha1.ReasonEndpointPending, "spec.controlPlaneEndpoint")

@@ -30,10 +30,9 @@ func (r *clusterAPI) publishEndpoint(ctx context.Context, c *infrav1.SSHCluster,
 	if given := cluster.Spec.ControlPlaneEndpoint; c.Spec.ControlPlaneEndpoint == nil && given.Host != "" {
 		c.Spec.ControlPlaneEndpoint = &given
 	}
-	exposure := plan.ClusterExposure(c, true)
+	exposure := plan.ClusterExposure(c)
 	if c.Spec.ControlPlaneEndpoint == nil && exposure.Type == v1alpha1.ExposureRoute {
-		absent, err := r.network.CheckRoutes(ctx)
-		if exposure = plan.ClusterExposure(c, !absent); err != nil && exposure.Type == v1alpha1.ExposureRoute {
+		if _, err := r.network.CheckRoutes(ctx); err != nil {
 			return withoutRoute(err)
 		}
 	}

@@ -38,8 +38,8 @@ type SSHClusterSpec struct {
 	// Cluster has one, the controller creates one as exposure specifies and writes its address here.
 	// +optional
 	ControlPlaneEndpoint *APIEndpoint `json:"controlPlaneEndpoint,omitempty"`
-	// Exposure selects the endpoint that the controller creates; default Route, or NodePort if Routes are
-	// not served. With External it waits for a controlPlaneEndpoint. Immutable once the endpoint is published.
+	// Exposure selects the endpoint that the controller creates; default Route.
+	// With External it waits for a controlPlaneEndpoint. Immutable once the endpoint is published.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="self.type != 'ClusterIP'",message="hosts cannot reach a ClusterIP: use NodePort, LoadBalancer or Route"
 	Exposure *v1alpha1.Exposure `json:"exposure,omitempty"`
