@@ -42,6 +42,14 @@ type HostReservation struct {
 // is claimed only when it is observed complete, so a stale cache can cause a
 // surplus reservation but no surplus claim.
 func AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance, now time.Time, machines ...*infrav1.SSHMachine) HostAllocation {
+	return BindTimes(nil).AllocateHosts(inventory, hosts, instances, now, machines...)
+}
+
+// BindTimes says when instances were leased, by their UIDs. For the others, the time at which they became Ready counts.
+type BindTimes map[types.UID]time.Time
+
+// AllocateHosts is the function of that name, for leases that may be much younger than their clusters.
+func (bound BindTimes) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance, now time.Time, machines ...*infrav1.SSHMachine) HostAllocation {
 	held := make(map[types.UID][]*v1alpha1.Host)
 	free := make([]*v1alpha1.Host, 0, len(hosts))
 	for _, h := range hosts {
@@ -74,7 +82,7 @@ func AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, in
 		slices.SortFunc(next.RollBack, byHostName)
 		return next
 	}
-	starved, kept := starvedRequest(waiting, supply.remaining(), hosts, newHostReleases(instances, machines, now))
+	starved, kept := starvedRequest(waiting, supply.remaining(), hosts, newHostReleases(instances, bound, machines, now))
 	if starved != nil && !next.reserve(starved, starved.needs, supply) {
 		supply.withhold(kept)
 		next.Withheld = withheldMessage(kept, starved.consumer)

@@ -15,7 +15,7 @@ import (
 const (
 	// starvationAge is how long a request waits before free hosts are withheld for it.
 	starvationAge = 10 * time.Minute
-	// A request waits for a leased cluster until that is half as old as the request, within
+	// A request waits for a lease until that is half as old as the request, within
 	// these bounds. So it outlasts any usual lease, and no lease stops allocation for good.
 	minLeaseWait, maxLeaseWait = time.Hour, 24 * time.Hour
 	// bindGrace covers the time between an instance becoming Ready and its claim.
@@ -25,13 +25,14 @@ const (
 // hostReleases predicts which hosts become free without an administrator.
 type hostReleases struct {
 	now       time.Time
+	bound     BindTimes
 	instances map[types.UID]*v1alpha1.ClusterInstance
 	// deleted has the deletion times of SSHMachines. No other machine releases its host.
 	deleted map[types.UID]time.Time
 }
 
-func newHostReleases(instances []*v1alpha1.ClusterInstance, machines []*infrav1.SSHMachine, now time.Time) hostReleases {
-	r := hostReleases{now, map[types.UID]*v1alpha1.ClusterInstance{}, map[types.UID]time.Time{}}
+func newHostReleases(instances []*v1alpha1.ClusterInstance, bound BindTimes, machines []*infrav1.SSHMachine, now time.Time) hostReleases {
+	r := hostReleases{now, bound, map[types.UID]*v1alpha1.ClusterInstance{}, map[types.UID]time.Time{}}
 	for _, i := range instances {
 		r.instances[i.UID] = i
 	}
@@ -64,7 +65,7 @@ func (r hostReleases) expected(h *v1alpha1.Host, waited time.Duration) bool {
 	case i.Status.ReadyTime != nil && i.Spec.ClaimRef == nil:
 		return within(i.Status.ReadyTime.Time, bindGrace)
 	case i.Status.ReadyTime != nil:
-		return within(i.Status.ReadyTime.Time, leaseWait)
+		return within(i.Status.ReadyTime.Time, leaseWait) || within(r.bound[i.UID], leaseWait)
 	case i.Status.Run != nil && i.Status.Run.StartedAt != nil:
 		return within(i.Status.Run.StartedAt.Time, leaseWait)
 	}

@@ -206,3 +206,17 @@ func TestSmallRequestsAreServedBesideAStuckHost(t *testing.T) {
 		}
 	}
 }
+
+func TestNewLeaseOfAnOldSpareIsExpectedToEnd(t *testing.T) {
+	w := newHostWorld(2)
+	old := w.occupy(0, "x", 5*time.Hour)
+	leased(old)
+	large := hostInstance("z", 1)
+	large.CreationTimestamp = *hostTime(time.Hour)
+	for age, want := range map[time.Duration]bool{10 * time.Minute: true, 2 * time.Hour: false} {
+		next := BindTimes{old.UID: hostTime(age).Time}.AllocateHosts(w.inventory, w.hosts, append(w.instances, large), hostNow)
+		if (next.Withheld != "") != want {
+			t.Errorf("beside a lease of %s: %+v", age, next)
+		}
+	}
+}

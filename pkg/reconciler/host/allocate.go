@@ -1,6 +1,7 @@
 package host
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,7 +38,7 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	hosts := slices.DeleteFunc(r.Hosts.HostsOf(namespace, name), func(h *v1alpha1.Host) bool {
 		return r.Hosts.Facts(inventory, h).Duplicate() != nil
 	})
-	next := plan.AllocateHosts(inventory, hosts, instances, r.Clock.Now(), r.CAPI.SSHMachines.In(namespace)...)
+	next := r.bindTimes(instances).AllocateHosts(inventory, hosts, instances, r.Clock.Now(), r.CAPI.SSHMachines.In(namespace)...)
 	var errs []error
 	for _, h := range next.RollBack {
 		free := h.DeepCopy()
@@ -52,6 +53,18 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 		errs = append(errs, r.grant(ctx, namespace, grant))
 	}
 	return r.reportAllocation(ctx, inventory, next.Withheld, errors.Join(errs...))
+}
+
+func (r *dependencies) bindTimes(instances []*v1alpha1.ClusterInstance) plan.BindTimes {
+	bound := plan.BindTimes{}
+	for _, i := range instances {
+		if ref := i.Spec.ClaimRef; ref != nil {
+			if lease, err := r.leases.ClusterLeases(ref.LeaseNamespace).Get(ref.LeaseName); err == nil && i.ClaimedBy(lease) {
+				bound[i.UID] = cmp.Or(lease.Status.BoundTime, &lease.CreationTimestamp).Time
+			}
+		}
+	}
+	return bound
 }
 
 // grant reads the consumer live. If it is deleted after that read, its release

@@ -14,6 +14,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
+	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -75,10 +76,11 @@ func NewClusterController(ctx context.Context, _ configmap.Watcher) *controller.
 type dependencies struct {
 	hostrun.Runner
 	instances listers.ClusterInstanceLister
+	leases    listers.ClusterLeaseLister
 }
 
 func newDependencies(ctx context.Context) *dependencies {
-	return &dependencies{Runner: hostrun.New(ctx), instances: instanceinformer.Get(ctx).Lister()}
+	return &dependencies{Runner: hostrun.New(ctx), instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister()}
 }
 
 func (r *dependencies) watchInventories(ctx context.Context, impl *controller.Impl) {
