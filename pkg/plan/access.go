@@ -57,7 +57,7 @@ func Available(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, currentH
 	if i.Spec.ClaimRef != nil || !i.IsReady() || i.IsFailed() {
 		return false
 	}
-	return pool.Spec.UpdateStrategy != v1alpha1.UpdateRecreate || !IsStale(i, currentHash) || keepsSpares(pool) || reports(pool, v1alpha1.ReasonWaitingForHosts)
+	return pool.Spec.UpdateStrategy != v1alpha1.UpdateRecreate || !IsStale(i, currentHash) || keepsSpares(pool)
 }
 
 // hasSlot rules out instances that somebody slipped in beside the pool's slots:

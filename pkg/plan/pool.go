@@ -116,9 +116,9 @@ type PoolPlan struct {
 //	stale, never Ready           | delete at once: what it waits for may never come
 //	stale or over-age spares     | Recreate: stale ones at once; else one at a time while nothing waits or is missing
 //	waiting for hosts, 5 min     | delays no replacement or creation; deleted if not wanted
-//	no hosts for a replacement   | keep the spare
+//	no hosts for a replacement   | keep the spare until spareMaxAge; likewise in a full pool with two stuck deletions
 //	terminating, 2 min           | delays no deletion; after 30 min the pool is complete without its slot
-//	blocked before a run, 30 min | create as if it were not there
+//	blocked before a run, 30 min | create as if one such instance were not there
 func Pool(f PoolFacts, now time.Time) PoolPlan {
 	p := &poolPlanner{PoolFacts: f, now: now, deleting: map[string]bool{}}
 	p.count()
@@ -146,8 +146,8 @@ type poolPlanner struct {
 
 	live, claimed, provisioning, available, held, wanted int
 	// slots are those below maxSize that neither foreign objects nor stuck deletions occupy.
-	slots       int
-	breakerOpen bool
+	slots, stuckDeletions int
+	breakerOpen           bool
 	// delay says why outdated spares are not replaced now.
 	delay string
 	// waiting and stalled have waited for hosts for hostWaitGrace and hostWaitStalled.
@@ -171,8 +171,9 @@ func (p *poolPlanner) count() {
 		switch {
 		case i.deleting():
 			s.TerminatingInstances++
-			if p.lasted(i.DeletionTime, stuckAfter) {
+			if p.stuckDeletion(i) {
 				p.slots--
+				p.stuckDeletions++
 			}
 		case i.Failed:
 			s.FailedInstances++
@@ -225,7 +226,7 @@ func (p *poolPlanner) unserved() int {
 
 // withheld instances are never handed out.
 func (p *poolPlanner) withheld(i PoolInstance) bool {
-	return i.Stale && p.Spec.UpdateStrategy == v1alpha1.UpdateRecreate && !p.lacksHosts()
+	return i.Stale && p.Spec.UpdateStrategy == v1alpha1.UpdateRecreate
 }
 
 func (p *poolPlanner) removeFailed() {
@@ -252,12 +253,12 @@ func (p *poolPlanner) replaceStale() {
 		}
 		overAge := p.overAge(i)
 		switch {
-		case p.withheld(i):
+		case p.withheld(i) && (!p.lacksHosts() || overAge):
 			p.remove(i, "its template is stale and updateStrategy is Recreate")
 		case i.Stale && !i.wasReady():
 			p.remove(i, "its template is stale and it was never Ready")
-		case calm && i.Irreplaceable:
-			p.delay = "the hosts that the template selects are in use"
+		case calm && i.Stale && !overAge && p.whyKept(i) != "":
+			p.delay = p.whyKept(i)
 		case calm && (i.Stale || overAge) && i.wasReady():
 			why := "its template is stale"
 			if overAge {
@@ -441,6 +442,8 @@ func (p *poolPlanner) capacity() v1alpha1.Verdict {
 	switch {
 	case len(p.waiting) > 0:
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonWaitingForHosts, Message: "instance " + p.waiting[0].Name + ": " + p.waiting[0].WaitingFor}
+	case waiting > p.available && p.lacksHosts() && slices.ContainsFunc(p.Instances, func(i PoolInstance) bool { return i.live() && i.free() && p.withheld(i) }):
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonWaitingForHosts, Message: p.Allowed.Message}
 	case waiting > p.available+p.provisioning && p.freeSlots() == 0:
 		message := fmt.Sprintf("%d leases are pending and all %d slots are in use: wait for a release or raise maxSize", waiting, p.Spec.MaxSize)
 		if slow := p.first(func(i PoolInstance) bool { return p.lasted(i.DeletionTime, SurplusDelay) }); slow != "" {

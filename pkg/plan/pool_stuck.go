@@ -20,8 +20,17 @@ func (p *poolPlanner) lasted(since time.Time, limit time.Duration) bool {
 }
 
 // stuckBeforeRun reports whether an instance no longer counts as supply. No timeout ends it, because it has no run.
+// Only one is discounted: if its substitute is blocked too, further ones would be.
 func (p *poolPlanner) stuckBeforeRun(i PoolInstance) bool {
-	return i.live() && !i.wasReady() && i.Blocked != "" && i.WaitingSince.IsZero() && p.lasted(i.UnstartedSince, stuckAfter)
+	stuck := func(i PoolInstance) bool {
+		return i.live() && !i.wasReady() && i.Blocked != "" && i.WaitingSince.IsZero() && p.lasted(i.UnstartedSince, stuckAfter)
+	}
+	return stuck(i) && p.first(stuck) == "instance "+i.Name
+}
+
+// stuckDeletion reports whether the pool no longer waits for an instance's slot.
+func (p *poolPlanner) stuckDeletion(i PoolInstance) bool {
+	return i.deleting() && p.lasted(i.DeletionTime, stuckAfter)
 }
 
 // recentDeletion names an instance whose deletion delays the next one, or is empty.
@@ -52,7 +61,7 @@ func (p *poolPlanner) replacementDelay() string {
 		terminating = p.first(func(i PoolInstance) bool { return i.deleting() && !p.lasted(i.DeletionTime, stuckAfter) })
 	}
 	switch {
-	case !p.Allowed.OK || p.lacksHosts():
+	case !p.Allowed.OK:
 		return "the pool cannot create instances: " + p.Allowed.Message
 	case p.breakerOpen:
 		return "the circuit breaker is open"
@@ -67,4 +76,17 @@ func (p *poolPlanner) replacementDelay() string {
 		return unready + " is not ready"
 	}
 	return "the pool has too few instances"
+}
+
+// whyKept says why an outdated spare is kept: nothing could take its place. It does not apply beyond spareMaxAge.
+func (p *poolPlanner) whyKept(i PoolInstance) string {
+	switch {
+	case p.lacksHosts():
+		return "the pool cannot create instances: " + p.Allowed.Message
+	case i.Irreplaceable:
+		return "the hosts that the template selects are in use"
+	case p.stuckDeletions > 1 && p.slots <= p.wanted: // this spare would probably stay terminating too
+		return p.first(p.stuckDeletion) + " and others stay terminating in the slots that replacements need"
+	}
+	return ""
 }

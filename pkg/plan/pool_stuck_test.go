@@ -47,6 +47,11 @@ func TestPoolWorksAroundStuckInstances(t *testing.T) {
 		"a full pool waits longer for the slot": {facts: supply(full, inSlot(0, deletingFor(20*time.Minute)), inSlot(1, ready, stale)),
 			waits: "instance pool-0 is terminating", requeue: 10 * time.Minute},
 		"but not without limit": {facts: supply(full, inSlot(0, deletingFor(30*time.Minute)), inSlot(1, ready, stale)), deleted: "pool-1"},
+		"a second stuck deletion keeps the outdated spares of a full pool": {
+			facts: supply(func(s *spec) { s.MaxSize, s.WarmSpares = 3, 3 }, inSlot(0, deletingFor(time.Hour)), inSlot(1, deletingFor(time.Hour)), inSlot(2, ready, stale)),
+			waits: "instance pool-0 and others stay terminating in the slots that replacements need"},
+		"but none beyond spareMaxAge": {facts: supply(func(s *spec) { s.MaxSize, s.WarmSpares, s.SpareMaxAge = 3, 3, span(time.Hour) },
+			inSlot(0, deletingFor(time.Hour)), inSlot(1, deletingFor(time.Hour)), inSlot(2, ready, stale)), deleted: "pool-2"},
 		"an unreachable spare yields its slot beside it": {
 			facts: supply(full, inSlot(0, deletingFor(time.Hour)), inSlot(1, spared)).waiting(1), deleted: "pool-1"},
 		"an unwanted instance stops waiting for hosts beside it": {
@@ -56,6 +61,7 @@ func TestPoolWorksAroundStuckInstances(t *testing.T) {
 
 		"a blocked instance counts as provisioning": {facts: supply(one, inSlot(0, blockedFor(20*time.Minute))).waiting(1), requeue: 10 * time.Minute},
 		"for half an hour":                          {facts: supply(one, inSlot(0, blockedFor(30*time.Minute))), create: 1},
+		"a blocked substitute gets no substitute":   {facts: supply(one, inSlot(0, blockedFor(time.Hour)), inSlot(1, blockedFor(time.Hour)))},
 		"it does not keep the breaker open":         {facts: supply(one, inSlot(0, blockedFor(time.Hour))).afterFailures(3, time.Hour), create: 1},
 		"it delays no replacement once it has a substitute": {
 			facts: supply(one, inSlot(0, blockedFor(time.Hour)), inSlot(1, ready, stale)), deleted: "pool-1"},
@@ -66,7 +72,11 @@ func TestPoolWorksAroundStuckInstances(t *testing.T) {
 			facts: shortage(supply(nil, inSlot(0, waiter), inSlot(1, ready, stale))), waits: "too few hosts"},
 		"not with Recreate either": {
 			facts: shortage(supply(func(s *spec) { one(s); s.UpdateStrategy = v1alpha1.UpdateRecreate }, inSlot(0, ready, stale))), waits: "too few hosts"},
-		"nor one that matches only hosts in use":   {facts: supply(one, inSlot(0, irreplaceable)), waits: "are in use"},
+		"nor one that matches only hosts in use": {facts: supply(one, inSlot(0, irreplaceable)), waits: "are in use"},
+		"spareMaxAge applies while the hosts are in use": {
+			facts: supply(func(s *spec) { one(s); s.SpareMaxAge = span(time.Hour) }, inSlot(0, irreplaceable)), deleted: "pool-0"},
+		"and while too few match": {
+			facts: shortage(supply(func(s *spec) { one(s); s.SpareMaxAge = span(time.Hour) }, inSlot(0, ready, stale))), deleted: "pool-0"},
 		"the spare that has the hosts is replaced": {facts: supply(nil, inSlot(0, irreplaceable), inSlot(1, ready, stale)), deleted: "pool-1"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,6 +102,7 @@ func TestLeaseNamesTheTerminatingInstanceThatHasItsSlot(t *testing.T) {
 }
 
 // A pool with instances that stay terminating must plan like one whose slots have foreign objects.
+// Only its outdated spares may outlast several of them.
 func TestStuckDeletionsCostOnlyTheirSlots(t *testing.T) {
 	for seed := range int64(5000) {
 		rng := rand.New(rand.NewSource(seed))
@@ -111,6 +122,9 @@ func TestStuckDeletionsCostOnlyTheirSlots(t *testing.T) {
 			}
 		}
 		got, want := Pool(stuck, noon), Pool(others, noon)
+		if strings.Contains(got.Current.Message, "and others stay terminating") && got.Status.TerminatingInstances > 1 {
+			continue
+		}
 		if diff := cmp.Diff(want.Create, got.Create) + cmp.Diff(want.Delete, got.Delete); diff != "" {
 			t.Fatalf("seed %d (-want +got):\n%s", seed, diff)
 		}

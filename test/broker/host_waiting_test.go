@@ -80,6 +80,10 @@ func TestWrongHostSelectorKeepsTheSpares(t *testing.T) {
 				`{"spec":{"template":{"host":{"controlPlane":{"hostSelector":{"matchLabels":{"`+guestcluster.GroupName+`/hostname":"`+value+`"}}}}}}}`), metav1.PatchOptions{}))
 			w.poolCondition(v1alpha1.ConditionAllInstancesCurrent, v1alpha1.ReasonStaleInstances, tt.cause)
 			w.lease("job", nil)
+			if tt.strategy == v1alpha1.UpdateRecreate { // it leases no outdated spare
+				w.reason("job", v1alpha1.ReasonWaitingForHosts)
+				w.wrote(w.pools.Patch(t.Context(), poolName, types.MergePatchType, []byte(`{"spec":{"template":{"host":{"controlPlane":{"hostSelector":null}}}}}`), metav1.PatchOptions{}))
+			}
 			if _, i := w.bound("job"); i.UID != spare.UID {
 				t.Error("the spare was replaced")
 			}
