@@ -46,13 +46,9 @@ func InventoryTemplate(inventory *v1alpha1.HostInventory) *v1alpha1.ChildTemplat
 // keepsSpares is true while the template is invalid, since no spare could be replaced.
 // Only the condition shows invalid egress settings, which may depend on a ConfigMap.
 func keepsSpares(pool *v1alpha1.ClusterPool) bool {
-	return reports(pool, v1alpha1.ReasonInvalidTemplate) || TemplateProblem(pool.Spec.Type, &pool.Spec.Template) != ""
-}
-
-// reports checks the reason that ProvisioningAllowed has for the current spec.
-func reports(pool *v1alpha1.ClusterPool, reason v1alpha1.Reason) bool {
 	c := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed)
-	return c != nil && c.Reason == string(reason) && c.ObservedGeneration == pool.Generation
+	reported := c != nil && c.Reason == string(v1alpha1.ReasonInvalidTemplate) && c.ObservedGeneration == pool.Generation
+	return reported || TemplateProblem(pool.Spec.Type, &pool.Spec.Template) != ""
 }
 
 // unusedFieldProblem covers the fields that no CEL rule ties to a type.

@@ -82,7 +82,7 @@ func TestWrongHostSelectorKeepsTheSpares(t *testing.T) {
 			w.lease("job", nil)
 			if tt.strategy == v1alpha1.UpdateRecreate { // it leases no outdated spare
 				w.reason("job", v1alpha1.ReasonWaitingForHosts)
-				w.wrote(w.pools.Patch(t.Context(), poolName, types.MergePatchType, []byte(`{"spec":{"template":{"host":{"controlPlane":{"hostSelector":null}}}}}`), metav1.PatchOptions{}))
+				w.wrote(w.pools.Patch(t.Context(), poolName, types.MergePatchType, []byte(`{"spec":{"template":{"host":{"controlPlane":null}}}}`), metav1.PatchOptions{}))
 			}
 			if _, i := w.bound("job"); i.UID != spare.UID {
 				t.Error("the spare was replaced")
