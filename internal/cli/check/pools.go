@@ -10,6 +10,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -114,6 +115,14 @@ func (c *checker) inventory(ctx context.Context, v v1alpha1.HostInventory) {
 	c.pipeline(ctx, guestcluster.SystemNamespace, "check-hosts", installCommand)
 	c.pipeline(ctx, guestcluster.SystemNamespace, "reset-host", installCommand)
 	c.sshCredentials(ctx, v.Spec)
+	c.hosts(v)
+}
+
+func (c *checker) hosts(v v1alpha1.HostInventory) {
+	if ready := meta.FindStatusCondition(v.Status.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Status == metav1.ConditionFalse {
+		c.recommend("Hosts of "+v.Name, false, nil, plaintext.Line(ready.Reason+": "+ready.Message), "kubectl describe hostinventory -n "+c.Namespace+" "+v.Name)
+		return
+	}
 	c.recommend("Hosts of "+v.Name, v.Status.UnavailableHosts+v.Status.QuarantinedHosts == 0, nil,
 		"some are unavailable or quarantined", "kubectl guestcluster status -n "+c.Namespace)
 }

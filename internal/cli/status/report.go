@@ -64,7 +64,7 @@ type Host struct {
 }
 
 // summarize sorts the most urgent rows first, because the text shows only the first ones.
-func summarize(pools []*v1alpha1.ClusterPool, leases []*v1alpha1.ClusterLease, hosts []*v1alpha1.Host) *Report {
+func summarize(pools []*v1alpha1.ClusterPool, leases []*v1alpha1.ClusterLease, hosts []*v1alpha1.Host, inventories []*v1alpha1.HostInventory) *Report {
 	r := &Report{Pools: []Pool{}, Leases: []Lease{}, Queue: []Lease{}, Hosts: []Host{}}
 	for _, p := range pools {
 		r.Pools = append(r.Pools, poolRow(p))
@@ -82,7 +82,7 @@ func summarize(pools []*v1alpha1.ClusterPool, leases []*v1alpha1.ClusterLease, h
 		}
 	}
 	for _, h := range hosts {
-		r.Hosts = append(r.Hosts, hostRow(h))
+		r.Hosts = append(r.Hosts, hostRow(h, inventories))
 	}
 	slices.SortFunc(r.Pools, func(a, b Pool) int { return cmp.Compare(a.Name, b.Name) })
 	slices.SortFunc(r.Leases, func(a, b Lease) int {
@@ -135,9 +135,26 @@ func leaseRow(l *v1alpha1.ClusterLease) Lease {
 	return row
 }
 
-func hostRow(h *v1alpha1.Host) Host {
+func checking(h *v1alpha1.Host) bool {
+	return cmp.Or(h.Status.Phase, v1alpha1.HostChecking) == v1alpha1.HostChecking
+}
+
+// hostProblem also names what blocks a reset, and a check, which the inventory reports.
+func hostProblem(h *v1alpha1.Host, inventories []*v1alpha1.HostInventory) string {
+	for _, v := range inventories {
+		if checking(h) && v.Namespace == h.Namespace && v.Name == h.Spec.InventoryRef.Name {
+			return problem(v.Status.Conditions, v1alpha1.ConditionReady)
+		}
+	}
+	if c := meta.FindStatusCondition(h.Status.Conditions, v1alpha1.ConditionReady); c != nil && h.Status.Phase == v1alpha1.HostResetting && c.Reason != string(v1alpha1.ReasonHostResetting) {
+		return plaintext.Line(c.Reason + ": " + c.Message)
+	}
+	return problem(h.Status.Conditions, v1alpha1.ConditionReady)
+}
+
+func hostRow(h *v1alpha1.Host, inventories []*v1alpha1.HostInventory) Host {
 	row := Host{Name: h.Namespace + "/" + h.Name, Address: plaintext.Line(h.Spec.Address), Phase: cmp.Or(h.Status.Phase, v1alpha1.HostChecking),
-		Problem: problem(h.Status.Conditions, v1alpha1.ConditionReady)}
+		Problem: hostProblem(h, inventories)}
 	if h.Spec.ConsumerRef != nil {
 		row.Consumer = plaintext.Line(h.Spec.ConsumerRef.Name)
 		if h.Spec.ConsumerRef.Kind == infrav1.MachineKind {

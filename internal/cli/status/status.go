@@ -66,10 +66,11 @@ type reader struct {
 	// changes is nil unless the feeds are watched.
 	changes chan struct{}
 
-	pools     feeds[*v1alpha1.ClusterPool]
-	leases    feeds[*v1alpha1.ClusterLease]
-	instances feeds[*v1alpha1.ClusterInstance]
-	hosts     feeds[*v1alpha1.Host]
+	pools       feeds[*v1alpha1.ClusterPool]
+	leases      feeds[*v1alpha1.ClusterLease]
+	instances   feeds[*v1alpha1.ClusterInstance]
+	hosts       feeds[*v1alpha1.Host]
+	inventories feeds[*v1alpha1.HostInventory]
 
 	unread   []string
 	readable bool
@@ -126,7 +127,12 @@ func (r *reader) report(ctx context.Context) *Report {
 		}
 		pools = append(pools, r.namedPools(ctx, leases)...)
 	}
-	report := summarize(pools, leases, r.hosts.read(ctx, r, kubeapi.Hosts, r.namespace, ""))
+	hosts := r.hosts.read(ctx, r, kubeapi.Hosts, r.namespace, "")
+	var inventories []*v1alpha1.HostInventory
+	if slices.ContainsFunc(hosts, checking) {
+		inventories = r.inventories.read(ctx, r, kubeapi.Inventories, r.namespace, "")
+	}
+	report := summarize(pools, leases, hosts, inventories)
 	report.Unread = r.unread
 	return report
 }
