@@ -17,7 +17,7 @@ import (
 )
 
 // endpointFlavor derives a second template, because clusterctl's variables cannot omit a field.
-var endpointFlavor = strings.NewReplacer("# The endpoint is a Route, or else a node port.", `controlPlaneEndpoint:
+var endpointFlavor = strings.NewReplacer("# The endpoint is a Route. Without Routes, add exposure: {type: NodePort} or LoadBalancer.", `controlPlaneEndpoint:
     host: "${CONTROL_PLANE_ENDPOINT_HOST}"
     port: ${CONTROL_PLANE_ENDPOINT_PORT:=6443}`)
 
