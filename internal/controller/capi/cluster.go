@@ -89,7 +89,7 @@ func (r *clusterAPI) awaitMachines(ctx context.Context, c *infrav1.SSHCluster) e
 		return nil
 	}
 	if r.CAPI.SSHMachines.Informer.HasSynced() && c.Spec.ControlPlaneEndpoint != nil {
-		err = r.maintainEndpoint(ctx, c, r.target(ctx, c, plan.ClusterExposure(c)))
+		err = r.maintainEndpoint(ctx, c, r.target(ctx, c, r.clusterInventory(c), plan.ClusterExposure(c)))
 	}
 	return cmp.Or[error](err, kit.Waitf(infrav1.ReasonWaitingForMachines, "waiting for the deletion of the SSHMachines of Cluster %s: %d left, such as %s", cluster, len(list.Items), list.Items[0].Name))
 }

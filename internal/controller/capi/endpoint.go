@@ -36,14 +36,15 @@ func (r *clusterAPI) publishEndpoint(ctx context.Context, c *infrav1.SSHCluster,
 			return withoutRoute(err)
 		}
 	}
-	api := r.target(ctx, c, exposure)
+	inventory := r.clusterInventory(c) // read once: the one that is checked must be the one that annotates
+	api := r.target(ctx, c, inventory, exposure)
 	if !c.Status.Initialization.Provisioned {
 		if err := api.Prune(ctx); err != nil {
 			return err
 		}
 	}
 	if c.Spec.ControlPlaneEndpoint == nil {
-		err = r.assignEndpoint(ctx, c, api)
+		err = r.assignEndpoint(ctx, c, inventory, api)
 	} else {
 		err = r.maintainEndpoint(ctx, c, api)
 	}
@@ -54,11 +55,11 @@ func (r *clusterAPI) publishEndpoint(ctx context.Context, c *infrav1.SSHCluster,
 }
 
 // assignEndpoint writes an endpoint only once it is served, because the field is immutable.
-func (r *clusterAPI) assignEndpoint(ctx context.Context, c *infrav1.SSHCluster, api expose.Target) (err error) {
+func (r *clusterAPI) assignEndpoint(ctx context.Context, c *infrav1.SSHCluster, inventory *v1alpha1.HostInventory, api expose.Target) (err error) {
 	if err := invalidExposure(c, api); err != nil {
 		return err
 	}
-	if api.Endpoint, err = r.reserveEndpoint(ctx, c, api); err == nil {
+	if api.Endpoint, err = reserveEndpoint(ctx, c, inventory, api); err == nil {
 		err = r.maintainEndpoint(ctx, c, api)
 	}
 	if api.Type == v1alpha1.ExposureRoute {
@@ -83,7 +84,7 @@ func (r *clusterAPI) assignEndpoint(ctx context.Context, c *infrav1.SSHCluster, 
 }
 
 // reserveEndpoint returns the URL, with its port, at which the API will be served.
-func (r *clusterAPI) reserveEndpoint(ctx context.Context, c *infrav1.SSHCluster, api expose.Target) (string, error) {
+func reserveEndpoint(ctx context.Context, c *infrav1.SSHCluster, inventory *v1alpha1.HostInventory, api expose.Target) (string, error) {
 	switch api.Type {
 	case v1alpha1.ExposureExternal:
 		return "", kit.Waitf(v1alpha1.ReasonEndpointPending, "spec.exposure.type is External: set spec.controlPlaneEndpoint of this SSHCluster or of its Cluster")
@@ -93,7 +94,7 @@ func (r *clusterAPI) reserveEndpoint(ctx context.Context, c *infrav1.SSHCluster,
 	}
 	if ref := c.Spec.InventoryRef; api.Type == v1alpha1.ExposureLoadBalancer && ref != nil {
 		// Without the inventory's annotations, a load balancer that should be internal would be public.
-		switch inventory := r.Hosts.Inventory(c.Namespace, ref.Name); {
+		switch {
 		case inventory == nil:
 			return "", kit.Waitf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s does not exist, and the load balancer needs its annotations: create it, or correct spec.inventoryRef", ref.Name)
 		case plan.InventoryTemplate(inventory) != inventory.Spec.Template:
@@ -133,8 +134,16 @@ func withoutRoute(err error) error {
 	return err
 }
 
+// clusterInventory returns the cached inventory of an SSHCluster, or nil.
+func (r *clusterAPI) clusterInventory(c *infrav1.SSHCluster) *v1alpha1.HostInventory {
+	if c.Spec.InventoryRef == nil {
+		return nil
+	}
+	return r.Hosts.Inventory(c.Namespace, c.Spec.InventoryRef.Name)
+}
+
 // target describes the API of an SSHCluster.
-func (r *clusterAPI) target(ctx context.Context, c *infrav1.SSHCluster, exposure v1alpha1.Exposure) expose.Target {
+func (r *clusterAPI) target(ctx context.Context, c *infrav1.SSHCluster, inventory *v1alpha1.HostInventory, exposure v1alpha1.Exposure) expose.Target {
 	cluster := clusterapi.Owner(c, "Cluster").Name
 	api := expose.Target{
 		Client: r.network, Exposure: exposure, SourceRanges: c.Spec.AllowedSourceRanges, Hosts: true, Field: "spec", Alternatives: "NodePort",
@@ -151,10 +160,8 @@ func (r *clusterAPI) target(ctx context.Context, c *infrav1.SSHCluster, exposure
 	if e := c.Spec.ControlPlaneEndpoint; e != nil {
 		api.Endpoint = "https://" + net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 	}
-	if ref := c.Spec.InventoryRef; ref != nil {
-		if inventory := r.Hosts.Inventory(c.Namespace, ref.Name); inventory != nil {
-			api.Child = plan.InventoryTemplate(inventory).Meta(api.Child)
-		}
+	if inventory != nil {
+		api.Child = plan.InventoryTemplate(inventory).Meta(api.Child)
 	}
 	var hosts []*v1alpha1.Host
 	for _, m := range r.CAPI.MachinesOf(c.Namespace, cluster) {
