@@ -22,6 +22,7 @@ import (
 	"k8s.io/client-go/tools/record"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/base/foreign"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
@@ -180,7 +181,7 @@ func (s *Sweeper) sweepKind(ctx context.Context, p *pass, namespace string, k ki
 		if err != nil {
 			return err
 		}
-		if len(plan.Names(object).Instances) > 0 {
+		if len(plan.Names(object).Instances) > 0 && !foreign.IsChild(object) {
 			suspects = append(suspects, meta.AsPartialObjectMetadata(object))
 		}
 		return nil
@@ -240,7 +241,7 @@ func (s *Sweeper) gone(ctx context.Context, p *pass, id plan.InstanceID) bool {
 	case err == nil:
 		gone = live.UID != id.UID
 	case catalog.ObjectNotFound(err):
-		gone = true
+		gone = !errors.Is(err, foreign.ErrOwned)
 	default:
 		p.errs = append(p.errs, fmt.Errorf("read instance %s/%s: %w", id.Namespace, id.Name, err))
 	}
