@@ -80,8 +80,9 @@ spec:
               (added or raised), renewTime, and release and holderFailed (set once).
             properties:
               acquireTimeout:
-                description: AcquireTimeout ends the lease if it is not bound within
-                  this time after its creation.
+                description: |-
+                  AcquireTimeout ends the lease if it is not bound within this time after its creation.
+                  Without it or the pool's maxPending, the lease ends after an hour without a pool that it may use.
                 maxLength: 32
                 type: string
                 x-kubernetes-validations:
@@ -240,8 +241,9 @@ spec:
                 format: date-time
                 type: string
               conditions:
-                description: 'Conditions: Bound, and Ready which mirrors it; GuestAPIReachable
-                  once the instance has been unreachable.'
+                description: |-
+                  Conditions: Bound, and Ready which mirrors it; GuestAPIReachable once the instance has been unreachable.
+                  Extendable is False while the pool does not allow the namespace of a bound lease.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

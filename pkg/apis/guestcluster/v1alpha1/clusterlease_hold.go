@@ -26,7 +26,9 @@ func (l *ClusterLease) Held() bool {
 func (l *ClusterLease) MarkHeld(since, until metav1.Time, limit string) {
 	l.Status.HeldTime, l.Status.HeldUntil, l.Status.ExpiresAt = &since, &until, &until
 	text := "the holder failed; the cluster is held until " + until.UTC().Format(time.RFC3339)
-	if limit != "" {
+	if cause := l.Status.ExtensionRefusal(); cause != "" {
+		text += " (the hold cannot be extended: " + cause + ")"
+	} else if limit != "" {
 		text += fmt.Sprintf(" (holdOnFailure %s is capped by the pool's %s)", l.Spec.HoldOnFailure.Duration.Duration, limit)
 	}
 	text += fmt.Sprintf("; kubeconfig in Secret %s; to release it: kubectl delete clusterlease -n %s %s", l.AccessSecretName(), l.Namespace, l.Name)

@@ -160,6 +160,9 @@ func (l *ClusterLease) MarkTTL(ttl *Duration) {
 func (l *ClusterLease) boundText() string {
 	s := l.Status
 	text := fmt.Sprintf("instance %s/%s; kubeconfig in Secret %s", s.InstanceRef.Namespace, s.InstanceRef.Name, s.KubeconfigSecretRef.Name)
+	if cause := s.ExtensionRefusal(); cause != "" {
+		return text + "; the lease cannot be extended or held: " + cause
+	}
 	if asked, got := l.Spec.TTL, s.EffectiveTTL; asked != nil && got != nil && asked.Duration.Duration > got.Duration.Duration {
 		text += fmt.Sprintf("; ttl %s is capped to %s by the pool's maxTTL", asked.Duration.Duration, got.Duration.Duration)
 	} else if asked != nil && got != nil && asked.Duration.Duration < got.Duration.Duration {

@@ -62,6 +62,7 @@ type ClusterLeaseSpec struct {
 	// +kubebuilder:validation:Maximum=1000
 	Priority int32 `json:"priority,omitempty"`
 	// AcquireTimeout ends the lease if it is not bound within this time after its creation.
+	// Without it or the pool's maxPending, the lease ends after an hour without a pool that it may use.
 	// +optional
 	AcquireTimeout *Duration `json:"acquireTimeout,omitempty"`
 	// HolderRef is the PipelineRun the lease serves; the lease ends with it.
@@ -195,6 +196,7 @@ type ClusterLeaseStatus struct {
 	// +optional
 	QueuePositionTime *metav1.Time `json:"queuePositionTime,omitempty"`
 	// Conditions: Bound, and Ready which mirrors it; GuestAPIReachable once the instance has been unreachable.
+	// Extendable is False while the pool does not allow the namespace of a bound lease.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
