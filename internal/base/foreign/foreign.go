@@ -17,7 +17,9 @@ const (
 	// Operator names the other operator in messages.
 	Operator = "the operator github.com/opdev/guestcluster"
 	// Advice follows a report of the conflict.
-	Advice = "The two cannot share a cluster: see docs/install.md#move-from-the-guestcluster-operator"
+	Advice = "The two cannot share a cluster: see docs/install.md"
+	// DeploymentSelector selects its controller, under the project's former or present name.
+	DeploymentSelector = "control-plane=controller-manager,app.kubernetes.io/name in (guestcluster-operator,guestcluster)"
 
 	instanceFinalizer = guestcluster.GroupName + "/cleanup"
 	leaseFinalizer    = guestcluster.GroupName + "/release"
@@ -33,6 +35,12 @@ var ErrOwned = errors.New("belongs to " + Operator + ", so Guestcluster ignores 
 // Guestcluster's finalizer proves nothing: earlier releases added it to all objects.
 func Is(object metav1.Object) bool {
 	return marked(object) && !provenOurs(object)
+}
+
+// IsCRD reports whether a resource of Guestcluster's API group is defined by the other operator's CRD, which has no category.
+func IsCRD(resource metav1.APIResource) bool {
+	return slices.Contains([]string{"clusterpools", "clusterinstances", "clusterleases", "crcbundles"}, resource.Name) &&
+		!slices.Contains(resource.Categories, "guestcluster")
 }
 
 // IsChild reports whether the other operator created an object, such as a VM, for one of its instances.
