@@ -24,8 +24,8 @@ rules:
   resources: [events]
   verbs: [list, create]
 ---
-# The controller hands that role to the instance's ServiceAccount. Without this
-# it may not: it holds no such rights itself.
+# An administrator binds this to the controller in each namespace that may have
+# crc clusters: kubectl guestcluster init --pools NAMESPACE --type crc
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -37,18 +37,3 @@ rules:
   resources: [clusterroles]
   resourceNames: [guestcluster-provision-crc]
   verbs: [bind]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: guestcluster-bind-provision-crc
-  labels:
-    app.kubernetes.io/part-of: guestcluster
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: guestcluster-bind-provision-crc
-subjects:
-- kind: ServiceAccount
-  name: guestcluster-controller
-  namespace: guestcluster-system

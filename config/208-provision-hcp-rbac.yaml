@@ -16,8 +16,8 @@ rules:
   resources: [events]
   verbs: [create]
 ---
-# The controller hands that role to the instance's ServiceAccount. Without this
-# it may not: it holds no such rights itself.
+# An administrator binds this to the controller in each namespace that may have
+# hcp clusters: kubectl guestcluster init --pools NAMESPACE --type hcp
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -29,18 +29,3 @@ rules:
   resources: [clusterroles]
   resourceNames: [guestcluster-provision-hcp]
   verbs: [bind]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: guestcluster-bind-provision-hcp
-  labels:
-    app.kubernetes.io/part-of: guestcluster
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: guestcluster-bind-provision-hcp
-subjects:
-- kind: ServiceAccount
-  name: guestcluster-controller
-  namespace: guestcluster-system

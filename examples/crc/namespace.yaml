@@ -19,3 +19,18 @@ subjects:
   - kind: ServiceAccount
     name: guestcluster-controller
     namespace: guestcluster-system
+---
+# Allows clusters of type crc in this namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: guestcluster-bind-provision-crc
+  namespace: clusters
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: guestcluster-bind-provision-crc
+subjects:
+  - kind: ServiceAccount
+    name: guestcluster-controller
+    namespace: guestcluster-system

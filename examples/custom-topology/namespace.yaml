@@ -19,3 +19,18 @@ subjects:
   - kind: ServiceAccount
     name: guestcluster-controller
     namespace: guestcluster-system
+---
+# Allows the step role of the Pipeline single-pod-kubernetes in this namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: guestcluster-bind-single-pod-kubernetes-steps
+  namespace: clusters
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: guestcluster-bind-single-pod-kubernetes-steps
+subjects:
+  - kind: ServiceAccount
+    name: guestcluster-controller
+    namespace: guestcluster-system

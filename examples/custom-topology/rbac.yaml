@@ -8,8 +8,8 @@ rules:
     resources: [pods, configmaps]
     verbs: [create, get]
 ---
-# Allows the controller to bind that role to the instance's ServiceAccount,
-# although the controller does not have those permissions itself.
+# Allows the controller to bind that role to an instance's ServiceAccount,
+# in each namespace that has a RoleBinding to this one.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -19,16 +19,3 @@ rules:
     resources: [clusterroles]
     resourceNames: [single-pod-kubernetes-steps]
     verbs: [bind]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: ClusterRoleBinding
-metadata:
-  name: guestcluster-bind-single-pod-kubernetes-steps
-roleRef:
-  apiGroup: rbac.authorization.k8s.io
-  kind: ClusterRole
-  name: guestcluster-bind-single-pod-kubernetes-steps
-subjects:
-  - kind: ServiceAccount
-    name: guestcluster-controller
-    namespace: guestcluster-system

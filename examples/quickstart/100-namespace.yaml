@@ -63,3 +63,20 @@ subjects:
   - kind: ServiceAccount
     name: quickstart
     namespace: guestcluster-quickstart
+---
+# Allows the step role of the Pipeline single-pod-kubernetes in this namespace.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: guestcluster-bind-single-pod-kubernetes-steps
+  namespace: guestcluster-quickstart
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: guestcluster-bind-single-pod-kubernetes-steps
+subjects:
+  - kind: ServiceAccount
+    name: guestcluster-controller
+    namespace: guestcluster-system

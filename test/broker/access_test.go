@@ -95,7 +95,7 @@ func (w *world) throughCustomRuns(poolNamespace string) {
 func bindRole(t *testing.T, namespace, role string) {
 	t.Helper()
 	binding := &rbacv1.RoleBinding{
-		ObjectMeta: metav1.ObjectMeta{Name: "guestcluster"},
+		ObjectMeta: metav1.ObjectMeta{Name: role},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
 		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Name: "guestcluster-controller", Namespace: guestcluster.SystemNamespace}},
 	}

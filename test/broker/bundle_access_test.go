@@ -18,9 +18,10 @@ import (
 // that config/ describes. It runs alone: they see all namespaces.
 func TestBundlesNeedOnlyShippedRights(t *testing.T) {
 	b := newBundleWorld(t, nil)
-	config := shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml")
+	config := shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml", "207-provision-crc-rbac.yaml")
 	w := newWorld(t, nil)
 	bindRole(t, w.namespace, access.InstancesRole)
+	bindRole(t, w.namespace, "guestcluster-bind-provision-crc")
 	broker.StartSet(t, config, broker.SetOptions{Guests: w.guests})
 	t.Cleanup(w.giveBack)
 	b.personsRun(map[string]string{}) // its volume and key must be adopted

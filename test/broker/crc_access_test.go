@@ -21,6 +21,7 @@ func TestMachinesNeedOnlyTheirRights(t *testing.T) {
 	w := newCRCWorld(t, nil)
 	config := shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml", "207-provision-crc-rbac.yaml")
 	bindRole(t, w.namespace, access.InstancesRole)
+	bindRole(t, w.namespace, "guestcluster-bind-provision-crc")
 	g := newBundle(t)
 	g.ready()
 	// The bundle controllers would look for the run of a bundle that has none.

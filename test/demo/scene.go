@@ -41,20 +41,21 @@ func setUpCustom(ctx context.Context, d *demo) error {
 }
 
 func setUpCRC(ctx context.Context, d *demo) error {
-	return setUpExample(ctx, d, "examples/crc/pool.yaml")
+	return setUpExample(ctx, d, "examples/crc/")
 }
 
 func setUpHCP(ctx context.Context, d *demo) error {
 	if err := d.Apply(ctx, "", "examples/hcp/rbac.yaml"); err != nil {
 		return err
 	}
-	return setUpExample(ctx, d, "examples/hcp/pool.yaml")
+	return setUpExample(ctx, d, "examples/hcp/")
 }
 
 // setUpExample does what the README beside a pool tells an admin to do.
-func setUpExample(ctx context.Context, d *demo, pool string) error {
-	d.say("applying examples/crc/namespace.yaml, a pull secret and " + pool)
-	if err := d.Apply(ctx, "", "examples/crc/namespace.yaml"); err != nil {
+func setUpExample(ctx context.Context, d *demo, dir string) error {
+	namespace, pool := dir+"namespace.yaml", dir+"pool.yaml"
+	d.say("applying " + namespace + ", a pull secret and " + pool)
+	if err := d.Apply(ctx, "", namespace); err != nil {
 		return err
 	}
 	if err := d.ApplyText(ctx, poolNamespace, rigtest.PullSecret("pull-secret")); err != nil {

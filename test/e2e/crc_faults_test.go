@@ -62,6 +62,12 @@ kind: RoleBinding
 metadata: {name: guestcluster-namespace, namespace: %[1]s}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: guestcluster-namespace}
 subjects: [{kind: ServiceAccount, name: guestcluster-controller, namespace: guestcluster-system}]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: guestcluster-bind-provision-crc, namespace: %[1]s}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: guestcluster-bind-provision-crc}
+subjects: [{kind: ServiceAccount, name: guestcluster-controller, namespace: guestcluster-system}]
 `, ns, fault)
 	if err := rig.ApplyText(t.Context(), "", yaml); err != nil {
 		t.Fatal(err)

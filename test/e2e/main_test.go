@@ -57,7 +57,7 @@ func TestMain(m *testing.M) {
 }
 
 func setUp(ctx context.Context) error {
-	if err := rig.Apply(ctx, "", "examples/custom-topology/"); err != nil {
+	if err := rig.Apply(ctx, "", "examples/custom-topology/", "examples/crc/namespace.yaml", "examples/hcp/namespace.yaml"); err != nil {
 		return err
 	}
 	// The demo's pools would only take CPU from the tests.

@@ -47,6 +47,7 @@ func (c cluster) crc(t *testing.T) {
 	bundle := v1alpha1.BundleName("4.22.7", "")
 	c.sh(t, "kubectl delete crcbundle %s --ignore-not-found --timeout=3m", bundle)
 	must(t, c.ApplyText(t.Context(), namespace, rigtest.PullSecret("pull-secret")))
+	c.applyExample(t, "crc/namespace.yaml")
 	c.applyExample(t, "crc/pool.yaml")
 	c.useInPod(t, c.lease(t, namespace, "crc-pool", v1alpha1.ExposureClusterIP))
 	contains(t, c.sh(t, `volume=$(kubectl -n guestcluster-bundles get pvc %s -o jsonpath={.spec.volumeName})

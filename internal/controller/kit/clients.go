@@ -62,7 +62,7 @@ func (c Clients) Authorize(ctx context.Context, namespace string, clusterType v1
 	if err != nil || ok {
 		return err
 	}
-	return &WaitError{Reason: v1alpha1.ReasonAccessMissing, Message: plan.AccessMissing(namespace, command), Denied: true, After: RetryInterval}
+	return AccessMissing(plan.AccessMissing(namespace, command))
 }
 
 // Terminating reports whether a namespace is being deleted.

@@ -73,6 +73,14 @@ func (c *Checker) Leases(ctx context.Context, namespace string) (command string,
 		right("", "secrets", "create"), right("", "secrets", "delete"))
 }
 
+// Binds says whether the controller has the verb bind on a ClusterRole in a namespace.
+func (c *Checker) Binds(ctx context.Context, namespace, role string) (bool, error) {
+	bind := right("rbac.authorization.k8s.io", "clusterroles", "bind")
+	bind.Name = role
+	_, ok, err := c.check(ctx, key{namespace, "bind/" + role}, bind)
+	return ok, err
+}
+
 // Command is what gives the controller a role in a namespace. The RoleBinding
 // has the role's name: a namespace may need both, and a roleRef cannot change.
 func Command(namespace, role string) string {

@@ -27,11 +27,7 @@ func specifiedDeprovision(i *v1alpha1.ClusterInstance) string {
 // tearDown is destroy, with deprovisioning if that is required. The run and its
 // inputs are deleted only after the outcome has been read back from the status.
 func (r *Reconciler) tearDown(ctx context.Context, i *v1alpha1.ClusterInstance, keep func(provider.Child) bool) ([]plan.Remnant, error) {
-	var pool *v1alpha1.ClusterPool
-	if !i.Standalone() {
-		pool, _ = r.pools.ClusterPools(i.Namespace).Get(i.Spec.PoolRef.Name) // nil if it is gone
-	}
-	pipeline := plan.DeprovisionPipeline(i, pool)
+	pipeline := r.deprovisionPipeline(i)
 	if pipeline == "" {
 		return r.destroy(ctx, i, keep)
 	}

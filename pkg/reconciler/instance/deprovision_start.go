@@ -11,7 +11,6 @@ import (
 	"opdev.io/guestcluster/internal/controller/driver"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 	"opdev.io/guestcluster/pkg/runs"
@@ -45,7 +44,7 @@ func (r *Reconciler) buildDeprovision(ctx context.Context, i *v1alpha1.ClusterIn
 	if err := r.grantState(ctx, i); err != nil {
 		return nil, err
 	}
-	if err := r.grantStepRole(ctx, i, pipeline); err != nil {
+	if err := r.grantDeprovisionRole(ctx, i, status.Pipeline); err != nil {
 		return nil, err
 	}
 	return r.withAccount(ctx, i, run)
@@ -67,37 +66,16 @@ func (r *Reconciler) grantState(ctx context.Context, i *v1alpha1.ClusterInstance
 	if _, err := kit.EnsureOwned(ctx, r.kube.RbacV1().Roles(i.Namespace), kit.Owner{Object: i}, "Role", role); err != nil {
 		return err
 	}
-	_, err = r.bindDeprovision(ctx, i, role.Name, "Role", role.Name)
+	_, err = kit.EnsureOwned(ctx, r.kube.RbacV1().RoleBindings(i.Namespace), kit.Owner{Object: i}, "RoleBinding", deprovisionBinding(i, role.Name, "Role", role.Name))
 	return err
 }
 
-// grantStepRole binds the ClusterRole that the deprovision Pipeline names, or else that of the provisioning Pipeline.
-func (r *Reconciler) grantStepRole(ctx context.Context, i *v1alpha1.ClusterInstance, pipeline *pipelinev1.Pipeline) error {
-	role, named := pipeline.Annotations[guestcluster.StepRoleAnnotation]
-	if provisioning, _, err := r.catalog.Lookup(i.Spec.Provisioning.Pipeline); !named && err == nil {
-		role = provisioning.Annotations[guestcluster.StepRoleAnnotation]
-	}
-	child := deprovisionStepsBinding(i)
-	if role == "" {
-		_, err := r.remove(ctx, i, child)
-		return err
-	}
-	binding, err := r.bindDeprovision(ctx, i, child.Name, "ClusterRole", role)
-	if err == nil && binding.RoleRef.Name != role {
-		// The annotation changed since the last attempt, and a roleRef is immutable.
-		if _, err = r.remove(ctx, i, child); err == nil {
-			_, err = r.bindDeprovision(ctx, i, child.Name, "ClusterRole", role)
-		}
-	}
-	return mayNotBind(err, role, "annotation "+guestcluster.StepRoleAnnotation)
-}
-
-func (r *Reconciler) bindDeprovision(ctx context.Context, i *v1alpha1.ClusterInstance, name, kind, role string) (*rbacv1.RoleBinding, error) {
-	return kit.EnsureOwned(ctx, r.kube.RbacV1().RoleBindings(i.Namespace), kit.Owner{Object: i}, "RoleBinding", &rbacv1.RoleBinding{
+func deprovisionBinding(i *v1alpha1.ClusterInstance, name, kind, role string) *rbacv1.RoleBinding {
+	return &rbacv1.RoleBinding{
 		ObjectMeta: i.ChildMeta(name),
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: kind, Name: role},
 		Subjects:   []rbacv1.Subject{{Kind: rbacv1.ServiceAccountKind, Name: i.DeprovisionName(), Namespace: i.Namespace}},
-	})
+	}
 }
 
 func deprovisionStepsBinding(i *v1alpha1.ClusterInstance) provider.Child {

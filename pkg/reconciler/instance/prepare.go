@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"cmp"
 	"context"
 	"time"
 
@@ -56,6 +57,12 @@ func (r *Reconciler) assign(ctx context.Context, i *v1alpha1.ClusterInstance) er
 // prepare makes the children and returns the run of an attempt; nil if the status must be written first.
 func (r *Reconciler) prepare(ctx context.Context, i *v1alpha1.ClusterInstance, attempt int32, timeout time.Duration) (*pipelinev1.PipelineRun, error) {
 	if err := r.authorise(ctx, i); err != nil {
+		return nil, err
+	}
+	if err := r.clients().AuthorizeSteps(ctx, i.Namespace, i.Spec.Type, i.Spec.Provisioning); err != nil {
+		if kit.Classify(err, nil) != nil {
+			err = cmp.Or(r.revoke(ctx, i), err) // an earlier reconcile may have bound the roles
+		}
 		return nil, err
 	}
 	if err := r.catalog.CheckVirtualization(i.Spec.Type, r.clock.Now()); err != nil {

@@ -70,7 +70,7 @@ func (r *Reconciler) provision(ctx context.Context, i *v1alpha1.ClusterInstance)
 		err = r.recordProvisioning(ctx, i, next)
 	}
 	if following { // the run may wait for its Route
-		return min(next.After, cmp.Or(poll, next.After)), errors.Join(err, cmp.Or(followErr, r.repairSometimes(ctx, i)))
+		return min(next.After, cmp.Or(poll, repairEvery)), errors.Join(err, followErr, r.repairSometimes(ctx, i))
 	}
 	return next.After, err
 }

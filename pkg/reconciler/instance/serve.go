@@ -62,12 +62,16 @@ func (r *Reconciler) revokeOnce(ctx context.Context, i *v1alpha1.ClusterInstance
 }
 
 // repairSometimes looks at Service and Route: sooner when the guest does not
-// answer, at once when the watch saw a change of the Route. Services are not watched.
+// answer, at once when the watch saw a change of the Route. Services are not watched,
+// and neither are the step roles.
 func (r *Reconciler) repairSometimes(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	if !r.repaired.due(i.UID, r.clock.Now(), r.repairPause(i)) {
 		return nil
 	}
-	err := r.provider(i).EnsureNetwork(ctx, i)
+	err := errors.Join(r.provider(i).EnsureNetwork(ctx, i), r.secureDeprovisionRole(ctx, i))
+	if !i.IsProvisioned() {
+		err = errors.Join(err, r.reviewLentRoles(ctx, i))
+	}
 	if err != nil {
 		r.repaired.forget(i.UID)
 		return err

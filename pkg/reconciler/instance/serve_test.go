@@ -42,6 +42,7 @@ func TestServiceIsRepairedSoonerWhenTheGuestIsSilent(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			i := provisioning()
+			i.MarkProvisioned("")
 			w := newWorld(t, []runtime.Object{i}, nil)
 			clock := clocktesting.NewFakeClock(worldNow)
 			w.clock, w.prober = clock, oneResult{of: i.UID, result: probe.Result{Err: row.err}}
