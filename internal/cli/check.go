@@ -56,11 +56,8 @@ func (s *checkOptions) run(command *cobra.Command, _ []string) error {
 		return err
 	}
 	request := check.Request{Namespace: c.namespace, CI: s.ci}
-	for _, kind := range s.types {
-		if !slices.Contains(clusterTypes, kind) {
-			return usageError(command, fmt.Errorf("unknown --type %q: use %s", kind, strings.Join(clusterTypes, ", ")))
-		}
-		request.Types = append(request.Types, v1alpha1.ClusterType(kind))
+	if request.Types, err = parseTypes(s.types); err != nil {
+		return usageError(command, err)
 	}
 	if request.Pools, err = c.qualifyAll(s.pools); err != nil {
 		return err
@@ -78,4 +75,14 @@ func (s *checkOptions) run(command *cobra.Command, _ []string) error {
 		return &exitError{code: 1, err: err}
 	}
 	return err
+}
+
+func parseTypes(names []string) (kinds []v1alpha1.ClusterType, err error) {
+	for _, name := range names {
+		if !slices.Contains(clusterTypes, name) {
+			return nil, fmt.Errorf("unknown --type %q: use %s", name, strings.Join(clusterTypes, ", "))
+		}
+		kinds = append(kinds, v1alpha1.ClusterType(name))
+	}
+	return kinds, nil
 }

@@ -19,6 +19,7 @@ type initOptions struct {
 	output  outputFormat
 	request optin.Request
 	allow   []string
+	types   []string
 }
 
 func newInitCommand(o *options) *cobra.Command {
@@ -27,8 +28,12 @@ func newInitCommand(o *options) *cobra.Command {
 		Use:   "init (--pools NAMESPACE | --ci NAMESPACE)",
 		Short: "Prepare a namespace for pools or for CI",
 		Long: `Create a namespace if needed, and opt it in to pools or to CI. Labels and RoleBinding
-subjects that others added are kept. Repeat --ci after an upgrade to update the Tasks.`,
-		Example: `  kubectl guestcluster init --pools clusters
+subjects that others added are kept. Repeat --ci after an upgrade to update the Tasks.
+
+The steps of types crc and hcp, and of a Pipeline that names a ClusterRole, get permissions
+that the namespace's editors can use too. --type and --pipeline allow those in the namespace.`,
+		Example: `  kubectl guestcluster init --pools clusters --type crc
+  kubectl guestcluster init --pools clusters --pipeline single-pod-kubernetes
   kubectl guestcluster init --ci ci --allow-pool clusters/crc-pool
 
   # Print the manifests instead of applying them
@@ -38,24 +43,31 @@ subjects that others added are kept. Repeat --ci after an upgrade to update the 
 		RunE:              s.run,
 	}
 	command.Flags().StringVar(&s.request.Pools, "pools", "", "Let the controller create instances in this `namespace`")
+	command.Flags().StringSliceVar(&s.types, "type", nil, "Allow pools of these types in the namespace of --pools; only crc and hcp need it")
+	command.Flags().StringSliceVar(&s.request.Pipelines, "pipeline", nil, "Allow the step roles of these Pipelines in the namespace of --pools")
 	command.Flags().StringVar(&s.request.CI, "ci", "", "Install the ServiceAccounts, RoleBindings and Tasks for leasing in this `namespace`")
 	command.Flags().StringSliceVar(&s.allow, "allow-pool", nil, "Add the CI namespace to allowedNamespaces of these pools ([NAMESPACE/]NAME)")
 	command.Flags().BoolVar(&s.request.DryRun, "dry-run", false, "Print the manifests and change nothing")
 	completeFlag(command, "pools", o.completeNamespaces)
+	completeFlag(command, "type", cobra.FixedCompletions(clusterTypes, cobra.ShellCompDirectiveNoFileComp))
+	completeFlag(command, "pipeline", cobra.NoFileCompletions)
 	completeFlag(command, "ci", o.completeNamespaces)
 	completeFlag(command, "allow-pool", o.completeNames("clusterpools"))
 	s.output.addFlag(command)
 	return command
 }
 
-func (s *initOptions) validate() error {
+func (s *initOptions) validate() (err error) {
 	switch {
 	case s.request.Pools == "" && s.request.CI == "":
 		return errors.New("no namespace is named: use --pools NAMESPACE or --ci NAMESPACE")
 	case len(s.allow) > 0 && s.request.CI == "":
 		return errors.New("--allow-pool needs --ci NAMESPACE")
+	case len(s.types)+len(s.request.Pipelines) > 0 && s.request.Pools == "":
+		return errors.New("--type and --pipeline need --pools NAMESPACE")
 	}
-	return cmp.Or(validateNamespace(s.request.Pools), validateNamespace(s.request.CI))
+	s.request.Types, err = parseTypes(s.types)
+	return cmp.Or(err, validateNamespace(s.request.Pools), validateNamespace(s.request.CI))
 }
 
 func (s *initOptions) run(command *cobra.Command, _ []string) error {
@@ -73,6 +85,9 @@ func (s *initOptions) run(command *cobra.Command, _ []string) error {
 	results, err := installer.Run(command.Context(), s.request)
 	if err = errors.Join(err, s.print(results)); err == nil && s.request.CI != "" && !s.request.DryRun {
 		fmt.Fprintln(s.ErrOut, strings.Join(installer.Advice(command.Context(), s.request.CI), "\n"))
+	}
+	if err == nil && s.request.Pools != "" && len(s.types)+len(s.request.Pipelines) == 0 && !s.request.DryRun {
+		fmt.Fprintln(s.ErrOut, "For pools of type crc or hcp, add --type crc or --type hcp. For a Pipeline that names a ClusterRole, add --pipeline NAME.")
 	}
 	return err
 }

@@ -22,12 +22,20 @@ func (c *checker) controllerCan(ctx context.Context, permissions ...permission) 
 	return c.accountCan(ctx, guestcluster.SystemNamespace, optin.Controller, permissions...)
 }
 
+func accountUser(namespace, name string) string {
+	return "system:serviceaccount:" + namespace + ":" + name
+}
+
+func accountGroups(namespace string) []string {
+	return []string{"system:authenticated", "system:serviceaccounts", "system:serviceaccounts:" + namespace}
+}
+
 // accountCan asks the authorizer, so bindings of any name count.
 func (c *checker) accountCan(ctx context.Context, namespace, name string, permissions ...permission) (bool, error) {
 	for _, p := range permissions {
 		allowed, err := c.review(ctx, authorizationv1.SubjectAccessReviewSpec{
-			User:               "system:serviceaccount:" + namespace + ":" + name,
-			Groups:             []string{"system:authenticated", "system:serviceaccounts", "system:serviceaccounts:" + namespace},
+			User:               accountUser(namespace, name),
+			Groups:             accountGroups(namespace),
 			ResourceAttributes: &p,
 		})
 		if err != nil {

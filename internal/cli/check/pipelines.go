@@ -6,12 +6,11 @@ import (
 	"slices"
 	"strings"
 
-	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/steprole"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/optin"
-	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -31,6 +30,15 @@ type step struct{ Image string }
 
 func (c *checker) pipelines(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
 	const system, applyIn = guestcluster.SystemNamespace, "kubectl apply -f FILE -n "
+	if role := steprole.OfType(spec.Type); role != "" {
+		c.stepRole(ctx, role, "--type "+string(spec.Type), installCommand)
+	}
+	for _, name := range steprole.Pipelines(spec.Type, spec.Provisioning) {
+		if problem := steprole.Misuse(spec.Type, name); problem != "" {
+			c.add(Fail, "Pipeline "+system+"/"+name, problem, "")
+			return
+		}
+	}
 	if p := spec.Provisioning; p != nil && p.Pipeline != "" {
 		c.pipeline(ctx, system, p.Pipeline, applyIn+system)
 	} else if spec.Type != v1alpha1.TypeCustom {
@@ -59,7 +67,7 @@ func (c *checker) pipeline(ctx context.Context, namespace, name, fix string) {
 	}
 	c.require(title, problem == "", err, problem, fix)
 	if role := p.Annotations[guestcluster.StepRoleAnnotation]; role != "" && namespace == guestcluster.SystemNamespace {
-		c.stepRole(ctx, role, fix)
+		c.stepRole(ctx, role, "--pipeline "+name, fix)
 	}
 }
 
@@ -78,21 +86,6 @@ func (c *checker) tasksProblem(ctx context.Context, p *pipeline) (string, error)
 		}
 	}
 	return "", nil
-}
-
-// stepRole only warns about bind: the controller may also bind a role whose permissions it holds.
-func (c *checker) stepRole(ctx context.Context, role, fix string) {
-	name, roles := "ClusterRole "+role, rbacv1.SchemeGroupVersion.WithResource("clusterroles")
-	if err := c.exists(ctx, roles, "", role); err != nil {
-		c.require(name, false, err, "a Pipeline names it for its steps, but it does not exist", fix)
-		return
-	}
-	bind := c.to("bind", roles)
-	bind.Name = role
-	allowed, err := c.controllerCan(ctx, bind)
-	binder := plaintext.Quote("guestcluster-bind-" + role)
-	c.recommend(name, allowed, err, "the controller lacks the permission to bind it for a Pipeline's steps", fmt.Sprintf(
-		"kubectl create clusterrole %s --verb=bind --resource=clusterroles --resource-name=%s; %s", binder, plaintext.Quote(role), bindController(binder)))
 }
 
 func bindController(role string) string {

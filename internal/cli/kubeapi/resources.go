@@ -29,4 +29,7 @@ var (
 	Secrets         = corev1.SchemeGroupVersion.WithResource("secrets")
 	ServiceAccounts = corev1.SchemeGroupVersion.WithResource("serviceaccounts")
 	RoleBindings    = rbacv1.SchemeGroupVersion.WithResource("rolebindings")
+
+	ClusterRoles        = rbacv1.SchemeGroupVersion.WithResource("clusterroles")
+	ClusterRoleBindings = rbacv1.SchemeGroupVersion.WithResource("clusterrolebindings")
 )

@@ -20,6 +20,7 @@ import (
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/plaintext"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // Installer applies requests to a cluster.
@@ -31,6 +32,9 @@ type Installer struct {
 // Request names the namespaces to prepare. Either may be empty.
 type Request struct {
 	Pools, CI string
+	// Types and Pipelines are those whose step roles are allowed in Pools.
+	Types     []v1alpha1.ClusterType
+	Pipelines []string
 	// Allow lists the pools that must accept leases from CI.
 	Allow  []types.NamespacedName
 	DryRun bool
@@ -82,10 +86,11 @@ func (in Installer) Run(ctx context.Context, request Request) (results []Result,
 
 func (in Installer) changes(ctx context.Context, request Request) (changes []change, err error) {
 	if request.Pools != "" {
-		changes = poolChanges(request.Pools)
+		changes, err = in.stepRoleChanges(ctx, request)
+		changes = append(poolChanges(request.Pools), changes...)
 	}
 	if request.CI == "" {
-		return changes, nil
+		return changes, err
 	}
 	if request.CI != request.Pools {
 		changes = append(changes, change{kubeapi.Namespaces, "Namespace", "", request.CI, keep})
@@ -94,14 +99,14 @@ func (in Installer) changes(ctx context.Context, request Request) (changes []cha
 	for _, pool := range request.Allow {
 		changes = append(changes, in.allowPool(ctx, pool, request.CI))
 	}
-	if err := kubeapi.Served(ctx, in.REST, kubeapi.Tasks); err != nil {
-		return changes, fmt.Errorf("%w; install Tekton Pipelines and run init again", err)
+	if unserved := kubeapi.Served(ctx, in.REST, kubeapi.Tasks); unserved != nil {
+		return changes, fmt.Errorf("%w; install Tekton Pipelines and run init again", unserved)
 	}
-	catalog, err := ReadCatalog(ctx, in.REST)
+	catalog, catalogErr := ReadCatalog(ctx, in.REST)
 	for _, task := range catalog.Tasks {
 		changes = append(changes, installTask(request.CI, task))
 	}
-	return changes, err
+	return changes, errors.Join(err, catalogErr)
 }
 
 func (in Installer) apply(ctx context.Context, c change, dryRun bool) (Result, error) {

@@ -97,7 +97,7 @@ func TestCheckFixesVirtualTopologies(t *testing.T) {
 	f.tektonConfigMap("feature-flags", `set-security-context: "false"`)
 	f.run(1, "check -n $NS", "fail +Tekton version: v1.3.0", "scaled to zero", "pass +Default exposure", "not KubeVirt|HyperShift|Route API|pull-secret|security-context|HostInventory")
 	f.requests.take()
-	f.run(1, "check -n $NS --type hcp,crc,host --ci", "fail +Route API", "fail +HyperShift", "fail +KubeVirt", "fail +HostInventory", "pass +Pipeline .*prepare-bundle", "pass +ClusterRole guestcluster-provision-hcp")
+	f.run(1, "check -n $NS --type hcp,crc,host --ci", "fail +Route API", "fail +HyperShift", "fail +KubeVirt", "fail +HostInventory", "pass +Pipeline .*prepare-bundle", "fail +ClusterRole guestcluster-provision-hcp")
 	for line := range strings.Lines(f.requests.take()) {
 		f.match(line, "^GET |^POST .*accessreviews")
 	}
@@ -122,6 +122,7 @@ func TestCheckFixesVirtualTopologies(t *testing.T) {
 	f.match(f.result("-n $NS", "Ingress domain").Fix, "--route-labels=a=b")
 	f.repair("-n $NS", "Ingress domain", check.Fail, "DOMAIN", "apps.example.com")
 	f.repair("-n $NS", "Source ranges", check.Warn, "POOL", "crc", "CIDR", "192.0.2.0/24")
+	f.repair("-n $NS", "ClusterRole guestcluster-provision-crc", check.Fail)
 	f.repair("-n $NS --type hcp", "Wildcard Routes", check.Fail)
 	f.repair("-n $NS --type hcp", "Controller permissions for hosted Routes", check.Fail)
 }
@@ -133,7 +134,7 @@ func TestCheckCustomPipelines(t *testing.T) {
 	f.apply(`apiVersion: tekton.dev/v1, kind: Pipeline, spec: {tasks: [{name: a, taskRef: {name: absent}}]},
  metadata: {namespace: guestcluster-system, name: own, annotations: {guestcluster.opdev.io/step-cluster-role: view}}`, "")
 	f.run(1, "check -n $NS", "own: its Task absent", "fail +Pipeline guestcluster-system/undo", "fail +Pipeline $NS/prepare", "fail +Pool own: PipelineInvalid")
-	f.repair("-n $NS", "ClusterRole view", check.Warn)
+	f.repair("-n $NS", "ClusterRole view", check.Fail)
 	f.shell("kubectl delete rolebinding -n $NS guestcluster-namespace", "")
 	f.repair("-n $NS", "Controller permissions for pools", check.Fail)
 }
