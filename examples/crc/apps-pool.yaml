@@ -10,6 +10,9 @@ spec:
   allowedNamespaces:
     matchLabels:
       kubernetes.io/metadata.name: ci
+  lease:
+    maxTTL: 8h
+    maxPerNamespace: 1
   template:
     crcVersion: "4.22.7"
     appsRoutes: All # or Console, if the router does not admit wildcard Routes

@@ -15,6 +15,7 @@ spec:
   lease:
     defaultTTL: 2h
     maxTTL: 8h
+    maxPerNamespace: 1
   template:
     # crc.qcow2 of a bundle, at a URL that CDI can reach.
     releaseImage: https://files.example.com/crc.qcow2

@@ -14,6 +14,7 @@ spec:
   lease:
     defaultTTL: 2h
     maxTTL: 8h
+    maxPerNamespace: 2
   template:
     # The bundle's OpenShift version. A bundle is prepared once and shared.
     crcVersion: "4.22.7"

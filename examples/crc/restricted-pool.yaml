@@ -10,6 +10,9 @@ spec:
   allowedNamespaces:
     matchLabels:
       kubernetes.io/metadata.name: ci
+  lease:
+    maxTTL: 8h
+    maxPerNamespace: 1
   template:
     crcVersion: "4.22.7"
     allowedSourceRanges: [10.0.0.0/16, 192.0.2.7]

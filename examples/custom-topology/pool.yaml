@@ -14,6 +14,7 @@ spec:
   lease:
     defaultTTL: 1h
     maxTTL: 4h
+    maxPerNamespace: 2
   provisioning:
     pipeline: single-pod-kubernetes
     timeout: 15m

@@ -9,6 +9,9 @@ spec:
   allowedNamespaces:
     matchLabels:
       kubernetes.io/metadata.name: ci
+  lease:
+    maxTTL: 8h
+    maxPerNamespace: 1
   provisioning:
     pipeline: create-cloud-cluster
     deprovisionPipeline: delete-cloud-cluster

@@ -14,6 +14,7 @@ spec:
   lease:
     defaultTTL: 2h
     maxTTL: 8h
+    maxPerNamespace: 1
   template:
     releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.5-multi
     nodePoolReplicas: 1

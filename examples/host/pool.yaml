@@ -14,6 +14,7 @@ spec:
   lease:
     defaultTTL: 2h
     maxTTL: 8h
+    maxPerNamespace: 1
   template:
     host:
       inventoryRef:

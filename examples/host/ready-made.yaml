@@ -101,6 +101,9 @@ spec:
   allowedNamespaces:
     matchLabels:
       kubernetes.io/metadata.name: ci
+  lease:
+    maxTTL: 8h
+    maxPerNamespace: 1
   template:
     setup:
       pipeline: install-web
