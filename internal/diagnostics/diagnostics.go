@@ -55,6 +55,7 @@ func (s Summary) String() string {
 
 // Collect writes into dir, or into a new subdirectory if dir is not empty.
 // A broken cluster gives a Summary with Problems, not an error.
+// The caller must have validated the kubeconfig.
 func Collect(ctx context.Context, kubeconfig []byte, dir string, limits Limits) (Summary, error) {
 	c, err := newCollector(kubeconfig, limits)
 	if err != nil {

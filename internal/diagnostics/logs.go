@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 
+	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/pkg/redact"
 )
 
@@ -44,7 +45,8 @@ func (l containerLog) file() string {
 	if l.previous {
 		suffix = ".previous.log"
 	}
-	return path.Join("logs", l.namespace, l.pod, l.container+suffix)
+	// Escaping changes no valid name, and the cluster's API server may return any.
+	return path.Join("logs", url.PathEscape(l.namespace), url.PathEscape(l.pod), url.PathEscape(l.container)+suffix)
 }
 
 // logsOf lists the logs of the containers that have started.
@@ -108,7 +110,7 @@ func (c *collector) saveLog(ctx context.Context, l containerLog) error {
 	// The option limitBytes would keep the start of the log, not its end.
 	end := &tail{limit: int(min(c.limits.MaxBytes/16, maxLogBytes))}
 	_, err = io.Copy(end, body)
-	data := redactLog(end.String())
+	data := redactLog(printable.Text(end.String()))
 	if c.logBytes.Add(int64(len(data))) > c.limits.MaxBytes/3 {
 		c.lists.Wait() // they may need the other two thirds
 	}

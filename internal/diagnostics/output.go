@@ -8,6 +8,7 @@ import (
 	"sync"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/pkg/redact"
 )
 
@@ -44,6 +45,7 @@ func openOutput(dir string, maxBytes int64) (*output, error) {
 
 // write creates a file unless data is empty.
 func (o *output) write(name string, data []byte) error {
+	data = []byte(printable.Text(string(data))) // CI jobs print these files
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	switch {
@@ -72,7 +74,7 @@ func (o *output) report(what string, err error) {
 	case count == maxProblems:
 		o.summary.Problems = append(o.summary.Problems, "further problems are not listed")
 	default:
-		o.summary.Problems = append(o.summary.Problems, redact.Text(what+": "+err.Error()))
+		o.summary.Problems = append(o.summary.Problems, redact.Text(printable.Line(what+": "+err.Error())))
 	}
 }
 

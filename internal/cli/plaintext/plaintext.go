@@ -4,27 +4,14 @@ package plaintext
 import (
 	"regexp"
 	"strings"
-	"unicode"
+
+	"opdev.io/guestcluster/internal/base/printable"
 )
 
-var (
-	// escapeSequence matches the CSI and OSC sequences of ECMA-48.
-	escapeSequence = regexp.MustCompile(`\x1b\[[0-?]*[ -/]*[@-~]|\x1b\][^\x07\x1b]*(\x07|\x1b\\)`)
-	shellWord      = regexp.MustCompile(`^[\w./=:-]+$`)
-)
+var shellWord = regexp.MustCompile(`^[\w./=:-]+$`)
 
 // Line returns text as one line without control characters or escape sequences.
-func Line(text string) string {
-	return strings.Map(func(r rune) rune {
-		switch {
-		case unicode.IsSpace(r):
-			return ' '
-		case unicode.In(r, unicode.Cc, unicode.Cf):
-			return -1
-		}
-		return r
-	}, escapeSequence.ReplaceAllString(text, ""))
-}
+func Line(text string) string { return printable.Line(text) }
 
 // Shorten limits text to width characters.
 func Shorten(text string, width int) string {

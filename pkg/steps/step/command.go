@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/pkg/redact"
 )
 
@@ -43,11 +44,11 @@ func (c Command) Main(ctx context.Context, args []string, stderr io.Writer) int 
 	return ExitCode(err)
 }
 
-// clean passes texts on without what URLs may carry. Steps write whole lines.
+// clean passes texts on without control characters and what URLs may carry. Steps write whole lines.
 type clean struct{ to io.Writer }
 
 func (c *clean) Write(p []byte) (int, error) {
-	if _, err := io.WriteString(c.to, redact.URLs(string(p))); err != nil {
+	if _, err := io.WriteString(c.to, redact.URLs(printable.Text(string(p)))); err != nil {
 		return 0, err
 	}
 	return len(p), nil

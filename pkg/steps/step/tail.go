@@ -5,6 +5,7 @@ import (
 	"strings"
 	"sync"
 
+	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/redact"
 )
@@ -45,7 +46,7 @@ func (t *tail) Write(text []byte) (int, error) {
 func (t *tail) failure(err error) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	text := redact.Text(err.Error())
+	text := redact.Text(printable.Text(err.Error()))
 	if len(t.lines) == 0 {
 		return text
 	}
