@@ -80,7 +80,15 @@ data:
         - name: etcd
           image: "@IMAGE@"
           restartPolicy: Always
-          command: [/usr/local/bin/etcd, --data-dir=/tmp/etcd, --unsafe-no-fsync, --log-level=warn]
+          # Sockets, because a port would be open to everyone who may forward ports.
+          command:
+            - /usr/local/bin/etcd
+            - --data-dir=/tmp/etcd
+            - --listen-client-urls=unix:///tmp/etcd.sock
+            - --listen-peer-urls=unix:///tmp/etcd-peer.sock
+            - --advertise-client-urls=http://localhost:2379
+            - --unsafe-no-fsync
+            - --log-level=warn
           securityContext: &restricted {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
           volumeMounts: &mounts
             - {name: identity, mountPath: /identity}
@@ -91,7 +99,7 @@ data:
           restartPolicy: Always
           command:
             - /usr/local/bin/kube-apiserver
-            - --etcd-servers=http://127.0.0.1:2379
+            - --etcd-servers=unix:///tmp/etcd.sock
             - --client-ca-file=/identity/admin-ca.crt
             - --tls-cert-file=/identity/serving.crt
             - --tls-private-key-file=/identity/serving.key

@@ -19,7 +19,7 @@ func TestSeparateImagesRunAsTheStepsUser(t *testing.T) {
 		user  *int64
 		added []corev1.Capability
 	}{
-		"etcd":                    {image: b.image},
+		"etcd":                    {b.image, &b.user, nil},
 		"kube-apiserver":          {b.apiServerImage, &b.user, []corev1.Capability{"NET_BIND_SERVICE"}},
 		"kube-controller-manager": {b.controllerManagerImage, &b.user, nil},
 	}

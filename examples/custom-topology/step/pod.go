@@ -1,6 +1,8 @@
 package main
 
 import (
+	"cmp"
+
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"k8s.io/apimachinery/pkg/util/intstr"
@@ -19,6 +21,10 @@ const (
 	configMount   = "/etc/guest/config"
 	dataMount     = "/var/lib/guest"
 )
+
+// etcdSocket is in the volume that all containers mount. etcd has no authentication,
+// and a port, even on loopback, would be open to everyone who may forward ports.
+const etcdSocket = "unix:///tmp/etcd.sock"
 
 // newPod is the guest: etcd, kube-apiserver and kube-controller-manager. The
 // first two are init containers that keep running, so that each starts when
@@ -48,9 +54,9 @@ func etcd(o *options) corev1.Container {
 	c := container(o, o.etcdImage, "etcd", "20m", "64Mi", "512Mi",
 		"--data-dir="+dataMount+"/etcd",
 		"--unsafe-no-fsync",
-		"--listen-client-urls=http://127.0.0.1:2379",
-		"--advertise-client-urls=http://127.0.0.1:2379",
-		"--listen-peer-urls=http://127.0.0.1:2380",
+		"--listen-client-urls="+etcdSocket,
+		"--advertise-client-urls=http://localhost:2379", // required, and unused
+		"--listen-peer-urls=unix:///tmp/etcd-peer.sock",
 		"--log-level=warn")
 	c.RestartPolicy = ptr.To(corev1.ContainerRestartPolicyAlways)
 	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "data", MountPath: dataMount})
@@ -62,7 +68,7 @@ func etcd(o *options) corev1.Container {
 // that any PEM form of the key will do.
 func apiServer(o *options) corev1.Container {
 	c := container(o, o.apiServerImage, "kube-apiserver", "100m", "256Mi", "1Gi",
-		"--etcd-servers=http://127.0.0.1:2379",
+		"--etcd-servers="+etcdSocket,
 		"--bind-address=0.0.0.0",
 		"--secure-port=6443",
 		"--client-ca-file="+identityMount+"/"+guestcluster.AdminCAKey,
@@ -110,7 +116,7 @@ func controllerManager(o *options) corev1.Container {
 
 func container(o *options, image, program, cpu, memory, maxMemory string, args ...string) corev1.Container {
 	c := corev1.Container{
-		Name: program, Image: o.image,
+		Name: program, Image: cmp.Or(image, o.image),
 		Command: []string{"/usr/local/bin/" + program}, Args: args,
 		TerminationMessagePolicy: corev1.TerminationMessageFallbackToLogsOnError,
 		Resources: corev1.ResourceRequirements{
@@ -127,10 +133,11 @@ func container(o *options, image, program, cpu, memory, maxMemory string, args .
 			{Name: "tmp", MountPath: "/tmp"},
 		},
 	}
-	if image != "" {
+	if o.etcdImage+o.apiServerImage+o.controllerManagerImage != "" {
 		// Upstream's images default to root. The step's own user is valid in this
 		// namespace, whether OpenShift assigned it or the step's image did.
-		c.Image, c.SecurityContext.RunAsUser = image, ptr.To(o.user)
+		// All containers get it, because only etcd's user can connect to its socket.
+		c.SecurityContext.RunAsUser = ptr.To(o.user)
 	}
 	return c
 }
