@@ -5,10 +5,12 @@ import (
 	"errors"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
-	"sigs.k8s.io/yaml"
+
+	"opdev.io/guestcluster/internal/base/printable"
 )
 
 // outputFormat is the value of --output. It is empty for text.
@@ -36,22 +38,35 @@ func (f *outputFormat) Set(value string) error {
 
 // printStructured writes value as YAML if the format says so, and otherwise as JSON.
 func printStructured[T any](w io.Writer, format outputFormat, value T) error {
-	if format != outputYAML {
-		encoder := json.NewEncoder(w)
-		encoder.SetIndent("", "    ")
-		encoder.SetEscapeHTML(false)
-		return encoder.Encode(value)
+	var encoded strings.Builder
+	encoder := json.NewEncoder(&encoded)
+	encoder.SetIndent("", "    ")
+	encoder.SetEscapeHTML(false)
+	err := encoder.Encode(value)
+	if err != nil {
+		return err
 	}
-	text, err := yaml.Marshal(value)
-	if err == nil {
-		_, err = w.Write(text)
+	text := escapeControls(encoded.String(), jsonEscape)
+	if format == outputYAML {
+		if text, err = toYAML(encoded.String()); err != nil {
+			return err
+		}
 	}
+	_, err = io.WriteString(w, text)
 	return err
+}
+
+// unfiltered is for the plugin's own cursor movements, the output of the user's command, and the kubeconfig.
+func unfiltered(w io.Writer) io.Writer {
+	if filter, ok := w.(printable.Writer); ok {
+		return filter.To
+	}
+	return w
 }
 
 // terminalWidth returns the number of columns, or 0 if w is not a terminal.
 func terminalWidth(w io.Writer) int {
-	file, ok := w.(*os.File)
+	file, ok := unfiltered(w).(*os.File)
 	if !ok || os.Getenv("TERM") == "dumb" {
 		return 0
 	}

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"io"
 	"sync"
+
+	"opdev.io/guestcluster/internal/base/printable"
 )
 
 // progress writes messages to stderr. It ignores write errors: a closed pipe must not prevent a release.
@@ -35,7 +37,7 @@ func (p *progress) status(text string) {
 // draw uses no escape sequences, which Windows consoles do not interpret by default.
 func (p *progress) draw(text string) {
 	if p.terminal && p.shown+len(text) > 0 {
-		fmt.Fprintf(p.w, "\r%*s\r%s", p.shown, "", text)
+		fmt.Fprintf(unfiltered(p.w), "\r%*s\r%s", p.shown, "", printable.Line(text))
 		p.shown = len(text)
 	}
 }

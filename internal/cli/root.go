@@ -10,6 +10,8 @@ import (
 	"github.com/spf13/cobra"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
+
+	"opdev.io/guestcluster/internal/base/printable"
 )
 
 const displayName = "kubectl guestcluster"
@@ -20,8 +22,9 @@ type options struct {
 	kube *genericclioptions.ConfigFlags
 }
 
-// NewCommand returns the root command.
+// NewCommand returns the root command. Its commands write through a filter, because they print text from pools, hosts and guests.
 func NewCommand(streams genericiooptions.IOStreams) *cobra.Command {
+	streams.Out, streams.ErrOut = printable.Writer{To: streams.Out}, printable.Writer{To: streams.ErrOut}
 	o := &options{IOStreams: streams, kube: genericclioptions.NewConfigFlags(true)}
 	o.kube.CacheDir = nil // nothing is cached
 	root := &cobra.Command{
@@ -74,7 +77,7 @@ func Main(ctx context.Context, argv []string, streams genericiooptions.IOStreams
 	}
 	if exit.err != nil {
 		defer tolerateBrokenPipes()()
-		fmt.Fprintln(streams.ErrOut, "error:", exit.err)
+		fmt.Fprintln(root.ErrOrStderr(), "error:", exit.err)
 	}
 	return exit.code
 }

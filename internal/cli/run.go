@@ -70,7 +70,7 @@ func newRunCommand(o *options) *cobra.Command {
 			if r.child, err = newChild(args, r.grace.Duration); err != nil {
 				return err
 			}
-			r.child.Stdin, r.child.Stdout, r.child.Stderr = o.In, o.Out, o.ErrOut
+			r.child.Stdin, r.child.Stdout, r.child.Stderr = o.In, unfiltered(o.Out), unfiltered(o.ErrOut)
 			if r.session, err = o.session(); err != nil {
 				return err
 			}

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
+	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/internal/cli/status"
 )
@@ -80,13 +81,15 @@ func (s *statusOptions) show(report *status.Report) error {
 	}
 	s.style.Now = time.Now()
 	text := report.Text(s.style)
-	if terminal, ok := s.Out.(*os.File); ok && s.watch && s.style.Blocks {
+	if terminal, ok := unfiltered(s.Out).(*os.File); ok && s.watch && s.style.Blocks {
 		width, height, err := term.GetSize(int(terminal.Fd()))
 		if err != nil {
 			return err
 		}
-		text = screenFrame(text, width, height)
-	} else if s.watch {
+		_, err = terminal.WriteString(screenFrame(printable.Text(text), width, height))
+		return err
+	}
+	if s.watch {
 		text = "--- " + s.style.Now.UTC().Format(time.RFC3339) + "\n" + text
 	}
 	_, err := io.WriteString(s.Out, text)
