@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -66,7 +67,7 @@ this plugin wrote and that has not changed since.`,
 
 func printKubeconfig(w io.Writer, format outputFormat, kubeconfig []byte) error {
 	if format == "" {
-		_, err := w.Write(kubeconfig)
+		_, err := unfiltered(w).Write(kubeconfig)
 		return err
 	}
 	converted, err := yaml.YAMLToJSON(kubeconfig)
@@ -92,9 +93,10 @@ func (s *session) credentials(ctx context.Context, lease *v1alpha1.ClusterLease)
 		return credentials{}, fmt.Errorf("%w; ask an administrator for a RoleBinding to ClusterRole %s", err, kubeconfigRole)
 	case err != nil:
 		return credentials{}, err
-	case !metav1.IsControlledBy(secret, lease) || len(secret.Data[guestcluster.KubeconfigKey]) == 0:
-		// With an empty kubeconfig, kubectl in a pod would act on the pod's own cluster.
-		return credentials{}, fmt.Errorf("the Secret %s does not hold the kubeconfig of lease %s: delete it, and the controller creates it again", secret.Name, leaseKey(lease))
 	}
-	return credentials{secret.Data[guestcluster.KubeconfigKey], secret.Data[guestcluster.KubeadminPasswordKey]}, nil
+	content, err := kubeconfig.OfLease(lease, secret)
+	if err != nil {
+		return credentials{}, err
+	}
+	return credentials{content, secret.Data[guestcluster.KubeadminPasswordKey]}, nil
 }

@@ -121,7 +121,7 @@ func (w *world) lacksBinding(ctx context.Context) string {
 	if err != nil {
 		return err.Error()
 	}
-	if string(secret.Data[guestcluster.KubeconfigKey]) != string(w.guests.Kubeconfig(instance.Status.APIEndpoint)) {
+	if !broker.IsLeasedCopy(secret.Data[guestcluster.KubeconfigKey], w.guests.Kubeconfig(instance.Status.APIEndpoint), instance) {
 		return "the Secret has another kubeconfig"
 	}
 	return ""

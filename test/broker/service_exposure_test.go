@@ -50,7 +50,7 @@ func (w *world) assignLoadBalancer(i *v1alpha1.ClusterInstance, ip string) {
 	}
 }
 
-// kubeconfigOf is what the instance's lessee must get.
+// kubeconfigOf is what the instance's Secret must hold.
 func (w *world) kubeconfigOf(i *v1alpha1.ClusterInstance) []byte {
 	published := string(w.guests.Kubeconfig(i.ProvisioningEndpoint()))
 	if name := i.TLSServerName(); name != "" {

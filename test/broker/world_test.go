@@ -262,8 +262,11 @@ func (w *world) bound(name string) (*v1alpha1.ClusterLease, *v1alpha1.ClusterIns
 	if err != nil {
 		w.t.Fatal(err)
 	}
+	if !broker.IsLeasedCopy(secret.Data[guestcluster.KubeconfigKey], w.kubeconfigOf(instance), instance) {
+		w.t.Errorf("Secret %s has another kubeconfig than instance %s", secret.Name, instance.Name)
+	}
 	want := map[string][]byte{
-		guestcluster.KubeconfigKey: w.kubeconfigOf(instance),
+		guestcluster.KubeconfigKey: secret.Data[guestcluster.KubeconfigKey],
 		guestcluster.OCPVersionKey: []byte(broker.Version), guestcluster.KubeadminPasswordKey: []byte(broker.Password),
 	}
 	if !metav1.IsControlledBy(secret, lease) || !equality.Semantic.DeepEqual(secret.Data, want) {

@@ -24,10 +24,12 @@ func TestAcquireUseAndRelease(t *testing.T) {
 	w.run("acquire --pool p --name dev", 1, "already exists")
 	w.run("kubeconfig dev --file dev", 0)
 	w.run("kubeconfig dev --file hub", 1, "did not write")
+	secret, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), "dev-access", metav1.GetOptions{})
+	w.must(err)
 	for script, want := range map[string]string{
 		"stat -c %a dev; kubectl --kubeconfig dev get --raw /version":  "600\n{\"gitVersion\"",
-		"kubectl-guestcluster kubeconfig " + w.namespace + "/dev -n x": string(w.guests.Kubeconfig(w.lease("dev").Status.APIEndpoint)),
-		"kubectl-guestcluster kubeconfig dev -o json":                  `"current-context": "admin"`,
+		"kubectl-guestcluster kubeconfig " + w.namespace + "/dev -n x": string(secret.Data["kubeconfig"]),
+		"kubectl-guestcluster kubeconfig dev -o json":                  `"current-context": "gc-p-0-`,
 		"kubectl-guestcluster kubeconfig dev --kubeadmin-password":     broker.Password + "\n",
 		"kubectl-guestcluster extend dev --by 1h":                      "never expires",
 		"kubectl-guestcluster extend dev --ttl 1h":                     "never expires",

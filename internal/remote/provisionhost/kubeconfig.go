@@ -3,6 +3,7 @@ package provisionhost
 import (
 	"context"
 	"errors"
+	"fmt"
 	"net/http"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 	clientcmdv1 "k8s.io/client-go/tools/clientcmd/api/v1"
 	"sigs.k8s.io/yaml"
 
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/kube"
@@ -25,14 +27,15 @@ type credentials struct {
 
 // parseAdminConf takes only the CA, the certificate and the key, so that a host cannot pass a command to a lessee.
 func parseAdminConf(text string) (*credentials, error) {
-	var config clientcmdv1.Config
-	if yaml.Unmarshal([]byte(text), &config) == nil && len(config.Clusters) == 1 && len(config.AuthInfos) == 1 {
-		ca, user := config.Clusters[0].Cluster.CertificateAuthorityData, config.AuthInfos[0].AuthInfo
-		if min(len(ca), len(user.ClientCertificateData), len(user.ClientKeyData)) > 0 {
-			return &credentials{ca, clientcmdv1.AuthInfo{ClientCertificateData: user.ClientCertificateData, ClientKeyData: user.ClientKeyData}}, nil
-		}
+	file, err := kubeconfig.Parse([]byte(text))
+	if err != nil {
+		return nil, fmt.Errorf("/etc/kubernetes/admin.conf is refused: %w", err)
 	}
-	return nil, errors.New("/etc/kubernetes/admin.conf is not a kubeconfig with a CA, a client certificate and a key")
+	ca, user := file.Cluster().CertificateAuthorityData, file.User()
+	if min(len(ca), len(user.ClientCertificateData), len(user.ClientKeyData)) == 0 {
+		return nil, errors.New("/etc/kubernetes/admin.conf is not a kubeconfig with a CA, a client certificate and a key")
+	}
+	return &credentials{ca, clientcmdv1.AuthInfo{ClientCertificateData: user.ClientCertificateData, ClientKeyData: user.ClientKeyData}}, nil
 }
 
 func (c *credentials) restConfig(server string, dial sshconn.DialFunc) *rest.Config {

@@ -164,6 +164,9 @@ func TestDNSReplyMustHaveTheAddress(t *testing.T) {
 }
 
 func FuzzAdminConfPassesOnlyCertificates(f *testing.F) {
+	f.Add(`{current-context: c, contexts: [{name: c, context: {cluster: c, user: u}}],
+  clusters: [{name: c, cluster: {server: "https://host.test", certificate-authority-data: YQ==}}],
+  users: [{name: u, user: {client-certificate-data: Yg==, client-key-data: Yw==}}]}`)
 	f.Add(`{clusters: [{cluster: {certificate-authority-data: YQ==, proxy-url: p}}],
   users: [{user: {client-certificate-data: Yg==, client-key-data: Yw==, exec: {command: c}}}]}`)
 	f.Fuzz(func(t *testing.T, text string) {

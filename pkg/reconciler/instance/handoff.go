@@ -10,6 +10,8 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/kubeconfig"
+	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/follow"
@@ -33,6 +35,9 @@ func (r *Reconciler) accept(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if err != nil {
 		return err
 	}
+	if err := r.removeOtherServers(ctx, i, secret); err != nil {
+		return err
+	}
 	problem := handoffProblem(i, secret)
 	if problem == "" {
 		endpoint, _ := publishedEndpoint(i, secret) // handoffProblem reports the error
@@ -52,6 +57,25 @@ func (r *Reconciler) accept(ctx context.Context, i *v1alpha1.ClusterInstance) er
 		return nil
 	}
 	i.MarkProvisioned(version(secret, results))
+	return nil
+}
+
+// removeOtherServers accepts the kubeconfigs of providers that list several addresses of a cluster.
+// Lessees get only the current one, which becomes the endpoint. handoffProblem reports an invalid Secret.
+func (r *Reconciler) removeOtherServers(ctx context.Context, i *v1alpha1.ClusterInstance, secret *corev1.Secret) error {
+	if i.Status.Exposure != v1alpha1.ExposureExternal || secret == nil || !metav1.IsControlledBy(secret, i) {
+		return nil
+	}
+	file, err := kubeconfig.Parse(secret.Data[guestcluster.KubeconfigKey])
+	if err != nil || !file.RemoveOtherServers() {
+		return nil
+	}
+	if secret.Data[guestcluster.KubeconfigKey], err = file.Bytes(); err != nil {
+		return err
+	}
+	if _, err := r.kube.CoreV1().Secrets(i.Namespace).Update(ctx, secret, metav1.UpdateOptions{}); err != nil {
+		return fmt.Errorf("update Secret %s: %w", secret.Name, err)
+	}
 	return nil
 }
 
@@ -124,5 +148,5 @@ func resultsProblem(i *v1alpha1.ClusterInstance, secret *corev1.Secret, results 
 }
 
 func version(secret *corev1.Secret, results map[string]string) string {
-	return v1alpha1.Truncate(cmp.Or(string(secret.Data[guestcluster.OCPVersionKey]), results[runs.ResultOCPVersion]), maxVersion)
+	return v1alpha1.Truncate(printable.Text(cmp.Or(string(secret.Data[guestcluster.OCPVersionKey]), results[runs.ResultOCPVersion])), maxVersion)
 }

@@ -14,16 +14,16 @@ import (
 	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/handoff"
 	"opdev.io/guestcluster/internal/controller/kit"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/lease/resources"
-	"opdev.io/guestcluster/pkg/reconciler/probe"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -41,7 +41,7 @@ func (r *Reconciler) handOver(ctx context.Context, lease *v1alpha1.ClusterLease,
 	}
 	before := lease.DeepCopy()
 	lease.MarkBound(v1alpha1.BoundFacts{
-		Secret: lease.AccessSecretName(), OCPVersion: instance.Status.OCPVersion, ConsoleURL: instance.Status.ConsoleURL,
+		Secret: lease.AccessSecretName(), OCPVersion: printable.Text(instance.Status.OCPVersion), ConsoleURL: instance.Status.ConsoleURL,
 		Topology: instance.Status.Topology, APIEndpoint: instance.Status.APIEndpoint, TTL: ttl,
 	}, metav1.NewTime(r.Clock.Now()))
 	if err := claim.WriteStatus(ctx, r.Client, before, lease); err != nil {
@@ -135,23 +135,15 @@ func (r *Reconciler) blocked(ctx context.Context, lease *v1alpha1.ClusterLease, 
 // kubeconfig reads the instance's kubeconfig and checks it as when the instance
 // was accepted: whoever can write Secrets there could have changed it since.
 func (r *Reconciler) kubeconfig(ctx context.Context, instance *v1alpha1.ClusterInstance) (*corev1.Secret, *plan.Obstacle, error) {
-	name := instance.KubeconfigSecretName()
-	source, err := r.Kube.CoreV1().Secrets(instance.Namespace).Get(ctx, name, metav1.GetOptions{})
+	source, problem, err := handoff.Read(ctx, r.Kube, instance)
 	switch {
 	case apierrors.IsForbidden(err):
 		return nil, &plan.Obstacle{Reason: v1alpha1.ReasonAccessMissing,
 			Message: plan.AccessMissing(instance.Namespace, access.Command(instance.Namespace, access.InstancesRole))}, nil
-	case apierrors.IsNotFound(err):
-		return nil, lostKubeconfig(instance, "it does not exist"), nil
 	case err != nil:
-		return nil, nil, fmt.Errorf("get kubeconfig of instance %s/%s: %w", instance.Namespace, instance.Name, err)
-	case !metav1.IsControlledBy(source, instance):
-		return nil, lostKubeconfig(instance, "it is not owned by the instance"), nil
-	case instance.Status.Run == nil || string(source.Data[guestcluster.RunUIDKey]) != string(instance.Status.Run.UID):
-		return nil, lostKubeconfig(instance, "it was written for another run"), nil
-	}
-	if _, err := probe.ParseNamed(source.Data[guestcluster.KubeconfigKey], instance.Status.APIEndpoint, instance.TLSServerName()); err != nil {
-		return nil, lostKubeconfig(instance, "its kubeconfig was changed"), nil
+		return nil, nil, err
+	case problem != "":
+		return nil, lostKubeconfig(instance, problem), nil
 	}
 	return source, nil, nil
 }

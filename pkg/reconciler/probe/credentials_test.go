@@ -42,7 +42,7 @@ func TestParseRefuses(t *testing.T) {
 	}
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
-			_, err := Parse(kubeconfig(t, endpoint, row.change), endpoint)
+			_, err := Parse(kubeconfigFor(t, endpoint, row.change), endpoint)
 			if err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "top-secret") {
 				t.Errorf("got %v, want %q", err, row.want)
 			}
@@ -53,7 +53,7 @@ func TestParseRefuses(t *testing.T) {
 func TestParseRefusesWhatIsNoKubeconfig(t *testing.T) {
 	for name, raw := range map[string]string{
 		"empty": "", "not YAML": "top-secret: [", "no context": "apiVersion: v1\nkind: Config\n",
-		"too large": strings.Repeat("#", maxKubeconfig+1),
+		"too large": strings.Repeat("#", 1<<20+1),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if _, err := Parse([]byte(raw), endpoint); err == nil || strings.Contains(err.Error(), "top-secret") {
@@ -64,7 +64,7 @@ func TestParseRefusesWhatIsNoKubeconfig(t *testing.T) {
 }
 
 func TestParseTakesCredentials(t *testing.T) {
-	raw := kubeconfig(t, endpoint+":443/", func(c *clientcmdapi.Cluster, u *clientcmdapi.AuthInfo) {
+	raw := kubeconfigFor(t, endpoint+":443/", func(c *clientcmdapi.Cluster, u *clientcmdapi.AuthInfo) {
 		c.CertificateAuthorityData, u.Token = []byte("ca"), ""
 		u.ClientCertificateData, u.ClientKeyData = []byte("cert"), []byte("key")
 	})

@@ -69,7 +69,7 @@ func serve(t *testing.T, h http.Handler) (ca []byte, o Options) {
 // exampleEndpoint is a name that httptest's certificate is good for.
 const exampleEndpoint = "https://example.com"
 
-func kubeconfig(t *testing.T, server string, change func(*clientcmdapi.Cluster, *clientcmdapi.AuthInfo)) []byte {
+func kubeconfigFor(t *testing.T, server string, change func(*clientcmdapi.Cluster, *clientcmdapi.AuthInfo)) []byte {
 	t.Helper()
 	cluster, user := &clientcmdapi.Cluster{Server: server}, &clientcmdapi.AuthInfo{Token: "top-secret"}
 	if change != nil {
@@ -91,7 +91,7 @@ func kubeconfig(t *testing.T, server string, change func(*clientcmdapi.Cluster, 
 func TestProbeAnswers(t *testing.T) {
 	guest := &fakeGuest{namespaces: map[string]bool{}}
 	ca, o := serve(t, guest)
-	config := kubeconfig(t, exampleEndpoint+":443", func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
+	config := kubeconfigFor(t, exampleEndpoint+":443", func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
 	if err := Probe(t.Context(), config, exampleEndpoint, o, true); err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +125,7 @@ func TestProbeFails(t *testing.T) {
 	for name, row := range rows {
 		t.Run(name, func(t *testing.T) {
 			ca, o := serve(t, row.guest)
-			config := kubeconfig(t, exampleEndpoint, func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) {
+			config := kubeconfigFor(t, exampleEndpoint, func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) {
 				if !row.noCA {
 					c.CertificateAuthorityData = ca
 				}
@@ -141,7 +141,7 @@ func TestProbeFails(t *testing.T) {
 func TestProbeWaitsForTheServiceAccount(t *testing.T) {
 	guest := &fakeGuest{namespaces: map[string]bool{}, noAccounts: true}
 	ca, o := serve(t, guest)
-	config := kubeconfig(t, exampleEndpoint, func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
+	config := kubeconfigFor(t, exampleEndpoint, func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	err := Probe(ctx, config, exampleEndpoint, o, true)
@@ -163,7 +163,7 @@ func TestPoolCountsMisses(t *testing.T) {
 		fmt.Fprint(w, `{"gitVersion":"v1"}`)
 	}}
 	ca, o := serve(t, guest)
-	config := kubeconfig(t, exampleEndpoint, func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
+	config := kubeconfigFor(t, exampleEndpoint, func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
 	told := make(chan types.NamespacedName, 1)
 	pool := Start(t.Context(), o, func(key types.NamespacedName) { told <- key })
 	key := types.NamespacedName{Namespace: "a", Name: "p-0"}

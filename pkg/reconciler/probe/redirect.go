@@ -1,17 +1,13 @@
 package probe
 
-import "k8s.io/client-go/tools/clientcmd"
+import "opdev.io/guestcluster/internal/base/kubeconfig"
 
-// Redirect returns a kubeconfig whose current cluster is dialled at endpoint and verified as serverName.
-func Redirect(kubeconfig []byte, endpoint, serverName string) ([]byte, error) {
-	config, err := load(kubeconfig)
+// Redirect returns a kubeconfig whose clusters are dialled at endpoint and verified as serverName.
+func Redirect(raw []byte, endpoint, serverName string) ([]byte, error) {
+	file, err := kubeconfig.Parse(raw)
 	if err != nil {
 		return nil, err
 	}
-	cluster, _, err := current(config)
-	if err != nil {
-		return nil, err
-	}
-	cluster.Server, cluster.TLSServerName = endpoint, serverName
-	return clientcmd.Write(*config)
+	file.Redirect(endpoint, serverName)
+	return file.Bytes()
 }

@@ -11,11 +11,9 @@ import (
 	"testing"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
 	"opdev.io/guestcluster/pkg/steps/fakeapi"
@@ -424,19 +422,15 @@ func TestBareTaskRunHasNoHolder(t *testing.T) {
 func TestWorkspaceGetsTheKubeconfig(t *testing.T) {
 	b := newBench(t)
 	b.step.WriteKubeconfig, b.step.KubeconfigDir = true, b.dir
-	b.api.Put("/api/v1/namespaces/ci/secrets/run-"+runUID+"-access", &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{Name: "run-" + runUID + "-access"},
-		Data:       map[string][]byte{guestcluster.KubeconfigKey: []byte(canary)},
-	})
+	b.boundWithUser("token: " + canary)
 	path := filepath.Join(b.dir, "kubeconfig")
 	if err := os.WriteFile(path, []byte("old"), 0o644); err != nil {
 		t.Fatal(err)
 	}
-	b.existing(bind)
 	b.start()
 	b.ends(0, "")
 	info, err := os.Stat(path)
-	if err != nil || info.Mode().Perm() != 0o600 || b.result("kubeconfig") != canary {
+	if err != nil || info.Mode().Perm() != 0o600 || !strings.Contains(b.result("kubeconfig"), canary) {
 		t.Errorf("kubeconfig: %v, %v, %q", err, info, b.result("kubeconfig"))
 	}
 	if strings.Contains(b.out.String(), canary) {

@@ -9,7 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
 	"opdev.io/guestcluster/pkg/steps/kube"
@@ -41,12 +41,16 @@ func (a *Acquirer) writeKubeconfig(ctx context.Context, lease *v1alpha1.ClusterL
 	if err != nil {
 		return err
 	}
+	content, err := kubeconfig.OfLease(lease, secret)
+	if err != nil {
+		return step.InfraError("%w", err)
+	}
 	path := filepath.Join(a.KubeconfigDir, "kubeconfig")
 	// A file that is there keeps its mode when it is written over.
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return step.InfraError("write kubeconfig: %w", err)
 	}
-	if err := os.WriteFile(path, secret.Data[guestcluster.KubeconfigKey], 0o600); err != nil {
+	if err := os.WriteFile(path, content, 0o600); err != nil {
 		return step.InfraError("write kubeconfig: %w", err)
 	}
 	return nil

@@ -5,6 +5,8 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd/api/v1"
 	"sigs.k8s.io/yaml"
+
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 )
 
 // Kubeconfig is where the guest keeps the one that it came with.
@@ -12,6 +14,9 @@ const Kubeconfig = "/opt/kubeconfig"
 
 // ParseKubeconfig reads one that has a current context. Its errors hold no content.
 func ParseKubeconfig(raw []byte) (*v1.Config, error) {
+	if _, err := kubeconfig.Parse(raw); err != nil {
+		return nil, fmt.Errorf("%s of the guest is refused: %w", Kubeconfig, err)
+	}
 	config := &v1.Config{}
 	if err := yaml.Unmarshal(raw, config); err != nil {
 		return nil, fmt.Errorf("%s of the guest is not a kubeconfig", Kubeconfig)

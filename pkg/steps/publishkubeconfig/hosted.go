@@ -7,11 +7,9 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	api "k8s.io/client-go/tools/clientcmd/api/v1"
-	"sigs.k8s.io/yaml"
 
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
-	inside "opdev.io/guestcluster/pkg/steps/guest"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/pkg/steps/virt/hosted"
@@ -72,17 +70,14 @@ func (p *Publisher) source(ctx context.Context, what string, ref *corev1.LocalOb
 
 // credentials are the client certificate, key and CA of a kubeconfig. Its errors
 // hold no content.
-func credentials(kubeconfig []byte) (cert, key, ca []byte, err error) {
-	config := &api.Config{}
-	if err := yaml.Unmarshal(kubeconfig, config); err != nil {
-		return nil, nil, nil, fmt.Errorf("it contains no kubeconfig")
+func credentials(raw []byte) (cert, key, ca []byte, err error) {
+	file, err := kubeconfig.Parse(raw)
+	if err != nil {
+		return nil, nil, nil, err
 	}
-	cluster, user := inside.Current(config)
-	if user == nil || len(user.ClientCertificateData) == 0 || len(user.ClientKeyData) == 0 {
+	user := file.User()
+	if len(user.ClientCertificateData) == 0 || len(user.ClientKeyData) == 0 {
 		return nil, nil, nil, fmt.Errorf("its kubeconfig has no client certificate")
 	}
-	if cluster != nil {
-		ca = cluster.CertificateAuthorityData
-	}
-	return user.ClientCertificateData, user.ClientKeyData, ca, nil
+	return user.ClientCertificateData, user.ClientKeyData, file.Cluster().CertificateAuthorityData, nil
 }

@@ -103,8 +103,8 @@ func TestWhatHyperShiftHasNotMadeIsWaitedFor(t *testing.T) {
 		"no kubeconfig is named":   {clusterPath, "status: {kubeconfig: null}", "names no kubeconfig yet"},
 		"the Secret is empty":      {adminPath, "data: {kubeconfig: null}", "gc-demo-admin-kubeconfig has no kubeconfig yet"},
 		"the password is missing":  {passwordPath, "data: {password: null}", "gc-demo-kubeadmin-password has no kubeadmin password yet"},
-		"it is no kubeconfig":      {adminPath, "data: {kubeconfig: W10=}", "it contains no kubeconfig"},
-		"there are no credentials": {adminPath, "data: {kubeconfig: e30=}", "its kubeconfig has no client certificate"},
+		"it is no kubeconfig":      {adminPath, "data: {kubeconfig: W10=}", "the kubeconfig cannot be parsed"},
+		"there are no credentials": {adminPath, "data: {kubeconfig: e30=}", "the kubeconfig has no current context"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b, _ := hostedBench(t)

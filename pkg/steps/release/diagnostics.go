@@ -12,8 +12,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/internal/diagnostics"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
 	"opdev.io/guestcluster/pkg/steps/kube"
@@ -82,7 +82,11 @@ func (r *Releaser) collect(ctx context.Context, lease *v1alpha1.ClusterLease, li
 		return kube.Classify("read the kubeconfig of lease "+lease.Name, err,
 			"the ServiceAccount of this run needs ClusterRole guestcluster-lessee-kubeconfig")
 	}
-	summary, err := diagnostics.Collect(ctx, secret.Data[guestcluster.KubeconfigKey], filepath.Join(r.diagnostics.dir, lease.Name), limits)
+	content, err := kubeconfig.OfLease(lease, secret)
+	if err != nil {
+		return err
+	}
+	summary, err := diagnostics.Collect(ctx, content, filepath.Join(r.diagnostics.dir, lease.Name), limits)
 	if err == nil {
 		fmt.Fprintln(r.Progress, summary)
 	}

@@ -1,6 +1,9 @@
 package release
 
 import (
+	"cmp"
+	"encoding/base64"
+	"encoding/pem"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
@@ -20,6 +23,7 @@ func TestDiagnosticsPrecedeAndNeverPreventTheRelease(t *testing.T) {
 	for name, tc := range map[string]struct {
 		params diagnosticsParams
 		denied bool
+		user   string
 		want   string
 	}{
 		"a failed run":         {params: diagnosticsParams{dir: t.TempDir(), runStatus: "Failed"}, want: "/run-uid-a: 8 files"},
@@ -28,13 +32,14 @@ func TestDiagnosticsPrecedeAndNeverPreventTheRelease(t *testing.T) {
 		"unwritable workspace": {params: diagnosticsParams{dir: os.DevNull}, want: "not a directory"},
 		"an invalid timeout":   {params: diagnosticsParams{dir: t.TempDir(), timeout: "soon"}, want: "param diagnostics-timeout"},
 		"a size in millibytes": {params: diagnosticsParams{dir: t.TempDir(), maxSize: "64m"}, want: "such as 64Mi"},
+		"an edited kubeconfig": {params: diagnosticsParams{dir: t.TempDir()}, user: "tokenFile: missing", want: "names a file"},
 		"no permission":        {params: diagnosticsParams{dir: t.TempDir()}, denied: true, want: "guestcluster-lessee-kubeconfig"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out strings.Builder
 			r := &Releaser{Progress: &out, diagnostics: tc.params,
 				Holder: lessee.Holder{Namespace: "ci", PipelineRun: "build-1", PipelineRunUID: "uid", Slot: "a"}}
-			api := boundLease(t, r.Holder)
+			api := boundLease(t, r.Holder, cmp.Or(tc.user, "token: t"))
 			api.Fault(func(request *http.Request) int {
 				if tc.denied && strings.Contains(request.URL.Path, "/secrets/") {
 					return http.StatusForbidden
@@ -61,9 +66,9 @@ func released(api *fakeapi.Server) bool {
 }
 
 // boundLease serves a lease whose cluster has one object of each kind.
-func boundLease(t *testing.T, holder lessee.Holder) *fakeapi.Server {
+func boundLease(t *testing.T, holder lessee.Holder, user string) *fakeapi.Server {
 	api := fakeapi.Start(t)
-	guest := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	guest := httptest.NewTLSServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		if released(api) {
 			t.Error("the cluster was read after its release")
 		}
@@ -71,10 +76,14 @@ func boundLease(t *testing.T, holder lessee.Holder) *fakeapi.Server {
 	}))
 	t.Cleanup(guest.Close)
 	api.Put(leasePath, &v1alpha1.ClusterLease{
-		ObjectMeta: metav1.ObjectMeta{Name: holder.LeaseName(), Namespace: "ci"},
+		ObjectMeta: metav1.ObjectMeta{Name: holder.LeaseName(), Namespace: "ci", UID: "lease"},
 		Spec:       v1alpha1.ClusterLeaseSpec{HolderRef: holder.Ref()},
-		Status:     v1alpha1.ClusterLeaseStatus{Phase: v1alpha1.LeaseBound, KubeconfigSecretRef: &v1alpha1.LocalReference{Name: "access"}}})
-	api.Put("/api/v1/namespaces/ci/secrets/access", &corev1.Secret{Data: map[string][]byte{"kubeconfig": fmt.Appendf(nil,
-		"current-context: c\nclusters: [{name: c, cluster: {server: %q}}]\ncontexts: [{name: c, context: {cluster: c}}]", guest.URL)}})
+		Status:     v1alpha1.ClusterLeaseStatus{Phase: v1alpha1.LeaseBound, APIEndpoint: guest.URL, KubeconfigSecretRef: &v1alpha1.LocalReference{Name: "access"}}})
+	ca := base64.StdEncoding.EncodeToString(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: guest.Certificate().Raw}))
+	api.Put("/api/v1/namespaces/ci/secrets/access", &corev1.Secret{
+		ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{{UID: "lease", Controller: new(true)}}},
+		Data: map[string][]byte{"kubeconfig": fmt.Appendf(nil, `{current-context: c, contexts: [{name: c, context: {cluster: c, user: u}}],
+  clusters: [{name: c, cluster: {server: %q, certificate-authority-data: %s}}], users: [{name: u, user: {%s}}]}`, guest.URL, ca, user)},
+	})
 	return api
 }

@@ -342,7 +342,7 @@ func (a *Audit) seeSecret(s *corev1.Secret, gone bool) {
 		return
 	}
 	source := a.secrets[i.Namespace+"/"+i.KubeconfigSecretName()]
-	if source == nil || string(source.Data[guestcluster.KubeconfigKey]) != string(s.Data[guestcluster.KubeconfigKey]) {
+	if source == nil || !IsLeasedCopy(s.Data[guestcluster.KubeconfigKey], source.Data[guestcluster.KubeconfigKey], i) {
 		a.breach("3: Secret %s has not the kubeconfig of instance %s", s.Name, i.Name)
 	}
 }

@@ -9,10 +9,10 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
-	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -88,11 +88,11 @@ func (p *Provider) rotated(ctx context.Context, i *v1alpha1.ClusterInstance, m p
 // What cannot be read is no reason to give a cluster up.
 func sameCredentials(one, other []byte) bool {
 	user := func(raw []byte) *clientcmdapi.AuthInfo {
-		config, err := clientcmd.Load(raw)
-		if err != nil || config.Contexts[config.CurrentContext] == nil {
+		file, err := kubeconfig.Parse(raw)
+		if err != nil {
 			return nil
 		}
-		return config.AuthInfos[config.Contexts[config.CurrentContext].AuthInfo]
+		return file.User()
 	}
 	a, b := user(one), user(other)
 	return a == nil || b == nil || (a.Token == b.Token &&

@@ -5,6 +5,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -13,6 +14,7 @@ import (
 const leaseKind = "ClusterLease"
 
 // AccessSecret is <lease>-access with what CI may know of the instance.
+// The caller has validated the kubeconfig.
 func AccessSecret(lease *v1alpha1.ClusterLease, source *corev1.Secret) *corev1.Secret {
 	isController := true
 	data := map[string][]byte{}
@@ -21,8 +23,8 @@ func AccessSecret(lease *v1alpha1.ClusterLease, source *corev1.Secret) *corev1.S
 			data[key] = value
 		}
 	}
-	if kubeconfig, ok := data[guestcluster.KubeconfigKey]; ok {
-		data[guestcluster.KubeconfigKey] = withNamespace(kubeconfig)
+	if delivered, err := kubeconfig.ForLease(lease, data[guestcluster.KubeconfigKey]); err == nil {
+		data[guestcluster.KubeconfigKey] = delivered
 	}
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{

@@ -4,7 +4,6 @@ import (
 	"fmt"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/clientcmd"
 
@@ -22,23 +21,16 @@ func handedOver(kubeconfig []byte) []byte {
 	return AccessSecret(&v1alpha1.ClusterLease{}, source).Data[guestcluster.KubeconfigKey]
 }
 
-func TestAKubeconfigWithoutANamespaceGetsDefault(t *testing.T) {
-	want, err := clientcmd.Load(fmt.Appendf(nil, kubeconfigFormat, `, "namespace": "default"`))
-	if err != nil {
-		t.Fatal(err)
-	}
-	got, err := clientcmd.Load(handedOver(fmt.Appendf(nil, kubeconfigFormat, "")))
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(want, got); diff != "" {
-		t.Error(diff)
-	}
-}
-
-func TestAKubeconfigWithANamespaceIsCopied(t *testing.T) {
-	want := fmt.Appendf(nil, kubeconfigFormat, `, "namespace": "tests"`)
-	if diff := cmp.Diff(want, handedOver(want)); diff != "" {
-		t.Error(diff)
+func TestTheNamespaceIsDefaultUnlessOneIsSet(t *testing.T) {
+	for field, want := range map[string]string{"": "default", `, "namespace": "tests"`: "tests"} {
+		config, err := clientcmd.Load(handedOver(fmt.Appendf(nil, kubeconfigFormat, field)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{config.CurrentContext, "c"} {
+			if got := config.Contexts[name].Namespace; got != want {
+				t.Errorf("context %s has the namespace %q, want %q", name, got, want)
+			}
+		}
 	}
 }

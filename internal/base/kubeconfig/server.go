@@ -1,0 +1,87 @@
+package kubeconfig
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"net/url"
+	"strings"
+
+	"k8s.io/client-go/tools/clientcmd/api"
+)
+
+// ParseFor is Parse, and also checks that every cluster is at the endpoint.
+// serverName is the DNS name of the instance's Service, if it has one, and is allowed as tls-server-name.
+func ParseFor(raw []byte, endpoint, serverName string) (*File, error) {
+	f, err := Parse(raw)
+	if err != nil {
+		return nil, err
+	}
+	want, err := location(endpoint)
+	if err != nil {
+		return nil, fmt.Errorf("the assigned endpoint %q is not an https URL", endpoint)
+	}
+	err = checkEach(f.config.Clusters, func(c *api.Cluster) error {
+		if got, _ := location(c.Server); got != want {
+			return fmt.Errorf("the kubeconfig's server is %.256q, the assigned endpoint is %q", got.String(), want.String())
+		}
+		// A router selects its backend by this name.
+		if name := c.TLSServerName; name != "" && name != want.host && name != serverName {
+			return fmt.Errorf("the kubeconfig has another tls-server-name: %.256q", name)
+		}
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+// Redirect makes clients dial the endpoint and verify serverName, for all clusters.
+func (f *File) Redirect(endpoint, serverName string) {
+	for _, cluster := range f.config.Clusters {
+		cluster.Server, cluster.TLSServerName = endpoint, serverName
+	}
+}
+
+// RemoveOtherServers removes the clusters whose server is not the current one's, with their
+// contexts and the users that only those use. It reports whether there were any.
+func (f *File) RemoveOtherServers() bool {
+	config, server, before := f.config, f.Cluster().Server, len(f.config.Clusters)
+	maps.DeleteFunc(config.Clusters, func(_ string, c *api.Cluster) bool { return !SameServer(c.Server, server) })
+	if len(config.Clusters) == before {
+		return false
+	}
+	maps.DeleteFunc(config.Contexts, func(_ string, c *api.Context) bool { return config.Clusters[c.Cluster] == nil })
+	used := map[string]bool{}
+	for _, c := range config.Contexts {
+		used[c.AuthInfo] = true
+	}
+	maps.DeleteFunc(config.AuthInfos, func(name string, _ *api.AuthInfo) bool { return !used[name] })
+	return true
+}
+
+// SameServer reports whether two https URLs have the same host, port and path.
+func SameServer(a, b string) bool {
+	left, leftErr := location(a)
+	right, rightErr := location(b)
+	return leftErr == nil && rightErr == nil && left == right
+}
+
+// serverLocation includes the path, by which a gateway selects a cluster and an API server a proxied pod.
+type serverLocation struct{ host, port, path string }
+
+func (l serverLocation) String() string { return net.JoinHostPort(l.host, l.port) + l.path }
+
+func location(server string) (serverLocation, error) {
+	u, err := url.Parse(server)
+	switch {
+	case err != nil || u.Scheme != "https" || u.User != nil:
+		return serverLocation{}, errors.New("the kubeconfig's server is not an https URL")
+	case u.Hostname() == "" || strings.ContainsAny(server, "?#"):
+		return serverLocation{}, errors.New("the kubeconfig's server is invalid: write https://host[:port][/path]")
+	}
+	return serverLocation{u.Hostname(), cmp.Or(u.Port(), "443"), strings.TrimRight(u.EscapedPath(), "/")}, nil
+}
