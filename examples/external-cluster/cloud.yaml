@@ -80,12 +80,13 @@ data:
         - name: etcd
           image: "@IMAGE@"
           restartPolicy: Always
+          workingDir: /tmp
           # Sockets, because a port would be open to everyone who may forward ports.
           command:
             - /usr/local/bin/etcd
             - --data-dir=/tmp/etcd
             - --listen-client-urls=unix:///tmp/etcd.sock
-            - --listen-peer-urls=unix:///tmp/etcd-peer.sock
+            - --listen-peer-urls=unix://etcd-peer.sock
             - --advertise-client-urls=http://localhost:2379
             - --unsafe-no-fsync
             - --log-level=warn

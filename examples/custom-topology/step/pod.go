@@ -56,8 +56,9 @@ func etcd(o *options) corev1.Container {
 		"--unsafe-no-fsync",
 		"--listen-client-urls="+etcdSocket,
 		"--advertise-client-urls=http://localhost:2379", // required, and unused
-		"--listen-peer-urls=unix:///tmp/etcd-peer.sock",
+		"--listen-peer-urls=unix://etcd-peer.sock",
 		"--log-level=warn")
+	c.WorkingDir = "/tmp" // for the peer socket, whose URL cannot have a path
 	c.RestartPolicy = ptr.To(corev1.ContainerRestartPolicyAlways)
 	c.VolumeMounts = append(c.VolumeMounts, corev1.VolumeMount{Name: "data", MountPath: dataMount})
 	return c
