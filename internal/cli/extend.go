@@ -78,12 +78,15 @@ func (s *session) extend(ctx context.Context, lease *v1alpha1.ClusterLease, want
 		return lease, nil
 	}
 	// A capped lease may already request more, and the request cannot be lowered.
-	if requested < wanted {
+	if requested < wanted && lease.Status.ExtensionRefusal() == "" {
 		if lease, err = s.requestTerm(ctx, lease, wanted); err != nil {
 			return nil, err
 		}
 	}
 	if _, granted := leaseTerm(lease); granted <= before {
+		if cause := lease.Status.ExtensionRefusal(); cause != "" {
+			return nil, fmt.Errorf("lease %s cannot be extended and still %s: %s", leaseKey(lease), expiryText(lease), cause)
+		}
 		return nil, fmt.Errorf("%s, so lease %s still %s: ask the pool's owner to raise the limit", capText(lease), leaseKey(lease), expiryText(lease))
 	}
 	s.warnIfCapped(lease)
