@@ -38,6 +38,12 @@ spec:
         # garbage saves a quarter of it and costs no speed.
         - name: GOGC
           value: "50"
+        # Near its limit, the controller collects garbage sooner instead of being killed.
+        - name: GOMEMLIMIT
+          valueFrom:
+            resourceFieldRef:
+              resource: limits.memory
+              divisor: "1"
         # Else metrics of the 167th pool and later share one series.
         - name: OTEL_GO_X_CARDINALITY_LIMIT
           value: "0"
