@@ -65,6 +65,9 @@ func main() {
 	cfg.Wrap(server.Wrap)
 
 	ctx := signals.NewContext()
+	if err := index.LimitSizes(ctx, cfg); err != nil {
+		log.Fatalf("limit the size of cached objects: %v", err)
+	}
 	kube := kubernetes.NewForConfigOrDie(cfg)
 	ready := answerProbes()
 	pipelines := catalog.New(ctx, tekton.NewForConfigOrDie(cfg))

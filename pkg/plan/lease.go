@@ -62,6 +62,12 @@ type LeaseFacts struct {
 	PoolTerminating bool
 	// HeartbeatLost: live reads showed no renewal for the lease's heartbeatTimeout.
 	HeartbeatLost bool
+	// ExtensionRefusal is the result of that function, for a lease that has an instance.
+	ExtensionRefusal string
+	// WithoutPool is how long WaitsWithoutPool has been true.
+	WithoutPool time.Duration
+	// MetadataSize is in bytes. It may be zero for a lease that is within the limit.
+	MetadataSize int
 }
 
 // LeaseStep is what to do with a lease next.
@@ -133,7 +139,7 @@ func Lease(f LeaseFacts, now time.Time) LeasePlan {
 	if wantsHold(f) {
 		return holdOnFailure(f, now)
 	}
-	p := LeasePlan{TTL: EffectiveTTL(l, f.Policy)}
+	p := LeasePlan{TTL: grantedTTL(f)}
 	if reason, message := endOf(f, p.TTL, now); reason != "" {
 		return LeasePlan{Step: LeaseEnd, Reason: reason, Message: message}
 	}
@@ -157,16 +163,17 @@ func Lease(f LeaseFacts, now time.Time) LeasePlan {
 	case HoldUnready:
 		p.Step = LeaseGiveUp
 	case HoldOurs:
-		p.Step = ours(l, p.TTL)
+		p.Step = ours(f, p.TTL)
 	}
 	return p
 }
 
-func ours(l *v1alpha1.ClusterLease, ttl *v1alpha1.Duration) LeaseStep {
+func ours(f LeaseFacts, ttl *v1alpha1.Duration) LeaseStep {
+	l := f.Lease
 	switch {
 	case l.Status.Phase != v1alpha1.LeaseBound:
 		return LeaseHandOver
-	case !sameTTL(l.Status.EffectiveTTL, ttl) || specChanged(l, func(l *v1alpha1.ClusterLease) { l.MarkTTL(ttl) }):
+	case !sameTTL(l.Status.EffectiveTTL, ttl) || refusalChanged(f) || specChanged(l, func(l *v1alpha1.ClusterLease) { l.MarkTTL(ttl) }):
 		return LeaseRetime
 	default:
 		return LeaseKeep
@@ -200,6 +207,9 @@ func endOf(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) (v1alpha1.Reason
 	case f.Holder == HolderGone:
 		return v1alpha1.ReasonHolderGone, fmt.Sprintf("PipelineRun %s (UID %s) does not exist", l.Spec.HolderRef.Name, l.Spec.HolderRef.UID)
 	case l.Status.BoundTime != nil && ttl != nil && !now.Before(l.Status.BoundTime.Add(ttl.Duration.Duration)):
+		if f.ExtensionRefusal != "" {
+			return v1alpha1.ReasonExpired, fmt.Sprintf("the ttl of %s has expired, and %s", ttl.Duration.Duration, f.ExtensionRefusal)
+		}
 		return v1alpha1.ReasonExpired, fmt.Sprintf("the ttl of %s has expired: request a longer one, up to the pool's maxTTL", ttl.Duration.Duration)
 	case f.Holder == HolderFailed:
 		return v1alpha1.ReasonHolderDone, fmt.Sprintf("PipelineRun %s failed before the lease was bound: there is no cluster to hold", l.Spec.HolderRef.Name)
@@ -207,6 +217,13 @@ func endOf(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) (v1alpha1.Reason
 		return v1alpha1.ReasonHolderFailed, "spec.holderFailed was set, and only a bound lease with holdOnFailure is held"
 	case f.HeartbeatLost:
 		return v1alpha1.ReasonHeartbeatLost, fmt.Sprintf("no heartbeat for %s: the client was killed or cannot reach the API server", l.Spec.HeartbeatTimeout.Duration.Duration)
+	case l.Status.BoundTime == nil && f.ExtensionRefusal != "":
+		return v1alpha1.ReasonNamespaceNotAllowed, f.ExtensionRefusal
+	case WaitsWithoutPool(l, f.Policy) && f.WithoutPool >= NoPoolLimit:
+		return v1alpha1.ReasonAcquireTimeout, fmt.Sprintf("no usable pool for %s, the limit without spec.acquireTimeout; it waited because: %s", NoPoolLimit, waited(f))
+	}
+	if problem := LeaseTooLarge(l, f.MetadataSize); problem != "" {
+		return v1alpha1.ReasonInvalidRequest, problem
 	}
 	if l.Status.BoundTime == nil && WaitedTooLong(l, f.Policy, now) {
 		return v1alpha1.ReasonAcquireTimeout, fmt.Sprintf("not bound within %s; it waited because: %s", PendingLimit(l, f.Policy), waited(f))
@@ -233,6 +250,8 @@ func untilEnd(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) time.Duration
 		return l.Status.BoundTime.Add(ttl.Duration.Duration).Sub(now)
 	case l.Status.BoundTime == nil && PendingLimit(l, f.Policy) > 0:
 		return l.CreationTimestamp.Add(PendingLimit(l, f.Policy)).Sub(now)
+	case WaitsWithoutPool(l, f.Policy):
+		return NoPoolLimit - f.WithoutPool
 	}
 	return 0
 }

@@ -32,6 +32,7 @@ func wantsHold(f LeaseFacts) bool {
 // holdOnFailure decides the next step of a lease that wants a hold.
 //
 //	instance not ours         | InstanceLost
+//	not held, not allowed     | HoldRefused
 //	not held, maxTTL is over  | HoldRefused
 //	not held                  | request a grant
 //	term is over              | HoldExpired
@@ -43,6 +44,8 @@ func holdOnFailure(f LeaseFacts, now time.Time) LeasePlan {
 	switch {
 	case f.Hold != HoldOurs:
 		return lost(l)
+	case !l.Held() && f.ExtensionRefusal != "":
+		return RefuseHold(f.ExtensionRefusal)
 	case !l.Held() && p.LookAgain <= 0 && term.Limit == "maxTTL":
 		return RefuseHold("the lease has reached the pool's lease.maxTTL")
 	case !l.Held():
@@ -50,7 +53,7 @@ func holdOnFailure(f LeaseFacts, now time.Time) LeasePlan {
 	case p.LookAgain <= 0:
 		return LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonHoldExpired,
 			Message: "the hold after the holder's failure ended at " + term.Until.UTC().Format(time.RFC3339)}
-	case !term.Until.Equal(l.Status.HeldUntil),
+	case !term.Until.Equal(l.Status.HeldUntil), refusalChanged(f),
 		specChanged(l, func(l *v1alpha1.ClusterLease) { l.MarkHeld(term.Since, term.Until, term.Limit) }):
 		p.Step = LeaseRetime
 	}
@@ -78,6 +81,9 @@ func holdTerm(f LeaseFacts, now time.Time) HoldTerm {
 		if latest := l.Status.BoundTime.Add(f.Policy.MaxTTL.Duration.Duration); latest.Before(until) {
 			until, limit = latest, "maxTTL"
 		}
+	}
+	if l.Held() && f.ExtensionRefusal != "" && l.Status.HeldUntil.Time.Before(until) {
+		until = l.Status.HeldUntil.Time
 	}
 	return HoldTerm{Since: metav1.NewTime(since), Until: metav1.NewTime(until.Truncate(time.Second)), Limit: limit}
 }

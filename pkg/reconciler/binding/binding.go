@@ -20,8 +20,10 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/base/foreign"
 	"opdev.io/guestcluster/internal/controller/decision"
 	"opdev.io/guestcluster/internal/controller/kit"
+	"opdev.io/guestcluster/internal/controller/sizelimit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -79,7 +81,10 @@ func (r *Reconciler) Reconcile(ctx context.Context, key string) error {
 	namespace, name := id.Namespace, id.Name
 	pool, err := r.Pools.ClusterPools(namespace).Get(name)
 	if apierrors.IsNotFound(err) || (err == nil && pool.DeletionTimestamp != nil) {
-		if comes, err := r.comes(ctx, id); comes || err != nil {
+		switch comes, err := r.comes(ctx, id); {
+		case errors.Is(err, foreign.ErrOwned):
+			return r.tellAll(ctx, key, v1alpha1.ReasonPoolNotFound, fmt.Sprintf("ClusterPool %s/%s %v", namespace, name, foreign.ErrOwned))
+		case comes || err != nil:
 			return err // its event brings us back
 		}
 	}
@@ -99,7 +104,7 @@ func (r *Reconciler) Reconcile(ctx context.Context, key string) error {
 // is told that there is none gives up.
 func (r *Reconciler) comes(ctx context.Context, id types.NamespacedName) (bool, error) {
 	live, err := r.Client.GuestclusterV1alpha1().ClusterPools(id.Namespace).Get(ctx, id.Name, metav1.GetOptions{})
-	if catalog.ObjectNotFound(err) {
+	if catalog.ObjectNotFound(err) && !errors.Is(err, foreign.ErrOwned) {
 		return false, nil
 	}
 	if err != nil {
@@ -181,7 +186,8 @@ func (r *Reconciler) withinLimit(pool *v1alpha1.ClusterPool, waiting []plan.Wait
 // owns it until its finalizer is on, and again as soon as it names an
 // instance, ends or is deleted.
 func waits(l *v1alpha1.ClusterLease) bool {
-	return l.Wanted() && !l.Spec.HolderFailed && slices.Contains(l.Finalizers, guestcluster.LeaseFinalizer) && l.Status.InstanceRef == nil
+	return l.Wanted() && !l.Spec.HolderFailed && slices.Contains(l.Finalizers, guestcluster.LeaseFinalizer) && l.Status.InstanceRef == nil &&
+		plan.LeaseTooLarge(l, sizelimit.OriginalSize(l)) == ""
 }
 
 // waiting are the leases that may be served; the others are told why not.

@@ -2,15 +2,19 @@ package lease
 
 import (
 	"context"
+	"maps"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	tektonclient "github.com/tektoncd/pipeline/pkg/client/injection/client"
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 	kubeclient "knative.dev/pkg/client/injection/kube/client"
+	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
+	"knative.dev/pkg/reconciler"
 
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -42,6 +46,8 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		Clock:     clocks.From(ctx),
 		Metrics:   metrics.New(ctx),
 		Turns:     clocks.Turns{Found: leases.Informer().GetIndexer()},
+
+		Namespaces: namespaceinformer.Get(ctx).Lister(),
 	}
 	impl := leasereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.LeaseFinalizer}
@@ -65,6 +71,11 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		kit.Handle(ctx, leases.Informer(), handler)
 	}
 	kit.Handle(ctx, poolinformer.Get(ctx).Informer(), policyHandler(impl, leases.Informer().GetIndexer()))
+	kit.Handle(ctx, namespaceinformer.Get(ctx).Informer(), cache.ResourceEventHandlerFuncs{UpdateFunc: func(before, after any) {
+		if namespace := after.(*corev1.Namespace); !maps.Equal(before.(*corev1.Namespace).Labels, namespace.Labels) {
+			impl.FilteredGlobalResync(reconciler.NamespaceFilterFunc(namespace.Name), leases.Informer())
+		}
+	}})
 	return impl
 }
 
@@ -116,6 +127,7 @@ func (r *Reconciler) forget(obj any) {
 	if lease, ok := obj.(*v1alpha1.ClusterLease); ok {
 		r.heartbeats.Delete(lease.UID)
 		r.failedHolders.Delete(lease.UID)
+		r.withoutPool.Delete(lease.UID)
 	}
 }
 

@@ -39,11 +39,12 @@ func (r *Reconciler) requestHold(ctx context.Context, lease *v1alpha1.ClusterLea
 	case refused != "":
 		return r.end(ctx, lease, plan.RefuseHold(refused))
 	}
-	return r.writeHold(ctx, lease, term)
+	return r.writeHold(ctx, lease, term, "")
 }
 
-func (r *Reconciler) writeHold(ctx context.Context, lease *v1alpha1.ClusterLease, term plan.HoldTerm) error {
+func (r *Reconciler) writeHold(ctx context.Context, lease *v1alpha1.ClusterLease, term plan.HoldTerm, extensionRefusal string) error {
 	before := lease.DeepCopy()
+	lease.MarkExtensionRefusal(extensionRefusal)
 	lease.MarkHeld(term.Since, term.Until, term.Limit)
 	confirmTerm(lease)
 	if err := claim.WriteStatus(ctx, r.Client, before, lease); err != nil {

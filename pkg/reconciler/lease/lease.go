@@ -1,7 +1,6 @@
 package lease
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/utils/clock"
 	"knative.dev/pkg/controller"
@@ -19,6 +19,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/sizelimit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	leasereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterlease"
@@ -42,6 +43,8 @@ type Reconciler struct {
 	Holders   *holder.Checker
 	Clock     clock.PassiveClock
 	Metrics   *metrics.Recorder
+	// Namespaces have the labels that pools select.
+	Namespaces corelisters.NamespaceLister
 	// Turns spread the looks at Bound leases after a start.
 	Turns clocks.Turns
 	// EnqueueAfter looks at a lease again when time alone changes its plan.
@@ -53,6 +56,8 @@ type Reconciler struct {
 	heartbeats sync.Map
 	// failedHolders has the UIDs of leases whose holder's failure the watch has shown.
 	failedHolders sync.Map
+	// withoutPool has the time since which plan.WaitsWithoutPool is true, for each lease UID.
+	withoutPool sync.Map
 }
 
 var (
@@ -70,7 +75,10 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 	if err != nil {
 		return err
 	}
-	next := plan.Lease(seen.LeaseFacts, r.Clock.Now())
+	next, err := r.decide(ctx, &seen.LeaseFacts)
+	if err != nil {
+		return err
+	}
 	if next.Step == plan.LeaseKeep {
 		again := restoreEvery
 		if wait := r.Turns.Wait(lease.UID, r.Clock); wait > 0 {
@@ -121,7 +129,7 @@ type observed struct {
 }
 
 func (r *Reconciler) observe(ctx context.Context, lease *v1alpha1.ClusterLease) (observed, error) {
-	seen := observed{LeaseFacts: plan.LeaseFacts{Lease: lease}}
+	seen := observed{LeaseFacts: plan.LeaseFacts{Lease: lease, MetadataSize: sizelimit.OriginalSize(lease)}}
 	if lease.Ended() {
 		return seen, nil
 	}
@@ -129,10 +137,7 @@ func (r *Reconciler) observe(ctx context.Context, lease *v1alpha1.ClusterLease) 
 	if seen.Holder, seen.holderErr = r.holderState(ctx, lease); seen.holderErr != nil {
 		seen.Holder = plan.HolderRunning
 	}
-	if pool, err := r.Pools.ClusterPools(lease.PoolNamespace()).Get(lease.Spec.PoolRef.Name); err == nil {
-		seen.Policy = cmp.Or(pool.Spec.Lease, &v1alpha1.LeasePolicy{}) // nil would leave the last known limits
-		seen.PoolTerminating = pool.DeletionTimestamp != nil
-	}
+	r.observePool(&seen.LeaseFacts)
 	seen.HeartbeatLost = r.heartbeatLost(ctx, lease)
 	seen.Hold, seen.instance, err = r.hold(ctx, lease)
 	return seen, err
@@ -182,6 +187,11 @@ func holdOf(lease *v1alpha1.ClusterLease, i *v1alpha1.ClusterInstance) plan.Hold
 }
 
 func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen observed, next plan.LeasePlan) error {
+	if next.Step == plan.LeaseHandOver || next.Step == plan.LeaseKeep {
+		if err := r.loadMetadata(ctx, lease); err != nil {
+			return err
+		}
+	}
 	before := lease.DeepCopy()
 	switch next.Step {
 	case plan.LeaseClaim:
@@ -203,8 +213,9 @@ func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen
 		return r.requestHold(ctx, lease, next.Term)
 	case plan.LeaseRetime:
 		if lease.Held() {
-			return r.writeHold(ctx, lease, next.Term)
+			return r.writeHold(ctx, lease, next.Term, seen.ExtensionRefusal)
 		}
+		lease.MarkExtensionRefusal(seen.ExtensionRefusal)
 		lease.MarkTTL(next.TTL)
 		confirmTerm(lease)
 		return logged(ctx, lease, "TTLChanged", fmt.Sprintf("status.expiresAt is %v", lease.Status.ExpiresAt), claim.WriteStatus(ctx, r.Client, before, lease))

@@ -115,6 +115,10 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 	if o.Namespace != "" {
 		ctx = injection.WithNamespaceScope(ctx, o.Namespace)
 	}
+	if err := index.LimitSizes(ctx, config); err != nil {
+		close(set.done)
+		return nil, err
+	}
 	shelf := catalog.New(ctx, tekton.NewForConfigOrDie(config))
 	if err := shelf.Start(ctx.Done()); err != nil {
 		close(set.done)
