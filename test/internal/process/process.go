@@ -30,6 +30,8 @@ type Options struct {
 	Config *rest.Config
 	// Guests is the address where all guests below Domain answer.
 	Guests, Domain string
+	// Env is added to the environment.
+	Env []string
 }
 
 // Process is a running controller.
@@ -91,6 +93,7 @@ func (p *Process) prepare(o Options, dir string) error {
 	p.command.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
 	p.command.Env = append(slices.DeleteFunc(os.Environ(), func(e string) bool { return strings.HasPrefix(e, "KUBE_FEATURE_") }),
 		"SYSTEM_NAMESPACE="+guestcluster.SystemNamespace, "POD_NAME="+o.Name, "KUBERNETES_MIN_VERSION=v1.29.0", "GOGC=50")
+	p.command.Env = append(p.command.Env, o.Env...)
 	return nil
 }
 
