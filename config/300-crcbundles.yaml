@@ -212,7 +212,7 @@ spec:
                 format: date-time
                 type: string
               conditions:
-                description: 'Conditions: Ready, SourceVerified.'
+                description: 'Conditions: Ready, Progressing, SourceVerified.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -293,7 +293,8 @@ spec:
             description: HostStatus is the observed host.
             properties:
               conditions:
-                description: Conditions are Ready, HostnameUnique and Deleting.
+                description: Conditions are Ready, HostnameUnique, MachineUnique and
+                  Deleting.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -354,7 +355,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               lastCheck:
-                description: LastCheck is the result of the last check or passed reset.
+                description: LastCheck is the result of the last check, or of a reset
+                  that passed or found another claim.
                 properties:
                   failures:
                     description: Failures counts consecutive failed checks, for the

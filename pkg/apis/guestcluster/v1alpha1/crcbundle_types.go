@@ -131,7 +131,7 @@ type CRCBundleStatus struct {
 	// Failure reports why the bundle is Failed.
 	// +optional
 	Failure *FailureStatus `json:"failure,omitempty"`
-	// Conditions: Ready, SourceVerified.
+	// Conditions: Ready, Progressing, SourceVerified.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -186,10 +186,10 @@ type HostStatus struct {
 	// NodeInfo holds the facts that were last read from the host.
 	// +optional
 	NodeInfo *HostNodeInfo `json:"nodeInfo,omitempty"`
-	// LastCheck is the result of the last check or passed reset.
+	// LastCheck is the result of the last check, or of a reset that passed or found another claim.
 	// +optional
 	LastCheck *HostCheck `json:"lastCheck,omitempty"`
-	// Conditions are Ready, HostnameUnique and Deleting.
+	// Conditions are Ready, HostnameUnique, MachineUnique and Deleting.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
