@@ -98,10 +98,8 @@ func (f HostFacts) requestReset(h *v1alpha1.Host, annotation, machineID string) 
 		return nil
 	}
 	if found != nil {
-		for _, other := range f.SameMachineID {
-			if other.Spec.Claim != nil && *other.Spec.Claim == *found {
-				return fmt.Errorf("the claim on the machine belongs to Host %s/%s", other.Namespace, other.Name)
-			}
+		if claimant := f.claimant(found); claimant != "" {
+			return errors.New("the claim on the machine belongs to " + claimant)
 		}
 		h.Spec.Claim = found
 	}

@@ -73,9 +73,13 @@ func (f HostFacts) nextCheck(now time.Time) (time.Duration, bool) {
 	}
 	check, wait := h.Status.LastCheck, checkInterval
 	if check.Problem != nil || f.Duplicate() != nil {
-		wait = min(firstCheckBackoff<<min(max(check.Failures-1, 0), 10), checkInterval)
+		wait = checkBackoff(check.Failures)
 	}
 	return check.Time.Add(wait).Sub(now), true
+}
+
+func checkBackoff(failures int32) time.Duration {
+	return min(firstCheckBackoff<<min(max(failures-1, 0), 10), checkInterval)
 }
 
 // CheckTarget describes the host for a check run. Its Revision changes with the
@@ -151,6 +155,10 @@ func (f HostFacts) EndReset(report *hostjob.Report, cause string, timedOut bool,
 	case report != nil && report.Problem == nil:
 		h = f.Record(*report, now)
 		h.Spec.Claim, h.Spec.Reset = nil, nil
+	case report != nil && metAnotherClaim(reset, report.Problem):
+		h = f.postponeReset(report.Problem, now)
+	case metAnotherClaim(reset, reset.Failure) && (report == nil || report.Problem.Reason == v1alpha1.ReasonHostUnreachable):
+		h = f.postponeReset(reset.Failure, now) // its other user may be rebooting it
 	case report != nil:
 		reset.Failure = bounded(report.Problem)
 	case timedOut || reset.Attempt+1 >= maxResetAttempts:

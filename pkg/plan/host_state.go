@@ -16,6 +16,7 @@ type HostFacts struct {
 	// Inventory is nil when it does not exist.
 	Inventory *v1alpha1.HostInventory
 	// SameMachineID lists the other Hosts with this machine-id, in all namespaces.
+	// What a Host of another namespace says must not decide this one's phase.
 	SameMachineID []*v1alpha1.Host
 	// ConsumerGone is true when a live read found no consumer with the UID of consumerRef.
 	ConsumerGone bool
@@ -28,7 +29,7 @@ type HostState struct {
 	Message string
 }
 
-// State derives the Host's phase. A reset may run only for ReasonHostResetting.
+// State derives the Host's phase. A reset may run only for ReasonHostResetting, or when NextReset is due.
 func (f HostFacts) State() HostState {
 	h := f.Host
 	ref, reset := h.Spec.ConsumerRef, h.Spec.Reset
@@ -42,7 +43,7 @@ func (f HostFacts) State() HostState {
 			"the consumer disappeared without releasing the host, or the Host was restored; its cluster may still be in use. To destroy it: " +
 				annotateHost(h, guestcluster.ForceResetAnnotation, h.Spec.MachineID)}
 	case reset.Failure != nil:
-		return HostState{v1alpha1.HostQuarantined, reset.Failure.Reason, withRemedy(h, reset.Failure)}
+		return HostState{v1alpha1.HostQuarantined, reset.Failure.Reason, f.explain(reset.Failure)}
 	case f.Inventory == nil:
 		return f.inventoryMissing(v1alpha1.HostQuarantined)
 	case f.paused() && h.DeletionTimestamp == nil:
@@ -69,7 +70,7 @@ func (f HostFacts) freeState() HostState {
 		problem = cmp.Or(f.Duplicate(), problem)
 	}
 	if problem != nil {
-		return HostState{v1alpha1.HostUnavailable, problem.Reason, withRemedy(h, problem)}
+		return HostState{v1alpha1.HostUnavailable, problem.Reason, f.explain(problem)}
 	}
 	return HostState{v1alpha1.HostAvailable, v1alpha1.ReasonHostAvailable, "the host passed its last check"}
 }
@@ -86,16 +87,16 @@ func (f HostFacts) inventoryMissing(phase v1alpha1.HostPhase) HostState {
 		fmt.Sprintf("HostInventory %s does not exist: create it, or delete this Host", f.Host.Spec.InventoryRef.Name)}
 }
 
-// Duplicate says why a free Host yields to another with its machine-id: that
-// one is in use, or older. It returns nil if there is no such Host.
+// Duplicate says why a free Host yields to another of its namespace with its machine-id:
+// that one is in use, or older. It returns nil if there is no such Host.
 func (f HostFacts) Duplicate() *v1alpha1.HostProblem {
 	if !hostIsFree(f.Host) {
 		return nil
 	}
 	var clone *v1alpha1.HostProblem
 	for _, other := range f.SameMachineID {
-		age := cmp.Or(other.CreationTimestamp.Compare(f.Host.CreationTimestamp.Time), cmp.Compare(other.Namespace, f.Host.Namespace), byHostName(other, f.Host))
-		if hostIsFree(other) && age > 0 {
+		age := cmp.Or(other.CreationTimestamp.Compare(f.Host.CreationTimestamp.Time), byHostName(other, f.Host))
+		if other.Namespace != f.Host.Namespace || (hostIsFree(other) && age > 0) {
 			continue
 		}
 		name := other.Namespace + "/" + other.Name

@@ -45,11 +45,11 @@ func resetReports(p *v1alpha1.HostProblem) hostChange {
 	}
 }
 
-// twinIn adds a Host with the same machine-id. Of two equally old Hosts, the first namespace wins.
-func twinIn(namespace string, change func(*v1alpha1.Host)) hostChange {
+// twinNamed adds a Host with the same machine-id. Of two equally old Hosts, the first name wins.
+func twinNamed(name string, change func(*v1alpha1.Host)) hostChange {
 	return func(f *HostFacts) {
 		twin := availableFacts().Host
-		twin.Namespace = namespace
+		twin.Name = name
 		change(twin)
 		f.SameMachineID = append(f.SameMachineID, twin)
 	}
@@ -61,7 +61,7 @@ var (
 	otherClaim  = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonHostOccupied, Claim: &v1alpha1.HostClaim{ConsumerUID: "other"}}
 	rebooted    = func(h *v1alpha1.Host) { h.Status.NodeInfo.BootID = "other" }
 	cloned      = func(h *v1alpha1.Host) { rebooted(h); h.Status.NodeInfo.InternalIP = "other" }
-	twinClaimed = twinIn("z", func(h *v1alpha1.Host) { h.Spec.Claim = otherClaim.Claim })
+	twinClaimed = twinNamed("z", func(h *v1alpha1.Host) { h.Spec.Claim = otherClaim.Claim })
 )
 
 func TestHostState(t *testing.T) {
@@ -73,10 +73,10 @@ func TestHostState(t *testing.T) {
 		"checked":               {hostAfter(), "Available HostAvailable", true},
 		"other credentials":     {hostAfter(func(f *HostFacts) { f.Inventory.Spec.CredentialsRef.Name = "new" }), "Checking HostChecking", true},
 		"created by a user":     {hostAfter(func(f *HostFacts) { f.Host.OwnerReferences = nil }), "Unavailable ForeignObject", true},
-		"listed twice":          {hostAfter(twinIn("a", rebooted)), "Unavailable DuplicateHost", true},
-		"listed first":          {hostAfter(twinIn("z", rebooted)), "Available HostAvailable", true},
+		"listed twice":          {hostAfter(twinNamed("a", rebooted)), "Unavailable DuplicateHost", true},
+		"listed first":          {hostAfter(twinNamed("z", rebooted)), "Available HostAvailable", true},
 		"its twin is in use":    {hostAfter(twinClaimed, checkReports(otherClaim)), "Unavailable DuplicateHost", true},
-		"a clone":               {hostAfter(twinIn("a", cloned)), "Unavailable DuplicateMachineID", true},
+		"a clone":               {hostAfter(twinNamed("a", cloned)), "Unavailable DuplicateMachineID", true},
 		"claimed":               {hostAfter(hostClaimed), "InUse HostInUse", false},
 		"consumer vanished":     {hostAfter(hostLost), "Quarantined ConsumerLost", true},
 		"consumerRef removed":   {hostAfter(hostClaimed, func(f *HostFacts) { f.Host.Spec.ConsumerRef = nil }), "Quarantined ConsumerLost", true},
@@ -140,7 +140,7 @@ func TestHostAnnotations(t *testing.T) {
 func TestOnlyAnOptedInCloneGetsANewMachineID(t *testing.T) {
 	optIn := func(f *HostFacts) { f.Inventory.Spec.RegenerateMachineID = true; checkReports(nil)(f) }
 	for n, f := range []HostFacts{
-		hostAfter(optIn, twinIn("a", cloned)), hostAfter(twinIn("a", cloned)), hostAfter(optIn, twinIn("z", cloned)), hostAfter(optIn, twinIn("a", rebooted)),
+		hostAfter(optIn, twinNamed("a", cloned)), hostAfter(twinNamed("a", cloned)), hostAfter(optIn, twinNamed("z", cloned)), hostAfter(optIn, twinNamed("a", rebooted)),
 	} {
 		if got := f.CheckTarget().RegenerateMachineID; got != (n == 0) {
 			t.Errorf("case %d: regenerate is %t", n, got)

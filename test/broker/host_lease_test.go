@@ -160,15 +160,13 @@ func TestHostInTwoNamespacesWithShippedPermissions(t *testing.T) {
 	other.inventory(hostA)
 	other.inventoryIs(v1alpha1.ReasonAccessMissing, access.Command(other.namespace, access.InstancesRole))
 	bindRole(t, other.namespace, access.InstancesRole)
-	twin := other.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonDuplicateHost, w.namespace+"/")
+	twin := other.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonHostOccupied, "another namespace")
 	other.annotate(twin, guestcluster.ForceResetAnnotation, twin.Spec.MachineID)
-	other.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonDuplicateHost)
+	other.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonHostOccupied)
 	w.counted(hostA, 1, 0)
 
 	w.release("job")
 	w.free(hostA)
-	w.list(hostB)
-	w.free(hostB)
 	other.annotate(twin, guestcluster.RecheckAnnotation, "now")
 	other.free(hostA)
 }

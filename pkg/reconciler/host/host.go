@@ -40,7 +40,7 @@ func (r *dependencies) reconcileHost(ctx context.Context, namespace, name string
 	} else if saved || err != nil {
 		return 0, err
 	}
-	return after, r.writeState(ctx, h, state)
+	return after, r.writeState(ctx, facts, state)
 }
 
 // advanceHost takes a Host's next step. Saved means that the step writes the Host, whose state is then out of date.
@@ -52,7 +52,8 @@ func (r *dependencies) advanceHost(ctx context.Context, facts plan.HostFacts, st
 	if action := facts.Action(); action != nil {
 		return true, 0, r.apply(ctx, h, action)
 	}
-	if state.Reason == v1alpha1.ReasonHostResetting {
+	after, repeated := facts.NextReset(r.Clock.Now())
+	if state.Reason == v1alpha1.ReasonHostResetting || (repeated && after <= 0) {
 		var ended *v1alpha1.Host
 		if ended, after, err = r.reset(ctx, facts); ended != nil {
 			return true, 0, r.Hosts.Save(ctx, h, ended)
@@ -87,7 +88,8 @@ func (r *dependencies) observe(ctx context.Context, h *v1alpha1.Host) (plan.Host
 	return facts, err
 }
 
-func (r *dependencies) writeState(ctx context.Context, h *v1alpha1.Host, state plan.HostState) error {
+func (r *dependencies) writeState(ctx context.Context, facts plan.HostFacts, state plan.HostState) error {
+	h := facts.Host
 	updated := h.DeepCopy()
 	updated.MarkPhase(state.Phase, state.Reason, state.Message)
 	duplicate := ""
@@ -95,6 +97,7 @@ func (r *dependencies) writeState(ctx context.Context, h *v1alpha1.Host, state p
 		duplicate = fmt.Sprintf("Host %s also has the hostname %q; both are usable, because Nodes are named after their Hosts", others[0].Name, h.Status.NodeInfo.Hostname)
 	}
 	updated.MarkDuplicateHostname(duplicate)
+	updated.MarkSharedMachine(facts.SharedMachine())
 	if h.DeletionTimestamp != nil {
 		updated.MarkRemovalPending("the Host is deleted after its consumer has released it and its reset has ended")
 	}
@@ -102,6 +105,7 @@ func (r *dependencies) writeState(ctx context.Context, h *v1alpha1.Host, state p
 		return err
 	}
 	event.Transition(ctx, updated, h.Status.Conditions, updated.Status.Conditions)
+	event.Change(ctx, updated, v1alpha1.ConditionMachineUnique, h.Status.Conditions, updated.Status.Conditions)
 	return nil
 }
 

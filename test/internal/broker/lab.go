@@ -23,6 +23,8 @@ type Machine struct {
 	Key  string
 	// Claim is the claim file.
 	Claim *v1alpha1.HostClaim
+	// Shared is set if several namespaces list the machine. A provisioning run may then meet another claim, and changes nothing.
+	Shared bool
 	// Problem is reported by every run.
 	Problem *v1alpha1.HostProblem
 	// Leftover is a difference from the baseline that a reset does not remove.
@@ -135,6 +137,7 @@ func (l *Lab) install(target hostjob.Target) {
 	case target.Claim == nil || target.HostKey == "":
 		l.breaches = append(l.breaches, "16, 20: "+target.Name+" is provisioned without a claim or a pinned key")
 	case ptr.Equal(m.Claim, target.Claim): // a later attempt
+	case m.Claim != nil && m.Shared:
 	case m.Claim != nil || m.Leftover != "":
 		l.breaches = append(l.breaches, "15: "+target.Name+" was allocated while dirty")
 	default:

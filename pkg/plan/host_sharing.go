@@ -1,0 +1,70 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"time"
+
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// SharedMachine returns a warning if a Host of another namespace reports the same machine, or "".
+// That namespace controls what its Host reports, so nothing else follows from it.
+func (f HostFacts) SharedMachine() string {
+	own := f.Host.Status.NodeInfo
+	if own == nil || !slices.ContainsFunc(f.SameMachineID, func(other *v1alpha1.Host) bool {
+		info := other.Status.NodeInfo
+		return other.Namespace != f.Host.Namespace && info != nil && info.MachineID == own.MachineID && !distinctMachines(own, info)
+	}) {
+		return ""
+	}
+	return "a Host of another namespace reports the same machine; if both use it, the second to claim it fails to provision. List each machine in one namespace only"
+}
+
+// claimant describes the other Host that has a claim which was found on the machine; empty if none.
+// Anyone can copy a claim into a Host, so that of another namespace must also have the UID in the claim.
+func (f HostFacts) claimant(claim *v1alpha1.HostClaim) string {
+	for _, other := range f.SameMachineID {
+		switch {
+		case claim == nil || other.Spec.Claim == nil || *other.Spec.Claim != *claim:
+		case other.Namespace == f.Host.Namespace:
+			return fmt.Sprintf("Host %s/%s", other.Namespace, other.Name)
+		case other.UID == claim.HostUID:
+			return "a Host of another namespace"
+		}
+	}
+	return ""
+}
+
+// explain is withRemedy, but does not advise destroying a cluster that another Host has.
+func (f HostFacts) explain(p *v1alpha1.HostProblem) string {
+	if claimant := f.claimant(p.Claim); claimant != "" {
+		return "the claim on the machine belongs to " + claimant + ": wait for its release, or remove the entry from the inventory"
+	}
+	return withRemedy(f.Host, p)
+}
+
+// NextReset says how long it is until a reset that found another claim is repeated, zero or less
+// if it is due. It returns false for any other Host. A forced reset is never repeated unattended.
+func (f HostFacts) NextReset(now time.Time) (time.Duration, bool) {
+	h := f.Host
+	if h.Spec.Reset == nil || !metAnotherClaim(h.Spec.Reset, h.Spec.Reset.Failure) || f.State().Reason != v1alpha1.ReasonHostOccupied || f.Inventory == nil || f.paused() {
+		return 0, false
+	}
+	check := cmp.Or(h.Status.LastCheck, &v1alpha1.HostCheck{})
+	return check.Time.Add(checkBackoff(check.Failures)).Sub(now), true
+}
+
+func metAnotherClaim(reset *v1alpha1.HostReset, p *v1alpha1.HostProblem) bool {
+	return reset.Mode == v1alpha1.HostResetNormal && p != nil && p.Reason == v1alpha1.ReasonHostOccupied && p.Claim != nil
+}
+
+// postponeReset keeps the host's own claim, because only a verified reset may remove it (invariant 15).
+func (f HostFacts) postponeReset(p *v1alpha1.HostProblem, now time.Time) *v1alpha1.Host {
+	h := f.Record(hostjob.Report{ID: fmt.Sprint("reset-", f.Host.Generation), Problem: p}, now)
+	h.RequestReset(v1alpha1.HostResetNormal) // gives the next run its name
+	h.Spec.Reset.Failure = bounded(p)
+	return h
+}
