@@ -191,7 +191,7 @@ func BundleLost(b *v1alpha1.CRCBundle, volume *BundleVolume, key *BundleKey) str
 	default:
 		return ""
 	}
-	return what + ": run kubectl delete crcbundle " + b.Name + " to prepare the bundle again"
+	return what + ": a cluster administrator must run kubectl delete crcbundle " + b.Name + " to prepare the bundle again"
 }
 
 // BundleChild is what the metadata of a volume or Secret say of its owner.

@@ -14,7 +14,7 @@ import (
 func CloneSource(i *v1alpha1.ClusterInstance, bundle *v1alpha1.CRCBundle) (v1alpha1.BundleIdentity, v1alpha1.Verdict) {
 	if bundle == nil && i.Standalone() {
 		return v1alpha1.BundleIdentity{}, v1alpha1.Verdict{Reason: v1alpha1.ReasonBundleNotReady, Message: fmt.Sprintf(
-			"CRCBundle %s does not exist: only pools create bundles; for a standalone instance, create it with spec.version %s and spec.arch %s",
+			"CRCBundle %s does not exist: only pools create bundles; for a standalone instance, ask a cluster administrator to create it with spec.version %s and spec.arch %s",
 			i.Bundle(), i.Spec.Template.CRCVersion, arch(i))}
 	}
 	verdict := BundleUsable(&i.Spec.Template, bundle)

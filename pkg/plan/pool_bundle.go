@@ -24,13 +24,14 @@ func BundleUsable(template *v1alpha1.ClusterTemplate, bundle *v1alpha1.CRCBundle
 	case bundle.ReadyReason() == v1alpha1.ReasonBundleLost: // it says what to do
 		return not(v1alpha1.ReasonBundleFailed, ": %s", bundle.ReadyMessage())
 	case bundle.ReadyReason() == v1alpha1.ReasonBundleExpired && template.AllowExpiredBundle:
-		return not(v1alpha1.ReasonBundleNotReady, " is waiting for spec.allowExpiredBundle: a pool sets it; for a standalone instance, set it yourself")
+		return not(v1alpha1.ReasonBundleNotReady, " is waiting for spec.allowExpiredBundle: a pool sets it on a bundle that a pool created; otherwise ask a cluster administrator to set it")
 	case bundle.ReadyReason() == v1alpha1.ReasonBundleExpired:
 		return not(v1alpha1.ReasonBundleExpired, ": %s", bundle.ReadyMessage())
 	case bundle.IsFailed():
-		return not(v1alpha1.ReasonBundleFailed, " failed: %s; correct template.crcVersion, or fix the cause and run: kubectl delete crcbundle %s", bundle.ReadyMessage(), name)
+		return not(v1alpha1.ReasonBundleFailed, " failed%s: %s; correct the template, or ask a cluster administrator to fix the cause and run: kubectl delete crcbundle %s",
+			settingsOrigin(bundle), bundle.ReadyMessage(), name)
 	case !bundle.IsReady():
-		return not(v1alpha1.ReasonBundleNotReady, " is being prepared: %s: %s", bundle.ReadyReason(), bundle.ReadyMessage())
+		return not(v1alpha1.ReasonBundleNotReady, " is being prepared%s: %s: %s", settingsOrigin(bundle), bundle.ReadyReason(), bundle.ReadyMessage())
 	case template.StorageClassName != "" && bundle.Spec.StorageClassName != template.StorageClassName:
 		return v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonBundleStorageDiffers, Message: fmt.Sprintf(
 			"CRCBundle %s has %s storage class and the pool asks for %s: clones may be slow", name,

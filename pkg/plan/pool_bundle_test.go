@@ -31,7 +31,7 @@ func TestBundleUsable(t *testing.T) {
 		"it failed": {bundle(func(b *v1alpha1.CRCBundle) {
 			b.MarkFailed(v1alpha1.FailureStatus{}, "no such bundle at https://mirror")
 		}), "",
-			false, v1alpha1.ReasonBundleFailed, "failed: no such bundle at https://mirror; correct template.crcVersion, or fix the cause and run: kubectl delete crcbundle " + bundleName},
+			false, v1alpha1.ReasonBundleFailed, "failed: no such bundle at https://mirror; correct the template, or ask a cluster administrator to fix the cause and run: kubectl delete crcbundle " + bundleName},
 		"it was lost":                   {bundle(ready, func(b *v1alpha1.CRCBundle) { b.MarkLost("the volume is gone: delete it", metav1.Time{}) }), "", false, v1alpha1.ReasonBundleFailed, "CRCBundle " + bundleName + ": the volume is gone: delete it"},
 		"it is deleted":                 {bundle(ready, func(b *v1alpha1.CRCBundle) { b.DeletionTimestamp = &metav1.Time{} }), "", false, v1alpha1.ReasonBundleNotReady, "is being deleted"},
 		"it is Ready":                   {bundle(ready), "", true, v1alpha1.ReasonNamespaceEnabled, ""},

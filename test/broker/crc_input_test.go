@@ -107,7 +107,7 @@ func TestInstanceWithoutABundle(t *testing.T) {
 	t.Parallel()
 	w := runningCRC(t, nil)
 	w.instance(v1alpha1.ClusterTemplate{CRCVersion: "6.0.0"})
-	w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleNotReady, "CRCBundle crc-6.0.0-amd64 does not exist", "for a standalone instance, create it")
+	w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleNotReady, "CRCBundle crc-6.0.0-amd64 does not exist", "ask a cluster administrator to create it")
 }
 
 // TestBundleThatChanged has a bundle whose volume is not the one in its status.

@@ -60,7 +60,9 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, b *v1alpha1.CRCBundle) r
 // advance does the next thing; the duration says when to look again at the
 // latest, zero that an event will tell.
 func (r *Reconciler) advance(ctx context.Context, b *v1alpha1.CRCBundle) (time.Duration, error) {
-	switch {
+	switch next := plan.NextBundleSettings(b); {
+	case next != nil:
+		return r.restart(ctx, b, *next)
 	case b.IsFailed():
 		return r.dropRuns(ctx, b)
 	case b.Status.Phase == v1alpha1.BundleReady:

@@ -83,33 +83,16 @@ func (r *Reconciler) namespaceGoes(ctx context.Context) bool {
 // destroy deletes the runs first, since a step could make the volume anew, and
 // then what they made. It names what is not gone yet.
 func (r *Reconciler) destroy(ctx context.Context, b *v1alpha1.CRCBundle) ([]string, error) {
-	writers := map[types.UID]bool{}
-	if b.Status.Run != nil && b.Status.Run.UID != "" {
-		writers[b.Status.Run.UID] = true
-	}
-	names, err := r.runNames(ctx, b)
-	if err != nil {
-		return nil, err
-	}
-	var left []string
-	for _, name := range names {
-		what, err := r.remove(ctx, b, child{runGVR, "PipelineRun", name}, func(o *unstructured.Unstructured) bool {
-			return metav1.IsControlledBy(o, b) || writers[o.GetUID()]
-		})
-		if err != nil {
-			return left, err
-		}
-		left = append(left, what...)
-	}
-	if len(left) > 0 {
-		return left, nil
+	left, err := r.destroyRuns(ctx, b)
+	if err != nil || len(left) > 0 {
+		return left, err
 	}
 	for _, c := range []child{
 		{secretGVR, "Secret", v1alpha1.BootKeySecretName(b.Name)},
 		{volumeGVR, "PersistentVolumeClaim", b.Name},
 	} {
 		what, err := r.remove(ctx, b, c, func(o *unstructured.Unstructured) bool {
-			return plan.OwnedByBundle(b, childFacts(o), writers)
+			return plan.OwnedByBundle(b, childFacts(o), writers(b))
 		})
 		if err != nil {
 			return left, err
@@ -117,6 +100,31 @@ func (r *Reconciler) destroy(ctx context.Context, b *v1alpha1.CRCBundle) ([]stri
 		left = append(left, what...)
 	}
 	return left, nil
+}
+
+func (r *Reconciler) destroyRuns(ctx context.Context, b *v1alpha1.CRCBundle) ([]string, error) {
+	names, err := r.runNames(ctx, b)
+	if err != nil {
+		return nil, err
+	}
+	var left []string
+	for _, name := range names {
+		what, err := r.remove(ctx, b, child{runGVR, "PipelineRun", name}, func(o *unstructured.Unstructured) bool {
+			return metav1.IsControlledBy(o, b) || writers(b)[o.GetUID()]
+		})
+		if err != nil {
+			return left, err
+		}
+		left = append(left, what...)
+	}
+	return left, nil
+}
+
+func writers(b *v1alpha1.CRCBundle) map[types.UID]bool {
+	if b.Status.Run == nil || b.Status.Run.UID == "" {
+		return nil
+	}
+	return map[types.UID]bool{b.Status.Run.UID: true}
 }
 
 // runNames are the bundle's own runs and the person's run that it followed.

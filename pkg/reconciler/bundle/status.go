@@ -14,6 +14,7 @@ import (
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/runs"
 )
@@ -35,6 +36,7 @@ func explain(b *v1alpha1.CRCBundle, err error) (time.Duration, error) {
 
 // writeStatus writes once, guarded by the resourceVersion that was read.
 func (r *Reconciler) writeStatus(ctx context.Context, original, b *v1alpha1.CRCBundle) error {
+	plan.TrackBundleStall(b)
 	if equality.Semantic.DeepEqual(original.Status, b.Status) {
 		return nil
 	}

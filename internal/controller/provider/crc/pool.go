@@ -2,21 +2,19 @@ package crc
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	"knative.dev/pkg/controller"
 
-	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/internal/inputs/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	poolresources "opdev.io/guestcluster/pkg/reconciler/pool/resources"
 )
 
 // CheckPool says whether the bundle that the pool needs can be cloned.
@@ -36,36 +34,31 @@ func (p *Provider) CheckPool(_ context.Context, pool *v1alpha1.ClusterPool) (v1a
 	return plan.WithBundleAge(plan.BundleUsable(template, found), template, found, p.Clock.Now()), nil
 }
 
-// PreparePool makes the bundle that the pool waits for. Whoever comes first
-// gives it its storage class; nobody here ever deletes it.
-func (p *Provider) PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, allowed *v1alpha1.Verdict) (time.Duration, error) {
+// PreparePool creates the bundle that the pool waits for, or retries a stalled one. Nobody here ever deletes it.
+func (p *Provider) PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, allowed *v1alpha1.Verdict) (after time.Duration, err error) {
 	name := pool.Spec.Template.Bundle(pool.Spec.Type)
-	if allowed.OK || allowed.Reason != v1alpha1.ReasonBundleNotReady || name == "" {
+	if allowed.OK || (allowed.Reason != v1alpha1.ReasonBundleNotReady && allowed.Reason != v1alpha1.ReasonBundleFailed) || name == "" {
 		return 0, nil
 	}
-	if found, err := p.Bundles.Get(name); err == nil {
+	switch found, getErr := p.Bundles.Get(name); {
+	case apierrors.IsNotFound(getErr):
+		after, err = plan.UnseenPause, p.createBundle(ctx, pool)
+	case getErr != nil:
+		return 0, getErr
+	case found.ReadyReason() == v1alpha1.ReasonBundleExpired:
 		return 0, p.passOverride(ctx, pool, found)
-	} else if !apierrors.IsNotFound(err) {
-		return 0, err
+	default:
+		after, err = p.retryBundle(ctx, pool, found)
 	}
-	_, err := p.Client.GuestclusterV1alpha1().CRCBundles().Create(ctx, poolresources.Bundle(pool), metav1.CreateOptions{})
-	switch {
-	case apierrors.IsAlreadyExists(err):
-		return plan.UnseenPause, nil // another pool was quicker: its event brings us back
-	case apierrors.IsInvalid(err) && !denial.ByAdmission(err.Error()):
-		allowed.Reason, allowed.Message = v1alpha1.ReasonBundleFailed, fmt.Sprintf(
-			"template.crcVersion %q is not a valid bundle version: %v", pool.Spec.Template.CRCVersion, err)
-		return plan.UnseenPause, nil
-	case err != nil:
-		return plan.UnseenPause, fmt.Errorf("create CRCBundle %s: %w", name, err)
+	if wait, ok := errors.AsType[*kit.WaitError](err); ok {
+		allowed.Reason, allowed.Message, err = wait.Reason, wait.Message, nil
 	}
-	controller.GetEventRecorder(ctx).Eventf(pool, corev1.EventTypeNormal, "BundleCreated", "created CRCBundle %s", name)
-	return plan.UnseenPause, nil
+	return after, err
 }
 
 // passOverride lets a bundle that was refused as expired be prepared for a pool that accepts it.
 func (p *Provider) passOverride(ctx context.Context, pool *v1alpha1.ClusterPool, b *v1alpha1.CRCBundle) error {
-	if !pool.Spec.Template.AllowExpiredBundle || b.Spec.AllowExpiredBundle || b.ReadyReason() != v1alpha1.ReasonBundleExpired {
+	if !pool.Spec.Template.AllowExpiredBundle || b.Spec.AllowExpiredBundle || !plan.CreatedByPool(b) {
 		return nil
 	}
 	patch := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q},"spec":{"allowExpiredBundle":true}}`, b.ResourceVersion)

@@ -62,9 +62,9 @@ func (p *Provider) bundleKey(ctx context.Context, i *v1alpha1.ClusterInstance) (
 }
 
 func bundleChanged(i *v1alpha1.ClusterInstance, what string) error {
-	advice := fmt.Sprintf("If CRCBundle %[1]s is not recreated automatically: kubectl delete crcbundle %[1]s", i.Bundle())
+	advice := fmt.Sprintf("If CRCBundle %[1]s is not recreated automatically, ask a cluster administrator to run: kubectl delete crcbundle %[1]s", i.Bundle())
 	if i.Standalone() { // nobody else makes its bundle
-		advice = fmt.Sprintf("Recreate this instance when CRCBundle %[1]s is Ready; if it reports BundleLost, first run kubectl delete crcbundle %[1]s; if it does not exist, create it", i.Bundle())
+		advice = fmt.Sprintf("Recreate this instance when CRCBundle %[1]s is Ready; ask a cluster administrator to create it if it does not exist, and to run kubectl delete crcbundle %[1]s first if it reports BundleLost", i.Bundle())
 	}
 	return &kit.RefusedError{Reason: v1alpha1.ReasonBundleChanged, Message: what + " after the instance chose it. " + advice}
 }

@@ -1,0 +1,16 @@
+# Settings for the CRCBundles that pools create. Each key is optional.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: config-bundles
+  namespace: guestcluster-system
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+data:
+  storage-class: ""
+  template: |
+    stepPlacement:
+      tolerations:
+        - key: node-role.kubernetes.io/infra
+          operator: Exists
+  max-per-namespace: "16"
