@@ -133,6 +133,7 @@ demo: ## run a pipeline on a leased cluster; TOPOLOGY=crc, hcp, host, host-ha, c
 deploy: ## install on the current cluster
 	@$(ON) bash -c 'command -v $(KO)' >/dev/null || { echo "deploy: ko is missing: go install github.com/google/ko@v0.19.1; for the rig use make rig-deploy"; exit 2; }
 	$(ON) $(KO) apply $(MANIFESTS)
+	$(ON) hack/apply-policy.sh
 
 rig-deploy: rig-up ## install on the rig, the local test cluster
 	@hack/rig-deploy.sh

@@ -7,6 +7,7 @@ cd "$(dirname "$0")/.."
 rig=${RIG_CACHE:-$HOME/.cache/guestcluster-rig}/rig
 go list -export ./cmd/controller ./cmd/steps >/dev/null # ko links
 "$rig" exec -- ko apply -f config/ -f tasks/ -f pipelines/
+"$rig" exec -- hack/apply-policy.sh
 # The rig's mirror signs its lists with a key of its own.
 # shellcheck disable=SC2016 # the rig's shell expands it
 "$rig" exec -- bash -c 'kubectl -n guestcluster-bundles create configmap trusted-keys --from-file=$RIG_STATE/bundle/signing-key.asc \

@@ -19,6 +19,9 @@ spec:
     **Apply `olm/resources.yaml` of the same release at installation and at every upgrade.** It holds the Tekton Tasks
     and other objects that a bundle cannot. The controller of a version starts only after that file is applied.
 
+    OLM lets the role `edit` write all of these kinds. On Kubernetes 1.30 or newer, apply `admission-policy.yaml`
+    of the release, so that only the controller can assign clusters and hosts.
+
     Delete all leases and pools before you uninstall the operator.
   keywords: [ci, tekton, openshift, kubevirt, hypershift]
   maturity: alpha

@@ -21,11 +21,12 @@ type object = unstructured.Unstructured
 
 // manifestSources lists the sources of each manifest, in the order in which they are applied.
 var manifestSources = map[string][]string{
-	"release.yaml":      {"config/*.yaml", "tasks/*.yaml", "pipelines/*.yaml"},
-	"crds.yaml":         {"config/300-*.yaml"},
-	"lessee-tasks.yaml": {"tasks/lessee/*.yaml"},
-	"monitoring.yaml":   {"config/monitoring/*.yaml"},
-	"quickstart.yaml":   {"examples/quickstart/*.yaml"},
+	"release.yaml":          {"config/*.yaml", "tasks/*.yaml", "pipelines/*.yaml"},
+	"admission-policy.yaml": {"config/policy/*.yaml"},
+	"crds.yaml":             {"config/300-*.yaml"},
+	"lessee-tasks.yaml":     {"tasks/lessee/*.yaml"},
+	"monitoring.yaml":       {"config/monitoring/*.yaml"},
+	"quickstart.yaml":       {"examples/quickstart/*.yaml"},
 }
 
 // topLevelCopies are copied to the top of the release.

@@ -71,6 +71,22 @@ func TestReleaseAppliesInOnePass(t *testing.T) {
 	}
 }
 
+// Kubernetes 1.29 cannot apply a file that has the policy.
+func TestAdmissionPolicyIsAFileOfItsOwn(t *testing.T) {
+	r := newRelease(t, "v1.2.3")
+	for name, want := range map[string]int{"release.yaml": 0, "admission-policy.yaml": 2} {
+		got := 0
+		for _, o := range r.objects(t, name) {
+			if strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy") {
+				got++
+			}
+		}
+		if got != want {
+			t.Errorf("%s has %d policies and bindings, want %d", name, got, want)
+		}
+	}
+}
+
 func TestNoFileNeedsKo(t *testing.T) {
 	r := newRelease(t, "v1.2.3")
 	must(t, fs.WalkDir(os.DirFS(r.out), ".", func(name string, entry fs.DirEntry, err error) error {
