@@ -51,8 +51,12 @@ func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interfa
 	if err := c.kubernetes(ctx); err != nil {
 		return nil, err
 	}
+	if c.otherOperator(ctx) {
+		return &c.Report, nil // the other checks would advise installing over its CRDs
+	}
 	c.namespace, c.namespaceErr = kubeapi.Get[corev1.Namespace](ctx, c.client, kubeapi.Namespaces, "", c.Namespace)
 	c.installation(ctx)
+	c.admissionPolicy(ctx)
 	use := c.usage(ctx, request)
 	c.tekton(ctx, use.specs)
 	if c.namespace.DeletionTimestamp != nil {

@@ -1,0 +1,45 @@
+package inspect
+
+import (
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"testing"
+
+	"opdev.io/guestcluster/internal/cli/check"
+	"opdev.io/guestcluster/test/internal/server"
+)
+
+func TestCheckAdmissionPolicy(t *testing.T) {
+	f, _ := initialized(t)
+	const name, binding = "Admission policy", " validatingadmissionpolicybinding guestcluster-claims "
+	file := filepath.Join(server.Root(), "config", "policy", "admission-policy.yaml")
+	f.Cleanup(func() { f.shell("kubectl delete --ignore-not-found -f "+file, "") })
+	for _, step := range []struct{ command, message string }{
+		{"", "it is not installed"},
+		{"kubectl delete" + binding, "its binding is missing"},
+		{"kubectl patch" + binding + `--type=merge -p '{"spec":{"validationActions":["Warn"]}}'`, "lacks the action Deny"},
+		{"kubectl patch" + binding + `--type=merge -p '{"spec":{"policyName":"other"}}'`, "names another policy"},
+		{"kubectl patch" + binding + `--type=merge -p '{"spec":{"matchResources":{"namespaceSelector":{"matchLabels":{"a":"b"}}}}}'`, "matchResources"},
+	} {
+		f.shell(step.command, "")
+		f.match(f.result("-n $NS", name).Message, step.message)
+		f.repair("-n $NS", name, check.Warn, "admission-policy.yaml", file)
+	}
+	if got := f.result("-n $NS"+f.user("admin", "$NS"), name); got.Status != check.Unknown {
+		t.Errorf("for a namespace's admin: got %+v, want unknown", got)
+	}
+
+	// Kubernetes 1.29 serves this version without policies.
+	next := f.proxy.Config.Handler
+	f.proxy.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path != "/apis/admissionregistration.k8s.io/v1" {
+			next.ServeHTTP(w, r)
+			return
+		}
+		w.Header().Set("Content-Type", "application/json")
+		fmt.Fprint(w, `{"kind":"APIResourceList","resources":[{"name":"validatingwebhookconfigurations"}]}`)
+	})
+	got := f.result("-n $NS", name)
+	f.match(fmt.Sprint(got.Status, " ", got.Message, " fix=", got.Fix), "^warn it needs Kubernetes 1.30.* fix=$")
+}
