@@ -23,6 +23,9 @@ system=guestcluster-system
 controller=deployment/guestcluster-controller
 # In the order of deletion.
 kinds="clusterleases clusterpools clusterinstances crcbundles hostinventories hosts"
+# The other operator has CRDs of these names too.
+shared_kinds="clusterleases clusterpools clusterinstances crcbundles"
+other_operator="the operator github.com/opdev/guestcluster"
 # Users copy Tasks and Pipelines together with their labels, so these are known by name.
 shipped=" acquire-cluster release-cluster smoke-test boot-vm bootstrap-machine check-hosts create-datavolume \
 create-golden-volume create-hosted-cluster create-node-pool fetch-bundle fix-up-guest gather prepare-bundle \
@@ -83,10 +86,52 @@ all() {
 
 section() { [ -z "$2" ] || printf '\n%s:\n  %s\n' "$1" "${2//$'\n'/$'\n'  }"; }
 
+# owned_by OWNER RESOURCE prints "apiVersion kind namespace name" for the objects of OWNER, which is "us" or "other".
+# The rules are those of internal/base/foreign.
+owned_by() {
+  all get "$2" -o go-template='{{range .items}}{{$owner := "us"}}
+    {{- range .metadata.finalizers}}{{if eq . "'$group'/cleanup" "'$group'/release"}}{{$owner = "other"}}{{end}}{{end}}
+    {{- range .metadata.managedFields}}{{if and (eq (print .manager) "manager") (eq (print .subresource) "status")}}{{$owner = "other"}}{{end}}{{end}}
+    {{- if or .spec.poolRef.uid .status.instanceRef.uid (and .spec.type (not (eq (print .spec.type) "crc" "hcp")))}}{{$owner = "us"}}{{end}}
+    {{- if and (eq .kind "CRCBundle") .metadata.labels}}{{if eq (print (index .metadata.labels "app.kubernetes.io/managed-by")) "guestcluster"}}{{$owner = "us"}}{{end}}{{end}}
+    {{- if eq $owner "'"$1"'"}}{{.apiVersion}} {{.kind}} {{or .metadata.namespace "-"}} {{.metadata.name}}{{"\n"}}{{end}}{{end}}'
+}
+
+# find_other_operator sets $others to its Deployment, CRDs and objects. Its CRDs are removed from $crds.
+find_other_operator() {
+  local kind categories found
+  others=$(k get deployments --all-namespaces -l 'control-plane=controller-manager,app.kubernetes.io/name in (guestcluster-operator,guestcluster)' \
+    -o 'jsonpath={range .items[*]}apps/v1 Deployment {.metadata.namespace} {.metadata.name}{"\n"}{end}')
+  for kind in $shared_kinds; do
+    served "$kind.$group" || continue
+    categories=$(k get crd "$kind.$group" --ignore-not-found -o 'jsonpath={.metadata.uid} {.spec.names.categories}')
+    if [[ $categories && $categories != *guestcluster* ]]; then
+      crds=" $crds" crds=${crds/ $kind.$group / } found="apiextensions.k8s.io/v1 CustomResourceDefinition - $kind.$group"
+    else
+      found=$(owned_by other "$kind.$group")
+    fi
+    [ -z "$found" ] || others+=${others:+$'\n'}$found
+  done
+}
+
+# shared CRD is true for a CRD that the other operator needs.
+shared() { [[ $others && $1 == *.$group && " $shared_kinds " == *" ${1%%.*} "* ]]; }
+
+# own_rows RESOURCE copies a table without the rows of the other operator's objects.
+own_rows() {
+  local own row namespace name
+  own=$(owned_by us "$1")$'\n'
+  while IFS= read -r row; do
+    read -r namespace name _ <<<"$row"
+    [[ $namespace != NAMESPACE && $own != *" ${namespace/<none>/-} $name"$'\n'* ]] || echo "$row"
+  done
+}
+
 # table TITLE RESOURCE COLUMNS prints a section and adds it to $listed.
 table() {
   local rows
   rows=$(all get "$2" -o "custom-columns=NAMESPACE:.metadata.namespace,NAME:.metadata.name,$3")
+  ! shared "$2" || rows=$(own_rows "$2" <<<"$rows")
   [[ $rows == *$'\n'* ]] || return 0
   section "$1" "$rows"
   listed+=" $2"
@@ -172,7 +217,7 @@ plan_namespace() {
       foreign+="$version $kind $namespace $name"$'\n'
     fi
   done <<<"$found"
-  if [[ $foreign && ! $purge ]]; then
+  if [[ $others || ($foreign && ! $purge) ]]; then
     doomed+=$own kept+=$foreign
   else
     doomed+="v1 Namespace - $1"$'\n' purged+=$foreign
@@ -196,12 +241,19 @@ plan_installation() {
       ;;
     esac
   done <<<"$found"
+  found=$(k api-resources --api-group=admissionregistration.k8s.io -o name) || true
+  if [[ $found == *validatingadmissionpolicies* ]]; then
+    found=$(objects validatingadmissionpolicybindings,validatingadmissionpolicies --field-selector=metadata.name=guestcluster-claims)
+    [ -z "$found" ] || doomed+=${found// labelled/}$'\n'
+  fi
   for name in $crds; do
+    ! shared "$name" || continue
     case $name in
     *.$group | sshclusters.$capi | sshclustertemplates.$capi | sshmachines.$capi | sshmachinetemplates.$capi) own_crds+=${own_crds:+$'\n'}$name ;;
     esac
   done
-  [ -n "$keep_opt_ins" ] || enabled=$(k get namespaces -l "$group/enabled" -o name)
+  # The other operator uses the same label.
+  [ -n "$keep_opt_ins$others" ] || enabled=$(k get namespaces -l "$group/enabled" -o name)
   section "CRDs to delete" "$own_crds"
   section "Objects to delete" "$(describe "$doomed")"
   section "Namespaces that lose the label $group/enabled" "$enabled"
@@ -236,14 +288,30 @@ confirm() {
   [ "${answer%$'\r'}" = yes ] || fail "not confirmed, so nothing was removed; in a script, pass --yes"
 }
 
+# delete_listed LINES ARGS... deletes the objects in lines of "apiVersion kind namespace name".
+delete_listed() {
+  local version kind namespace name
+  [ -n "$1" ] || return 0
+  while read -r version kind namespace name; do
+    [ -z "$name" ] || printf '{"apiVersion":"%s","kind":"%s","metadata":{"namespace":"%s","name":"%s"}}\n' "$version" "$kind" "${namespace#-}" "$name"
+  done <<<"$1" | k delete -f - --ignore-not-found "${@:2}"
+}
+
+# delete_own RESOURCE ARGS... deletes all objects but those of the other operator.
+delete_own() {
+  local own
+  shared "$1" || { all delete "$@" --all; return; }
+  own=$(owned_by us "$1") && delete_listed "$own" "${@:2}"
+}
+
 destroy_clusters() {
   local kind
   # Pools first, without waiting: they would replace the clusters that the leases release.
-  all delete "clusterpools.$group" --all --wait=false
+  delete_own "clusterpools.$group" --wait=false
   for kind in $kinds; do
     served "$kind.$group" || continue
     say "deleting all $kind and waiting"
-    all delete "$kind.$group" --all --timeout="$timeout" ||
+    delete_own "$kind.$group" --timeout="$timeout" ||
       fail "$kind remain, so the installation was kept; fix what 'kubectl describe $kind.$group -A' reports, check the controller's pod, and run this script again"
   done
 }
@@ -275,23 +343,22 @@ remove_finalizers() {
 }
 
 remove_installation() {
-  local version kind namespace name
   say "removing the installation"
   # The controller outlives the CRDs, to finalize leases that CI has created meanwhile.
   [ -z "$own_crds" ] || k delete crd $own_crds --ignore-not-found --timeout="$timeout"
   k delete $controller -n $system --cascade=foreground --ignore-not-found --timeout="$timeout"
   remove_finalizers
   [ -z "$enabled" ] || k label namespaces -l "$group/enabled" "$group/enabled-"
-  [ -n "$doomed" ] || return 0
-  printf %s "$doomed" | while read -r version kind namespace name; do
-    printf '{"apiVersion":"%s","kind":"%s","metadata":{"namespace":"%s","name":"%s"}}\n' "$version" "$kind" "${namespace#-}" "$name"
-  done | k delete -f - --ignore-not-found --timeout="$timeout"
+  delete_listed "$doomed" --timeout="$timeout"
 }
 
 main() {
   own_crds='' enabled=''
   parse "$@"
   connect
+  find_other_operator
+  section "Objects of $other_operator that stay" "$(describe "$others")"
+  [ -z "$others" ] || echo "So do the CRDs that it shares with Guestcluster, and all namespaces with their labels. See docs/install.md."
   list_clusters
   refuse_if_blocked
   [ -n "$clusters_only" ] || plan_installation
@@ -302,7 +369,7 @@ main() {
   destroy_clusters
   await_dependents
   [ -n "$clusters_only" ] || remove_installation
-  say "done"
+  say "done${others:+; the objects and CRDs of $other_operator were kept}"
 }
 
 main "$@"

@@ -40,8 +40,8 @@ const usersObjects = `---
 {apiVersion: v1, kind: Secret, metadata: {name: mine, namespace: guestcluster-quickstart}}
 `
 
-// installedWithoutNodes returns a shell for an API server on which the controller never runs.
-func installedWithoutNodes(t *testing.T) shell {
+// withoutNodes returns a new API server and a shell for it.
+func withoutNodes(t *testing.T) (*server.Server, shell) {
 	api, err := server.Start(context.Background(), server.Options{Tekton: true, ControllerManager: true})
 	must(t, err)
 	t.Cleanup(func() { must(t, api.Stop()) })
@@ -49,9 +49,14 @@ func installedWithoutNodes(t *testing.T) shell {
 	must(t, err)
 	kube, err := builder.Ensure(t.Context(), builds.Kube)
 	must(t, err)
-	s := inRepository(t, "-i", "KUBECONFIG="+api.Kubeconfig, "HOME="+t.TempDir(), "PATH="+onlyPrograms(t, filepath.Join(kube, "kubectl"), "bash", "sleep"))
+	return api, inRepository(t, "-i", "KUBECONFIG="+api.Kubeconfig, "HOME="+t.TempDir(), "PATH="+onlyPrograms(t, filepath.Join(kube, "kubectl"), "bash", "sleep"))
+}
+
+// installedWithoutNodes returns a shell for an API server on which the controller never runs.
+func installedWithoutNodes(t *testing.T) shell {
+	_, s := withoutNodes(t)
 	s.run(`kubectl apply -f config -f tasks -f pipelines -f examples/quickstart -f examples/host/namespace.yaml -f examples/ci-namespace.yaml
-		kubectl apply -n ci -f tasks/lessee`)
+		kubectl apply -n ci -f tasks/lessee; bash hack/apply-policy.sh`)
 	s.expect(0, usersObjects, "kubectl create -f -")
 	return s
 }
@@ -86,6 +91,7 @@ func TestUninstallGuards(t *testing.T) {
 	s.run("kubectl get tasks,pipelines,secrets,deployments -A -o jsonpath='{range .items[*]}{.metadata.namespace}/{.metadata.name} {end}'",
 		"^clusters/acquire-cluster guestcluster-system/my-copy guestcluster-quickstart/mine $")
 	s.run("kubectl get -n ci serviceaccount/pipeline customrun/waiting -o jsonpath='{.items[1].metadata.finalizers}'", `^\["example.com/other"\]$`)
+	s.run("kubectl get validatingadmissionpolicies,validatingadmissionpolicybindings", "^No resources found")
 	s.run(uninstall, "nothing to remove")
 	s.run(uninstall+"--yes --purge", `--purge deletes:\s+Pipeline guestcluster-system/my-copy`)
 	s.run("kubectl get namespaces -o jsonpath='{.items[*].metadata.name}'", "^ci clusters default kube-")
