@@ -168,7 +168,7 @@ objects() {
 # ours KIND NAMESPACE NAME LABELLED recognizes what the release, the quickstart and init create.
 ours() {
   case $1/$3 in
-  RoleBinding/guestcluster-namespace | RoleBinding/guestcluster-lease-namespace) ;;
+  RoleBinding/guestcluster-namespace | RoleBinding/guestcluster-lease-namespace | RoleBinding/guestcluster-bind-*) ;;
   RoleBinding/guestcluster-lessee | RoleBinding/guestcluster-lessee-kubeconfig) ;;
   ClusterRole/single-pod-kubernetes-steps | ClusterRole*/guestcluster-bind-single-pod-kubernetes-steps) ;;
   ClusterRoleBinding/guestcluster-hosted-routes) ;;
@@ -235,6 +235,8 @@ plan_installation() {
   while read -r version kind namespace name labelled; do
     [[ " $namespaces " != *" $namespace "* ]] || continue
     [[ ! $keep_opt_ins || ($namespace == - && $labelled) ]] || continue
+    # init creates these for custom Pipelines.
+    [[ ! $keep_opt_ins || $name != guestcluster-bind-* || $name =~ ^guestcluster-bind-provision-(crc|hcp)$ ]] || continue
     case $kind/$name in
     ClusterRole* | */guestcluster-* | ServiceAccount/pipeline | Task/acquire-cluster | Task/release-cluster)
       ! ours "$kind" "$namespace" "$name" "$labelled" || doomed+="$version $kind $namespace $name"$'\n'

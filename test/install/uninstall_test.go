@@ -37,6 +37,8 @@ const usersObjects = `---
 ---
 {apiVersion: tekton.dev/v1, kind: Task, metadata: {name: acquire-cluster, namespace: clusters}, spec: {}}
 ---
+{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: guestcluster-bind-mine, labels: {app.kubernetes.io/part-of: guestcluster}}}
+---
 {apiVersion: v1, kind: Secret, metadata: {name: mine, namespace: guestcluster-quickstart}}
 `
 
@@ -55,7 +57,7 @@ func withoutNodes(t *testing.T) (*server.Server, shell) {
 // installedWithoutNodes returns a shell for an API server on which the controller never runs.
 func installedWithoutNodes(t *testing.T) shell {
 	_, s := withoutNodes(t)
-	s.run(`kubectl apply -f config -f tasks -f pipelines -f examples/quickstart -f examples/host/namespace.yaml -f examples/ci-namespace.yaml
+	s.run(`kubectl apply -f config -f tasks -f pipelines -f examples/quickstart -f examples/crc/namespace.yaml -f examples/host/namespace.yaml -f examples/ci-namespace.yaml
 		kubectl apply -n ci -f tasks/lessee; bash hack/apply-policy.sh`)
 	s.expect(0, usersObjects, "kubectl create -f -")
 	return s
@@ -76,7 +78,8 @@ func TestUninstallGuards(t *testing.T) {
 		{"apiVersion":"operators.coreos.com/v1alpha1","kind":"ClusterServiceVersion","name":"g","uid":"u"}]}}'`)
 	s.expect(1, "", uninstall+"--yes", "OLM manages")
 	s.run("kubectl patch" + controller + `-p '{"metadata":{"ownerReferences":null}}'`)
-	s.run(uninstall+"--dry-run --yes", "dry run")
+	s.run(uninstall+"--dry-run --yes", "dry run", "RoleBinding clusters/guestcluster-bind-provision-crc", "ClusterRole guestcluster-bind-mine")
+	s.run(uninstall+"--dry-run --keep-opt-ins", `ClusterRole guestcluster-aggregate-view\n +ClusterRole guestcluster-bind-provision-crc\n`)
 	s.expect(1, "no\n", uninstall, "not confirmed")
 	s.expect(1, "", uninstall, "not confirmed")
 	// Pools are the first objects that the script deletes.
