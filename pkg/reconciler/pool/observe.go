@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strconv"
@@ -12,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
@@ -205,6 +207,12 @@ func (r *Reconciler) allowed(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	}
 	if !ok {
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonAccessMissing, Message: plan.AccessMissing(pool.Namespace, command)}, nil
+	}
+	err = kit.Clients{Catalog: r.Catalog, Access: r.Access}.AuthorizeSteps(ctx, pool.Namespace, pool.Spec.Type, pool.Spec.Provisioning)
+	if wait, ok := errors.AsType[*kit.WaitError](err); ok {
+		return v1alpha1.Verdict{Reason: wait.Reason, Message: wait.Message}, nil
+	} else if err != nil {
+		return v1alpha1.Verdict{}, err
 	}
 	err = r.Catalog.Check(pool.Spec.Type, pool.Spec.Provisioning, &pool.Spec.Template)
 	if err == nil {
