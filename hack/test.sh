@@ -46,7 +46,7 @@ slow_apiserver=(
   TestKilledRunLosesItsLease
   TestStatusWith5000Leases
 )
-slow_faults=(TestRealController)
+slow_faults=(TestRealController TestMemoryWith1000LargeLeases)
 [ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() default_upgrade=() slow_apiserver=() slow_faults=()
 
 stage_unit() {
