@@ -13,6 +13,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/record"
@@ -62,6 +63,7 @@ type Reconciler struct {
 	// EnqueueAfter looks at a pool again when time alone changes the pass.
 	EnqueueAfter func(pool types.NamespacedName, after time.Duration)
 
+	kube kubernetes.Interface
 	// claimed are leases and instances of the last passes' pairs, told are leases
 	// whose wait was written: the cache does not show it yet.
 	claimed, told index.Unseen
@@ -146,6 +148,10 @@ func (r *Reconciler) serve(ctx context.Context, waiting []plan.WaitingLease, ava
 	var unread []plan.WaitingLease
 	for len(available) > 0 {
 		pairing := plan.PairLeases(waiting, available, hash)
+		if valid := r.withoutInvalid(ctx, available, pairing.Pairs); len(valid) < len(available) {
+			available = valid
+			continue
+		}
 		waiting = pairing.Waiting
 		free, err := r.commit(ctx, pairing.Pairs)
 		available, errs = free, append(errs, err)

@@ -7,6 +7,7 @@ import (
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
+	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
@@ -43,6 +44,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		Holders:    &holder.Checker{Client: tektonclient.Get(ctx), Lister: pipelineruninformer.Get(ctx).Lister()},
 		Clock:      clocks.From(ctx),
 		Events:     event.NewRecorder(ctx, queueName),
+		kube:       kubeclient.Get(ctx),
 	}
 	impl := kit.Lead(ctx, queueName, r, &r.LeaderAwareFuncs, func() []types.NamespacedName {
 		keys := kit.Keys(pools.Informer(), func(*v1alpha1.ClusterPool) bool { return true })

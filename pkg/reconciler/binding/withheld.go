@@ -20,7 +20,7 @@ func (r *Reconciler) serveWithheld(ctx context.Context, pool *v1alpha1.ClusterPo
 	slices.SortFunc(withheld, func(a, b *v1alpha1.ClusterInstance) int { return a.CreationTimestamp.Compare(b.CreationTimestamp.Time) })
 	var pairs []plan.Pair
 	for _, i := range withheld {
-		if n := slices.IndexFunc(queue, func(w plan.WaitingLease) bool { return plan.ServesDespiteInputs(pool, i, hash, w.Lease) }); n >= 0 {
+		if n := slices.IndexFunc(queue, func(w plan.WaitingLease) bool { return plan.ServesDespiteInputs(pool, i, hash, w.Lease) }); n >= 0 && !r.discardInvalid(ctx, i) {
 			pairs = append(pairs, plan.Pair{WaitingLease: queue[n], Instance: i})
 			queue = slices.Delete(queue, n, n+1)
 		}
