@@ -4,11 +4,13 @@
 package kubeconfig
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 
 	"k8s.io/client-go/tools/clientcmd"
 	"k8s.io/client-go/tools/clientcmd/api"
@@ -18,6 +20,15 @@ import (
 
 // MaxBytes limits a kubeconfig, also with its YAML aliases expanded.
 const MaxBytes = 1 << 20
+
+// A YAML value takes hundreds of bytes while it is parsed, however short it is.
+const (
+	maxSeparators = 20_000
+	smallFile     = 32 << 10
+)
+
+// decoding lets one file that is not small be parsed at a time.
+var decoding sync.Mutex
 
 // errSyntax replaces the parser's errors, which quote the text.
 var errSyntax = errors.New("the kubeconfig cannot be parsed")
@@ -37,6 +48,9 @@ func Parse(raw []byte) (*File, error) {
 	if err := checkEach(config.AuthInfos, checkUser); err != nil {
 		return nil, fmt.Errorf("%w; embed a token or a client certificate", err)
 	}
+	maps.DeleteFunc(config.Contexts, func(name string, c *api.Context) bool {
+		return name != config.CurrentContext && c != nil && !defined(config, c)
+	})
 	if err := checkEach(config.Contexts, func(c *api.Context) error { return checkContext(config, c) }); err != nil {
 		return nil, err
 	}
@@ -75,6 +89,17 @@ func load(raw []byte) (*api.Config, error) {
 		return nil, errors.New("the kubeconfig is empty")
 	case len(raw) > MaxBytes:
 		return nil, fmt.Errorf("the kubeconfig has %d bytes, at most %d are allowed", len(raw), MaxBytes)
+	}
+	separators := 0
+	for _, separator := range []string{",", ":", "?", "[", "{", "- ", "-\t", "\n", "\r"} {
+		separators += bytes.Count(raw, []byte(separator))
+	}
+	if separators > maxSeparators {
+		return nil, fmt.Errorf("the kubeconfig has %d lines and separators, at most %d are allowed", separators, maxSeparators)
+	}
+	if len(raw) > smallFile || separators > smallFile/32 || bytes.Contains(raw, []byte("*")) {
+		decoding.Lock()
+		defer decoding.Unlock()
 	}
 	if err := checkAliases(raw); err != nil {
 		return nil, err
@@ -141,9 +166,13 @@ func checkUser(u *api.AuthInfo) error {
 	return nil
 }
 
-// checkContext refuses undefined names, which would select the lessee's own clusters and credentials after a merge.
+// defined is false for a context with a name that would select the lessee's own cluster or credentials after a merge.
+func defined(config *api.Config, c *api.Context) bool {
+	return config.Clusters[c.Cluster] != nil && (c.AuthInfo == "" || config.AuthInfos[c.AuthInfo] != nil)
+}
+
 func checkContext(config *api.Config, c *api.Context) error {
-	if config.Clusters[c.Cluster] == nil || c.AuthInfo != "" && config.AuthInfos[c.AuthInfo] == nil {
+	if !defined(config, c) {
 		return errors.New("the kubeconfig has a context whose cluster or user it does not define")
 	}
 	return checkText("a namespace", c.Namespace)

@@ -70,8 +70,6 @@ func TestEveryClusterUserAndContextIsChecked(t *testing.T) {
 		"no server":             {cluster, server(""), "not an https URL"},
 		"a password in the URL": {cluster, server("https://u:hunter@guest.test"), "not an https URL"},
 		"a query":               {cluster, server(endpoint + "?token=hunter"), "is invalid"},
-		"an undefined user":     {"user: user#", "user: production", "does not define"},
-		"an undefined cluster":  {"cluster: cluster#", "cluster: production", "does not define"},
 		"an escape in a name":   {"name: user#", `name: "\e[2J"`, "control character"},
 	} {
 		for _, entry := range []string{"1", "2"} {
@@ -85,15 +83,18 @@ func TestEveryClusterUserAndContextIsChecked(t *testing.T) {
 
 func TestUnusableFilesAreRefused(t *testing.T) {
 	for name, row := range map[string]struct{ text, cause string }{
-		"empty":             {"", "is empty"},
-		"not YAML":          {"hunter: [", "cannot be parsed"},
-		"no context":        {"kind: Config", "no current context"},
-		"no credentials":    {string(edited("token: hunter1", "")), "neither a token"},
-		"a repeated name":   {string(edited("name: user2", "name: user1")), "cannot be parsed"},
-		"a null entry":      {"{apiVersion: __internal, kind: Config, clusters: {a: null}}", "cannot be parsed"},
-		"too large":         {strings.Repeat("#", MaxBytes+1), "at most"},
-		"expanding aliases": {published + "a: &a " + strings.Repeat("a", 100_000) + "\nb: [" + strings.Repeat("*a,", 50) + "]", "aliases expand"},
-		"a cyclic alias":    {"a: &a [*a]", "aliases expand"},
+		"empty":                {"", "is empty"},
+		"not YAML":             {"hunter: [", "cannot be parsed"},
+		"no context":           {"kind: Config", "no current context"},
+		"no credentials":       {string(edited("token: hunter1", "")), "neither a token"},
+		"an undefined user":    {string(edited("user: user1", "user: production")), "does not define"},
+		"an undefined cluster": {string(edited("cluster: cluster1", "cluster: production")), "does not define"},
+		"too many values":      {published + "x: [" + strings.Repeat("a,", 400_000) + "]", "separators"},
+		"a repeated name":      {string(edited("name: user2", "name: user1")), "cannot be parsed"},
+		"a null entry":         {"{apiVersion: __internal, kind: Config, clusters: {a: null}}", "cannot be parsed"},
+		"too large":            {strings.Repeat("#", MaxBytes+1), "at most"},
+		"expanding aliases":    {published + "a: &a " + strings.Repeat("a", 100_000) + "\nb: [" + strings.Repeat("*a,", 50) + "]", "aliases expand"},
+		"a cyclic alias":       {"a: &a [*a]", "aliases expand"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			_, err := Parse([]byte(row.text))
@@ -121,13 +122,14 @@ func TestOnlyCheckedContentIsEncoded(t *testing.T) {
 	}
 	want := encoded(t, []byte(published))
 	for name, raw := range map[string][]byte{
-		"CRLF and a BOM":    []byte("\ufeff" + strings.ReplaceAll(published, "\n", "\r\n")),
-		"UTF-16":            wide,
-		"an alias":          append([]byte("name: &name admin\n"), edited("context: admin", "context: *name")...),
-		"a comment":         []byte("# * \u202e\n" + published),
-		"an unknown field":  edited("token: hunter2", "token: hunter2, Exec: {command: c}"),
-		"a repeated key":    []byte("users: [{name: user1, user: {exec: {command: c}}}]\n" + published),
-		"a second document": []byte(published + "---\nusers: [{name: u, user: {exec: {command: c}}}]"),
+		"CRLF and a BOM":      []byte("\ufeff" + strings.ReplaceAll(published, "\n", "\r\n")),
+		"UTF-16":              wide,
+		"an alias":            append([]byte("name: &name admin\n"), edited("context: admin", "context: *name")...),
+		"an unusable context": []byte(published + "- {name: left, context: {cluster: production, user: user1}}\n- {name: over, context: {cluster: cluster1, user: production}}"),
+		"a comment":           []byte("# * \u202e\n" + published),
+		"an unknown field":    edited("token: hunter2", "token: hunter2, Exec: {command: c}"),
+		"a repeated key":      []byte("users: [{name: user1, user: {exec: {command: c}}}]\n" + published),
+		"a second document":   []byte(published + "---\nusers: [{name: u, user: {exec: {command: c}}}]"),
 	} {
 		t.Run(name, func(t *testing.T) {
 			if diff := cmp.Diff(string(want), string(encoded(t, raw))); diff != "" {
@@ -193,6 +195,26 @@ func TestOfLease(t *testing.T) {
 	}
 	_, err := OfLease(lease, accessSecret(&v1alpha1.ClusterLease{}, []byte(published)))
 	refused(t, err, "does not own it")
+}
+
+// Release 8c29f05 handed over every address that a provider lists for an external cluster.
+func TestReleasedLeaseLosesItsOtherServers(t *testing.T) {
+	lease := leaseOf(v1alpha1.ObjectReference{Namespace: "clusters", Name: "p-0", UID: "a"})
+	lease.Status.Topology = "custom"
+	stored := edited("guest.test:443/", "direct.test")
+	renamed, err := ForLease(lease, stored)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, raw := range [][]byte{stored, renamed} {
+		if got, err := OfLease(lease, accessSecret(lease, raw)); err != nil || bytes.Contains(got, []byte("direct.test")) {
+			t.Errorf("got %v and:\n%s", err, got)
+		}
+	}
+	_, err = OfLease(lease, accessSecret(lease, edited("https://guest.test", "https://direct.test")))
+	refused(t, err, "assigned endpoint")
+	_, err = OfLease(lease, accessSecret(lease, bytes.Replace(renamed, []byte("clusters:\n"), []byte("clusters:\n- {name: b, cluster: {server: https://direct.test}}\n"), 1)))
+	refused(t, err, "assigned endpoint")
 }
 
 func TestLeasesShareOnlyThePublishedContextNames(t *testing.T) {

@@ -30,8 +30,15 @@ func ofLease(lease *v1alpha1.ClusterLease, secret *corev1.Secret) ([]byte, error
 	if !metav1.IsControlledBy(secret, lease) {
 		return nil, errors.New("the lease does not own it")
 	}
-	f, err := ParseFor(secret.Data[guestcluster.KubeconfigKey], lease.Status.APIEndpoint, serviceName(lease))
+	f, err := Parse(secret.Data[guestcluster.KubeconfigKey])
 	if err != nil {
+		return nil, err
+	}
+	// Release 8c29f05 did not rename the current context, and handed over every server of an external cluster.
+	if string(lease.Status.Topology) == string(v1alpha1.TypeCustom) && f.config.CurrentContext != instanceOf(lease).DerivedName() {
+		f.RemoveOtherServers()
+	}
+	if err := f.checkServers(lease.Status.APIEndpoint, serviceName(lease)); err != nil {
 		return nil, err
 	}
 	return f.Bytes()
@@ -63,6 +70,7 @@ func ForLease(lease *v1alpha1.ClusterLease, published []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	f.RemoveOtherServers()
 	config, name := f.config, instanceOf(lease).DerivedName()
 	// Inside a pod, client-go would use the pod's namespace, which the guest lacks.
 	f.current().Namespace = cmp.Or(f.current().Namespace, metav1.NamespaceDefault)

@@ -9,7 +9,11 @@ import (
 	"net/url"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/client-go/tools/clientcmd/api"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // ParseFor is Parse, and also checks that every cluster is at the endpoint.
@@ -19,11 +23,18 @@ func ParseFor(raw []byte, endpoint, serverName string) (*File, error) {
 	if err != nil {
 		return nil, err
 	}
+	if err := f.checkServers(endpoint, serverName); err != nil {
+		return nil, err
+	}
+	return f, nil
+}
+
+func (f *File) checkServers(endpoint, serverName string) error {
 	want, err := location(endpoint)
 	if err != nil {
-		return nil, fmt.Errorf("the assigned endpoint %q is not an https URL", endpoint)
+		return fmt.Errorf("the assigned endpoint %q is not an https URL", endpoint)
 	}
-	err = checkEach(f.config.Clusters, func(c *api.Cluster) error {
+	return checkEach(f.config.Clusters, func(c *api.Cluster) error {
 		if got, _ := location(c.Server); got != want {
 			return fmt.Errorf("the kubeconfig's server is %.256q, the assigned endpoint is %q", got.String(), want.String())
 		}
@@ -33,10 +44,21 @@ func ParseFor(raw []byte, endpoint, serverName string) (*File, error) {
 		}
 		return nil
 	})
-	if err != nil {
-		return nil, err
+}
+
+// OfInstance returns the kubeconfig in an instance's Secret, to be checked. An external cluster's is without its
+// other servers, which instances of release 8c29f05 still have.
+func OfInstance(i *v1alpha1.ClusterInstance, secret *corev1.Secret) []byte {
+	raw := secret.Data[guestcluster.KubeconfigKey]
+	if i.Status.Exposure != v1alpha1.ExposureExternal {
+		return raw
 	}
-	return f, nil
+	if f, err := Parse(raw); err == nil && f.RemoveOtherServers() {
+		if fewer, err := f.Bytes(); err == nil {
+			return fewer
+		}
+	}
+	return raw
 }
 
 // Redirect makes clients dial the endpoint and verify serverName, for all clusters.

@@ -29,7 +29,7 @@ func Read(ctx context.Context, kube kubernetes.Interface, i *v1alpha1.ClusterIns
 	case i.Status.Run == nil || string(secret.Data[guestcluster.RunUIDKey]) != string(i.Status.Run.UID):
 		return nil, "it was written for another run", nil
 	}
-	if _, err := kubeconfig.ParseFor(secret.Data[guestcluster.KubeconfigKey], i.Status.APIEndpoint, i.TLSServerName()); err != nil {
+	if _, err := kubeconfig.ParseFor(kubeconfig.OfInstance(i, secret), i.Status.APIEndpoint, i.TLSServerName()); err != nil {
 		return nil, err.Error(), nil
 	}
 	lease := &v1alpha1.ClusterLease{Status: v1alpha1.ClusterLeaseStatus{InstanceRef: new(i.Reference())}}

@@ -1,6 +1,7 @@
 package instance
 
 import (
+	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -63,16 +64,14 @@ func (r *Reconciler) accept(ctx context.Context, i *v1alpha1.ClusterInstance) er
 // removeOtherServers accepts the kubeconfigs of providers that list several addresses of a cluster.
 // Lessees get only the current one, which becomes the endpoint. handoffProblem reports an invalid Secret.
 func (r *Reconciler) removeOtherServers(ctx context.Context, i *v1alpha1.ClusterInstance, secret *corev1.Secret) error {
-	if i.Status.Exposure != v1alpha1.ExposureExternal || secret == nil || !metav1.IsControlledBy(secret, i) {
+	if secret == nil || !metav1.IsControlledBy(secret, i) {
 		return nil
 	}
-	file, err := kubeconfig.Parse(secret.Data[guestcluster.KubeconfigKey])
-	if err != nil || !file.RemoveOtherServers() {
+	fewer := kubeconfig.OfInstance(i, secret)
+	if bytes.Equal(fewer, secret.Data[guestcluster.KubeconfigKey]) {
 		return nil
 	}
-	if secret.Data[guestcluster.KubeconfigKey], err = file.Bytes(); err != nil {
-		return err
-	}
+	secret.Data[guestcluster.KubeconfigKey] = fewer
 	if _, err := r.kube.CoreV1().Secrets(i.Namespace).Update(ctx, secret, metav1.UpdateOptions{}); err != nil {
 		return fmt.Errorf("update Secret %s: %w", secret.Name, err)
 	}

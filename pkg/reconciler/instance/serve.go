@@ -12,8 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/internal/controller/provider"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/probe"
@@ -139,7 +139,7 @@ func (r *Reconciler) kubeconfig(ctx context.Context, i *v1alpha1.ClusterInstance
 	if err != nil || !metav1.IsControlledBy(secret, i) {
 		return nil, err
 	}
-	return secret.Data[guestcluster.KubeconfigKey], nil
+	return kubeconfig.OfInstance(i, secret), nil
 }
 
 func (r *Reconciler) probeFacts(i *v1alpha1.ClusterInstance, result probe.Result) plan.ProbeFacts {
