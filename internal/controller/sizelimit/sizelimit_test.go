@@ -164,6 +164,11 @@ func TestWhatStaysWhole(t *testing.T) {
 	for _, key := range names(strings.Repeat("x", 253)+"/"+strings.Repeat("x", 61), 32) {
 		host.Labels[key] = strings.Repeat("x", 63)
 	}
+	host.Annotations = map[string]string{"note": strings.Repeat("x", 16<<10)}
+	bundle := object{ObjectMeta: metav1.ObjectMeta{Annotations: host.Annotations}}
+	if diff := cmp.Diff(bundle, get(a, ourAPI+"/crcbundles/b", bundle)[0]); diff != "" {
+		t.Errorf("a bundle with a template's annotations: %s", diff)
+	}
 	page := list{Items: []object{host, {Kind: "Small"}}, Metadata: metav1.ListMeta{ResourceVersion: "7", Continue: "next"}}
 	if diff := cmp.Diff(page, get(a, ourAPI+"/hosts?limit=2", page)[0]); diff != "" {
 		t.Errorf("a Host with all labels of an inventory's entry: %s", diff)

@@ -22,8 +22,8 @@ const (
 	smallObject = 8 << 10
 	// wholeField is the size up to which labels, annotations, finalizers or owner references are kept whole.
 	wholeField = 4 << 10
-	// wholeHostLabels fits all labels that an inventory can give a Host.
-	wholeHostLabels = 16 << 10
+	// wholeHostField fits the labels or annotations that an inventory can give a Host.
+	wholeHostField = 20 << 10
 	// trimmedField is what remains of a larger field.
 	trimmedField = 2 << 10
 	// entryOverhead is counted for each entry, which limits their number too.
@@ -38,6 +38,7 @@ const (
 
 var (
 	hosts        = schema.GroupResource{Group: guestcluster.GroupName, Resource: "hosts"}
+	bundles      = schema.GroupResource{Group: guestcluster.GroupName, Resource: "crcbundles"}
 	pipelineRuns = schema.GroupResource{Group: "tekton.dev", Resource: "pipelineruns"}
 
 	// decoding lets one large object be decoded at a time. Its maps can take ten times its size.
@@ -102,12 +103,15 @@ func trimRun(ours bool) func(*map[string]json.RawMessage) {
 
 func trimMetadata(m *metav1.ObjectMeta, t target) {
 	var c cut
-	if t.GroupResource == hosts {
-		m.Labels = c.pairs(m.Labels, wholeHostLabels)
-	} else if m.Namespace != "" { // pools select Namespaces by their labels, which only administrators set
-		m.Labels = c.pairs(m.Labels, wholeField)
+	switch {
+	case t.GroupResource == bundles: // only administrators and the controller write them
+	case t.GroupResource == hosts:
+		m.Labels, m.Annotations = c.pairs(m.Labels, wholeHostField), c.pairs(m.Annotations, wholeHostField)
+	case m.Namespace == "": // pools select Namespaces by their labels, which only administrators set
+		m.Annotations = c.pairs(m.Annotations, wholeField)
+	default:
+		m.Labels, m.Annotations = c.pairs(m.Labels, wholeField), c.pairs(m.Annotations, wholeField)
 	}
-	m.Annotations = c.pairs(m.Annotations, wholeField)
 	m.Finalizers = c.finalizers(m.Finalizers)
 	m.OwnerReferences, _ = shorten(&c, m.OwnerReferences, wholeField, func(o metav1.OwnerReference) entry {
 		e := entry{rank: reserved, size: len(o.APIVersion) + len(o.Kind) + len(o.Name) + len(o.UID)}
