@@ -31,7 +31,7 @@ import (
 func (r *Reconciler) handOver(ctx context.Context, lease *v1alpha1.ClusterLease, instance *v1alpha1.ClusterInstance, ttl *v1alpha1.Duration) error {
 	source, obstacle, err := r.kubeconfig(ctx, instance)
 	if err == nil && obstacle == nil {
-		obstacle, err = r.ensureSecret(ctx, lease, accessSecret(lease, instance, source))
+		obstacle, err = r.deliver(ctx, lease, instance, source)
 	}
 	if err != nil {
 		return err
@@ -95,7 +95,7 @@ func (r *Reconciler) restoreSecret(ctx context.Context, lease *v1alpha1.ClusterL
 	if err != nil || obstacle != nil {
 		return obstacle, err
 	}
-	obstacle, err = r.ensureSecret(ctx, lease, accessSecret(lease, instance, source))
+	obstacle, err = r.deliver(ctx, lease, instance, source)
 	return obstacle, errors.Join(err, r.takeBack(ctx, lease))
 }
 

@@ -187,11 +187,6 @@ func holdOf(lease *v1alpha1.ClusterLease, i *v1alpha1.ClusterInstance) plan.Hold
 }
 
 func (r *Reconciler) act(ctx context.Context, lease *v1alpha1.ClusterLease, seen observed, next plan.LeasePlan) error {
-	if next.Step == plan.LeaseHandOver || next.Step == plan.LeaseKeep {
-		if err := r.loadMetadata(ctx, lease); err != nil {
-			return err
-		}
-	}
 	before := lease.DeepCopy()
 	switch next.Step {
 	case plan.LeaseClaim:

@@ -3,6 +3,7 @@ package lease
 import (
 	"context"
 	"fmt"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -10,23 +11,30 @@ import (
 	"opdev.io/guestcluster/internal/base/childmeta"
 	"opdev.io/guestcluster/internal/controller/sizelimit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/lease/resources"
 )
 
-// loadMetadata reads the labels and annotations that the cache has omitted, for the access Secret.
-func (r *Reconciler) loadMetadata(ctx context.Context, lease *v1alpha1.ClusterLease) error {
+// loading lets one lease be held with its whole metadata at a time. Its maps can take ten times its size.
+var loading sync.Mutex
+
+// deliver creates the access Secret, also with the labels and annotations that the cache has omitted.
+func (r *Reconciler) deliver(ctx context.Context, lease *v1alpha1.ClusterLease, instance *v1alpha1.ClusterInstance, source *corev1.Secret) (*plan.Obstacle, error) {
 	if sizelimit.OriginalSize(lease) == 0 {
-		return nil
+		return r.ensureSecret(ctx, lease, accessSecret(lease, instance, source))
 	}
+	loading.Lock()
+	defer loading.Unlock()
 	live, err := r.Client.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Get(sizelimit.Whole(ctx), lease.Name, metav1.GetOptions{})
 	if err != nil {
-		return fmt.Errorf("read the lease's metadata: %w", err)
+		return nil, fmt.Errorf("read the lease's metadata: %w", err)
 	}
 	if live.UID != lease.UID {
-		return fmt.Errorf("lease %s/%s was deleted and recreated", lease.Namespace, lease.Name)
+		return nil, fmt.Errorf("lease %s/%s was deleted and recreated", lease.Namespace, lease.Name)
 	}
-	lease.Labels, lease.Annotations = live.Labels, live.Annotations
-	return nil
+	whole := *lease
+	whole.Labels, whole.Annotations = live.Labels, live.Annotations
+	return r.ensureSecret(ctx, lease, accessSecret(&whole, instance, source))
 }
 
 // accessSecret has the labels and annotations of the template and of the lease.
