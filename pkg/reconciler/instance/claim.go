@@ -2,12 +2,14 @@ package instance
 
 import (
 	"context"
+	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/base/foreign"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
@@ -36,6 +38,9 @@ func (r *Reconciler) deleteStray(ctx context.Context, i *v1alpha1.ClusterInstanc
 		return false, nil
 	}
 	pool, err := r.client.GuestclusterV1alpha1().ClusterPools(i.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
+	if errors.Is(err, foreign.ErrOwned) {
+		return false, nil // the pool is hidden, not deleted
+	}
 	if catalog.ObjectNotFound(err) {
 		pool, err = nil, nil
 	}
