@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -245,8 +246,7 @@ func TestStepRolesOfALateDeprovisionPipeline(t *testing.T) {
 	w.pool(one)
 	w.available(1)
 	i := w.slot(0)
-	_, err := w.pools.Patch(t.Context(), poolName, "application/merge-patch+json", fmt.Appendf(nil, `{"spec":{"provisioning":{"deprovisionPipeline":%q}}}`, name), metav1.PatchOptions{})
-	w.succeeds(err)
+	w.deprovisionWith(name)
 	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonAccessMissing, "ClusterRole "+name)
 	w.succeeds(w.instances.Delete(t.Context(), i.Name, metav1.DeleteOptions{}))
 	w.deprovisioning(v1alpha1.ReasonDeprovisionBlocked, "ClusterRole "+name)
@@ -256,6 +256,48 @@ func TestStepRolesOfALateDeprovisionPipeline(t *testing.T) {
 		w.time.Step(5 * time.Second)
 		return w.children(ctx, i.UID)
 	})
+}
+
+func TestStepRolesStayWhenThePoolNamesAnotherPipeline(t *testing.T) {
+	t.Parallel()
+	w := newRoleWorld(t, nil)
+	first, second := w.rolePipeline(broker.DeprovisionPipeline, createsPods), w.rolePipeline(broker.DeprovisionPipeline, createsPods)
+	w.allow("guestcluster-bind-" + first)
+	w.allow("guestcluster-bind-" + second)
+	w.pool(func(s *v1alpha1.ClusterPoolSpec) { one(s); s.Provisioning.DeprovisionPipeline = first })
+	w.available(1)
+	i := w.slot(0)
+	w.deprovisionWith(second)
+	w.withdraw("guestcluster-bind-" + first)
+	w.repaired(i)
+	w.lends(first)
+	w.deprovisionWith(first)
+	w.succeeds(w.instances.Delete(t.Context(), i.Name, metav1.DeleteOptions{}))
+	w.destroyed(i)
+}
+
+func (w roleWorld) deprovisionWith(pipeline string) {
+	w.t.Helper()
+	patch := fmt.Appendf(nil, `{"spec":{"provisioning":{"deprovisionPipeline":%q}}}`, pipeline)
+	_, err := w.pools.Patch(w.t.Context(), poolName, types.MergePatchType, patch, metav1.PatchOptions{})
+	w.succeeds(err)
+}
+
+// repaired lets the periodic repair run twice. Each run recreates a deleted Service.
+func (w roleWorld) repaired(i *v1alpha1.ClusterInstance) {
+	w.t.Helper()
+	services := shared.Kube.CoreV1().Services(w.namespace)
+	for range 2 {
+		w.succeeds(services.Delete(w.t.Context(), i.DerivedName(), metav1.DeleteOptions{}))
+		w.eventually("the repair", func(ctx context.Context) string {
+			if _, err := services.Get(ctx, i.DerivedName(), metav1.GetOptions{}); err != nil {
+				w.time.Step(time.Minute)
+				w.poke(i.Name)
+				return err.Error()
+			}
+			return ""
+		})
+	}
 }
 
 func TestStepRolesAreNotForSetup(t *testing.T) {

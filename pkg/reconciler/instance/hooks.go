@@ -33,10 +33,13 @@ func hookChildren(i *v1alpha1.ClusterInstance) (list []provider.Child) {
 	if i.Status.SetupRun != nil {
 		list = append(list, provider.Child{Resource: accounts, Kind: "ServiceAccount", Name: i.SetupName()})
 	}
+	if i.Spec.Type == v1alpha1.TypeCustom { // its pool may have named a deprovision Pipeline for a while
+		list = append(list, deprovisionStepsBinding(i))
+	}
 	if i.Status.Deprovision == nil && specifiedDeprovision(i) == "" {
 		return list
 	}
-	return append(list, deprovisionStepsBinding(i),
+	return append(list,
 		provider.Child{Resource: provider.RoleBindings, Kind: "RoleBinding", Name: i.DeprovisionName()},
 		provider.Child{Resource: roleGVR, Kind: "Role", Name: i.DeprovisionName()},
 		provider.Child{Resource: accounts, Kind: "ServiceAccount", Name: i.DeprovisionName()},

@@ -83,6 +83,10 @@ func (r *Reconciler) secureDeprovisionRole(ctx context.Context, i *v1alpha1.Clus
 	if name == "" {
 		return nil
 	}
+	// A role that is bound stays, because the teardown falls back on its Pipeline.
+	if bound, err := r.boundRole(ctx, i, deprovisionStepsBinding(i).Name); err != nil || bound != "" {
+		return err
+	}
 	if err := r.grantDeprovisionRole(ctx, i, name); kit.Classify(err, nil) == nil {
 		return err
 	}
