@@ -86,6 +86,7 @@ func newWorld(t testing.TB) *world {
 
 func newWorldOn(t testing.TB, s *server.Server) *world {
 	t.Helper()
+	t = broker.Releasing(t)
 	namespace := s.Namespace(t, map[string]string{guestcluster.EnabledLabel: "true"})
 	api := s.Guest.GuestclusterV1alpha1()
 	w := &world{
