@@ -33,7 +33,7 @@ func hookChildren(i *v1alpha1.ClusterInstance) (list []provider.Child) {
 	if i.Status.SetupRun != nil {
 		list = append(list, provider.Child{Resource: accounts, Kind: "ServiceAccount", Name: i.SetupName()})
 	}
-	if i.Spec.Type == v1alpha1.TypeCustom { // its pool may have named a deprovision Pipeline for a while
+	if p := i.Spec.Provisioning; p != nil && p.Pipeline != "" { // its pool may have named a deprovision Pipeline for a while
 		list = append(list, deprovisionStepsBinding(i))
 	}
 	if i.Status.Deprovision == nil && specifiedDeprovision(i) == "" {
