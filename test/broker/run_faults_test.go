@@ -208,6 +208,10 @@ var runFaults = map[string]func(runKind, *runWorld){
 			run.setTask("Unknown", "Running", "ExceededResourceQuota", podQuota, noPod)
 			run.after(20 * time.Second)
 			w.reports(k.blocked, podQuota)
+			// Tekton ends the TaskRun first.
+			patchConditions(w.t, pipelinev1.SchemeGroupVersion.WithResource("taskruns"), run.Namespace, run.Name,
+				`{"type": "Succeeded", "status": "False", "reason": "TaskRunTimeout", "message": "failed to finish in time"}`, noPod)
+			run.after(time.Second)
 			run.setTask("False", "PipelineRunTimeout", "TaskRunTimeout", "failed to finish in time", noPod)
 		}, func(heldRun) { w.reports(k.timedOut, podQuota) })
 	},

@@ -123,7 +123,7 @@ func (d *drive) observe(ctx context.Context) error {
 		return err
 	}
 	if !d.Run.IsDone() {
-		if d.Cause, err = d.finder.Blockage(ctx, d.Kube, d.Run, d.now); err != nil || d.job.Unstarted != plan.RepeatUnstarted || d.now.Sub(d.CreatedAt) < plan.StartLimit {
+		if d.Cause, err = d.blockage(ctx); err != nil || d.job.Unstarted != plan.RepeatUnstarted || d.now.Sub(d.CreatedAt) < plan.StartLimit {
 			return err
 		}
 		return d.observeStart(ctx)
@@ -142,6 +142,19 @@ func (d *drive) observe(ctx context.Context) error {
 		d.Cause = fmt.Sprintf("PipelineRun %s started no step: %s", d.Name, d.Failure.Message)
 	}
 	return err
+}
+
+// blockage keeps the reported cause when the blocked task has timed out: Tekton replaces
+// its message then, and ends the run only later.
+func (d *drive) blockage(ctx context.Context) (string, error) {
+	cause, err := d.finder.Blockage(ctx, d.Kube, d.Run, d.now)
+	if cause != "" || err != nil || d.job.Reported.Reason != string(v1alpha1.ReasonRunBlocked) {
+		return cause, err
+	}
+	if gaveUp, err := d.finder.GaveUp(ctx, d.Run); !gaveUp {
+		return "", err
+	}
+	return d.job.Reported.Message, nil
 }
 
 func (d *drive) observeStart(ctx context.Context) error {

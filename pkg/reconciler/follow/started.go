@@ -26,6 +26,12 @@ func (f Finder) Started(ctx context.Context, kube kubernetes.Interface, run *pip
 	return slices.ContainsFunc(pods, podStarted), err
 }
 
+// GaveUp reports whether Tekton has failed a task of a run before any of its steps started.
+func (f Finder) GaveUp(ctx context.Context, run *pipelinev1.PipelineRun) (bool, error) {
+	taskRuns, err := f.taskRuns(ctx, run)
+	return slices.ContainsFunc(taskRuns, func(t *pipelinev1.TaskRun) bool { return t.IsFailure() && !stepStarted(t) }), err
+}
+
 // podStarted allows for Tekton's entrypoint, which holds the first step until the pod is annotated (pkg/pod/entrypoint.go).
 func podStarted(pod corev1.Pod) bool {
 	return pod.Status.Phase != corev1.PodPending && (pod.Status.Phase != corev1.PodRunning || pod.Annotations["tekton.dev/ready"] == "READY")
