@@ -20,7 +20,7 @@ import (
 func OfLease(lease *v1alpha1.ClusterLease, secret *corev1.Secret) ([]byte, error) {
 	raw, err := ofLease(lease, secret)
 	if err != nil {
-		return nil, fmt.Errorf("the Secret %s of lease %s/%s is refused: %w. Delete the Secret, and the controller creates it again",
+		return nil, fmt.Errorf("the Secret %s of lease %s/%s is refused: %w. Delete the Secret, and the controller creates it again within three minutes",
 			secret.Name, lease.Namespace, lease.Name, err)
 	}
 	return raw, nil

@@ -61,8 +61,7 @@ func NotAllowed(namespace, role string) string {
 	command := fmt.Sprintf("kubectl create rolebinding %[1]s -n %s --clusterrole=%[1]s --serviceaccount=%[3]s:guestcluster-controller",
 		Binder(role), namespace, guestcluster.SystemNamespace)
 	if !builtIn(role) {
-		// The ClusterRole exists already if another namespace uses the Pipeline.
-		command = fmt.Sprintf("kubectl create clusterrole %s --verb=bind --resource=clusterroles --resource-name=%s; %s", Binder(role), role, command)
+		command += fmt.Sprintf(" and, if that ClusterRole does not exist: kubectl create clusterrole %s --verb=bind --resource=clusterroles --resource-name=%s", Binder(role), role)
 	}
 	return fmt.Sprintf("the steps need ClusterRole %s, which is not allowed in namespace %s; to allow it, an administrator must run: %s", role, namespace, command)
 }

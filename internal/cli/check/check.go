@@ -62,7 +62,7 @@ func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interfa
 	if c.namespace.DeletionTimestamp != nil {
 		c.add(Fail, "Namespace", "it is being deleted; wait and create it again", "")
 	}
-	c.openGrants(ctx)
+	c.openGrants(ctx, use.forPools)
 	if use.forPools {
 		c.poolNamespace(ctx, use)
 	}

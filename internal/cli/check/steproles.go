@@ -38,11 +38,11 @@ func (c *checker) stepRole(ctx context.Context, role, flag, install string) {
 }
 
 // openGrants warns of each ClusterRoleBinding that allows step roles in all namespaces.
-// It reports nothing to a user who may not list those.
-func (c *checker) openGrants(ctx context.Context) {
+// A user who may not list those is told so only in a namespace for pools.
+func (c *checker) openGrants(ctx context.Context, forPools bool) {
 	const name = "Step roles allowed per namespace"
 	bindings, err := kubeapi.List[rbacv1.ClusterRoleBinding](ctx, c.client, kubeapi.ClusterRoleBindings, "", "")
-	if apierrors.IsForbidden(err) || kubeapi.Installed(ctx, c.client) != nil {
+	if (apierrors.IsForbidden(err) && !forPools) || kubeapi.Installed(ctx, c.client) != nil {
 		return
 	}
 	uses, usesErr := c.roleUses(ctx)

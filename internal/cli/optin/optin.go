@@ -86,11 +86,13 @@ func (in Installer) Run(ctx context.Context, request Request) (results []Result,
 
 func (in Installer) changes(ctx context.Context, request Request) (changes []change, err error) {
 	if request.Pools != "" {
-		changes, err = in.stepRoleChanges(ctx, request)
+		if changes, err = in.stepRoleChanges(ctx, request); err != nil {
+			return nil, err
+		}
 		changes = append(poolChanges(request.Pools), changes...)
 	}
 	if request.CI == "" {
-		return changes, err
+		return changes, nil
 	}
 	if request.CI != request.Pools {
 		changes = append(changes, change{kubeapi.Namespaces, "Namespace", "", request.CI, keep})
@@ -99,14 +101,14 @@ func (in Installer) changes(ctx context.Context, request Request) (changes []cha
 	for _, pool := range request.Allow {
 		changes = append(changes, in.allowPool(ctx, pool, request.CI))
 	}
-	if unserved := kubeapi.Served(ctx, in.REST, kubeapi.Tasks); unserved != nil {
-		return changes, fmt.Errorf("%w; install Tekton Pipelines and run init again", unserved)
+	if err := kubeapi.Served(ctx, in.REST, kubeapi.Tasks); err != nil {
+		return changes, fmt.Errorf("%w; install Tekton Pipelines and run init again", err)
 	}
-	catalog, catalogErr := ReadCatalog(ctx, in.REST)
+	catalog, err := ReadCatalog(ctx, in.REST)
 	for _, task := range catalog.Tasks {
 		changes = append(changes, installTask(request.CI, task))
 	}
-	return changes, errors.Join(err, catalogErr)
+	return changes, err
 }
 
 func (in Installer) apply(ctx context.Context, c change, dryRun bool) (Result, error) {

@@ -2,11 +2,11 @@ package optin
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	rbacv1 "k8s.io/api/rbac/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -17,14 +17,21 @@ import (
 )
 
 // stepRoleChanges allows the step roles of the requested types and Pipelines in the namespace for pools.
-func (in Installer) stepRoleChanges(ctx context.Context, request Request) (changes []change, errs error) {
+func (in Installer) stepRoleChanges(ctx context.Context, request Request) (changes []change, err error) {
 	var roles []string
 	for _, kind := range request.Types {
 		roles = append(roles, steprole.OfType(kind))
 	}
 	for _, name := range request.Pipelines {
 		pipeline, err := kubeapi.Get[metav1.PartialObjectMetadata](ctx, in.REST, kubeapi.Pipelines, guestcluster.SystemNamespace, name)
-		errs = errors.Join(errs, err)
+		switch {
+		case apierrors.IsNotFound(err):
+			return nil, fmt.Errorf("%w; list them with 'kubectl get pipelines -n %s'", err, guestcluster.SystemNamespace)
+		case apierrors.IsForbidden(err):
+			return nil, fmt.Errorf("%w; ask a cluster administrator to run this command", err)
+		case err != nil:
+			return nil, err
+		}
 		roles = append(roles, pipeline.Annotations[guestcluster.StepRoleAnnotation])
 	}
 	slices.Sort(roles)
@@ -33,7 +40,7 @@ func (in Installer) stepRoleChanges(ctx context.Context, request Request) (chang
 			changes = append(changes, binder(role), bind(request.Pools, steprole.Binder(role), guestcluster.SystemNamespace, Controller))
 		}
 	}
-	return changes, errs
+	return changes, nil
 }
 
 // binder creates the ClusterRole with the verb bind on a step role. It does not edit one that exists,

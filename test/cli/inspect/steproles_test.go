@@ -40,7 +40,8 @@ func TestInitAllowsStepRoles(t *testing.T) {
 	f.controllerBinds(false, "$NS", "guestcluster-provision-crc")
 	f.controllerBinds(false, "default", "$NS")
 
-	f.run(1, "init --pools $NS --pipeline absent", "guestcluster-system/absent: not found")
+	f.run(1, "init --pools $CI --pipeline absent", "guestcluster-system/absent: not found; list them", "not created")
+	f.run(1, "init --pools $NS --pipeline $NS"+f.user("admin", "$NS"), "ask a cluster administrator")
 	f.run(1, "init --ci $CI --type crc", "--type and --pipeline need --pools")
 	f.run(1, "init --pools $NS --type kind", "use crc, hcp, host, custom")
 }
@@ -59,7 +60,7 @@ func TestCheckNarrowsOpenGrants(t *testing.T) {
 
 	for _, binder := range []string{"guestcluster-bind-provision-hcp", "guestcluster-bind-$NS"} {
 		f.shell("kubectl create clusterrolebinding "+binder+" --clusterrole="+binder+" --serviceaccount=guestcluster-system:guestcluster-controller", "")
-		f.run(1, "check -n $CI"+f.user("admin", "$CI"), "not ClusterRoleBinding|Step roles")
+		f.run(1, "check -n $CI"+f.user("admin", "$CI"), "unknown +Step roles allowed per namespace: .*forbidden")
 		result := f.result("-n default", "ClusterRoleBinding "+binder)
 		if result.Status != check.Warn {
 			t.Fatalf("%s: got %+v, want a warning", binder, result)
