@@ -56,7 +56,7 @@ func TestInstall(t *testing.T) {
 func (u user) withOnly(dist string) user {
 	must(u.t, os.CopyFS(u.dir, os.DirFS(dist)))
 	home, kubectl := u.t.TempDir(), strings.TrimSpace(u.run("command -v kubectl"))
-	path := onlyPrograms(u.t, kubectl, "bash", "sleep", "sha256sum", "mkdir", "tar", "gzip")
+	path := onlyPrograms(u.t, kubectl, "bash", "cut", "sleep", "sha256sum", "mkdir", "tar", "gzip")
 	u.prefix = append(u.prefix, "HOME="+home, "PATH="+path+":"+home+"/.local/bin")
 	u.expect(1, "", "command -v go ko git")
 	return u
