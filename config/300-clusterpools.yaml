@@ -472,9 +472,12 @@ spec:
                           rule: (has(self.mode) && self.mode == 'Temporary') || !(has(self.hostSelector)
                             || has(self.requiredPods) || has(self.tearDownDelaySeconds))
                       cni:
-                        description: CNI is the pod network; default Bridge.
+                        description: |-
+                          CNI is the pod network; default Bridge, which routes pod traffic if the hosts share a subnet and tunnels it otherwise.
+                          VXLAN always tunnels it, on UDP port 8473. None leaves the pod network to manifestsRef.
                         enum:
                         - Bridge
+                        - VXLAN
                         - None
                         type: string
                       controlPlane:

@@ -125,8 +125,8 @@ spec:
                 type: string
               credentialsRef:
                 description: |-
-                  CredentialsRef names a Secret with the keys sshUser, sshKey or ssh-privatekey, sshPassword and known_hosts.
-                  It needs the user, and a key or a password. The password also serves sudo.
+                  CredentialsRef names a Secret with the keys sshUser, sshKey or ssh-privatekey, sshCertificate, sshPassword and known_hosts.
+                  It needs the user, and a key or a password. sshCertificate is an OpenSSH user certificate for the key. The password also serves sudo.
                 properties:
                   name:
                     description: Name of the object.
@@ -183,6 +183,13 @@ spec:
                         The prefix guestcluster.opdev.io/ is reserved.
                       maxProperties: 32
                       type: object
+                    nodeAddress:
+                      description: |-
+                        NodeAddress is the IPv4 address of the host's Node, and must be on one of its interfaces.
+                        Default is the address that SSH reaches. A change applies once the host is free.
+                      maxLength: 15
+                      pattern: ^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$
+                      type: string
                     paused:
                       description: Paused stops new checks, allocations and resets
                         of the host.
@@ -243,6 +250,56 @@ spec:
                   RegenerateMachineID allows a new machine-id on a free host that shares one with another machine.
                   A DHCP client that derives its identity from the machine-id may then get another address.
                 type: boolean
+              reset:
+                description: Reset adjusts how hosts are cleaned and verified after
+                  their release. A change applies to the next reset, also of hosts
+                  that are in use.
+                properties:
+                  emptyDirectories:
+                    description: EmptyDirectories lose all their content in each reset,
+                      also what they held before the claim. System directories are
+                      refused.
+                    items:
+                      description: HostDirectory is the absolute path of a directory
+                        that holds only data of lessees.
+                      maxLength: 255
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be an absolute path below /, such as /srv/volumes,
+                          without wildcards, spaces or names that begin with a dot
+                        rule: self.matches('^(/[A-Za-z0-9_][-A-Za-z0-9_.+@]*)+/?$')
+                      - message: must not be a system directory; name a directory
+                          that holds only data of lessees, such as /srv/volumes
+                        rule: '!self.matches(''^/(bin|boot|dev|efi|etc|lib(32|64|x32)?|ostree|proc|root|run|sbin|snap|sys|sysroot|usr|var/(cache/guestcluster|lock|log/(audit|journal)|mail|roothome|run|spool|usrlocal)|var/lib/(NetworkManager|alternatives|apt|cloud|dbus|dnf|dpkg|guestcluster|nfs|pam|private|rpm|selinux|snapd|sss|sudo|systemd|ucf))(/|$)|^/(var|var/(cache|lib|log)|(var/)?(home(/[^/]+)?|media|mnt|opt|srv|tmp))/?$'')'
+                    maxItems: 32
+                    type: array
+                    x-kubernetes-list-type: set
+                  ignoreDifferences:
+                    description: |-
+                      IgnoreDifferences do not quarantine a host. Each is a difference as it is reported, in which * matches any text,
+                      such as "changed file /home/*/.ssh/authorized_keys".
+                    items:
+                      description: HostDifferencePattern matches whole differences
+                        from a host's baseline. * matches any text.
+                      maxLength: 512
+                      type: string
+                      x-kubernetes-validations:
+                      - message: 'must begin with new, changed, missing or *, as in:
+                          changed file /etc/shadow'
+                        rule: self.matches('^([*]|(new|changed|missing) .)')
+                    maxItems: 64
+                    type: array
+                    x-kubernetes-list-type: set
+                  reboot:
+                    description: |-
+                      Reboot says when a reset reboots the host; default Never. OnDifference reboots once if the host still has a
+                      process, mount, network setting or firewall rule that its baseline lacks, and then verifies again.
+                    enum:
+                    - Never
+                    - OnDifference
+                    - Always
+                    type: string
+                type: object
               runcVersion:
                 description: RuncVersion replaces the default release of runc.
                 maxLength: 40

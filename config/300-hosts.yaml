@@ -182,6 +182,21 @@ spec:
                   while it had no claim.
                 maxLength: 32
                 type: string
+              nodeAddress:
+                description: |-
+                  NodeAddress is the IPv4 address of the host's Node, and must be on one of its interfaces.
+                  Default is the address that SSH reaches. A change applies once the host is free.
+                maxLength: 15
+                pattern: ^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$
+                type: string
+              nodeAddressSource:
+                description: |-
+                  NodeAddressSource selects the Node's address if the host has no nodeAddress and is not listed by an
+                  IPv4 address of its own. It is set when the Host is created. A Host without it uses DefaultRoute.
+                enum:
+                - SSH
+                - DefaultRoute
+                type: string
               paused:
                 description: Paused stops new checks, allocations and resets of the
                   host.
@@ -197,6 +212,12 @@ spec:
                 description: Reset is set when the consumer or an administrator releases
                   the host.
                 properties:
+                  acceptedDifferences:
+                    description: AcceptedDifferences is the differencesID that an
+                      administrator accepted. Verification passes with exactly those
+                      differences.
+                    maxLength: 16
+                    type: string
                   attempt:
                     description: Attempt counts the runs that ended without a report.
                     format: int32
@@ -232,6 +253,12 @@ spec:
                         - consumerUID
                         - hostUID
                         type: object
+                      differencesID:
+                        description: DifferencesID identifies the list of differences
+                          from the baseline. Hosts with the same list have the same
+                          ID.
+                        maxLength: 16
+                        type: string
                       message:
                         description: Message states the cause and what to do.
                         maxLength: 1024
@@ -293,8 +320,8 @@ spec:
             description: HostStatus is the observed host.
             properties:
               conditions:
-                description: Conditions are Ready, HostnameUnique, MachineUnique and
-                  Deleting.
+                description: Conditions are Ready, Suitable, HostnameUnique, MachineUnique
+                  and Deleting.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -402,6 +429,12 @@ spec:
                         - consumerUID
                         - hostUID
                         type: object
+                      differencesID:
+                        description: DifferencesID identifies the list of differences
+                          from the baseline. Hosts with the same list have the same
+                          ID.
+                        maxLength: 16
+                        type: string
                       message:
                         description: Message states the cause and what to do.
                         maxLength: 1024
@@ -453,6 +486,31 @@ spec:
                       Host instead.
                     maxLength: 253
                     type: string
+                  imageFS:
+                    description: ImageFS is the file system of /var/lib/containerd.
+                    properties:
+                      availableMiB:
+                        description: AvailableMiB is the free space, without the part
+                          that is reserved for root.
+                        format: int64
+                        type: integer
+                      capacityMiB:
+                        description: CapacityMiB is its size.
+                        format: int64
+                        type: integer
+                      inodes:
+                        description: Inodes is the number of inodes; 0 if there is
+                          no limit.
+                        format: int64
+                        type: integer
+                      inodesFree:
+                        description: InodesFree is the number of unused inodes.
+                        format: int64
+                        type: integer
+                    required:
+                    - availableMiB
+                    - capacityMiB
+                    type: object
                   interface:
                     description: Interface is the network interface that has InternalIP.
                     maxLength: 32
@@ -473,6 +531,92 @@ spec:
                     description: MemoryMiB is the total memory.
                     format: int64
                     type: integer
+                  network:
+                    description: Network holds the host's networks, resolvers and
+                      firewall.
+                    properties:
+                      addresses:
+                        description: Addresses are the host's IPv4 addresses with
+                          their prefix lengths. That of the Node is the first.
+                        items:
+                          maxLength: 18
+                          type: string
+                        maxItems: 32
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      blocked:
+                        description: Blocked lists the cluster traffic that the host's
+                          firewall drops, whatever its source. firewalld is not included.
+                        items:
+                          description: BlockedTraffic is traffic that a host's firewall
+                            drops.
+                          properties:
+                            firewall:
+                              description: Firewall is ufw, iptables, or a table of
+                                nftables.
+                              maxLength: 64
+                              type: string
+                            traffic:
+                              description: Traffic is a port such as 6443/tcp, or
+                                forward for the packets of pods.
+                              maxLength: 16
+                              type: string
+                          required:
+                          - firewall
+                          - traffic
+                          type: object
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      resolvers:
+                        description: Resolvers are the name servers that pods would
+                          get.
+                        items:
+                          maxLength: 45
+                          type: string
+                        maxItems: 3
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      routes:
+                        description: Routes are the destinations of the host's IPv4
+                          routes, without the default route and the subnets of Addresses.
+                        items:
+                          maxLength: 18
+                          type: string
+                        maxItems: 32
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      sshIP:
+                        description: SSHIP is the IPv4 address that SSH reached, or
+                          one of the same interface.
+                        maxLength: 15
+                        type: string
+                    type: object
+                  nodeFS:
+                    description: NodeFS is the file system of /var/lib/kubelet.
+                    properties:
+                      availableMiB:
+                        description: AvailableMiB is the free space, without the part
+                          that is reserved for root.
+                        format: int64
+                        type: integer
+                      capacityMiB:
+                        description: CapacityMiB is its size.
+                        format: int64
+                        type: integer
+                      inodes:
+                        description: Inodes is the number of inodes; 0 if there is
+                          no limit.
+                        format: int64
+                        type: integer
+                      inodesFree:
+                        description: InodesFree is the number of unused inodes.
+                        format: int64
+                        type: integer
+                    required:
+                    - availableMiB
+                    - capacityMiB
+                    type: object
                   operatingSystem:
                     description: OperatingSystem is ID and VERSION_ID of os-release,
                       such as debian-12.

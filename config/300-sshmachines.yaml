@@ -278,6 +278,41 @@ spec:
                     maxLength: 40
                     pattern: ^v?[0-9]+\.[0-9]+\.[0-9]+(-[0-9A-Za-z.]+)?$
                     type: string
+                  requirements:
+                    description: Requirements are what the bootstrap data needs from
+                      a host.
+                    properties:
+                      cpus:
+                        description: CPUs is the least number of logical processors.
+                        format: int32
+                        type: integer
+                      evictionHard:
+                        description: EvictionHard holds the kubelet's thresholds for
+                          disks, such as nodefs.available<10%.
+                        items:
+                          maxLength: 64
+                          type: string
+                        maxItems: 4
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      memoryMiB:
+                        description: MemoryMiB is the least total memory.
+                        format: int64
+                        type: integer
+                      ports:
+                        description: Ports must not be blocked by the host's firewall.
+                          An example is 6443/tcp.
+                        items:
+                          maxLength: 16
+                          type: string
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      resolver:
+                        description: Resolver is true if the host needs a name server
+                          that pods can reach.
+                        type: boolean
+                    type: object
                   role:
                     description: Role is ControlPlane or Worker.
                     enum:

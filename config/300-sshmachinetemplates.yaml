@@ -21,7 +21,17 @@ spec:
     singular: sshmachinetemplate
   scope: Namespaced
   versions:
-  - name: v1alpha1
+  - additionalPrinterColumns:
+    - jsonPath: .status.capacity.cpu
+      name: CPU
+      type: string
+    - jsonPath: .status.capacity.memory
+      name: Memory
+      type: string
+    - jsonPath: .metadata.creationTimestamp
+      name: Age
+      type: date
+    name: v1alpha1
     schema:
       openAPIV3Schema:
         description: SSHMachineTemplate is what Cluster API creates SSHMachines from.
@@ -156,8 +166,47 @@ spec:
             required:
             - template
             type: object
+          status:
+            description: |-
+              SSHMachineTemplateStatus describes a future Node, so that the cluster autoscaler can scale from zero.
+              It is empty while no checked Host matches the template.
+            properties:
+              capacity:
+                description: Capacity has the smallest value of each resource among
+                  the matching Hosts.
+                properties:
+                  cpu:
+                    description: CPU is the number of logical processors.
+                    maxLength: 32
+                    type: string
+                  ephemeral-storage:
+                    description: EphemeralStorage is the size of the kubelet's file
+                      system.
+                    maxLength: 32
+                    type: string
+                  memory:
+                    description: Memory is the total memory.
+                    maxLength: 32
+                    type: string
+                type: object
+              nodeInfo:
+                description: NodeInfo has what all matching Hosts share.
+                properties:
+                  architecture:
+                    description: Architecture is amd64 or arm64; absent if the Hosts
+                      differ.
+                    maxLength: 32
+                    type: string
+                  operatingSystem:
+                    description: OperatingSystem is linux.
+                    maxLength: 32
+                    type: string
+                type: object
+            type: object
         required:
         - spec
         type: object
     served: true
     storage: true
+    subresources:
+      status: {}

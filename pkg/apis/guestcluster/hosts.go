@@ -16,7 +16,8 @@ const (
 	// ForceResetAnnotation resets a host that Guestcluster installed for a
 	// consumer that never released it. Its value is the host's machine-id.
 	ForceResetAnnotation = GroupName + "/force-reset"
-	// AcceptStateAnnotation accepts the differences from the baseline. Its value is the host's machine-id.
+	// AcceptStateAnnotation accepts differences from the baseline. With spec.reset.failure.differencesID
+	// as its value it accepts exactly the reported ones, and with the host's machine-id it accepts any.
 	AcceptStateAnnotation = GroupName + "/accept-state"
 	// AcceptHostKeyAnnotation pins the key that the host or its bastion now
 	// presents. Its value is the key's SHA256 fingerprint.

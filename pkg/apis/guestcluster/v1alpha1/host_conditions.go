@@ -4,6 +4,13 @@ package v1alpha1
 // same hostname. It does not prevent allocation.
 const ConditionHostnameUnique = "HostnameUnique"
 
+// ConditionSuitable is False when a pool with default settings could not give the host every role.
+// It is a warning: allocation judges the host by the settings of each consumer.
+const ConditionSuitable = "Suitable"
+
+// ReasonHostLimited is the reason of a False condition Suitable.
+const ReasonHostLimited Reason = "HostLimited"
+
 // Reasons that checks, provisioning runs and resets report for a host.
 const (
 	ReasonCredentialsMissing   Reason = "CredentialsMissing"

@@ -50,6 +50,15 @@ func (h *Host) MarkDuplicateHostname(message string) {
 	setCondition(&h.Status.Conditions, h.Generation, ConditionHostnameUnique, metav1.ConditionFalse, ReasonDuplicateHostname, message)
 }
 
+// MarkLimited sets the condition Suitable to False, or removes it for an empty message.
+func (h *Host) MarkLimited(message string) {
+	if message == "" {
+		meta.RemoveStatusCondition(&h.Status.Conditions, ConditionSuitable)
+		return
+	}
+	setCondition(&h.Status.Conditions, h.Generation, ConditionSuitable, metav1.ConditionFalse, ReasonHostLimited, message)
+}
+
 // MarkRemovalPending says what the Host's deletion waits for.
 func (h *Host) MarkRemovalPending(message string) {
 	setCondition(&h.Status.Conditions, h.Generation, ConditionDeleting, metav1.ConditionTrue, ReasonRemovalPending, message)

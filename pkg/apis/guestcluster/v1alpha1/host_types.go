@@ -44,6 +44,10 @@ type HostSpec struct {
 
 	HostSettings `json:",inline"`
 
+	// NodeAddressSource selects the Node's address if the host has no nodeAddress and is not listed by an
+	// IPv4 address of its own. It is set when the Host is created. A Host without it uses DefaultRoute.
+	// +optional
+	NodeAddressSource NodeAddressSource `json:"nodeAddressSource,omitempty"`
 	// HostKey is the pinned SSH host key, in authorized_keys format.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
@@ -67,6 +71,17 @@ type HostSpec struct {
 	// +optional
 	Reset *HostReset `json:"reset,omitempty"`
 }
+
+// NodeAddressSource is a rule that selects one of a host's addresses for its Node.
+// +kubebuilder:validation:Enum=SSH;DefaultRoute
+type NodeAddressSource string
+
+const (
+	// NodeAddressFromSSH selects the address that SSH reaches, or an IPv4 address of the same interface.
+	NodeAddressFromSSH NodeAddressSource = "SSH"
+	// NodeAddressFromDefaultRoute selects the source address of the default route.
+	NodeAddressFromDefaultRoute NodeAddressSource = "DefaultRoute"
+)
 
 // HostRole is the role of a host in its cluster.
 // +kubebuilder:validation:Enum=Bootstrap;ControlPlane;Worker
@@ -134,6 +149,10 @@ type HostReset struct {
 	Generation int64 `json:"generation"`
 	// Mode of the reset.
 	Mode HostResetMode `json:"mode"`
+	// AcceptedDifferences is the differencesID that an administrator accepted. Verification passes with exactly those differences.
+	// +optional
+	// +kubebuilder:validation:MaxLength=16
+	AcceptedDifferences string `json:"acceptedDifferences,omitempty"`
 	// Attempt counts the runs that ended without a report.
 	// +optional
 	Attempt int32 `json:"attempt,omitempty"`
@@ -150,6 +169,10 @@ type HostProblem struct {
 	// Message states the cause and what to do.
 	// +kubebuilder:validation:MaxLength=1024
 	Message string `json:"message"`
+	// DifferencesID identifies the list of differences from the baseline. Hosts with the same list have the same ID.
+	// +optional
+	// +kubebuilder:validation:MaxLength=16
+	DifferencesID string `json:"differencesID,omitempty"`
 	// PresentedKey is the SSH host key that differs from the pinned one.
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
@@ -189,7 +212,7 @@ type HostStatus struct {
 	// LastCheck is the result of the last check, or of a reset that passed or found another claim.
 	// +optional
 	LastCheck *HostCheck `json:"lastCheck,omitempty"`
-	// Conditions are Ready, HostnameUnique, MachineUnique and Deleting.
+	// Conditions are Ready, Suitable, HostnameUnique, MachineUnique and Deleting.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
@@ -261,6 +284,70 @@ type HostNodeInfo struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=32
 	Interface string `json:"interface,omitempty"`
+	// NodeFS is the file system of /var/lib/kubelet.
+	// +optional
+	NodeFS *HostFileSystem `json:"nodeFS,omitempty"`
+	// ImageFS is the file system of /var/lib/containerd.
+	// +optional
+	ImageFS *HostFileSystem `json:"imageFS,omitempty"`
+	// Network holds the host's networks, resolvers and firewall.
+	// +optional
+	Network *HostNetwork `json:"network,omitempty"`
+}
+
+// HostFileSystem is the size and the free space of a file system.
+type HostFileSystem struct {
+	// CapacityMiB is its size.
+	CapacityMiB int64 `json:"capacityMiB"`
+	// AvailableMiB is the free space, without the part that is reserved for root.
+	AvailableMiB int64 `json:"availableMiB"`
+	// Inodes is the number of inodes; 0 if there is no limit.
+	// +optional
+	Inodes int64 `json:"inodes,omitempty"`
+	// InodesFree is the number of unused inodes.
+	// +optional
+	InodesFree int64 `json:"inodesFree,omitempty"`
+}
+
+// HostNetwork holds facts about a host's network.
+type HostNetwork struct {
+	// SSHIP is the IPv4 address that SSH reached, or one of the same interface.
+	// +optional
+	// +kubebuilder:validation:MaxLength=15
+	SSHIP string `json:"sshIP,omitempty"`
+	// Addresses are the host's IPv4 addresses with their prefix lengths. That of the Node is the first.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=18
+	Addresses []string `json:"addresses,omitempty"`
+	// Routes are the destinations of the host's IPv4 routes, without the default route and the subnets of Addresses.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=32
+	// +kubebuilder:validation:items:MaxLength=18
+	Routes []string `json:"routes,omitempty"`
+	// Resolvers are the name servers that pods would get.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=3
+	// +kubebuilder:validation:items:MaxLength=45
+	Resolvers []string `json:"resolvers,omitempty"`
+	// Blocked lists the cluster traffic that the host's firewall drops, whatever its source. firewalld is not included.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	Blocked []BlockedTraffic `json:"blocked,omitempty"`
+}
+
+// BlockedTraffic is traffic that a host's firewall drops.
+type BlockedTraffic struct {
+	// Traffic is a port such as 6443/tcp, or forward for the packets of pods.
+	// +kubebuilder:validation:MaxLength=16
+	Traffic string `json:"traffic"`
+	// Firewall is ufw, iptables, or a table of nftables.
+	// +kubebuilder:validation:MaxLength=64
+	Firewall string `json:"firewall"`
 }
 
 // HostList is a list of Hosts.

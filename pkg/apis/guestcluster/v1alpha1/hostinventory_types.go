@@ -28,8 +28,8 @@ type HostInventory struct {
 
 // HostInventorySpec lists the hosts and the settings that they share.
 type HostInventorySpec struct {
-	// CredentialsRef names a Secret with the keys sshUser, sshKey or ssh-privatekey, sshPassword and known_hosts.
-	// It needs the user, and a key or a password. The password also serves sudo.
+	// CredentialsRef names a Secret with the keys sshUser, sshKey or ssh-privatekey, sshCertificate, sshPassword and known_hosts.
+	// It needs the user, and a key or a password. sshCertificate is an OpenSSH user certificate for the key. The password also serves sudo.
 	CredentialsRef LocalReference `json:"credentialsRef"`
 	// KubernetesVersion is the version of clusters whose template names none.
 	// +optional
@@ -51,12 +51,56 @@ type HostInventorySpec struct {
 	// A DHCP client that derives its identity from the machine-id may then get another address.
 	// +optional
 	RegenerateMachineID bool `json:"regenerateMachineID,omitempty"`
+	// Reset adjusts how hosts are cleaned and verified after their release. A change applies to the next reset, also of hosts that are in use.
+	// +optional
+	Reset *HostResetPolicy `json:"reset,omitempty"`
 	// Template applies to the Hosts, their check and reset runs, and the objects that those runs need.
 	// +optional
 	Template *ChildTemplate `json:"template,omitempty"`
 
 	HostSoftware `json:",inline"`
 }
+
+// HostResetPolicy adjusts the reset of an inventory's hosts.
+type HostResetPolicy struct {
+	// Reboot says when a reset reboots the host; default Never. OnDifference reboots once if the host still has a
+	// process, mount, network setting or firewall rule that its baseline lacks, and then verifies again.
+	// +optional
+	Reboot HostRebootPolicy `json:"reboot,omitempty"`
+	// EmptyDirectories lose all their content in each reset, also what they held before the claim. System directories are refused.
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=32
+	EmptyDirectories []HostDirectory `json:"emptyDirectories,omitempty"`
+	// IgnoreDifferences do not quarantine a host. Each is a difference as it is reported, in which * matches any text,
+	// such as "changed file /home/*/.ssh/authorized_keys".
+	// +optional
+	// +listType=set
+	// +kubebuilder:validation:MaxItems=64
+	IgnoreDifferences []HostDifferencePattern `json:"ignoreDifferences,omitempty"`
+}
+
+// HostRebootPolicy says when a reset reboots a host.
+// +kubebuilder:validation:Enum=Never;OnDifference;Always
+type HostRebootPolicy string
+
+// Reboot policies.
+const (
+	HostRebootNever        HostRebootPolicy = "Never"
+	HostRebootOnDifference HostRebootPolicy = "OnDifference"
+	HostRebootAlways       HostRebootPolicy = "Always"
+)
+
+// HostDirectory is the absolute path of a directory that holds only data of lessees.
+// +kubebuilder:validation:MaxLength=255
+// +kubebuilder:validation:XValidation:rule="self.matches('^(/[A-Za-z0-9_][-A-Za-z0-9_.+@]*)+/?$')",message="must be an absolute path below /, such as /srv/volumes, without wildcards, spaces or names that begin with a dot"
+// +kubebuilder:validation:XValidation:rule="!self.matches('^/(bin|boot|dev|efi|etc|lib(32|64|x32)?|ostree|proc|root|run|sbin|snap|sys|sysroot|usr|var/(cache/guestcluster|lock|log/(audit|journal)|mail|roothome|run|spool|usrlocal)|var/lib/(NetworkManager|alternatives|apt|cloud|dbus|dnf|dpkg|guestcluster|nfs|pam|private|rpm|selinux|snapd|sss|sudo|systemd|ucf))(/|$)|^/(var|var/(cache|lib|log)|(var/)?(home(/[^/]+)?|media|mnt|opt|srv|tmp))/?$')",message="must not be a system directory; name a directory that holds only data of lessees, such as /srv/volumes"
+type HostDirectory string
+
+// HostDifferencePattern matches whole differences from a host's baseline. * matches any text.
+// +kubebuilder:validation:MaxLength=512
+// +kubebuilder:validation:XValidation:rule="self.matches('^([*]|(new|changed|missing) .)')",message="must begin with new, changed, missing or *, as in: changed file /etc/shadow"
+type HostDifferencePattern string
 
 // HostSoftware selects where hosts get their software, and how the container runtime is configured.
 type HostSoftware struct {
@@ -144,6 +188,12 @@ type HostSettings struct {
 	// CredentialsRef replaces the inventory's credentials.
 	// +optional
 	CredentialsRef *LocalReference `json:"credentialsRef,omitempty"`
+	// NodeAddress is the IPv4 address of the host's Node, and must be on one of its interfaces.
+	// Default is the address that SSH reaches. A change applies once the host is free.
+	// +optional
+	// +kubebuilder:validation:MaxLength=15
+	// +kubebuilder:validation:Pattern=`^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$`
+	NodeAddress string `json:"nodeAddress,omitempty"`
 	// KubernetesVersion restricts the host to clusters of this version.
 	// +optional
 	KubernetesVersion ReleaseVersion `json:"kubernetesVersion,omitempty"`

@@ -25,7 +25,8 @@ type HostTemplate struct {
 	// +kubebuilder:validation:MaxLength=43
 	// +kubebuilder:validation:XValidation:rule="self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')",message="must be an IPv4 CIDR such as 10.96.0.0/12"
 	ServiceCIDR string `json:"serviceCIDR,omitempty"`
-	// CNI is the pod network; default Bridge.
+	// CNI is the pod network; default Bridge, which routes pod traffic if the hosts share a subnet and tunnels it otherwise.
+	// VXLAN always tunnels it, on UDP port 8473. None leaves the pod network to manifestsRef.
 	// +optional
 	CNI HostCNI `json:"cni,omitempty"`
 	// ManifestsRef names a ConfigMap whose values are applied to the cluster, in the order of their keys.
@@ -48,12 +49,14 @@ type HostTemplate struct {
 }
 
 // HostCNI selects the pod network.
-// +kubebuilder:validation:Enum=Bridge;None
+// +kubebuilder:validation:Enum=Bridge;VXLAN;None
 type HostCNI string
 
 const (
-	// HostCNIBridge uses a bridge on each host and routes between them. The hosts must share a subnet.
+	// HostCNIBridge uses a bridge on each host and routes between them. Hosts that do not share a subnet get VXLAN instead.
 	HostCNIBridge HostCNI = "Bridge"
+	// HostCNIVXLAN is Bridge with a tunnel between the hosts, on UDP port 8473. It suits networks that drop packets with pod addresses.
+	HostCNIVXLAN HostCNI = "VXLAN"
 	// HostCNINone leaves the pod network to the template's manifests.
 	HostCNINone HostCNI = "None"
 )

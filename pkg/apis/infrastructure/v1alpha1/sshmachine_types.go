@@ -90,6 +90,34 @@ type HostRequest struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=256
 	FailureDomain string `json:"failureDomain,omitempty"`
+	// Requirements are what the bootstrap data needs from a host.
+	// +optional
+	Requirements *HostRequirements `json:"requirements,omitempty"`
+}
+
+// HostRequirements exclude the hosts on which a machine cannot work. A field that is not set excludes none.
+type HostRequirements struct {
+	// CPUs is the least number of logical processors.
+	// +optional
+	CPUs int32 `json:"cpus,omitempty"`
+	// MemoryMiB is the least total memory.
+	// +optional
+	MemoryMiB int64 `json:"memoryMiB,omitempty"`
+	// EvictionHard holds the kubelet's thresholds for disks, such as nodefs.available<10%.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=4
+	// +kubebuilder:validation:items:MaxLength=64
+	EvictionHard []string `json:"evictionHard,omitempty"`
+	// Ports must not be blocked by the host's firewall. An example is 6443/tcp.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:items:MaxLength=16
+	Ports []string `json:"ports,omitempty"`
+	// Resolver is true if the host needs a name server that pods can reach.
+	// +optional
+	Resolver bool `json:"resolver,omitempty"`
 }
 
 // MachineAddress is one address of a host.

@@ -50,11 +50,16 @@ type SSHClusterTemplateList struct {
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=sshmt,categories=cluster-api
 // +kubebuilder:metadata:labels={"cluster.x-k8s.io/v1beta2=v1alpha1","clusterctl.cluster.x-k8s.io="}
+// +kubebuilder:subresource:status
+// +kubebuilder:printcolumn:name="CPU",type=string,JSONPath=`.status.capacity.cpu`
+// +kubebuilder:printcolumn:name="Memory",type=string,JSONPath=`.status.capacity.memory`
+// +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type SSHMachineTemplate struct {
 	metav1.TypeMeta   `json:",inline"`
 	metav1.ObjectMeta `json:"metadata,omitempty"`
 
-	Spec SSHMachineTemplateSpec `json:"spec"`
+	Spec   SSHMachineTemplateSpec   `json:"spec"`
+	Status SSHMachineTemplateStatus `json:"status,omitempty,omitzero"`
 }
 
 // SSHMachineTemplateSpec holds the template.
@@ -68,6 +73,45 @@ type SSHMachineTemplateResource struct {
 	Metadata TemplateMetadata `json:"metadata,omitempty,omitzero"`
 	// +kubebuilder:validation:XValidation:rule="!has(self.providerID)",message="a template cannot have a providerID: select a host with hostSelector"
 	Spec SSHMachineSpec `json:"spec"`
+}
+
+// SSHMachineTemplateStatus describes a future Node, so that the cluster autoscaler can scale from zero.
+// It is empty while no checked Host matches the template.
+type SSHMachineTemplateStatus struct {
+	// Capacity has the smallest value of each resource among the matching Hosts.
+	// +optional
+	Capacity MachineCapacity `json:"capacity,omitempty,omitzero"`
+	// NodeInfo has what all matching Hosts share.
+	// +optional
+	NodeInfo MachineNodeInfo `json:"nodeInfo,omitempty,omitzero"`
+}
+
+// MachineCapacity holds quantities, as the capacity of a Node does.
+type MachineCapacity struct {
+	// CPU is the number of logical processors.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	CPU string `json:"cpu,omitempty"`
+	// Memory is the total memory.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	Memory string `json:"memory,omitempty"`
+	// EphemeralStorage is the size of the kubelet's file system.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	EphemeralStorage string `json:"ephemeral-storage,omitempty"`
+}
+
+// MachineNodeInfo is the platform of a Node.
+type MachineNodeInfo struct {
+	// Architecture is amd64 or arm64; absent if the Hosts differ.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	Architecture string `json:"architecture,omitempty"`
+	// OperatingSystem is linux.
+	// +optional
+	// +kubebuilder:validation:MaxLength=32
+	OperatingSystem string `json:"operatingSystem,omitempty"`
 }
 
 // SSHMachineTemplateList is a list of SSHMachineTemplates.
