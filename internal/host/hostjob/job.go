@@ -16,6 +16,8 @@ const (
 	ReportKey = "report"
 	// BaselineKey holds the baseline in a host's state ConfigMap. Only steps read it.
 	BaselineKey = "baseline"
+	// RebootKey holds, in a host's state ConfigMap, the last reset that rebooted the host. Only steps read it.
+	RebootKey = "reboot"
 )
 
 // Server is an SSH server and the way to authenticate to it.
@@ -89,6 +91,12 @@ type Reset struct {
 	ID   string                 `json:"id"`
 	Host Target                 `json:"host"`
 	Mode v1alpha1.HostResetMode `json:"mode"`
+	// Generation is that of the request. All runs of one request reboot the host at most once.
+	Generation int64 `json:"generation,omitempty"`
+	// Policy is the inventory's.
+	Policy v1alpha1.HostResetPolicy `json:"policy,omitzero"`
+	// AcceptedDifferences lets verification pass with exactly the differences of this ID.
+	AcceptedDifferences string `json:"acceptedDifferences,omitempty"`
 }
 
 // Provision is the job of the step provision-host.
@@ -124,4 +132,8 @@ type Report struct {
 	BastionHostKey string `json:"bastionHostKey,omitempty"`
 	// NodeInfo is set whenever the facts could be read, also beside a Problem.
 	NodeInfo *v1alpha1.HostNodeInfo `json:"nodeInfo,omitempty"`
+	// Differences are those from the baseline that failed the verification, as far as they fit into the ConfigMap.
+	Differences []string `json:"differences,omitempty"`
+	// OmittedDifferences counts the rest.
+	OmittedDifferences int `json:"omittedDifferences,omitempty"`
 }

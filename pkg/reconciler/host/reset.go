@@ -56,7 +56,13 @@ func (r *dependencies) buildReset(ctx context.Context, facts plan.HostFacts) (*p
 	if err := driver.AwaitEnd(ctx, r.Clients, h.Namespace, h.Spec.Claim.ConsumerUID, "", v1alpha1.ReasonHostResetting); err != nil {
 		return nil, err
 	}
-	job := hostjob.Reset{ID: resetRunName(h), Host: hostjob.NewTarget(facts.Inventory, h), Mode: h.Spec.Reset.Mode}
+	job := hostjob.Reset{
+		ID: resetRunName(h), Host: hostjob.NewTarget(facts.Inventory, h),
+		Mode: h.Spec.Reset.Mode, Generation: h.Spec.Reset.Generation, AcceptedDifferences: h.Spec.Reset.AcceptedDifferences,
+	}
+	if policy := facts.Inventory.Spec.Reset; policy != nil {
+		job.Policy = *policy
+	}
 	if err := r.CheckCredentials(ctx, h.Namespace, job.Host); err != nil {
 		return nil, err
 	}
