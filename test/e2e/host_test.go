@@ -118,7 +118,7 @@ func (w *hostWorld) checkInstalled(t *testing.T) {
 	found, err := w.Installed(t.Context())
 	noError(t, err)
 	for _, machine := range w.Machines {
-		for _, want := range []string{"/etc/kubernetes", "kubelet", "table ip kube-proxy {"} {
+		for _, want := range []string{"/etc/kubernetes", "kubelet", "chain KUBE-SERVICES {"} {
 			if !slices.Contains(found, machine.Name()+": "+want) {
 				t.Errorf("%s lacks %q: %q", machine.Name(), want, found)
 			}

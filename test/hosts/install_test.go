@@ -92,14 +92,14 @@ func TestProvisionRequestsUpstreamURLs(t *testing.T) {
 
 // The host simulates RHEL with systemd-resolved, and has nft only. A misspelled patch ends the step after the installation.
 func TestProvisionConfiguresTheSystem(t *testing.T) {
-	c := newCluster(newWorld(t, 47))
+	c := newCluster(newWorldWith(t, hosts.Variants{47: hosts.Firewalld}))
 	c.simulate("getenforce", "echo Enforcing")
 	c.simulate("setenforce", `echo setenforce "$@" >>/run/calls`)
-	c.simulate("firewall-cmd", `case $* in *--query-*) exit 1 ;; *--get-zone-of-interface*) echo work ;; *--add-*) echo firewall-cmd "$@" >>/run/calls ;; esac`)
-	c.sh(0, `for name in firewalld systemd-resolved; do systemd-run --quiet --unit=$name sleep infinity; done
+	c.sh(0, `systemd-run --quiet --unit=systemd-resolved sleep infinity
 		echo nameserver 127.0.0.53 >>/etc/resolv.conf
 		echo 'Defaults secure_path=/usr/sbin:/usr/bin' >/etc/sudoers.d/path
-		rm /usr/sbin/ip{,6}tables*`)
+		rm /usr/sbin/ip{,6}tables*
+		firewall-cmd --permanent --zone=work --add-interface=eth0; systemctl restart firewalld; firewall-cmd --state`)
 	c.job.Software.Proxy = &v1alpha1.Proxy{HTTPSProxy: "http://127.0.0.1:3128", NoProxy: "example.com, *.rig.test"}
 	c.job.Template.KubeadmPatches += "---\nkind: KubeletConfiguration\nmaxPod: 10"
 	c.wantFailure(step.ExitUser, "kubeadmPatches", "maxPod")
@@ -107,5 +107,6 @@ func TestProvisionConfiguresTheSystem(t *testing.T) {
 		readlink guestcluster/resolv.conf; nft list table ip guestcluster
 		containerd config dump 2>/dev/null | grep -E 'SystemdCgroup|restrict_oom|sandbox ='`)
 	c.golden("testdata/installed.txt", regexp.MustCompile(`[-0-9a-f]{36}`).ReplaceAllString(got, "UUID"))
+	c.equal("firewalld", c.opened(0, "work"), hosts.PodCIDR+" 6443/tcp")
 	c.release()
 }

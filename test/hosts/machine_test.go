@@ -110,9 +110,8 @@ runcmd:
 `
 
 func TestMachineCustomization(t *testing.T) {
-	c := newCluster(newWorld(t, 49))
-	c.simulate("firewall-cmd", `case $* in *--query-*) exit 1 ;; *--permanent*--add-*) echo "${!#}" >>/run/calls ;; esac`)
-	c.sh(0, "groupadd carol; usermod -p hash ops; systemd-run --quiet --unit=firewalld sleep infinity")
+	c := newCluster(newWorldWith(t, hosts.Variants{49: hosts.Firewalld}))
+	c.sh(0, "groupadd carol; usermod -p hash ops")
 	c.must(<-c.bootstrap(c.ctx, customizedMachine))
 	for _, warning := range []string{"user ops exists", "runcmd ended with exit code 3"} {
 		if !strings.Contains(c.log.String(), warning) {
@@ -121,7 +120,7 @@ func TestMachineCustomization(t *testing.T) {
 	}
 	c.equal("accounts", c.sh(0, "getent shadow ops carol | cut -d: -f2,8"), "hash:\n!:1")
 	c.equal("deferred file", c.sh(0, "stat -c %U /home/carol/.bashrc; tail -n 1 /home/carol/.bashrc"), "carol\n# added")
-	c.equal("firewalld", c.sh(0, "cut -d= -f2 /run/calls | xargs"), hosts.PodCIDR+" 6443/tcp 10250/tcp 2379-2380/tcp")
+	c.equal("firewalld", c.opened(0, "public"), hosts.PodCIDR+" 2379-2380/tcp 6443/tcp 10250/tcp")
 
 	flagsAfter := func(change string) string {
 		c.sh(0, "cd /var/lib/kubelet; "+change+"; rm -f /run/flags; systemctl restart kubelet")

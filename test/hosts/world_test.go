@@ -47,8 +47,20 @@ type world struct {
 
 func newWorld(t *testing.T, numbers ...int) *world {
 	t.Helper()
-	w := &world{t: t, api: fakeapi.Start(t), credentials: t.TempDir()}
-	w.lab, w.hosts = hosts.Fresh(t, numbers...)
+	lab, all := hosts.Fresh(t, numbers...)
+	return worldOf(t, lab, all)
+}
+
+// newWorldWith has its hosts in the order of their numbers.
+func newWorldWith(t *testing.T, variants hosts.Variants) *world {
+	t.Helper()
+	lab, all := hosts.FreshWith(t, variants)
+	return worldOf(t, lab, all)
+}
+
+func worldOf(t *testing.T, lab *hosts.Lab, all []hosts.Host) *world {
+	t.Helper()
+	w := &world{t: t, lab: lab, hosts: all, api: fakeapi.Start(t), credentials: t.TempDir()}
 	w.ctx = sshhost.WithEnv(t.Context(), sshhost.Env{Config: w.api.Config(), Dial: w.dial})
 	w.secret("lab-ssh", map[string]string{"sshUser": hosts.User, "sshKey": string(w.lab.PrivateKey)})
 	return w

@@ -21,19 +21,26 @@ const bootTimeout = 2 * time.Minute
 type Host struct {
 	Lab    *Lab
 	Number int
+	// Variant is what Up creates. It lasts until Wipe.
+	Variant Variant
 }
 
 // Name is the hostname.
 func (h Host) Name() string { return "h" + strconv.Itoa(h.Number) }
 
 // DNSName resolves to IPv4 in the rig.
-func (h Host) DNSName() string { return h.Name() + "." + Domain }
+func (h Host) DNSName() string {
+	if h.Variant.Has(SecondSubnet) {
+		return h.Name() + ".second." + Domain
+	}
+	return h.Name() + "." + Domain
+}
 
 // IPv4 is the host's address in a /24.
-func (h Host) IPv4() string { return prefixIPv4 + strconv.Itoa(h.Number) }
+func (h Host) IPv4() string { return h.Subnet().IPv4(h.Number) }
 
 // IPv6 is the host's address in a /64.
-func (h Host) IPv6() string { return prefixIPv6 + strconv.Itoa(h.Number) }
+func (h Host) IPv6() string { return h.Subnet().IPv6(h.Number) }
 
 // Service is the name of the rig's service that runs the host, and of its log.
 func (h Host) Service() string { return "host-" + h.Name() }
@@ -51,6 +58,12 @@ func (h Host) Lock() (unlock func(), err error) { return builds.Lock(h.Dir() + "
 func (h Host) Up(ctx context.Context) error {
 	if h.Number < First || h.Number > Last {
 		return fmt.Errorf("host number %d is out of range: use %d to %d", h.Number, First, Last)
+	}
+	if err := h.ensureLayers(ctx); err != nil {
+		return err
+	}
+	if err := h.create(); err != nil {
+		return err
 	}
 	state := h.Lab.State
 	args := []string{"rig", "serve-host", string(state), strconv.Itoa(h.Number)}
@@ -114,7 +127,7 @@ func (h Host) Run(ctx context.Context, script string) (string, error) {
 // Command returns a command that runs on the host as root, without SSH. It
 // fails to start if the host is off.
 func (h Host) Command(ctx context.Context, argv ...string) *exec.Cmd {
-	proc, err := h.initProcess()
+	proc, err := h.InitProcess()
 	enter := []string{"--mount=" + proc + "/ns/mnt"}
 	for _, namespace := range []string{"uts", "ipc", "net", "pid", "cgroup"} {
 		enter = append(enter, "--"+namespace+"="+proc+"/ns/"+namespace)
@@ -128,9 +141,9 @@ func (h Host) Command(ctx context.Context, argv ...string) *exec.Cmd {
 	return cmd
 }
 
-// initProcess returns the /proc directory of the host's init. Until that
+// InitProcess returns the /proc directory of the host's init. Until that
 // process has become systemd, its root may still be the machine's.
-func (h Host) initProcess() (string, error) {
+func (h Host) InitProcess() (string, error) {
 	rig, running := h.Lab.State.Pid()
 	if !running {
 		return "", confine.ErrDown

@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"net"
 	"os"
+	"slices"
 	"testing"
 
 	"golang.org/x/sync/errgroup"
@@ -41,13 +43,24 @@ func Connect() (*Lab, error) {
 // Fresh boots new hosts with the given numbers and wipes them when the test ends.
 func Fresh(t testing.TB, numbers ...int) (*Lab, []Host) {
 	t.Helper()
+	return fresh(t, numbers, nil)
+}
+
+// FreshWith is Fresh for hosts of any variant. It returns them in the order of their numbers.
+func FreshWith(t testing.TB, variants Variants) (*Lab, []Host) {
+	t.Helper()
+	return fresh(t, slices.Sorted(maps.Keys(variants)), variants)
+}
+
+func fresh(t testing.TB, numbers []int, variants Variants) (*Lab, []Host) {
+	t.Helper()
 	lab, err := Connect()
 	if err != nil {
 		t.Fatal(err)
 	}
 	var all []Host
 	for _, number := range numbers {
-		all = append(all, lab.Host(number))
+		all = append(all, Host{Lab: lab, Number: number, Variant: variants[number]})
 	}
 	t.Cleanup(func() {
 		if err := Each(context.Background(), all, Host.Wipe); err != nil {

@@ -80,7 +80,6 @@ evictionHard: {nodefs.available: 1%, imagefs.available: 1%}
 `,
 	`apiVersion: kubeproxy.config.k8s.io/v1alpha1
 kind: KubeProxyConfiguration
-mode: nftables
 conntrack: {maxPerCore: 0}
 `,
 }

@@ -77,7 +77,7 @@ func (r *rig) publishDownloads(ctx context.Context) error {
 		binaries[p.Name] = filepath.Join(dir, p.Name)
 	}
 	// The paths of the binaries identify their content.
-	record, content := r.state.Path("hosts", "published"), fmt.Sprint(binaries)
+	record, content := r.state.Path("hosts", "published"), fmt.Sprint(downloads.ImagesRevision, binaries)
 	if old, err := os.ReadFile(record); err == nil && string(old) == content {
 		return nil
 	}

@@ -7,12 +7,13 @@ import (
 	"os"
 	"slices"
 	"strconv"
+	"strings"
 
 	"opdev.io/guestcluster/test/rig/confine"
 	"opdev.io/guestcluster/test/rig/hosts"
 )
 
-const hostsUsage = "usage: rig hosts prepare | up N... | cut N... | wipe N... | exec N... -- COMMAND [ARGS]"
+const hostsUsage = "usage: rig hosts prepare | up N[:VARIANT,...]... | cut N... | wipe N... | exec N... -- COMMAND [ARGS]"
 
 type hostAction = func(hosts.Host, context.Context) error
 
@@ -47,12 +48,19 @@ func (r *rig) hosts(ctx context.Context, args []string) error {
 
 func parseHosts(lab *hosts.Lab, numbers []string) ([]hosts.Host, error) {
 	var all []hosts.Host
-	for _, text := range numbers {
+	for _, argument := range numbers {
+		text, names, _ := strings.Cut(argument, ":")
 		number, err := strconv.Atoi(text)
 		if err != nil || number < hosts.First || number > hosts.Last {
 			return nil, fmt.Errorf("%q is not a host number: use %d to %d", text, hosts.First, hosts.Last)
 		}
-		if host := lab.Host(number); !slices.Contains(all, host) {
+		host := lab.Host(number)
+		if host.Variant, err = hosts.ParseVariant(names); err != nil {
+			return nil, err
+		}
+		if i := slices.IndexFunc(all, func(h hosts.Host) bool { return h.Number == number }); i >= 0 {
+			all[i].Variant |= host.Variant
+		} else {
 			all = append(all, host)
 		}
 	}
@@ -79,7 +87,11 @@ func runHostProcess(ctx context.Context, args []string, process func(context.Con
 	if err != nil {
 		return err
 	}
-	return process(ctx, all[0])
+	host, err := all[0].AsCreated()
+	if err != nil {
+		return err
+	}
+	return process(ctx, host)
 }
 
 // cutHosts stops all running hosts, which deletes their cgroups.

@@ -35,6 +35,7 @@ const usage = `usage: rig COMMAND
   bundle VERSION...           make further CRC bundles and put them on the mirror
   hosts prepare               build and serve what test hosts need
   hosts up|cut|wipe N...      boot test hosts (10 to 99), cut their power, delete their disks
+  hosts up N:VARIANT,...      boot a new host with uutils, firewalld, two-cards, second-subnet or source-check
   hosts exec N... -- COMMAND...  run a command on test hosts as root
   capi prepare|up|down        build Cluster API and clusterctl, also install it, remove it
   controlplane up|down --dir D  an API server alone, on loopback`

@@ -19,6 +19,7 @@ var needs = map[string]string{
 	"/usr/lib/cni/bridge":                "containernetworking-plugins",
 	"/usr/sbin/nft":                      "nftables",
 	"/usr/sbin/iptables":                 "iptables",
+	"/etc/protocols":                     "netbase",
 	"/usr/sbin/conntrack":                "conntrack",
 	"/usr/sbin/ip":                       "iproute2",
 	"/usr/bin/qemu-img":                  "qemu-utils",

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"syscall"
 
 	"opdev.io/guestcluster/test/rig/confine"
@@ -54,17 +55,19 @@ func mountDisk(ctx context.Context, h hosts.Host) error {
 	if err := errors.Join(os.RemoveAll(path("work")), os.MkdirAll(path("work"), 0o755), os.MkdirAll(path("upper"), 0o755)); err != nil {
 		return err
 	}
-	if !exists(path("lib")) {
-		if err := run(ctx, "cp", "-a", h.Lab.BaseDir()+"/var/lib", path("lib")); err != nil {
-			return err
-		}
-	}
-	layers := fmt.Sprintf("volatile,lowerdir=%s,upperdir=%s,workdir=%s", h.Lab.BaseDir(), path("upper"), path("work"))
+	layers := fmt.Sprintf("volatile,lowerdir=%s,upperdir=%s,workdir=%s", strings.Join(h.LowerDirs(), ":"), path("upper"), path("work"))
 	if err := mountAll(
 		mount{target: "/", flags: syscall.MS_REC | syscall.MS_PRIVATE},
 		mount{target: path("root"), fsType: "overlay", options: layers},
-		mount{source: path("lib"), target: path("root/var/lib"), flags: syscall.MS_BIND},
 	); err != nil {
+		return err
+	}
+	if !exists(path("lib")) {
+		if err := run(ctx, "cp", "-a", path("root/var/lib"), path("lib")); err != nil {
+			return err
+		}
+	}
+	if err := mountAll(mount{source: path("lib"), target: path("root/var/lib"), flags: syscall.MS_BIND}); err != nil {
 		return err
 	}
 	return os.Chdir(path("root"))

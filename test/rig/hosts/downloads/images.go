@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os/exec"
 	"path"
+	"path/filepath"
 	"strings"
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
@@ -12,6 +13,9 @@ import (
 	"opdev.io/guestcluster/test/rig/hosts"
 	"opdev.io/guestcluster/test/rig/images"
 )
+
+// ImagesRevision makes a running rig publish its images again. Raise it when their content changes.
+const ImagesRevision = 2
 
 // PushImages pushes the workload image and those that kubeadm lists. The tags
 // are kubeadm's; etcd and CoreDNS have the versions that the rig builds.
@@ -45,7 +49,7 @@ func imageSpecs(binaries Binaries) map[string]images.Spec {
 		return images.Spec{Config: v1.Config{Entrypoint: []string{bin + name}}, Files: map[string]string{bin + name: binaries[name]}}
 	}
 	proxy, etcd, controlPlane := single("kube-proxy"), single("etcd"), single("kube")
-	proxy.Tools = []string{"/usr/sbin/nft"}
+	addFirewallTools(&proxy)
 	// A test host's power cut loses no writes, so syncing only slows the shared disk.
 	etcd.Config.Env = []string{"ETCD_UNSAFE_NO_FSYNC=true"}
 	controlPlane.Links = map[string]string{bin + "kube-apiserver": "kube", bin + "kube-controller-manager": "kube", bin + "kube-scheduler": "kube"}
@@ -53,5 +57,19 @@ func imageSpecs(binaries Binaries) map[string]images.Spec {
 		"kube-apiserver": controlPlane, "kube-controller-manager": controlPlane, "kube-scheduler": controlPlane,
 		"kube-proxy": proxy, "etcd": etcd, "coredns": single("coredns"), "pause": single("pause"),
 		"busybox": {BusyBox: true, Config: v1.Config{Cmd: []string{"sh"}}},
+	}
+}
+
+// addFirewallTools adds what kube-proxy runs in the modes iptables and nftables.
+func addFirewallTools(proxy *images.Spec) {
+	const iptables = "/usr/sbin/xtables-nft-multi"
+	extensions, _ := filepath.Glob("/usr/lib/*/xtables/*.so") // fails only for a malformed pattern
+	proxy.Tools = append(extensions, iptables, "/usr/sbin/nft")
+	proxy.Files["/etc/protocols"] = "/etc/protocols"
+	proxy.Links = map[string]string{}
+	for _, name := range []string{"iptables", "ip6tables"} {
+		for _, suffix := range []string{"", "-save", "-restore"} {
+			proxy.Links["/usr/sbin/"+name+suffix] = iptables
+		}
 	}
 }
