@@ -59,7 +59,7 @@ func Render(data []byte, instance Instance) (*Config, error) {
 	}
 	c := &Config{}
 	modules := fields{"bootcmd": script(&c.BootScript), "write_files": list(c.addFile), "users": list(c.addUser), "runcmd": script(&c.RunScript)}
-	if err := modules.decode(documents[0], "module"); err != nil {
+	if err := modules.decode(withoutHarmless(documents[0], modules), "module"); err != nil {
 		return nil, err
 	}
 	return c, nil

@@ -145,7 +145,7 @@ func TestRefusals(t *testing.T) {
 		`{"ignition": {"version": "S3CRET"}}`:    "Ignition",
 		"#!/bin/sh\nS3CRET":                      "#cloud-config",
 		"#cloud-config-archive\n- S3CRET":        "archives",
-		testdata(t, "unsupported"):               "module ntp, disk_setup, fs_setup, mounts;",
+		testdata(t, "unsupported"):               "module ntp, fs_setup, mounts;",
 		headers + "write_files:" + large + large: "exceed 4 MiB",
 	}
 	for body, want := range refused {

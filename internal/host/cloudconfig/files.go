@@ -53,6 +53,9 @@ func (c *Config) addFile(n *yaml.Node) error {
 	if f.Path = path.Join("/", f.Path); f.Path == "/" {
 		return expected(n, "the key path with the name of a file")
 	}
+	if f.Path == "/dev/null" { // a placeholder, with which ClusterClasses keep the list from being empty
+		return nil
+	}
 	for _, dir := range reservedDirs {
 		if strings.HasPrefix(f.Path+"/", dir+"/") {
 			return fmt.Errorf("path: a reset cannot restore a file in %s; use another path or a command", dir)

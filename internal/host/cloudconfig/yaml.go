@@ -87,10 +87,13 @@ func (f fields) decode(n *yaml.Node, noun string) error {
 
 func list(item decoder) decoder {
 	return func(n *yaml.Node) error {
-		if n.Kind != yaml.SequenceNode {
+		if n.Kind != yaml.SequenceNode && (len(n.Content) > 0 || n.Value != "") {
 			return expected(n, "a list")
 		}
 		for i, child := range n.Content {
+			if isNull(child) {
+				continue
+			}
 			if err := item(child); err != nil {
 				return fmt.Errorf("item %d: %w", i+1, err)
 			}

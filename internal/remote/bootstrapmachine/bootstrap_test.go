@@ -20,7 +20,7 @@ import (
 func TestBadInputIsRefusedBeforeConnecting(t *testing.T) {
 	const job = `--job={"host": {"name": "a", "address": "a.invalid", "state": "a", "claim": {}}, "kubernetesVersion": "v1.36.3"`
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, hostjob.BootstrapDataKey), []byte("#cloud-config\nntp: {}\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, hostjob.BootstrapDataKey), []byte("#cloud-config\nntp: {enabled: true}\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	ctx := sshhost.WithEnv(t.Context(), sshhost.Env{Config: fakeapi.Start(t).Config(), Dial: func(context.Context, string, string) (net.Conn, error) {
@@ -32,6 +32,7 @@ func TestBadInputIsRefusedBeforeConnecting(t *testing.T) {
 		job:                                  "not a machine in JSON",
 		job + `, "podCIDRs": ["10.0.0.0"]}`:  "not a CIDR",
 		job + `, "kubernetesVersion": "v1"}`: "kubernetesVersion",
+		job + `, "podCIDRs": 1}`:             "JSON: unexpected number in podCIDRs",
 		"--job={}":                           "needs a host",
 		"--timeout=0":                        "must be positive",
 		"--bootstrap-data=" + t.TempDir():    "key value of the bootstrap Secret",

@@ -4,6 +4,7 @@
 package bootstrapmachine
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -56,6 +57,9 @@ func (b *bootstrapper) load() (err error) {
 		return errors.New("timeout and reconnect must be positive")
 	}
 	if err := json.Unmarshal([]byte(b.jobJSON), &b.job); err != nil {
+		if mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
+			err = fmt.Errorf("unexpected %s in %s", mistyped.Value, cmp.Or(mistyped.Field, "place of an object"))
+		}
 		return fmt.Errorf("the job is not a machine in JSON: %w", err)
 	}
 	if h := b.job.Host; h.Name == "" || h.Address == "" || h.State == "" || h.Claim == nil {
