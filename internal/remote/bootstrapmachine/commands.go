@@ -29,6 +29,8 @@ var (
 	filesScript string
 	//go:embed scripts/users.sh
 	usersScript string
+	//go:embed scripts/names.sh
+	namesScript string
 	//go:embed scripts/apply.sh
 	applyScript string
 )
@@ -80,5 +82,5 @@ func applyCommand(config *cloudconfig.Config, instanceID, vip string) sshconn.Co
 			"sudo": strings.Join(u.Sudo, "\n"), "keys": strings.Join(u.AuthorizedKeys, "\n"),
 		})
 	}
-	return sshconn.Command{Name: "apply the cloud-config", Script: filesScript + usersScript + applyScript, Vars: vars}
+	return sshconn.Command{Name: "apply the cloud-config", Script: filesScript + usersScript + namesScript + applyScript, Vars: vars}
 }

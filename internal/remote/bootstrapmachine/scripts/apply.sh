@@ -1,4 +1,4 @@
-# Applies a cloud-config in cloud-init's order. It follows files.sh and users.sh.
+# Applies a cloud-config in cloud-init's order. It follows files.sh, users.sh and names.sh.
 # Commands cannot be repeated, so a later attempt only reports the first one's outcome.
 
 fail() {
@@ -28,7 +28,10 @@ run_commands() {
 }
 
 record_changes() {
-  add_files "$sentinel" "${targets[@]}"
+  local target
+  for target in "$sentinel" "${targets[@]}"; do
+    is_name_file "$target" || add_files "$target"
+  done
   each file record_unit
   each user record_user
 }
@@ -39,6 +42,7 @@ save_success() { [[ ! -e $sentinel ]] || : >"$apply_dir/succeeded"; }
 # report prints the end of the output, in whole lines because half a credential is not redacted.
 report() {
   save_success
+  record_final_names
   if [[ -e $apply_dir/succeeded ]]; then
     sync -- "${targets[@]}" /etc/kubernetes/{*.conf,manifests/*,pki/*,pki/etcd/*} /var/lib/kubelet/{*.yaml,*.env,pki/*} "$apply_dir" 2>/dev/null || true
     [[ -e $apply_dir/ended ]] || echo "warning: the commands were interrupted after they had created the sentinel"
@@ -61,11 +65,12 @@ mkdir "$apply_dir"
 exec 3>&1 4>&2 &>>"$apply_dir/output"
 sync "$work_dir"
 trap 'exec >&3 2>&4; : >"$apply_dir/ended"; report' EXIT
-trap 'trap - EXIT; save_success; exit 1' TERM
+trap 'trap - EXIT; save_success; record_final_names; exit 1' TERM
 
 # The reset kills kube-vip, which then cannot remove its address.
 [[ -z $virtual_ip || $(ip -o address show to "$virtual_ip") ]] || on_reset ip address flush to "$virtual_ip"
 
+record_names
 run_commands bootcmd
 each file resolve_file
 journal record_changes
