@@ -43,6 +43,7 @@ func (o object) namespaces() []string {
 func split(manifests io.Reader) (components, bundles string, _ error) {
 	reader := yaml.NewYAMLReader(bufio.NewReader(manifests))
 	hasController := false
+	var images []string
 	for {
 		document, err := reader.Read()
 		if errors.Is(err, io.EOF) {
@@ -61,13 +62,16 @@ func split(manifests io.Reader) (components, bundles string, _ error) {
 			bundles += text
 		case slices.ContainsFunc(o.namespaces(), func(n string) bool { return n != "" && n != guestcluster.SystemNamespace }):
 			return "", "", fmt.Errorf("%s %s names a namespace that clusterctl would replace with %s: remove it from the manifests", o.Kind, o.Metadata.Name, guestcluster.SystemNamespace)
-		default:
+		case o.Kind == "Deployment":
 			components += escaper.Replace(text)
-			hasController = hasController || o.Kind == "Deployment"
+			hasController = true
+		default:
+			text, found := withVariable(escaper.Replace(text))
+			components, images = components+text, append(images, found...)
 		}
 	}
 	if !hasController {
 		return "", "", errors.New("the manifests have no Deployment: use the output of ko resolve -f config/ -f tasks/ -f pipelines/")
 	}
-	return components, bundles, nil
+	return components + listing(slices.Compact(slices.Sorted(slices.Values(images)))), bundles, nil
 }

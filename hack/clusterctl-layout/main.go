@@ -52,9 +52,12 @@ func (l layout) write(manifests io.Reader) error {
 	if err != nil {
 		return err
 	}
+	// kubectl applies crc-components.yaml as it is. For a mirror, clusterctl generate yaml renders this.
+	bundlesTemplate, _ := withVariable(escaper.Replace(bundles))
 	return errors.Join(
 		os.WriteFile(filepath.Join(l.dir(), "cluster-template-endpoint.yaml"), []byte(endpointFlavor.Replace(string(template))), 0o644),
 		os.WriteFile(filepath.Join(l.dir(), "infrastructure-components.yaml"), []byte(components), 0o644),
+		os.WriteFile(filepath.Join(l.dir(), "crc-template.yaml"), []byte(bundlesTemplate), 0o644),
 		os.WriteFile(filepath.Join(l.dir(), "crc-components.yaml"), []byte(bundles), 0o644))
 }
 

@@ -8,6 +8,8 @@ import (
 	"errors"
 	"io"
 	"os/exec"
+	"regexp"
+	"slices"
 	"strings"
 	"time"
 
@@ -28,8 +30,24 @@ func (w world) generateProvider() {
 	want := w.objects(w.exec("ko", "resolve", "-f", "config/", "-f", "tasks/", "-f", "pipelines/"))
 	got := w.objects(w.exec("clusterctl", "generate", "provider", "--infrastructure", capi.Provider) + "\n" +
 		w.exec("sh", "-c", `cat "$RIG_STATE"/clusterctl/infrastructure-guestcluster/*/crc-components.yaml`))
+	delete(got, "Deployment/guestcluster-system/guestcluster-step-images")
 	if diff := cmp.Diff(want, got); diff != "" || len(got) == 0 {
 		w.Errorf("%d objects (-want +got):\n%s", len(got), diff)
+	}
+	w.mirroredImages()
+}
+
+// mirroredImages shows that the settings of docs/cluster-api.md reach every image. Nothing pulls them.
+func (w world) mirroredImages() {
+	const mirror = "mirror.invalid/guestcluster"
+	manifests := w.exec("sh", "-ec", `dir=$(mktemp -d); trap 'rm -r "$dir"' EXIT
+printf '%s\n' "providers: [{name: guestcluster, type: InfrastructureProvider, url: $RIG_STATE/clusterctl/infrastructure-guestcluster/latest/infrastructure-components.yaml}]" \
+  "images: {infrastructure-guestcluster: {repository: $0}}" "GUESTCLUSTER_IMAGE_REPOSITORY: $0" "CLUSTERCTL_DISABLE_VERSIONCHECK: 'true'" >"$dir/clusterctl.yaml"
+clusterctl generate provider --config "$dir/clusterctl.yaml" --infrastructure "$1"
+clusterctl generate yaml --config "$dir/clusterctl.yaml" --from "$RIG_STATE"/clusterctl/infrastructure-guestcluster/*/crc-template.yaml`, mirror, capi.Provider)
+	images := regexp.MustCompile(`image: (\S+/\S+)`).FindAllStringSubmatch(manifests, -1)
+	if len(images) == 0 || slices.ContainsFunc(images, func(m []string) bool { return !strings.HasPrefix(m[1], mirror+"/") }) {
+		w.Errorf("got the images %q, want all in %s", images, mirror)
 	}
 }
 
