@@ -39,6 +39,11 @@ type Cluster struct {
 			Kind string `json:"kind"`
 			Name string `json:"name"`
 		} `json:"infrastructureRef"`
+		ControlPlaneRef struct {
+			Kind string `json:"kind"`
+		} `json:"controlPlaneRef"`
+		// Topology is set if a ClusterClass supplies the references.
+		Topology       *struct{} `json:"topology"`
 		ClusterNetwork struct {
 			Pods     networkRanges `json:"pods"`
 			Services networkRanges `json:"services"`
@@ -65,6 +70,9 @@ type Machine struct {
 		FailureDomain string                  `json:"failureDomain"`
 		ProviderID    string                  `json:"providerID"`
 		Bootstrap     struct {
+			ConfigRef struct {
+				Kind string `json:"kind"`
+			} `json:"configRef"`
 			DataSecretName string `json:"dataSecretName"`
 		} `json:"bootstrap"`
 	} `json:"spec"`

@@ -115,6 +115,12 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error
 	if inventory.DeletionTimestamp != nil {
 		return kit.Waitf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s is being deleted: create it again, or delete the Machine", inventory.Name)
 	}
+	// The data precedes the version, whose suffix is the lesser problem of another distribution.
+	if !plan.MachineWantsHost(m) { // a waiting machine is reconciled for each change of a Host
+		if err := r.checkBootstrapData(ctx, f); err != nil {
+			return err
+		}
+	}
 	request, err := f.HostRequest(inventory)
 	if err == nil {
 		err = kubeadm.Validate(&v1alpha1.HostTemplate{KubernetesVersion: request.KubernetesVersion})
@@ -127,11 +133,6 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error
 	}
 	if _, _, err := r.Catalog.Lookup(runs.BootstrapMachine); err != nil {
 		return err
-	}
-	if !plan.MachineWantsHost(m) { // a waiting machine is reconciled for each change of a Host
-		if err := r.checkBootstrapData(ctx, f.Owner); err != nil {
-			return err
-		}
 	}
 	m.Status.HostRequest = request
 	m.MarkReady(v1alpha1.ReasonWaitingForHosts, plan.MachineWaiting(m, inventory, r.Hosts.HostsOf(m.Namespace, inventory.Name)))
@@ -162,16 +163,22 @@ func (r *clusterAPI) machineInventory(ctx context.Context, f plan.MachineFacts) 
 	return inventory, nil
 }
 
-func (r *clusterAPI) checkBootstrapData(ctx context.Context, owner *clusterapi.Machine) error {
-	name := owner.Spec.Bootstrap.DataSecretName
-	secret, err := index.FindSecret(ctx, r.Kube, owner.Namespace, name)
+// checkBootstrapData refuses another distribution only while the machine has no host: its commands may have started.
+func (r *clusterAPI) checkBootstrapData(ctx context.Context, f plan.MachineFacts) error {
+	name := f.Owner.Spec.Bootstrap.DataSecretName
+	secret, err := index.FindSecret(ctx, r.Kube, f.Owner.Namespace, name)
 	if err != nil {
 		return err
 	}
 	if secret == nil || len(secret.Data[hostjob.BootstrapDataKey]) == 0 {
 		return kit.Waitf(infrav1.ReasonWaitingForBootstrapData, "waiting for the key %s of Secret %s", hostjob.BootstrapDataKey, name)
 	}
-	if _, err := cloudconfig.Parse(secret.Data[hostjob.BootstrapDataKey]); err != nil {
+	if data := secret.Data[hostjob.BootstrapDataKey]; f.Host == nil {
+		_, err = cloudconfig.Check(data, f.Owner.Spec.Bootstrap.ConfigRef.Kind)
+	} else {
+		_, err = cloudconfig.Parse(data)
+	}
+	if err != nil {
 		return kit.Waitf(infrav1.ReasonUnsupportedBootstrapData, "Secret %s: %v", name, err)
 	}
 	return nil

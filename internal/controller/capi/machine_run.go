@@ -68,7 +68,7 @@ func (r *clusterAPI) buildBootstrap(ctx context.Context, f plan.MachineFacts) (*
 		return nil, err
 	}
 	target, network := hostjob.NewTarget(inventory, f.Host), f.Cluster.Spec.ClusterNetwork
-	if err := cmp.Or(r.CheckCredentials(ctx, m.Namespace, target), r.checkBootstrapData(ctx, f.Owner), r.machineUnchanged(ctx, m)); err != nil {
+	if err := cmp.Or(r.CheckCredentials(ctx, m.Namespace, target), r.checkBootstrapData(ctx, f), r.machineUnchanged(ctx, m)); err != nil {
 		return nil, err
 	}
 	run, err := hostrun.Build(ctx, r.Runner, hostrun.Request{
