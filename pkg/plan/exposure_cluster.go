@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
@@ -24,6 +25,20 @@ func ClusterExposure(c *infrav1.SSHCluster) v1alpha1.Exposure {
 		exposure.Type = cmp.Or(c.Status.Exposure, v1alpha1.ExposureExternal)
 	}
 	return exposure
+}
+
+// AwaitedEndpoint says why an SSHCluster does not get the default endpoint; empty if it may. Cluster API keeps the first
+// endpoint that it sees, and ours leads only to SSHMachines. So another control plane provider than kubeadm's goes first.
+func AwaitedEndpoint(c *infrav1.SSHCluster, cluster *clusterapi.Cluster) string {
+	switch kind := cluster.Spec.ControlPlaneRef.Kind; {
+	case c.Spec.ControlPlaneEndpoint != nil || c.Spec.Exposure != nil:
+	case kind == "" && cluster.Spec.Topology != nil:
+		return fmt.Sprintf("waiting for the ClusterClass to set spec.controlPlaneRef of Cluster %s; if this lasts, read the Cluster's condition TopologyReconciled", cluster.Name)
+	case kind != "" && kind != "KubeadmControlPlane":
+		return fmt.Sprintf("waiting for the %s to supply the endpoint of Cluster %s; if it runs on SSHMachines, which support only kubeadm, "+
+			"set spec.exposure or spec.controlPlaneEndpoint of this SSHCluster", kind, cluster.Name)
+	}
+	return ""
 }
 
 // ClusterExposureProblem returns the field of an SSHCluster that its exposure cannot honour, or "".

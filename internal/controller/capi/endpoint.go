@@ -30,6 +30,9 @@ func (r *clusterAPI) publishEndpoint(ctx context.Context, c *infrav1.SSHCluster,
 	if given := cluster.Spec.ControlPlaneEndpoint; c.Spec.ControlPlaneEndpoint == nil && given.Host != "" {
 		c.Spec.ControlPlaneEndpoint = &given
 	}
+	if waiting := plan.AwaitedEndpoint(c, cluster); waiting != "" {
+		return kit.Waitf(v1alpha1.ReasonEndpointPending, "%s", waiting)
+	}
 	exposure := plan.ClusterExposure(c)
 	if c.Spec.ControlPlaneEndpoint == nil && exposure.Type == v1alpha1.ExposureRoute {
 		if _, err := r.network.CheckRoutes(ctx); err != nil {
