@@ -88,7 +88,7 @@ func main() {
 	sharedmain.MainWithConfig(ctx, component, cfg, prepared(pool.NewController), instance.NewController,
 		timed(lease.NewController, server), timed(binding.NewController, server), customrun.NewController, bundle.NewController, bundle.NewPersonsRunsController, sweep.NewController,
 		timed(host.NewController, server), timed(host.NewInventoryController, server), timed(host.NewAllocationController, server),
-		timed(host.NewClusterController, server), timed(host.NewMachineController, server))
+		timed(host.NewClusterController, server), timed(host.NewMachineController, server), host.NewMachineTemplateController)
 }
 
 // printVersion exits while the flags are parsed, because knative then requires a kubeconfig.

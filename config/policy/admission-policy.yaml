@@ -24,7 +24,7 @@ spec:
     - apiGroups: [infrastructure.cluster.x-k8s.io]
       apiVersions: ["*"]
       operations: [UPDATE]
-      resources: [sshmachines/status]
+      resources: [sshmachines/status, sshmachinetemplates/status]
   matchConditions:
   - name: not-the-controller
     expression: request.userInfo.username != 'system:serviceaccount:guestcluster-system:guestcluster-controller'

@@ -1,4 +1,4 @@
-// Package capi is the Cluster API infrastructure provider: the controllers of SSHClusters and SSHMachines.
+// Package capi is the Cluster API infrastructure provider: the controllers of SSHClusters, SSHMachines and SSHMachineTemplates.
 package capi
 
 import (

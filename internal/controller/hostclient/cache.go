@@ -41,7 +41,7 @@ func init() {
 		}
 		c.HostInformer = informer("hosts", &v1alpha1.Host{}, cache.Indexers{hostIndex: hostKeys})
 		c.InventoryInformer = informer("hostinventories", &v1alpha1.HostInventory{}, cache.Indexers{})
-		return context.WithValue(ctx, contextKey{}, c), []controller.Informer{c.HostInformer, c.InventoryInformer, capi.SSHClusters, capi.SSHMachines, capi.Clusters, capi.Machines}
+		return context.WithValue(ctx, contextKey{}, c), []controller.Informer{c.HostInformer, c.InventoryInformer, capi.SSHClusters, capi.SSHMachines, capi.Templates, capi.Clusters, capi.Machines}
 	})
 }
 

@@ -19,7 +19,7 @@ import (
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
 
-// Infrastructure is the uncached client of SSHClusters and SSHMachines.
+// Infrastructure is the uncached client of SSHClusters, SSHMachines and their templates.
 type Infrastructure struct {
 	rest       rest.Interface
 	parameters runtime.ParameterCodec
@@ -49,6 +49,12 @@ func (a Infrastructure) Clusters(namespace string) *gentype.ClientWithList[*infr
 func (a Infrastructure) Machines(namespace string) *gentype.ClientWithList[*infrav1.SSHMachine, *infrav1.SSHMachineList] {
 	return gentype.NewClientWithList("sshmachines", a.rest, a.parameters, namespace,
 		func() *infrav1.SSHMachine { return &infrav1.SSHMachine{} }, func() *infrav1.SSHMachineList { return &infrav1.SSHMachineList{} })
+}
+
+// Templates is the typed client of a namespace's SSHMachineTemplates.
+func (a Infrastructure) Templates(namespace string) *gentype.ClientWithList[*infrav1.SSHMachineTemplate, *infrav1.SSHMachineTemplateList] {
+	return gentype.NewClientWithList("sshmachinetemplates", a.rest, a.parameters, namespace,
+		func() *infrav1.SSHMachineTemplate { return &infrav1.SSHMachineTemplate{} }, func() *infrav1.SSHMachineTemplateList { return &infrav1.SSHMachineTemplateList{} })
 }
 
 // SaveCluster writes what differs between an SSHCluster as it was read and a changed copy.
@@ -88,6 +94,7 @@ type ClusterAPI struct {
 	API         Infrastructure
 	SSHClusters *Optional[infrav1.SSHCluster]
 	SSHMachines *Optional[infrav1.SSHMachine]
+	Templates   *Optional[infrav1.SSHMachineTemplate]
 	// Clusters and Machines are not watched until an SSHCluster or SSHMachine exists.
 	Clusters *Optional[clusterapi.Cluster]
 	Machines *Optional[clusterapi.Machine]
@@ -105,6 +112,7 @@ func newClusterAPI(ctx context.Context) *ClusterAPI {
 	}
 	c.SSHClusters = newOptional[infrav1.SSHCluster](ctx, infrav1.SchemeGroupVersion.WithResource("sshclusters"), always)
 	c.SSHMachines = newOptional[infrav1.SSHMachine](ctx, infrav1.SchemeGroupVersion.WithResource("sshmachines"), always)
+	c.Templates = newOptional[infrav1.SSHMachineTemplate](ctx, infrav1.SchemeGroupVersion.WithResource("sshmachinetemplates"), always)
 	c.Clusters = newOptional[clusterapi.Cluster](ctx, clusterapi.GroupVersion.WithResource("clusters"), used)
 	c.Machines = newOptional[clusterapi.Machine](ctx, clusterapi.GroupVersion.WithResource("machines"), used)
 	return c

@@ -72,6 +72,11 @@ func NewClusterController(ctx context.Context, _ configmap.Watcher) *controller.
 	return capi.NewClusterController(ctx)
 }
 
+// NewMachineTemplateController creates the controller of SSHMachineTemplates. It is idle while their CRD is absent.
+func NewMachineTemplateController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
+	return capi.NewTemplateController(ctx)
+}
+
 // dependencies are the clients and caches of the controllers.
 type dependencies struct {
 	hostrun.Runner

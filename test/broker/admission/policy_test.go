@@ -35,6 +35,7 @@ const (
 	lease    = ours + "kind: ClusterLease, spec: {poolRef: {name: p}}"
 	pool     = ours + "kind: ClusterPool, spec: {type: custom, maxSize: 1, provisioning: {pipeline: up}, template: {}}"
 	machine  = "apiVersion: infrastructure.cluster.x-k8s.io/v1alpha1, kind: SSHMachine, spec: {}"
+	template = "apiVersion: infrastructure.cluster.x-k8s.io/v1alpha1, kind: SSHMachineTemplate, spec: {template: {spec: {}}}"
 )
 
 func instance(spec string) string {
@@ -168,6 +169,7 @@ var writes = map[string]write{
 	"write a pool's status":       {pool, "status: {holdGrants: null}", "status"},
 	"end a quarantine":            {host(""), "status: {phase: Available}", "status"},
 	"write a machine's status":    {machine, "status: {failureDomain: a}", "status"},
+	"write a template's capacity": {template, "status: {capacity: {cpu: '64'}}", "status"},
 	"create an instance":          {instance(""), "", ""},
 	"annotate a claimed instance": {instance(claimRef), "metadata: {annotations: {guestcluster.opdev.io/skip-deprovision: u}}", ""},
 	"annotate a claimed host":     {claimedHost, "metadata: {annotations: {guestcluster.opdev.io/force-reset: m}}", ""},

@@ -72,7 +72,7 @@ func Bundles() []injection.ControllerConstructor {
 
 func (o SetOptions) controllers() []injection.ControllerConstructor {
 	all := []injection.ControllerConstructor{pool.NewController, instance.NewController, lease.NewController, binding.NewController, customrun.NewController,
-		host.NewController, host.NewInventoryController, host.NewAllocationController, host.NewClusterController, host.NewMachineController}
+		host.NewController, host.NewInventoryController, host.NewAllocationController, host.NewClusterController, host.NewMachineController, host.NewMachineTemplateController}
 	switch {
 	case o.Controllers != nil:
 		return o.Controllers
