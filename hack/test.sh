@@ -50,7 +50,7 @@ slow_faults=(TestRealController TestMemoryWith1000LargeLeases)
 [ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() default_upgrade=() slow_apiserver=() slow_faults=()
 
 stage_unit() {
-  hack/need.sh qemu-img:qemu-utils &&
+  hack/need.sh qemu-img:qemu-utils ssh:openssh-client &&
     go_test ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat ./test/demo ./test/hostconformance
 }
 stage_fuzz() { TIME=5s hack/fuzz.sh; }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -53,21 +54,27 @@ func (c *checker) sshCredentials(ctx context.Context, inventory v1alpha1.HostInv
 	}
 	for _, name := range sets.List(names) {
 		c.secret(ctx, name, "--from-literal=sshUser=USER --from-file=sshKey=KEY_FILE", func(s *corev1.Secret) string {
-			if _, problem := sshcreds.Parse(name, s.Data); problem != nil {
+			if _, problem := sshcreds.Parse(name, s.Data, time.Now()); problem != nil {
 				return problem.Message
 			}
 			return ""
-		})
+		}, "sshCertificate", "known_hosts")
 	}
 }
 
-func (c *checker) secret(ctx context.Context, name, source string, validate func(*corev1.Secret) string) {
+// secret's fix also replaces those of the optional keys that the Secret has.
+func (c *checker) secret(ctx context.Context, name, source string, validate func(*corev1.Secret) string, optional ...string) {
 	secret, err := kubeapi.Get[corev1.Secret](ctx, c.client, kubeapi.Secrets, c.Namespace, name)
 	target := plaintext.Quote(name) + " -n " + c.Namespace
 	problem, fix := "it does not exist", "kubectl create secret generic "+target+" "+source
 	if err == nil {
-		// Apply keeps the Secret's other keys, such as known_hosts.
+		// Apply keeps the Secret's other keys, such as sshPassword.
 		problem = validate(secret)
+		for _, key := range optional {
+			if len(secret.Data[key]) > 0 {
+				fix += " --from-file=" + key + "=FILE"
+			}
+		}
 		fix += " --type=" + plaintext.Quote(string(secret.Type)) + " --dry-run=client -o yaml | kubectl apply --server-side --force-conflicts --field-manager=guestcluster-check -f -"
 	}
 	c.require("Secret "+name, problem == "", err, problem, fix)

@@ -86,7 +86,7 @@ func (r Runner) CheckCredentials(ctx context.Context, namespace string, target h
 		if err != nil {
 			return err
 		}
-		if _, problem := sshcreds.Parse(name, cmp.Or(secret, &corev1.Secret{}).Data); problem != nil {
+		if _, problem := sshcreds.Parse(name, cmp.Or(secret, &corev1.Secret{}).Data, r.Clock.Now()); problem != nil {
 			return problem
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 	"unicode"
 
 	"golang.org/x/crypto/ssh"
@@ -15,31 +16,33 @@ import (
 )
 
 const (
-	userKey       = "sshUser"
-	privateKey    = "sshKey"
-	sshAuthKey    = "ssh-privatekey"
-	passwordKey   = "sshPassword"
-	knownHostsKey = "known_hosts"
+	userKey        = "sshUser"
+	privateKey     = "sshKey"
+	sshAuthKey     = "ssh-privatekey"
+	certificateKey = "sshCertificate"
+	passwordKey    = "sshPassword"
+	knownHostsKey  = "known_hosts"
 
 	maxUserLength = 128
 )
 
 // Keys lists the keys of the Secret that Parse reads.
-var Keys = []string{userKey, privateKey, sshAuthKey, passwordKey, knownHostsKey}
+var Keys = []string{userKey, privateKey, sshAuthKey, certificateKey, passwordKey, knownHostsKey}
 
 // Credentials authenticate a user to servers, and servers to the user.
 type Credentials struct {
 	User string
-	// Signer is nil when there is only a password.
-	Signer ssh.Signer
+	// Signers are the certificate and the key, if there are any, in the order in which ssh offers them.
+	Signers []ssh.Signer
 	// Password serves both SSH and sudo.
 	Password string
 
-	knownHosts []knownHost
+	certificate *ssh.Certificate
+	knownHosts  []knownHost
 }
 
-// Parse validates the data of a Secret. A problem never quotes the data.
-func Parse(secretName string, data map[string][]byte) (*Credentials, *v1alpha1.HostProblem) {
+// Parse validates the data of a Secret. A problem never quotes a key or a password.
+func Parse(secretName string, data map[string][]byte, now time.Time) (*Credentials, *v1alpha1.HostProblem) {
 	fail := func(reason v1alpha1.Reason, text string) (*Credentials, *v1alpha1.HostProblem) {
 		return nil, &v1alpha1.HostProblem{Reason: reason, Message: fmt.Sprintf("Secret %s %s", secretName, text)}
 	}
@@ -57,20 +60,39 @@ func Parse(secretName string, data map[string][]byte) (*Credentials, *v1alpha1.H
 	case strings.ContainsAny(c.Password, "\r\n\x00"):
 		return fail(v1alpha1.ReasonCredentialsInvalid, "has a line break or a NUL in sshPassword; use one line of UTF-8")
 	}
-	var err error
 	if key != "" {
-		c.Signer, err = ssh.ParsePrivateKey([]byte(key))
+		signer, err := parsePrivateKey(key)
+		if errors.Is(err, errEncrypted) {
+			return fail(v1alpha1.ReasonEncryptedKey, err.Error())
+		}
+		if err != nil {
+			return fail(v1alpha1.ReasonCredentialsInvalid, err.Error())
+		}
+		c.Signers = []ssh.Signer{signer}
 	}
-	if _, encrypted := errors.AsType[*ssh.PassphraseMissingError](err); encrypted || strings.Contains(key, "BEGIN ENCRYPTED PRIVATE KEY") {
-		return fail(v1alpha1.ReasonEncryptedKey, `holds a private key with a passphrase; store a copy without one (ssh-keygen -p -N "" -f COPY)`)
+	if certificate := trimmed(data[certificateKey]); certificate != "" {
+		if err := c.addCertificate(certificate, now); err != nil {
+			return fail(v1alpha1.ReasonCredentialsInvalid, "has an sshCertificate that "+err.Error())
+		}
 	}
-	if err != nil {
-		return fail(v1alpha1.ReasonCredentialsInvalid, "holds no valid private key; use OpenSSH or PEM format, not a .pub or .ppk file")
-	}
+	var err error
 	if c.knownHosts, err = parseKnownHosts(text(data[knownHostsKey])); err != nil {
-		return fail(v1alpha1.ReasonCredentialsInvalid, fmt.Sprintf("has an invalid known_hosts: %v; use the output of ssh-keyscan", err))
+		return fail(v1alpha1.ReasonCredentialsInvalid, "has an invalid known_hosts: "+err.Error())
 	}
 	return c, nil
+}
+
+// Advice says what to do after a server has rejected the credentials.
+func (c *Credentials) Advice(secretName string, now time.Time) string {
+	if c.certificate != nil {
+		return fmt.Sprintf("Secret %s %s", secretName, c.certificateAdvice(now))
+	}
+	for _, signer := range c.Signers {
+		if err := weakness(signer.PublicKey()); err != nil {
+			return fmt.Sprintf("Secret %s %v", secretName, err)
+		}
+	}
+	return fmt.Sprintf("correct Secret %s, or authorize its key on the server", secretName)
 }
 
 func text(value []byte) string { return string(savedtext.Normalize(value)) }

@@ -5,6 +5,7 @@ import (
 	"encoding/pem"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
@@ -20,19 +21,20 @@ func must[T any](value T, err error) T {
 }
 
 var (
+	testTime   = time.Date(2030, 1, 2, 3, 4, 5, 0, time.UTC)
 	testKey    = ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize))
 	privatePEM = string(pem.EncodeToMemory(must(ssh.MarshalPrivateKey(testKey, ""))))
 	publicLine = strings.TrimSpace(string(ssh.MarshalAuthorizedKey(must(ssh.NewPublicKey(testKey.Public())))))
 )
 
 func parse(user, key, password, knownHosts string) (*Credentials, *v1alpha1.HostProblem) {
-	return Parse("lab", map[string][]byte{userKey: []byte(user), sshAuthKey: []byte(key), passwordKey: []byte(password), knownHostsKey: []byte(knownHosts)})
+	return Parse("lab", map[string][]byte{userKey: []byte(user), sshAuthKey: []byte(key), passwordKey: []byte(password), knownHostsKey: []byte(knownHosts)}, testTime)
 }
 
 func TestParseAcceptsFilesSavedOnWindows(t *testing.T) {
 	saved := func(text string) string { return "\ufeff" + strings.ReplaceAll(text+"\n", "\n", "\r\n") }
 	c, problem := parse(saved("ops"), saved(privatePEM), saved(" two words "), saved("# lab\n\nhost "+publicLine+" a long comment"))
-	if problem != nil || c.User != "ops" || c.Password != " two words " || c.Signer == nil || len(c.knownHosts) != 1 {
+	if problem != nil || c.User != "ops" || c.Password != " two words " || len(c.Signers) == 0 || len(c.knownHosts) != 1 {
 		t.Errorf("%+v, %v", c, problem)
 	}
 }
@@ -49,14 +51,14 @@ func TestParseNamesTheProblem(t *testing.T) {
 		{"ops", encrypted, "hunter2", "", "EncryptedKey"},
 		{"ops", pkcs8, "", "", "EncryptedKey"},
 		{"ops", privatePEM, "", "\n" + publicLine, "line 2 lacks the host"},
-		{"ops", privatePEM, "", "host ssh-rsa hunter2", "line 1 has no valid public key"},
+		{"ops", privatePEM, "", "@revoked host ssh-rsa hunter2", "line 1 has no valid public key"},
 	} {
 		_, problem := parse(c.user, c.key, c.password, c.knownHosts)
 		if problem == nil || !strings.Contains(problem.Error(), c.want) || strings.Contains(problem.Message, "hunter2") {
 			t.Errorf("%v, want %q", problem, c.want)
 		}
 	}
-	if _, problem := Parse("lab", nil); problem == nil || problem.Reason != v1alpha1.ReasonCredentialsMissing {
+	if _, problem := Parse("lab", nil, testTime); problem == nil || problem.Reason != v1alpha1.ReasonCredentialsMissing {
 		t.Errorf("no data: %v", problem)
 	}
 }
@@ -97,7 +99,7 @@ func FuzzParse(f *testing.F) {
 			return
 		}
 		c.KnownKeys(v1alpha1.SSHAddress{Address: user, Port: 22})
-		if c.User == "" || c.Signer == nil && c.Password == "" || strings.Contains(c.Password, "\n") {
+		if c.User == "" || len(c.Signers) == 0 && c.Password == "" || strings.Contains(c.Password, "\n") {
 			t.Errorf("accepted %+v", c)
 		}
 	})

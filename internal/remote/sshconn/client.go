@@ -183,7 +183,7 @@ func (c *Client) connect(ctx context.Context) (*connection, error) {
 			closeAll()
 			return nil, err
 		}
-		dial = client.DialContext
+		dial = hop.tunnel(client)
 	}
 	conn := &connection{Client: client, done: lifetime.Done(), close: closeAll}
 	go conn.keepAlive()

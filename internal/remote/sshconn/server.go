@@ -55,7 +55,7 @@ func newServer(spec hostjob.Server, directory string) (*server, error) {
 		}
 		data[key] = value
 	}
-	credentials, problem := sshcreds.Parse(spec.Credentials, data)
+	credentials, problem := sshcreds.Parse(spec.Credentials, data, time.Now())
 	if problem != nil {
 		return nil, problem
 	}
@@ -86,6 +86,9 @@ func (s *server) connect(ctx context.Context, dial DialFunc, lifetime context.Co
 	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	socket, err := dial(dialing, "tcp", s.address)
+	if problem, ok := errors.AsType[*v1alpha1.HostProblem](err); ok {
+		return nil, problem
+	}
 	if err != nil {
 		return nil, s.unreachable(err)
 	}
@@ -115,6 +118,18 @@ func (s *server) connect(ctx context.Context, dial DialFunc, lifetime context.Co
 	return nil, s.handshakeProblem(err)
 }
 
+// tunnel dials through a bastion.
+func (s *server) tunnel(client *ssh.Client) DialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		socket, err := client.DialContext(ctx, network, address)
+		if refusal, ok := errors.AsType[*ssh.OpenChannelError](err); ok && refusal.Reason == ssh.Prohibited && s.credentials.ForbidsForwarding() {
+			return nil, Problem(v1alpha1.ReasonCredentialsInvalid, fmt.Sprintf(
+				"%s forwards no connection, because the sshCertificate in Secret %s lacks permit-port-forwarding; sign the key with that extension", s, s.secret))
+		}
+		return socket, err
+	}
+}
+
 func (s *server) handshakeProblem(err error) *v1alpha1.HostProblem {
 	if problem, ok := errors.AsType[*v1alpha1.HostProblem](err); ok {
 		return problem
@@ -126,7 +141,7 @@ func (s *server) handshakeProblem(err error) *v1alpha1.HostProblem {
 	for _, rejection := range []string{"unable to authenticate", "authentication failures", "unexpected message type 51"} {
 		if strings.Contains(err.Error(), rejection) {
 			return Problem(v1alpha1.ReasonAuthenticationFailed, fmt.Sprintf(
-				"%s rejected user %q (%s); correct Secret %s, or authorize its key on the server", s, s.credentials.User, excerpt(err.Error()), s.secret))
+				"%s rejected user %q (%s); %s", s, s.credentials.User, excerpt(err.Error()), s.credentials.Advice(s.secret, time.Now())))
 		}
 	}
 	return s.unreachable(err)
@@ -138,8 +153,8 @@ func (s *server) unreachable(err error) *v1alpha1.HostProblem {
 
 func (s *server) authMethods() []ssh.AuthMethod {
 	var methods []ssh.AuthMethod
-	if s.credentials.Signer != nil {
-		methods = append(methods, ssh.PublicKeys(s.credentials.Signer))
+	if len(s.credentials.Signers) > 0 {
+		methods = append(methods, ssh.PublicKeys(s.credentials.Signers...))
 	}
 	if s.credentials.Password == "" {
 		return methods
