@@ -79,10 +79,17 @@ func (f HostFacts) acceptKey(h *v1alpha1.Host, fingerprint string) error {
 	return nil
 }
 
-func (f HostFacts) requestReset(h *v1alpha1.Host, annotation, machineID string) error {
-	state, found := f.State(), f.problem().Claim
-	switch {
-	case machineID == "" || machineID != h.Spec.MachineID:
+func (f HostFacts) requestReset(h *v1alpha1.Host, annotation, value string) error {
+	state, found, differences := f.State(), f.problem().Claim, f.problem().DifferencesID
+	acceptable := annotation == guestcluster.AcceptStateAnnotation && differences != "" && h.Spec.Reset != nil
+	switch known := value != "" && value == h.Spec.MachineID; {
+	case acceptable && value == differences:
+		repeatReset(h)
+		h.Spec.Reset.AcceptedDifferences = differences
+		return nil
+	case acceptable && !known:
+		return fmt.Errorf("the value is neither the ID of the reported differences, %q, nor the host's machine-id, %q", differences, h.Spec.MachineID)
+	case !known:
 		return fmt.Errorf("the value is not the host's machine-id, %q", h.Spec.MachineID)
 	case state.Phase != v1alpha1.HostQuarantined && found == nil:
 		return fmt.Errorf("the host is %s (%s); it must be Quarantined, or occupied by an earlier Guestcluster claim", state.Phase, state.Reason)
@@ -90,11 +97,7 @@ func (f HostFacts) requestReset(h *v1alpha1.Host, annotation, machineID string) 
 		if h.Spec.Reset == nil || state.Reason == v1alpha1.ReasonConsumerLost {
 			return fmt.Errorf("no consumer released this host; %s destroys its cluster", guestcluster.ForceResetAnnotation)
 		}
-		mode := v1alpha1.HostResetNormal
-		if h.Spec.Reset.Mode == v1alpha1.HostResetForce {
-			mode = v1alpha1.HostResetForce
-		}
-		h.RequestReset(mode)
+		repeatReset(h)
 		return nil
 	}
 	if found != nil {
@@ -109,6 +112,15 @@ func (f HostFacts) requestReset(h *v1alpha1.Host, annotation, machineID string) 
 		h.RequestReset(v1alpha1.HostResetAcceptState)
 	}
 	return nil
+}
+
+// repeatReset keeps a forced reset forced. It does not repeat an acceptance.
+func repeatReset(h *v1alpha1.Host) {
+	mode := v1alpha1.HostResetNormal
+	if h.Spec.Reset.Mode == v1alpha1.HostResetForce {
+		mode = v1alpha1.HostResetForce
+	}
+	h.RequestReset(mode)
 }
 
 // keyFingerprint is what ssh-keygen -l prints for a key in authorized_keys format; empty for other text.

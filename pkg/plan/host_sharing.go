@@ -43,7 +43,7 @@ func (f HostFacts) explain(p *v1alpha1.HostProblem) string {
 	if claimant := f.claimant(p.Claim); claimant != "" {
 		return "the claim on the machine belongs to " + claimant + ": wait for its release, or remove the entry from the inventory"
 	}
-	return withRemedy(f.Host, p)
+	return f.withRemedy(p)
 }
 
 // NextReset says how long it is until a reset that found another claim is repeated, zero or less

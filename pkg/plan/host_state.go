@@ -6,7 +6,6 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -41,7 +40,7 @@ func (f HostFacts) State() HostState {
 	case reset == nil || reset.HostUID != h.UID:
 		return HostState{v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost,
 			"the consumer disappeared without releasing the host, or the Host was restored; its cluster may still be in use. To destroy it: " +
-				annotateHost(h, guestcluster.ForceResetAnnotation, h.Spec.MachineID)}
+				recoverCommand(h) + " --force-reset"}
 	case reset.Failure != nil:
 		return HostState{v1alpha1.HostQuarantined, reset.Failure.Reason, f.explain(reset.Failure)}
 	case f.Inventory == nil:
@@ -117,23 +116,30 @@ func distinctMachines(a, b *v1alpha1.HostNodeInfo) bool {
 }
 
 // withRemedy appends the command that resolves a problem.
-func withRemedy(h *v1alpha1.Host, p *v1alpha1.HostProblem) string {
-	cause, id := p.Message, h.Spec.MachineID
+func (f HostFacts) withRemedy(p *v1alpha1.HostProblem) string {
+	cause, command := p.Message, recoverCommand(f.Host)
 	switch {
 	case p.PresentedKey != "":
-		return cause + ". After verifying the key: " + annotateHost(h, guestcluster.AcceptHostKeyAnnotation, keyFingerprint(p.PresentedKey))
+		return cause + ". After verifying the key: " + command + " --accept-host-key " + keyFingerprint(p.PresentedKey)
 	case p.Claim != nil:
-		return cause + ". To destroy that cluster: " + annotateHost(h, guestcluster.ForceResetAnnotation, id)
-	case h.Spec.Reset == nil:
+		return cause + ". To destroy that cluster: " + command + " --force-reset"
+	case f.Host.Spec.Reset == nil:
 		return cause
 	case p.Reason == v1alpha1.ReasonMachineIDChanged:
-		return cause + ". If the host was reinstalled: " + annotateHost(h, guestcluster.AcceptStateAnnotation, id)
+		return cause + ". If the host was reinstalled: " + command + " --accept"
+	case p.DifferencesID != "" && !MayReboot(f.Inventory):
+		return cause + ". If a reboot would remove them, set spec.reset.reboot: OnDifference in the inventory. To list them and retry, or to --accept them: " + command
 	case p.Reason == v1alpha1.ReasonVerificationFailed:
-		return cause + ". After fixing the host (or with accept-state to keep the changes): " + annotateHost(h, guestcluster.RetryResetAnnotation, id)
+		return cause + ". To see the details and retry, or to --accept the host as it is: " + command
 	}
-	return cause + ". To try again: " + annotateHost(h, guestcluster.RetryResetAnnotation, id)
+	return cause + ". To try again: " + command
 }
 
-func annotateHost(h *v1alpha1.Host, key, value string) string {
-	return fmt.Sprintf("kubectl annotate chost -n %s %s %s=%s", h.Namespace, h.Name, key, value)
+// MayReboot says whether an inventory, which may be nil, lets a reset reboot a host that differs from its baseline.
+func MayReboot(v *v1alpha1.HostInventory) bool {
+	return v != nil && v.Spec.Reset != nil && cmp.Or(v.Spec.Reset.Reboot, v1alpha1.HostRebootNever) != v1alpha1.HostRebootNever
+}
+
+func recoverCommand(h *v1alpha1.Host) string {
+	return fmt.Sprintf("kubectl guestcluster recover -n %s %s", h.Namespace, h.Name)
 }

@@ -42,7 +42,7 @@ func TestHostQuarantineHasAWayOut(t *testing.T) {
 			w.destroyed(i)
 			w.lease("next", nil)
 			value := cmp.Or(row.value, w.lab.Machine(hostA).Info.MachineID)
-			h := w.hostIs(hostA, v1alpha1.HostQuarantined, row.reason, "kubectl annotate", value)
+			h := w.hostIs(hostA, v1alpha1.HostQuarantined, row.reason, "kubectl guestcluster recover -n "+w.namespace, row.value)
 			w.instanceCondition(i.Name, v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForHosts, "1 Quarantined")
 
 			w.annotate(h, row.annotation, "another-machine")
@@ -82,7 +82,7 @@ func TestHostOfADeletedNamespaceIsOccupied(t *testing.T) {
 	broker.Gone[*corev1.Namespace](t, namespaces, namespace)
 
 	w.request(hostA)
-	h := w.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonHostOccupied, guestcluster.ForceResetAnnotation)
+	h := w.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonHostOccupied, "--force-reset")
 	w.counted(hostA, 1, 0)
 	w.annotate(h, guestcluster.ForceResetAnnotation, h.Spec.MachineID)
 	w.bound("job")
@@ -111,7 +111,7 @@ func TestHostsAreNotResetAfterARestore(t *testing.T) {
 	w.free(hostC)
 	w.reason("job", v1alpha1.ReasonWaitingForHosts)
 	for _, address := range []string{hostA, hostB} {
-		h := w.hostIs(address, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost, guestcluster.ForceResetAnnotation)
+		h := w.hostIs(address, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost, "--force-reset")
 		w.annotate(h, guestcluster.RetryResetAnnotation, h.Spec.MachineID)
 		w.hostIs(address, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost)
 		w.counted(address, 1, 0)

@@ -143,7 +143,10 @@ func (p *Provisioner) writeState(ctx context.Context, run *pipelinev1.PipelineRu
 	if err := p.permitted(ctx, run, target); err != nil {
 		return err
 	}
-	patch := fmt.Appendf(nil, `{"data":{%q:%q}}`, key, value)
-	_, err := p.server.Kube.CoreV1().ConfigMaps(run.Namespace).Patch(ctx, target.State, types.MergePatchType, patch, metav1.PatchOptions{})
+	patch, err := json.Marshal(corev1.ConfigMap{Data: map[string]string{key: value}})
+	if err != nil {
+		return err
+	}
+	_, err = p.server.Kube.CoreV1().ConfigMaps(run.Namespace).Patch(ctx, target.State, types.MergePatchType, patch, metav1.PatchOptions{})
 	return err
 }

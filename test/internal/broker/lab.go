@@ -27,7 +27,7 @@ type Machine struct {
 	Shared bool
 	// Problem is reported by every run.
 	Problem *v1alpha1.HostProblem
-	// Leftover is a difference from the baseline that a reset does not remove.
+	// Leftover has the differences from the baseline that a reset does not remove, separated by ", ".
 	Leftover string
 	// EndReset ends reset runs with this reason and without a report.
 	EndReset pipelinev1.PipelineRunReason
@@ -118,13 +118,16 @@ func (m *Machine) check(id string, target hostjob.CheckTarget) hostjob.Report {
 }
 
 func (m *Machine) reset(job hostjob.Reset, hasBaseline bool) hostjob.Report {
-	report := m.connect(job.ID, job.Host)
-	switch {
+	report, differences := m.connect(job.ID, job.Host), strings.Split(m.Leftover, ", ")
+	switch id := hostjob.DifferencesID(differences); {
 	case report.Problem != nil:
+	case job.Host.MachineID != m.Info.MachineID && job.Mode != v1alpha1.HostResetAcceptState:
+		report.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonMachineIDChanged, Message: "the machine-id is " + m.Info.MachineID}
 	case m.Claim != nil && !hasBaseline && job.Mode == v1alpha1.HostResetNormal:
 		report.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonVerificationFailed, Message: "the baseline is missing"}
-	case m.Leftover != "" && job.Mode != v1alpha1.HostResetAcceptState:
-		report.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonVerificationFailed, Message: "the host differs from its baseline: " + m.Leftover}
+	case m.Leftover != "" && job.Mode != v1alpha1.HostResetAcceptState && job.AcceptedDifferences != id:
+		report.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonVerificationFailed, Message: "the host differs from its baseline: " + m.Leftover, DifferencesID: id}
+		report.Differences = differences
 	default:
 		m.Claim, m.Leftover = nil, ""
 	}
