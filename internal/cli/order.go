@@ -41,7 +41,7 @@ func (f *orderFlags) addFlags(o *options, command *cobra.Command) {
 	flags.Var(&f.ttl, lessee.ParamTTL, "End the lease this long after it is bound, such as 90m or 2d (default: the pool's defaultTTL)")
 	flags.Var(&f.acquireTimeout, lessee.ParamAcquireTimeout, "How long to wait for a cluster")
 	flags.Int32Var(&f.priority, lessee.ParamPriority, 0, "Leases of higher priority are served first, up to the pool's maxPriority")
-	flags.StringVar(&f.requestedBy, lessee.ParamRequestedBy, "", "Who uses the cluster, such as a job's URL (default: USER@HOST)")
+	flags.StringVar(&f.requestedBy, lessee.ParamRequestedBy, "", "Who uses the cluster, such as a job's URL (default: the user of --as, or else USER@HOST)")
 	flags.StringToStringVar(&f.labels, lessee.ParamLabels, nil, "Labels of the lease, as key=value,key=value")
 	flags.StringToStringVar(&f.annotations, lessee.ParamAnnotations, nil, "Annotations of the lease, as key=value; repeatable")
 	completeFlag(command, lessee.ParamPool, o.completeNames("clusterpools"))
@@ -61,7 +61,7 @@ func (f *orderFlags) lease(c *clients) (*v1alpha1.ClusterLease, error) {
 	order := lessee.Order{
 		Holder: lessee.Holder{Namespace: c.namespace}, Pool: pool.Name, PoolNamespace: pool.Namespace,
 		TTL: f.ttl.String(), AcquireTimeout: f.acquireTimeout.Duration,
-		Priority: int(f.priority), RequestedBy: cmp.Or(f.requestedBy, localUser()),
+		Priority: int(f.priority), RequestedBy: cmp.Or(f.requestedBy, c.config.Impersonate.UserName, localUser()),
 	}
 	lease, id := order.Lease(), strings.ToLower(rand.Text())
 	lease.Name, lease.Labels = cmp.Or(f.name, "cli-"+id[:8]), f.labels
