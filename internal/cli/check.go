@@ -33,7 +33,7 @@ them. Nothing is changed. The exit status is 1 if a check fails.`,
 
   # Can this namespace lease from that pool?
   kubectl guestcluster check -n ci --pool clusters/crc-pool`,
-		Args:              cobra.NoArgs,
+		Args:              noArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              s.run,
 	}

@@ -38,7 +38,7 @@ that the namespace's editors can use too. --type and --pipeline allow those in t
 
   # Print the manifests instead of applying them
   kubectl guestcluster init --ci ci --dry-run > ci.yaml`,
-		Args:              cobra.NoArgs,
+		Args:              noArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              s.run,
 	}

@@ -37,7 +37,7 @@ func NewCommand(streams genericiooptions.IOStreams) *cobra.Command {
 	root.SetIn(streams.In)
 	root.SetOut(streams.Out)
 	root.SetErr(streams.ErrOut)
-	root.SetFlagErrorFunc(usageError)
+	root.SetFlagErrorFunc(flagError)
 	o.kube.AddFlags(root.PersistentFlags())
 	completeFlag(root, "namespace", o.completeNamespaces)
 	completeFlag(root, "context", o.completeContexts)
@@ -45,7 +45,7 @@ func NewCommand(streams genericiooptions.IOStreams) *cobra.Command {
 		newExtendCommand(o), newDiagnosticsCommand(o), newReleaseCommand(o))
 
 	root.AddCommand(newVersionCommand(o))
-	addGroup(root, "Inspect and set up", newStatusCommand(o), newDescribeCommand(o), newCheckCommand(o), newInitCommand(o))
+	addGroup(root, "Inspect and set up", newStatusCommand(o), newDescribeCommand(o), newCheckCommand(o), newInitCommand(o), newRecoverCommand(o))
 	return root
 }
 

@@ -35,7 +35,7 @@ and the leases that other namespaces have on its pools.`,
 
   # Every lease in the cluster
   kubectl guestcluster status -A --limit=0`,
-		Args:              cobra.NoArgs,
+		Args:              noArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              s.run,
 	}

@@ -21,7 +21,7 @@ func newVersionCommand(o *options) *cobra.Command {
 		Use:     "version",
 		Short:   "Print the version of this plugin",
 		Example: "  kubectl guestcluster version -o json",
-		Args:    cobra.NoArgs,
+		Args:    noArguments,
 		RunE: func(*cobra.Command, []string) error {
 			info := versionInfo{version.String(), runtime.Version(), runtime.GOOS + "/" + runtime.GOARCH}
 			if output != "" {

@@ -67,13 +67,15 @@ func install(ctx context.Context, s *server.Server) error {
 		return err
 	}
 	path = bin + ":" + kube + ":" + os.Getenv("PATH")
-	roles, err := server.ReadFile(filepath.Join(server.Root(), "config", "203-lessee-roles.yaml"))
-	if err != nil {
-		return err
-	}
-	for _, role := range roles {
-		if err := s.Apply(ctx, role); err != nil {
+	for _, file := range []string{"203-lessee-roles.yaml", "204-aggregated-roles.yaml"} {
+		roles, err := server.ReadFile(filepath.Join(server.Root(), "config", file))
+		if err != nil {
 			return err
+		}
+		for _, role := range roles {
+			if err := s.Apply(ctx, role); err != nil {
+				return err
+			}
 		}
 	}
 	return broker.Install(ctx, s)

@@ -52,6 +52,8 @@ type Lease struct {
 	Created   metav1.Time         `json:"created,omitzero"`
 	ExpiresAt *metav1.Time        `json:"expiresAt,omitempty"`
 	HeldUntil *metav1.Time        `json:"heldUntil,omitempty"`
+	// NotExtendable says why the lease gets no extension and no hold.
+	NotExtendable string `json:"notExtendable,omitempty"`
 }
 
 // Host is a host of an inventory.
@@ -125,6 +127,7 @@ func leaseRow(l *v1alpha1.ClusterLease) Lease {
 		Name: plaintext.Line(l.Namespace + "/" + l.Name), Pool: plaintext.Line(l.PoolKey()), Phase: cmp.Or(s.Phase, v1alpha1.LeasePending),
 		Reason: string(s.BoundReason()), Holder: plaintext.Line(l.Spec.RequestedBy), Position: s.QueuePosition,
 		Created: l.CreationTimestamp, ExpiresAt: s.ExpiresAt, HeldUntil: s.HeldUntil,
+		NotExtendable: problem(s.Conditions, v1alpha1.ConditionExtendable),
 	}
 	if holder := l.Spec.HolderRef; holder != nil {
 		row.Holder = plaintext.Line(holder.Kind + "/" + holder.Name)

@@ -34,10 +34,10 @@ type Style struct {
 func (r *Report) Text(s Style) string {
 	sections := []string{
 		s.pools(r.Pools),
-		table("LEASE\tPOOL\tINSTANCE\tSTATE\tEXPIRES\tHOLDER", r.Leases, s.Limit, s.lease),
+		s.leases(r.Leases),
 		table("QUEUED LEASE\tPOOL\tPOSITION\tWAITING\tREASON\tHOLDER", r.Queue, s.Limit, s.queued),
 		table("HOST\tADDRESS\tPHASE\tCONSUMER\tPROBLEM", r.Hosts, s.Limit, s.host),
-		r.footer(),
+		r.footer(s.Namespace),
 	}
 	return cmp.Or(strings.Join(slices.DeleteFunc(sections, func(text string) bool { return text == "" }), "\n"), s.empty())
 }
@@ -119,6 +119,18 @@ func bar(counts []int32, marks []rune) string {
 	return text.String()
 }
 
+func (s Style) leases(leases []Lease) string {
+	text := table("LEASE\tPOOL\tINSTANCE\tSTATE\tEXPIRES\tHOLDER", leases, s.Limit, s.lease)
+	fixed := slices.DeleteFunc(slices.Clone(leases), func(l Lease) bool { return l.NotExtendable == "" })
+	for n, l := range fixed {
+		if s.Limit > 0 && n == s.Limit {
+			return text + fmt.Sprintf("! %d more cannot be extended\n", len(fixed)-n)
+		}
+		text += "! " + s.name(l.Name) + " cannot be extended: " + l.NotExtendable + "\n"
+	}
+	return text
+}
+
 func (s Style) lease(l Lease) []string {
 	state, end, expires := string(l.Phase), l.ExpiresAt, ""
 	if l.HeldUntil != nil && l.Phase == v1alpha1.LeaseBound {
@@ -146,7 +158,7 @@ func (s Style) host(h Host) []string {
 	return []string{s.name(h.Name), h.Address, string(h.Phase), h.Consumer, plaintext.Shorten(h.Problem, cellWidth)}
 }
 
-func (r *Report) footer() (text string) {
+func (r *Report) footer(namespace string) (text string) {
 	if len(r.Leases)+len(r.Queue)+r.Released+r.Failed > 0 {
 		text = fmt.Sprintf("Leases: %d active, %d queued, %d released, %d failed\n", len(r.Leases), len(r.Queue), r.Released, r.Failed)
 	}
@@ -162,6 +174,13 @@ func (r *Report) footer() (text string) {
 	}
 	if len(hosts) > 0 {
 		text += "Hosts: " + strings.Join(hosts, ", ") + "\n"
+	}
+	if counts[v1alpha1.HostQuarantined] > 0 {
+		scope := "-n " + namespace
+		if namespace == "" {
+			scope = "-A"
+		}
+		text += "To see the causes and retry: kubectl guestcluster recover --all " + scope + "\n"
 	}
 	for _, unread := range r.Unread {
 		text += "Not read: " + unread + "\n"

@@ -1,0 +1,92 @@
+// Package recovery decides what the command recover does with a Host, and renders what it found. It sends no requests.
+package recovery
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// Facts is what was read about a host.
+type Facts struct {
+	Host *v1alpha1.Host
+	// Inventory is empty if it could not be read.
+	Inventory *v1alpha1.HostInventory
+	// Differences from the baseline, as the host's report lists them.
+	Differences []string
+	// Unread says why Differences is not the whole list.
+	Unread string
+}
+
+// WithHost returns the facts of a later version of the Host, without differences.
+func (f Facts) WithHost(h *v1alpha1.Host) Facts { return Facts{Host: h, Inventory: f.Inventory} }
+
+// DifferencesID is empty unless the host is quarantined for differences that its report lists.
+func (f Facts) DifferencesID() string { return f.problem().DifferencesID }
+
+// WithReport adds the differences in a report. Whoever can edit ConfigMaps can change
+// a report, so the list counts as whole only if it has the ID that the Host names.
+func (f Facts) WithReport(text string) Facts {
+	var report hostjob.Report
+	err := json.Unmarshal([]byte(text), &report)
+	switch id := f.DifferencesID(); {
+	case err == nil && hostjob.DifferencesID(report.Differences) == id:
+		f.Differences = report.Differences
+	case err == nil && report.OmittedDifferences > 0 && report.Problem != nil && report.Problem.DifferencesID == id:
+		f.Differences = report.Differences
+		f.Unread = fmt.Sprintf("%d more differences, which only the log of the reset has", report.OmittedDifferences)
+	default:
+		f.Unread = "ConfigMap " + f.Host.StateName() + " does not have the list of the last reset; a retry writes it again"
+	}
+	return f
+}
+
+// InService says whether the host needs no recovery.
+func (f Facts) InService() bool {
+	return f.phase() == v1alpha1.HostAvailable || f.phase() == v1alpha1.HostInUse
+}
+
+// OutOfService says whether the host failed a check or a reset, or is free and paused.
+func (f Facts) OutOfService() bool {
+	return f.phase() == v1alpha1.HostQuarantined || f.phase() == v1alpha1.HostUnavailable
+}
+
+func (f Facts) phase() v1alpha1.HostPhase { return cmp.Or(f.Host.Status.Phase, v1alpha1.HostChecking) }
+
+func (f Facts) ready() metav1.Condition {
+	return *cmp.Or(meta.FindStatusCondition(f.Host.Status.Conditions, v1alpha1.ConditionReady), &metav1.Condition{})
+}
+
+func (f Facts) reason() v1alpha1.Reason { return v1alpha1.Reason(f.ready().Reason) }
+
+// problem is what the last run reported, if it is the cause of the condition Ready.
+func (f Facts) problem() v1alpha1.HostProblem {
+	var p *v1alpha1.HostProblem
+	if reset := f.Host.Spec.Reset; reset != nil {
+		p = reset.Failure
+	} else if check := f.Host.Status.LastCheck; check != nil {
+		p = check.Problem
+	}
+	if p == nil || p.Reason != f.reason() {
+		return v1alpha1.HostProblem{}
+	}
+	return *p
+}
+
+// reconciled says whether the status describes the spec, and no annotation is left to apply.
+func (f Facts) reconciled() bool {
+	for _, key := range []string{guestcluster.AcceptHostKeyAnnotation, guestcluster.RecheckAnnotation,
+		guestcluster.AcceptStateAnnotation, guestcluster.ForceResetAnnotation, guestcluster.RetryResetAnnotation} {
+		if _, pending := f.Host.Annotations[key]; pending {
+			return false
+		}
+	}
+	return f.reason() != "" && f.ready().ObservedGeneration == f.Host.Generation
+}
