@@ -217,6 +217,23 @@ func TestReleasedLeaseLosesItsOtherServers(t *testing.T) {
 	refused(t, err, "assigned endpoint")
 }
 
+func TestDeliverEqualsItsSteps(t *testing.T) {
+	for _, exposure := range []v1alpha1.ExposureType{v1alpha1.ExposureExternal, v1alpha1.ExposureClusterIP} {
+		i := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: "clusters", Name: "p-0", UID: "a"}}
+		i.Status.Exposure, i.Status.APIEndpoint = exposure, endpoint
+		for _, raw := range [][]byte{[]byte(published), edited("guest.test:443/", "direct.test"), edited("https://guest.test", "https://direct.test"), nil} {
+			var want []byte
+			_, wantErr := ParseFor(OfInstance(i, accessSecret(leaseOf(i.Reference()), raw)), endpoint, i.TLSServerName())
+			if wantErr == nil {
+				want, wantErr = ForLease(leaseOf(i.Reference()), raw)
+			}
+			if got, err := Deliver(i, raw); !bytes.Equal(got, want) || fmt.Sprint(err) != fmt.Sprint(wantErr) {
+				t.Errorf("%s: got %v and:\n%s\nwant %v and:\n%s", exposure, err, got, wantErr, want)
+			}
+		}
+	}
+}
+
 func TestLeasesShareOnlyThePublishedContextNames(t *testing.T) {
 	seen := map[string]bool{}
 	for _, instance := range []v1alpha1.ObjectReference{

@@ -70,8 +70,27 @@ func ForLease(lease *v1alpha1.ClusterLease, published []byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return f.forLeaseOf(instanceOf(lease))
+}
+
+// Deliver checks an instance's kubeconfig as OfInstance and ParseFor do, and returns what ForLease would. It parses once.
+func Deliver(i *v1alpha1.ClusterInstance, published []byte) ([]byte, error) {
+	f, err := Parse(published)
+	if err != nil {
+		return nil, err
+	}
+	if i.Status.Exposure == v1alpha1.ExposureExternal {
+		f.RemoveOtherServers()
+	}
+	if err := f.checkServers(i.Status.APIEndpoint, i.TLSServerName()); err != nil {
+		return nil, err
+	}
+	return f.forLeaseOf(i)
+}
+
+func (f *File) forLeaseOf(i *v1alpha1.ClusterInstance) ([]byte, error) {
 	f.RemoveOtherServers()
-	config, name := f.config, instanceOf(lease).DerivedName()
+	config, name := f.config, i.DerivedName()
 	// Inside a pod, client-go would use the pod's namespace, which the guest lacks.
 	f.current().Namespace = cmp.Or(f.current().Namespace, metav1.NamespaceDefault)
 	var clusters, users map[string]string

@@ -15,7 +15,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// Read returns the Secret of a provisioned instance, or why no lease may get it.
+// Read returns the Secret of a provisioned instance with the kubeconfig that a lease gets, or why no lease may get it.
 // It checks the Secret again, because whoever can write Secrets in the namespace could have changed it.
 func Read(ctx context.Context, kube kubernetes.Interface, i *v1alpha1.ClusterInstance) (secret *corev1.Secret, problem string, err error) {
 	secret, err = kube.CoreV1().Secrets(i.Namespace).Get(ctx, i.KubeconfigSecretName(), metav1.GetOptions{})
@@ -29,16 +29,13 @@ func Read(ctx context.Context, kube kubernetes.Interface, i *v1alpha1.ClusterIns
 	case i.Status.Run == nil || string(secret.Data[guestcluster.RunUIDKey]) != string(i.Status.Run.UID):
 		return nil, "it was written for another run", nil
 	}
-	if _, err := kubeconfig.ParseFor(kubeconfig.OfInstance(i, secret), i.Status.APIEndpoint, i.TLSServerName()); err != nil {
-		return nil, err.Error(), nil
-	}
-	lease := &v1alpha1.ClusterLease{Status: v1alpha1.ClusterLeaseStatus{InstanceRef: new(i.Reference())}}
-	delivered, err := kubeconfig.ForLease(lease, secret.Data[guestcluster.KubeconfigKey])
+	delivered, err := kubeconfig.Deliver(i, secret.Data[guestcluster.KubeconfigKey])
 	switch {
 	case err != nil:
 		return nil, err.Error(), nil
 	case len(delivered)+len(secret.Data[guestcluster.OCPVersionKey])+len(secret.Data[guestcluster.KubeadminPasswordKey]) > corev1.MaxSecretSize:
 		return nil, "its copy would be too large for a Secret", nil
 	}
+	secret.Data[guestcluster.KubeconfigKey] = delivered
 	return secret, "", nil
 }

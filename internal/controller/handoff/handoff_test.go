@@ -40,5 +40,8 @@ func TestRead(t *testing.T) {
 		if err != nil || (secret != nil) != (row.problem == "") || !strings.Contains(problem, row.problem) {
 			t.Errorf("%s: problem %q, error %v; want %q", name, problem, err, row.problem)
 		}
+		if secret != nil && !strings.Contains(string(secret.Data[guestcluster.KubeconfigKey]), "current-context: "+i.DerivedName()) {
+			t.Errorf("%s: not the lease's kubeconfig:\n%s", name, secret.Data[guestcluster.KubeconfigKey])
+		}
 	}
 }

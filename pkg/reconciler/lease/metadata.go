@@ -40,7 +40,7 @@ func (r *Reconciler) deliver(ctx context.Context, lease *v1alpha1.ClusterLease, 
 // accessSecret has the labels and annotations of the template and of the lease.
 // The lease's win, since the Secret must pass the policies of its namespace.
 func accessSecret(lease *v1alpha1.ClusterLease, instance *v1alpha1.ClusterInstance, source *corev1.Secret) *corev1.Secret {
-	secret := resources.AccessSecret(lease, source)
+	secret := resources.CopyForLease(lease, source)
 	for key, value := range lease.Labels {
 		if !childmeta.Reserved(key) {
 			metav1.SetMetaDataLabel(&secret.ObjectMeta, key, value)

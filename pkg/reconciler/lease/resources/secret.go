@@ -16,15 +16,21 @@ const leaseKind = "ClusterLease"
 // AccessSecret is <lease>-access with what CI may know of the instance.
 // The caller has validated the kubeconfig.
 func AccessSecret(lease *v1alpha1.ClusterLease, source *corev1.Secret) *corev1.Secret {
+	secret := CopyForLease(lease, source)
+	if delivered, err := kubeconfig.ForLease(lease, secret.Data[guestcluster.KubeconfigKey]); err == nil {
+		secret.Data[guestcluster.KubeconfigKey] = delivered
+	}
+	return secret
+}
+
+// CopyForLease is AccessSecret for a source that already has the lease's kubeconfig.
+func CopyForLease(lease *v1alpha1.ClusterLease, source *corev1.Secret) *corev1.Secret {
 	isController := true
 	data := map[string][]byte{}
 	for _, key := range []string{guestcluster.KubeconfigKey, guestcluster.OCPVersionKey, guestcluster.KubeadminPasswordKey} {
 		if value, ok := source.Data[key]; ok {
 			data[key] = value
 		}
-	}
-	if delivered, err := kubeconfig.ForLease(lease, data[guestcluster.KubeconfigKey]); err == nil {
-		data[guestcluster.KubeconfigKey] = delivered
 	}
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{
