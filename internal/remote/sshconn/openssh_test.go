@@ -178,8 +178,11 @@ func (l login) openSSH(t *testing.T) (added bool, err error) {
 	return d.read("known_hosts") != l.knownHosts, nil
 }
 
-// leak matches key material and the terms of Go.
-var leak = regexp.MustCompile(`[A-Za-z0-9+/]{44}|AAAA|\*\w+\.|asn1|x509|struct|%!`)
+var (
+	// leak matches key material and the terms of Go.
+	leak        = regexp.MustCompile(`[A-Za-z0-9+/]{40}|AAAA|\*\w+\.|asn1|x509|struct|%!`)
+	fingerprint = regexp.MustCompile(`SHA256:\S+`)
+)
 
 func (l login) ours(t *testing.T, target hostjob.Target) error {
 	d := keyDirectory{t, t.TempDir()}
@@ -195,7 +198,7 @@ func (l login) ours(t *testing.T, target hostjob.Target) error {
 		defer client.Close()
 		_, err = client.connection(t.Context())
 	}
-	if _, ok := errors.AsType[*v1alpha1.HostProblem](err); err != nil && (!ok || leak.MatchString(err.Error())) {
+	if _, ok := errors.AsType[*v1alpha1.HostProblem](err); err != nil && (!ok || leak.MatchString(fingerprint.ReplaceAllString(err.Error(), ""))) {
 		t.Errorf("not a problem in the user's terms: %v", err)
 	}
 	return err
