@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -24,12 +25,17 @@ const (
 type Manifests struct {
 	// Pending has the objects that are not yet created.
 	Pending []manifest.Object
-	// Apply selects server-side apply, which also updates. Without it, an existing object stays as it is.
+	// Apply accepts what kubectl apply does, and also updates. Without it, an existing object stays as it is.
 	Apply bool
 	// Strict reports an invalid object as ErrRejected. Without it, that is a failure like any other.
 	Strict bool
 
 	problem error // of the last attempt that was not cancelled
+
+	// With Apply: all objects, the last definition that was applied at each path, and whether one of them runs code.
+	all     []manifest.Object
+	applied map[string]*definition
+	running bool
 }
 
 // Try sends each pending object once, and returns nil when none remains.
@@ -38,16 +44,20 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 	var failed []manifest.Object
 	var problems []error
 	blocked := map[string]bool{} // a later definition of an object must not overtake an earlier one
-	served := discovery{}
-	for _, batch := range batches(m.Pending) {
+	served, stuck := discovery{}, m.Apply && m.Strict
+	if m.applied == nil {
+		m.all, m.applied = m.Pending, map[string]*definition{}
+	}
+	for _, batch := range batches(m.Pending, m.Apply) {
 		results := make([]error, len(batch))
 		var group errgroup.Group
 		group.SetLimit(concurrentWrites)
 		for i, o := range batch {
 			var collection string
 			if collection, results[i] = served.collection(ctx, client, o); results[i] == nil && !blocked[o.Key()] {
+				write := m.writer(collection, o)
 				group.Go(func() error {
-					results[i] = m.write(ctx, client, collection, o)
+					results[i] = write(ctx, client)
 					return nil
 				})
 			}
@@ -56,11 +66,17 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 		for i, o := range batch {
 			if results[i] != nil {
 				problems, blocked[o.Key()] = append(problems, m.describe(o, results[i])), true
+				stuck = stuck && !cannotHeal(o, results[i]) && m.lacksPrerequisite(o, results[i])
 			}
 			if blocked[o.Key()] {
 				failed = append(failed, o)
+			} else if o.RunsCode() {
+				m.running = true
 			}
 		}
+	}
+	if stuck && !m.running && len(problems) > 0 {
+		problems[0] = fmt.Errorf("%w; %w, and no manifest creates what is missing", problems[0], ErrRejected)
 	}
 	err := summarize(problems)
 	if m.Pending = failed; ctx.Err() == nil {
@@ -69,9 +85,20 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 	return err
 }
 
+// writer returns the function that writes o, which may run concurrently with those of other objects.
+func (m *Manifests) writer(collection string, o manifest.Object) Check {
+	if !m.Apply {
+		return func(ctx context.Context, client rest.Interface) error { return create(ctx, client, collection, o) }
+	}
+	self := path.Join(collection, o.Name)
+	last := cmp.Or(m.applied[self], &definition{})
+	m.applied[self] = last
+	return func(ctx context.Context, client rest.Interface) error { return last.apply(ctx, client, collection, o) }
+}
+
 // batches groups the objects that can be written concurrently. Namespaces and CRDs come first.
 // An object that affects the admission of others keeps its place, as does a repeated definition.
-func batches(objects []manifest.Object) (all [][]manifest.Object) {
+func batches(objects []manifest.Object, apply bool) (all [][]manifest.Object) {
 	rank := func(o manifest.Object) int {
 		if o.Kind == "Namespace" || o.Kind == "CustomResourceDefinition" {
 			return 0
@@ -79,12 +106,18 @@ func batches(objects []manifest.Object) (all [][]manifest.Object) {
 		return 1
 	}
 	objects = slices.SortedStableFunc(slices.Values(objects), func(a, b manifest.Object) int { return cmp.Compare(rank(a), rank(b)) })
+	// Files for kubectl rely on its order: a token Secret that precedes its ServiceAccount is deleted.
+	keepsPlace := func(o manifest.Object) bool { return affectsAdmission(o) || apply && o.Kind == "ServiceAccount" }
 	var keys map[string]bool
 	for i, o := range objects {
-		if i == 0 || rank(o) != rank(objects[i-1]) || affectsAdmission(o) || affectsAdmission(objects[i-1]) || keys[o.Key()] {
+		key := o.Key()
+		if apply { // a cluster-scoped object can be repeated with another namespace
+			key = o.Kind + "/" + o.Name
+		}
+		if i == 0 || rank(o) != rank(objects[i-1]) || keepsPlace(o) || keepsPlace(objects[i-1]) || keys[key] {
 			all, keys = append(all, nil), map[string]bool{}
 		}
-		all[len(all)-1], keys[o.Key()] = append(all[len(all)-1], o), true
+		all[len(all)-1], keys[key] = append(all[len(all)-1], o), true
 	}
 	return all
 }
@@ -95,13 +128,12 @@ func affectsAdmission(o manifest.Object) bool {
 }
 
 func (m *Manifests) describe(o manifest.Object, err error) error {
-	// Server-side apply reports an unknown field as an internal error.
-	if m.Strict && (apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || strings.Contains(err.Error(), "failed to create typed patch object")) {
-		err = fmt.Errorf("%w: %w", ErrRejected, err)
-	}
-	verb := "create"
+	verb, final := "create", apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
 	if m.Apply {
-		verb = "apply"
+		verb, final, err = "apply", final || cannotHeal(o, err), errors.New(manifest.Plain(err.Error()))
+	}
+	if m.Strict && final {
+		err = fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	return fmt.Errorf("manifest %s: %s %s %s: %w", o.File, verb, o.Kind, o.Name, err)
 }

@@ -19,7 +19,7 @@ func TestBatchesKeepTheOrderThatMatters(t *testing.T) {
 			objects[i].File = strconv.Itoa(i)
 		}
 		batchOf := map[string]int{}
-		for n, batch := range batches(objects) {
+		for n, batch := range batches(objects, seed%2 == 0) {
 			for _, o := range batch {
 				batchOf[o.File] = n + 1
 			}

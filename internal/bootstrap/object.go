@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"path"
 	"strings"
@@ -12,11 +13,12 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/base/manifest"
 )
+
+var errUnserved = errors.New("the cluster does not serve this kind")
 
 // discovery caches the resources of each API version. Only the versions in use are
 // requested, so an unavailable aggregated API affects no other object.
@@ -25,12 +27,16 @@ type discovery map[string]struct {
 	err  error
 }
 
+func versionPath(o manifest.Object) string {
+	if strings.Contains(o.APIVersion, "/") {
+		return "/apis/" + o.APIVersion
+	}
+	return "/api/" + o.APIVersion
+}
+
 // collection returns the path at which o is created.
 func (d discovery) collection(ctx context.Context, client rest.Interface, o manifest.Object) (string, error) {
-	prefix := "/api/" + o.APIVersion
-	if strings.Contains(o.APIVersion, "/") {
-		prefix = "/apis/" + o.APIVersion
-	}
+	prefix := versionPath(o)
 	// OpenShift serves this kind from a CRD, but its discovery from an API server that starts much later.
 	if o.APIVersion == "security.openshift.io/v1" && o.Kind == "SecurityContextConstraints" {
 		return prefix + "/securitycontextconstraints", nil
@@ -52,15 +58,11 @@ func (d discovery) collection(ctx context.Context, client rest.Interface, o mani
 	if served.err != nil && !apierrors.IsNotFound(served.err) {
 		return "", served.err
 	}
-	return "", fmt.Errorf("the cluster does not serve this kind in %s; check the spelling, or add its CRD", o.APIVersion)
+	return "", fmt.Errorf("%w in %s; check the spelling, or add its CRD", errUnserved, o.APIVersion)
 }
 
-func (m *Manifests) write(ctx context.Context, client rest.Interface, collection string, o manifest.Object) error {
+func create(ctx context.Context, client rest.Interface, collection string, o manifest.Object) error {
 	self := path.Join(collection, o.Name)
-	if m.Apply {
-		_, err := send(ctx, client.Patch(types.ApplyPatchType).AbsPath(self).Param("fieldManager", "guestcluster").Param("force", "true").Body(o.JSON))
-		return err
-	}
 	live, err := sendJSON(ctx, client.Post().AbsPath(collection), withoutResourceVersion(o.JSON))
 	if err != nil {
 		// An existing object can also fail on a quota, a webhook or its own allocated address.

@@ -80,6 +80,12 @@ type cluster struct {
 }
 
 func newCluster(t testing.TB) *cluster {
+	c := newServer(t)
+	c.binary = build(t, t.TempDir())
+	return c
+}
+
+func newServer(t testing.TB) *cluster {
 	server, err := apiserver.Start(t.Context(), apiserver.Options{Log: t.Logf})
 	must(t, err)
 	t.Cleanup(func() { must(t, server.Stop()) })
@@ -87,7 +93,7 @@ func newCluster(t testing.TB) *cluster {
 	must(t, err)
 	kube, err := builder.Ensure(t.Context(), builds.Kube)
 	must(t, err)
-	return &cluster{Server: server, t: t, binary: build(t, t.TempDir()), kube: kube, cache: t.TempDir()}
+	return &cluster{Server: server, t: t, kube: kube, cache: t.TempDir()}
 }
 
 func (c *cluster) assets(manifests files) string {

@@ -22,8 +22,9 @@ import (
 )
 
 var (
-	apiVersion = regexp.MustCompile(`^([a-z0-9][-.a-z0-9]*/)?[a-z][-a-z0-9]*$`)
-	kindLine   = regexp.MustCompile(`(?m)^kind:`)
+	apiVersion   = regexp.MustCompile(`^([a-z0-9][-.a-z0-9]*/)?[a-z][-a-z0-9]*$`)
+	kindLine     = regexp.MustCompile(`(?m)^kind:`)
+	metadataLine = regexp.MustCompile(`(?m)^metadata:`)
 )
 
 // Object is one Kubernetes object.
@@ -64,16 +65,18 @@ func appendObjects(objects []Object, file string, document []byte) ([]Object, er
 		Items    json.RawMessage   `json:"items"`
 	}
 	if err := json.Unmarshal(document, &o); err != nil {
-		return nil, err
+		return nil, Explain(err)
 	}
 	name, namespace := o.Metadata.Name, o.Metadata.Namespace
 	switch {
 	case o.Kind == "":
 		return nil, errors.New("kind is missing")
 	case strings.HasSuffix(o.Kind, "List") && o.Items != nil:
-		return appendItems(objects, file, o.Items)
+		return appendItems(objects, file, o.TypeMeta, o.Items)
 	case !apiVersion.MatchString(o.APIVersion):
 		return nil, fmt.Errorf("%s has apiVersion %q; use a value such as v1 or apps/v1", o.Kind, o.APIVersion)
+	case name == "" && o.Metadata.GenerateName != "":
+		return nil, fmt.Errorf("%s has metadata.generateName, which cannot be applied; set metadata.name", o.Kind)
 	case name == "":
 		return nil, fmt.Errorf("%s has no metadata.name", o.Kind)
 	case len(content.IsPathSegmentName(name))+len(content.IsPathSegmentName(namespace)) > 0:
@@ -82,17 +85,34 @@ func appendObjects(objects []Object, file string, document []byte) ([]Object, er
 	return append(objects, Object{TypeMeta: o.TypeMeta, Namespace: namespace, Name: name, File: file, JSON: document}), nil
 }
 
-func appendItems(objects []Object, file string, list []byte) (_ []Object, err error) {
+func appendItems(objects []Object, file string, listType metav1.TypeMeta, list []byte) (_ []Object, err error) {
 	var items []json.RawMessage
 	if json.Unmarshal(list, &items) != nil {
 		return nil, errors.New("items is not a list")
 	}
 	for n, item := range items {
-		if objects, err = appendObjects(objects, file, item); err != nil {
+		if item, err = withType(item, listType); err == nil {
+			objects, err = appendObjects(objects, file, item)
+		}
+		if err != nil {
 			return nil, fmt.Errorf("item %d: %w", n+1, err)
 		}
 	}
 	return objects, nil
+}
+
+// withType completes an item of a list such as a PodList, where the API server omits apiVersion and kind.
+func withType(item []byte, list metav1.TypeMeta) ([]byte, error) {
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(item, &fields) != nil || fields == nil {
+		return nil, ErrNotObject
+	}
+	if fields["kind"] != nil || fields["apiVersion"] != nil || list.Kind == "List" {
+		return item, nil
+	}
+	fields["apiVersion"], _ = json.Marshal(list.APIVersion) // a string always encodes
+	fields["kind"], _ = json.Marshal(strings.TrimSuffix(list.Kind, "List"))
+	return json.Marshal(fields)
 }
 
 // Documents returns each document that is not empty as a JSON object.
@@ -125,15 +145,18 @@ func appendDocuments(documents [][]byte, section []byte) ([][]byte, error) {
 	for decoder, all := json.NewDecoder(bytes.NewReader(section)), section; decoder.Decode(&object) == nil && object[0] == '{'; {
 		documents, section = append(documents, bytes.Clone(object)), all[decoder.InputOffset():]
 	}
-	if len(kindLine.FindAll(section, 2)) > 1 {
+	// kubectl would drop the first of two objects without a word. Charts sometimes repeat the kind of a single one.
+	if len(kindLine.FindAll(section, 2)) > 1 && len(metadataLine.FindAll(section, 2)) != 1 {
 		return documents, errors.New("kind appears twice; separate documents with a line ---")
 	}
 	document, err := yaml.YAMLToJSON(section)
 	switch {
-	case err != nil || string(document) == "null":
-		return documents, err
+	case err != nil:
+		return documents, explainYAML(err)
+	case string(document) == "null":
+		return documents, nil
 	case document[0] != '{':
-		return documents, errors.New("not a YAML or JSON object")
+		return documents, ErrNotObject
 	}
 	return append(documents, document), nil
 }

@@ -73,7 +73,7 @@ func TestUnusableTemplates(t *testing.T) {
 		"InvalidHostTemplate: .*1.12.0":              func(f *fixture) { f.inventory.Spec.KubernetesVersion = "1.12.0" },
 		"InvalidHostTemplate: .*kubeadmPatches":      func(f *fixture) { f.template.KubeadmPatches = "kind: Pod" },
 		"InvalidHostTemplate: .*create configmap":    func(f *fixture) { f.manifests.Name = "other" },
-		"InvalidHostTemplate: .*b.yaml.*UTF-8":       func(f *fixture) { f.manifests.BinaryData = map[string][]byte{"b.yaml": {0xff, 0xfe}} },
+		"InvalidHostTemplate: .*b.yaml.*UTF-8":       func(f *fixture) { f.manifests.BinaryData = map[string][]byte{"b.yaml": {0x1f, 0x8b}} },
 		"InvalidHostTemplate: .*b.yaml.*kind":        func(f *fixture) { f.manifests.Data["b.yaml"] = "a: b" },
 		"InvalidHostTemplate: .*no objects":          func(f *fixture) { f.template.CNI, f.manifests.Data = v1alpha1.HostCNINone, nil },
 		"InvalidHostTemplate: .*lab: spec.trustedCA": func(f *fixture) { f.inventory.Spec.TrustedCA = "ca.pem" },
@@ -81,9 +81,8 @@ func TestUnusableTemplates(t *testing.T) {
 		"InvalidHostTemplate: .*requiredPods": func(f *fixture) {
 			f.template.Bootstrap = &v1alpha1.HostBootstrap{Mode: "Temporary", RequiredPods: []string{"ns/a..b"}}
 		},
-		"InvalidHostTemplate: .*a.yaml and b.yaml": func(f *fixture) {
-			f.template.Bootstrap = &v1alpha1.HostBootstrap{Mode: "Temporary"}
-			f.manifests.Data["b.yaml"] = strings.Replace(manifestText, "name: a", "name: a, labels: {b: c}", 1)
+		"InvalidHostTemplate: .*b.yaml.*spec.finalizers has a number": func(f *fixture) {
+			f.manifests.Data["b.yaml"] = strings.Replace(manifestText, "kind:", "spec: {finalizers: 1}, kind:", 1)
 		},
 	} {
 		p, pool := setUp(t, change)

@@ -5,8 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -21,6 +19,7 @@ import (
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/internal/inputs/manifests"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/runs"
@@ -123,39 +122,27 @@ func (p *Provider) resolve(ctx context.Context, namespace string, template *v1al
 	if err := p.addEgress(ctx, job, namespace, template); err != nil {
 		return nil, err
 	}
-	if t.ManifestsRef != nil {
-		if job.Manifests, err = p.manifests(ctx, namespace, t.ManifestsRef.Name); err != nil {
-			return nil, err
-		}
-	}
-	objects, err := manifest.Parse(job.Manifests)
+	objects, err := p.addManifests(ctx, job, namespace)
 	if err != nil {
-		return nil, invalid("template.host.manifestsRef: %s", runs.Redact(err.Error()))
+		return nil, err
 	}
 	if t.CNI == v1alpha1.HostCNINone && len(objects) == 0 {
 		return nil, invalid("template.host.cni is None and the manifests hold no objects: add a pod network to the ConfigMap of manifestsRef")
 	}
-	if err := checkPivot(t.Bootstrap, objects); err != nil {
+	if err := checkPivot(t.Bootstrap); err != nil {
 		return nil, err
 	}
 	_, err = encode(job)
 	return job, err
 }
 
-// checkPivot validates the input of mode Temporary. In the other mode, the later of two definitions wins.
-func checkPivot(b *v1alpha1.HostBootstrap, objects []manifest.Object) error {
+// checkPivot validates the input of mode Temporary.
+func checkPivot(b *v1alpha1.HostBootstrap) error {
 	if b == nil || b.Mode != v1alpha1.HostBootstrapTemporary {
 		return nil
 	}
 	if _, err := bootstrap.ParseRequiredPods(b.RequiredPods); err != nil {
 		return invalid("template.host.bootstrap.requiredPods: %v", err)
-	}
-	seen := map[string]manifest.Object{}
-	for _, o := range objects {
-		if first, ok := seen[o.Key()]; ok && !slices.Equal(first.JSON, o.JSON) {
-			return invalid("template.host.manifestsRef: %s and %s define %s %s differently: remove one definition", first.File, o.File, o.Kind, o.Name)
-		}
-		seen[o.Key()] = o
 	}
 	return nil
 }
@@ -176,17 +163,26 @@ func (p *Provider) addEgress(ctx context.Context, job *hostjob.Provision, namesp
 	return nil
 }
 
-func (p *Provider) manifests(ctx context.Context, namespace, name string) (map[string]string, error) {
+// addManifests adds the files of manifestsRef to the job, and returns their objects.
+func (p *Provider) addManifests(ctx context.Context, job *hostjob.Provision, namespace string) (objects []manifest.Object, err error) {
+	if job.Template.ManifestsRef == nil {
+		return nil, nil
+	}
+	name := job.Template.ManifestsRef.Name
 	configMap, err := p.Kube.CoreV1().ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
 		return nil, invalid("template.host.manifestsRef: ConfigMap %[2]s does not exist: kubectl create configmap -n %[1]s %[2]s --from-file=FOLDER", namespace, name)
 	case err != nil:
 		return nil, fmt.Errorf("read ConfigMap %s: %w", name, err)
-	case len(configMap.BinaryData) > 0:
-		return nil, invalid("template.host.manifestsRef: ConfigMap %s has the binary keys %v: save these files as UTF-8", name, slices.Sorted(maps.Keys(configMap.BinaryData)))
 	}
-	return configMap.Data, nil
+	if job.Manifests, objects, err = manifests.Read(configMap); err == nil {
+		err = manifests.Check(objects, &job.Template)
+	}
+	if err != nil {
+		return nil, invalid("template.host.manifestsRef: %s", runs.Redact(err.Error()))
+	}
+	return objects, nil
 }
 
 func encode(job *hostjob.Provision) ([]byte, error) {

@@ -1,0 +1,41 @@
+package bootstrap
+
+import (
+	"errors"
+	"regexp"
+	"strings"
+
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+
+	"opdev.io/guestcluster/internal/base/manifest"
+)
+
+// Admission plugins give their cause only as text.
+var (
+	// violation matches Pod Security, a LimitRange, and a quota that needs requests or limits.
+	violation = regexp.MustCompile(`violates PodSecurity|(minimum|maximum) \S+ usage per |limit to request ratio per |failed quota: `)
+	missing   = map[string]*regexp.Regexp{
+		"Namespace":      regexp.MustCompile(`^namespaces "(.+)" not found`),
+		"ServiceAccount": regexp.MustCompile(`serviceaccount "(.+)" not found`),
+		"PriorityClass":  regexp.MustCompile(`no PriorityClass with name (\S+) was found`),
+		"RuntimeClass":   regexp.MustCompile(`RuntimeClass "(.+)" not found`),
+	}
+)
+
+// cannotHeal reports whether an object that is not invalid will fail whatever else is applied.
+func cannotHeal(o manifest.Object, err error) bool {
+	return apierrors.IsMethodNotSupported(err) || apierrors.IsRequestEntityTooLargeError(err) ||
+		apierrors.IsForbidden(err) && violation.MatchString(err.Error()) ||
+		errors.Is(err, errUnserved) && !strings.Contains(o.GroupVersionKind().Group, ".") // the group of a CRD has a dot
+}
+
+// lacksPrerequisite reports whether an object fails for lack of another that is not among the manifests.
+// Only a program in the cluster can still create that.
+func (m *Manifests) lacksPrerequisite(o manifest.Object, err error) bool {
+	for kind, pattern := range missing {
+		if name := pattern.FindStringSubmatch(err.Error()); name != nil {
+			return !manifest.Has(m.all, kind, name[1])
+		}
+	}
+	return errors.Is(err, errUnserved) && !manifest.HasCRD(m.all, o)
+}
