@@ -167,7 +167,7 @@ func (c *cluster) provisionWithFaults() string {
 }
 
 // ownNetwork has its custom resource before the CRD, and a DaemonSet that configures a network plugin.
-const ownNetwork = `{"apiVersion": "net.test/v1", "kind": "Fabric", "metadata": {"name": "main"}}
+const ownNetwork = `{"apiVersion": "net.test/v1", "kind": "Fabric", "metadata": {"name": "main", "uid": "11111111-2222-3333-4444-555555555555", "resourceVersion": "7"}}
 ---
 apiVersion: v1
 kind: List
@@ -205,12 +205,14 @@ func TestProvisionOneHostWithItsOwnNetwork(t *testing.T) {
 	c.sh(0, "mkdir -p /var/lib/etcd/lost+found")
 	c.job.Nodes[0].Name, c.job.Nodes[0].Address = "not-the-hostname", c.hosts[0].IPv6()
 	c.job.Template.CNI, c.job.Template.ControlPlaneEndpoint = v1alpha1.HostCNINone, c.hosts[0].DNSName()
-	c.job.Template.KubeadmPatches += "---\nkind: ClusterConfiguration\nnetworking: {dnsDomain: ci.test}"
+	c.job.Template.KubeadmPatches += "---\nkind: ClusterConfiguration\nnetworking: {dnsDomain: ci.test}" +
+		"\n---\napiVersion: kubeadm.k8s.io/v1beta3\nkind: ClusterConfiguration\nmetadata: {name: config}\napiServer: {extraArgs: {v: 1}, timeoutForControlPlane: 9m}"
 	c.pullThroughMirror()
 	c.job.Manifests = map[string]string{"network.yaml": "\ufeff" + strings.ReplaceAll(ownNetwork, "\n", "\r\n")}
 	c.must(<-c.start(c.ctx))
 	c.checkNodes(0)
 	c.equal("pod networks", c.sh(0, "ls /etc/cni/net.d"), "own.conf")
+	c.sh(0, "grep -e --v=1 /etc/kubernetes/manifests/kube-apiserver.yaml")
 	c.must(c.client().RESTClient().Get().AbsPath("/apis/net.test/v1/fabrics/main").Do(c.ctx).Error())
 
 	if err := <-c.start(c.ctx, "--instance-uid=another"); step.ExitCode(err) != step.ExitUser {

@@ -88,9 +88,9 @@ func TestValidateNamesTheCause(t *testing.T) {
 		"room for 4 of 5":               {PodCIDR: "10.1.0.0/22", Workers: &v1alpha1.HostGroup{Replicas: new(int32(4))}},
 		"invalid port":                  {ControlPlaneEndpoint: "lb:70000"},
 		`document 5: kind ""`:           {KubeadmPatches: patches + "---\nmaxPods: 3"},
-		"write the patch for":           {KubeadmPatches: "kind: InitConfiguration\napiVersion: kubeadm.k8s.io/v1beta3"},
+		"write the patch for":           {KubeadmPatches: "kind: InitConfiguration\napiVersion: kubeadm.k8s.io/v1"},
 		`no field "apiserver"`:          {KubeadmPatches: "kind: ClusterConfiguration\napiserver: {}"},
-		"apiServer.extraArgs":           {KubeadmPatches: "kind: ClusterConfiguration\napiServer: {extraArgs: {v: '2'}}"},
+		"apiServer.extraArgs":           {KubeadmPatches: "kind: ClusterConfiguration\napiServer: {extraArgs: v=2}"},
 		"etcd.local.dataDir of Cluster": {KubeadmPatches: "kind: ClusterConfiguration\netcd: {local: {dataDir: /home}}"},
 		"not a DNS name":                {KubeadmPatches: "kind: ClusterConfiguration\nnetworking: {dnsDomain: a b}"},
 	} {

@@ -3,8 +3,10 @@ package kubeadm
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -23,7 +25,20 @@ const (
 	proxyKind   = "KubeProxyConfiguration"
 
 	kubeadmAPI = "kubeadm.k8s.io/v1beta4"
+
+	kindAdvice = "copy the text of each item of kubeadmConfigPatches, with a line --- between them"
 )
+
+var olderAPI = regexp.MustCompile(`^kubeadm\.k8s\.io/v1beta[123]$`)
+
+// movedTimeouts are the fields of v1beta3 that v1beta4 has under timeouts.
+var movedTimeouts = []struct {
+	kind, path, name string
+	targets          []string
+}{
+	{clusterKind, "apiServer.timeoutForControlPlane", "controlPlaneComponentHealthCheck", []string{initKind, joinKind}},
+	{joinKind, "discovery.timeout", "discovery", []string{joinKind}},
+}
 
 // kinds describes what a patch may do. Lists are separated by spaces.
 var kinds = map[string]struct {
@@ -46,20 +61,24 @@ var kinds = map[string]struct {
 
 func (c *Cluster) setPatches(text string) error {
 	documents, err := manifest.Documents(text)
-	if err != nil {
+	if errors.Is(err, manifest.ErrNotObject) {
+		return fmt.Errorf("%w; JSON 6902 patches are not supported, and from a configuration of kind, %s", err, kindAdvice)
+	} else if err != nil {
 		return err
 	}
 	c.patches = map[string][][]byte{}
+	converters := map[string]*converter{}
+	for kind := range kinds {
+		converters[kind] = &converter{source: text, flags: map[string]flagList{}}
+	}
 	for n, document := range documents {
-		kind, err := checkPatch(document)
-		if err != nil {
+		if err := c.addPatch(document, converters); err != nil {
 			return fmt.Errorf("document %d: %w", n+1, err)
 		}
-		c.patches[kind] = append(c.patches[kind], document)
 	}
 	patched, err := c.patched(clusterKind)
 	if err != nil {
-		return err
+		return manifest.Explain(err)
 	}
 	c.DNSDomain = cmp.Or(patched.Networking.DNSDomain, "cluster.local")
 	if len(validation.IsDNS1123Subdomain(c.DNSDomain)) > 0 {
@@ -85,34 +104,89 @@ func (c *Cluster) checkReplicable(cluster configuration) error {
 	return nil
 }
 
-// checkPatch returns the kind of a valid patch.
-func checkPatch(document []byte) (string, error) {
+// addPatch checks a document, and stores it as merge patches for the current API versions.
+func (c *Cluster) addPatch(document []byte, converters map[string]*converter) error {
+	kind, err := kindOf(document)
+	if err != nil {
+		return err
+	}
+	known, err := forms()
+	if err != nil {
+		return err
+	}
+	if document, err = converters[kind].convert(known[kind], "", document); err != nil {
+		return fmt.Errorf("%s: %w", kind, err)
+	}
+	// kind's documents once needed a name.
+	_, document = cutField(document, "metadata")
+	for _, moved := range movedTimeouts {
+		if moved.kind != kind || !hasField(document, moved.path) {
+			continue
+		}
+		var timeout json.RawMessage
+		timeout, document = cutField(document, moved.path)
+		for _, target := range moved.targets {
+			c.patches[target] = append(c.patches[target], fmt.Appendf(nil, `{"timeouts":{%q:%s}}`, moved.name, timeout))
+		}
+	}
+	if err := checkFields(kind, document); err != nil {
+		return err
+	}
+	c.patches[kind] = append(c.patches[kind], document)
+	return nil
+}
+
+func kindOf(document []byte) (string, error) {
 	var meta metav1.TypeMeta
-	var fields map[string]json.RawMessage
-	if err := cmp.Or(json.Unmarshal(document, &meta), json.Unmarshal(document, &fields)); err != nil {
-		return "", err
+	if err := json.Unmarshal(document, &meta); err != nil {
+		return "", manifest.Explain(err)
 	}
 	kind, known := kinds[meta.Kind]
-	if !known {
+	switch {
+	case meta.Kind == "Cluster":
+		return "", errors.New("this is a whole configuration of kind; " + kindAdvice)
+	case !known:
 		return "", fmt.Errorf("kind %q cannot be patched; set kind to one of %s", meta.Kind, strings.Join(slices.Sorted(maps.Keys(kinds)), ", "))
+	case meta.APIVersion == "" || meta.APIVersion == kind.apiVersion || kind.apiVersion == kubeadmAPI && olderAPI.MatchString(meta.APIVersion):
+		return meta.Kind, nil
 	}
-	if meta.APIVersion != "" && meta.APIVersion != kind.apiVersion {
-		return "", fmt.Errorf("%s has apiVersion %s; write the patch for %s", meta.Kind, meta.APIVersion, kind.apiVersion)
-	}
+	return "", fmt.Errorf("%s has apiVersion %s; write the patch for %s", meta.Kind, meta.APIVersion, kind.apiVersion)
+}
+
+func checkFields(name string, document []byte) error {
+	kind := kinds[name]
 	for path := range strings.FieldsSeq(kind.reserved) {
 		if hasField(document, path) {
-			return "", fmt.Errorf("%s of %s is managed by Guestcluster; remove it, and use the field of the template or inventory if there is one", path, meta.Kind)
+			return fmt.Errorf("%s of %s is managed by Guestcluster; remove it, and use the field of the template or inventory if there is one", path, name)
 		}
+	}
+	var fields map[string]json.RawMessage
+	if err := cmp.Or(json.Unmarshal(document, &fields), json.Unmarshal(document, &configuration{})); err != nil {
+		return fmt.Errorf("%s: %w", name, manifest.Explain(err))
 	}
 	for _, field := range slices.Sorted(maps.Keys(fields)) {
 		if kind.fields != "" && !slices.Contains(strings.Fields("apiVersion kind "+kind.fields), field) {
-			return "", fmt.Errorf("%s has no field %q; a patch can set: %s", meta.Kind, field, kind.fields)
+			return fmt.Errorf("%s has no field %q; a patch can set: %s", name, field, kind.fields)
 		}
 	}
-	if err := json.Unmarshal(document, &configuration{}); err != nil {
-		return "", fmt.Errorf("%s does not match %s: %w", meta.Kind, kind.apiVersion, err)
+	return nil
+}
+
+// cutField returns the value at a path, and the document without it and without the maps that it leaves empty.
+func cutField(document []byte, path string) (value, rest json.RawMessage) {
+	name, below, nested := strings.Cut(path, ".")
+	var fields map[string]json.RawMessage
+	if json.Unmarshal(document, &fields) != nil || fields[name] == nil {
+		return nil, document
 	}
-	return meta.Kind, nil
+	if value = fields[name]; nested {
+		value, fields[name] = cutField(value, below)
+	}
+	if !nested || string(fields[name]) == "{}" {
+		delete(fields, name)
+	}
+	rest, _ = json.Marshal(fields) // each value was just decoded
+	return value, rest
 }
 
 func hasField(document []byte, path string) bool {

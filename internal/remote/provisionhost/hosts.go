@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/remote/hostinstall"
@@ -117,7 +118,7 @@ func (p *provisioner) hostError(n *node, err error) error {
 		fmt.Fprint(p.progress, output[:last])
 		cause = exit.Name + ": " + output[last:]
 		if exit.Code == exitInvalidConfig {
-			code, cause = step.ExitUser, "kubeadm refuses the kubeadmPatches: "+output[last:]
+			code, cause = step.ExitUser, "kubeadm refuses the kubeadmPatches: "+manifest.Plain(output[last:])
 		}
 	}
 	kind := "host"
