@@ -83,9 +83,12 @@ func dropIn(text string) (string, error) {
 		line, _ := syntax.Position()
 		return "", fmt.Errorf("line %d: %w", line, err)
 	}
+	registry, _ := registryOf(text)
 	switch old := config.Plugins.CRI; {
 	case err != nil:
 		return "", err
+	case len(registry.Mirrors) > 0 && registry.ConfigPath != nil && *registry.ConfigPath != "":
+		return "", errors.New("containerd refuses registry.mirrors together with registry.config_path; remove one")
 	case config.Version != nil && *config.Version != 3, cmp.Or(old.Containerd, old.Registry, old.CNI) != nil:
 		return "", errors.New("not in configuration version 3; use version = 3 and the plugins io.containerd.cri.v1.runtime and io.containerd.cri.v1.images")
 	case changed(config.Root, "/var/lib/containerd"), changed(config.State, "/run/containerd"), changed(config.GRPC.Address, "/run/containerd/containerd.sock"):
