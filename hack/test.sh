@@ -9,7 +9,7 @@ source hack/test-env.sh
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults hosts e2e plain upgrade) ;;
-all) stages=(unit fuzz promql release compat rig apiserver faults race guests hosts conformance capi e2e plain install upgrade) ;;
+all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts conformance capi e2e plain install upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -64,6 +64,7 @@ stage_race() {
   hack/need.sh gcc /usr/include/stdlib.h:libc6-dev &&
     CGO_ENABLED=1 GOGC=100 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
 }
+stage_network() { hack/need.sh ip:iproute2 iptables nft:nftables && go_test -count=1 -tags e2e ./test/podnetwork; }
 stage_guests() { go_test -count=1 ./test/crc/...; }
 stage_hosts() {
   local packages=(./test/rig/hosts ./test/hosts ./test/bootstrap)
