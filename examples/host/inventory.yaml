@@ -7,7 +7,7 @@ spec:
   credentialsRef:
     name: lab-ssh
   kubernetesVersion: v1.36.3
-  # Replace these SSH addresses. The default pod network needs all hosts in one IPv4 subnet.
+  # Replace these SSH addresses. The hosts must reach each other over IPv4.
   hosts:
     - address: 192.0.2.10
       labels:

@@ -37,8 +37,11 @@ func (c *cluster) simulate(program, script string) {
 
 func TestProvisionRefusesALayoutBeforeAnyChange(t *testing.T) {
 	c := newCluster(newWorld(t, 43, 44))
-	c.sh(1, "ip address add 10.88.0.44/30 dev eth0; ip address del 10.88.0.44/24 dev eth0; ip route replace default via 10.88.0.1 dev eth0 onlink")
-	c.wantFailure(step.ExitUser, "h44", "different subnets")
+	c.job.Template.CNI = v1alpha1.HostCNIVXLAN
+	c.sh(0, "ip route add unreachable 10.88.0.44")
+	c.wantFailure(step.ExitUser, "no route from 10.88.0.43 to the node at 10.88.0.44")
+	c.job.Template.PodCIDR = "10.88.0.0/16"
+	c.wantFailure(step.ExitUser, "podCIDR")
 	for i := range c.hosts {
 		c.sh(i, "[[ ! -e /var/lib/guestcluster && ! -e "+sshhost.CacheDir+" ]]")
 	}

@@ -78,7 +78,7 @@ func (c *cluster) checkBootstrapHostLeft() {
 	}
 	for i := 1; i < len(c.hosts); i++ {
 		c.equal("references on a node", c.sh(i, "{ ip route; ls /root/on; grep -rv initial-cluster= /etc/kubernetes /etc/guestcluster; } | grep -F "+address+" || true"), "")
-		c.equal("routes to peers", c.sh(i, "ip route | grep -c '^10.245.* via'; grep -c via /etc/guestcluster/routes"), "2\n2")
+		c.equal("routes to peers", c.sh(i, "ip route | grep -c '^10.245.* via'; grep -c . /etc/guestcluster/peers"), "2\n2")
 	}
 	for _, name := range []string{"bootstrap-success", "bootstrap-finished"} {
 		_, err := client.Events("kube-system").Get(c.ctx, name, metav1.GetOptions{})

@@ -30,6 +30,8 @@ type Cluster struct {
 	PodCIDR, ServiceCIDR netip.Prefix
 	// Bridge is true for the built-in pod network.
 	Bridge bool
+	// VXLAN is true if the template asks for a tunnel. See Tunnels.
+	VXLAN bool
 	// DNSDomain is the cluster's domain, which a patch may change.
 	DNSDomain string
 	// APIServers counts the control planes, including a temporary one.
@@ -47,7 +49,7 @@ func Validate(t *v1alpha1.HostTemplate) error {
 
 // New validates a template.
 func New(t *v1alpha1.HostTemplate) (*Cluster, error) {
-	c := &Cluster{Version: t.KubernetesVersion.Tag(), Bridge: t.CNI != v1alpha1.HostCNINone, endpoint: t.ControlPlaneEndpoint}
+	c := &Cluster{Version: t.KubernetesVersion.Tag(), Bridge: t.CNI != v1alpha1.HostCNINone, VXLAN: t.CNI == v1alpha1.HostCNIVXLAN, endpoint: t.ControlPlaneEndpoint}
 	c.APIServers = max(1, replicas(t.ControlPlane))
 	if t.Pivots() {
 		c.APIServers++

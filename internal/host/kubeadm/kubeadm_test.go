@@ -106,8 +106,7 @@ func TestCheckLayout(t *testing.T) {
 		second, want string
 	}{
 		{"", "192.0.2.11/24", "<nil>"},
-		{"", "198.51.100.1/24", "different subnets"},
-		{"", "192.0.2.200/25", "different subnets"},
+		{"", "198.51.100.1/24", "<nil>"},
 		{"None", "198.51.100.1/24", "<nil>"},
 		{"None", "192.0.2.10/24", "same address"},
 		{"None", "10.244.7.1/24", "lab-2 (10.244.7.1/24) overlaps podCIDR"},

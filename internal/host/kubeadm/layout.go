@@ -33,11 +33,7 @@ func (c *Cluster) CheckLayout(nodes []Node) error {
 
 func (c *Cluster) checkPair(a, b Node) error {
 	if a.Address.Addr() == b.Address.Addr() {
-		return fmt.Errorf("hosts %s and %s have the same address %s; list each by an address that the other can reach", a.Name, b.Name, a.Address.Addr())
-	}
-	if c.Bridge && (!a.Address.Contains(b.Address.Addr()) || !b.Address.Contains(a.Address.Addr())) {
-		return fmt.Errorf("hosts %s (%s) and %s (%s) are in different subnets, which cni Bridge cannot connect; "+
-			"select hosts of one subnet, or set cni None and install a pod network through manifestsRef", a.Name, a.Address, b.Name, b.Address)
+		return fmt.Errorf("hosts %s and %s have the same address %s; list each by an address that the other can reach, or set nodeAddress in their entries of the inventory", a.Name, b.Name, a.Address.Addr())
 	}
 	return nil
 }

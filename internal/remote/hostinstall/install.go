@@ -3,7 +3,6 @@ package hostinstall
 import (
 	"context"
 	_ "embed"
-	"fmt"
 	"maps"
 	"net/netip"
 	"slices"
@@ -12,7 +11,9 @@ import (
 
 	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/internal/host/podnetwork"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/internal/remote/sshhost"
 )
@@ -24,8 +25,6 @@ var (
 	configureScript string
 	//go:embed scripts/install.sh
 	installScript string
-	//go:embed scripts/pod-network.sh
-	podNetworkScript string
 	//go:embed scripts/remove-peer.sh
 	removePeerScript string
 )
@@ -41,7 +40,9 @@ type Node struct {
 	Failover bool
 	// Subnet is this node's part of PodCIDR. The zero value installs no pod network.
 	Subnet netip.Prefix
-	Peers  []Peer
+	Peers  []podnetwork.Node
+	// TunnelMTU is that of podnetwork.Network.
+	TunnelMTU int
 	// RegistryHosts maps a registry to containerd's hosts.toml for it.
 	RegistryHosts map[string]string
 	// Machine is set under Cluster API, instead of PodCIDR, ServiceCIDR and Peers.
@@ -53,29 +54,41 @@ type Machine struct {
 	PodCIDRs, ServiceCIDRs []string
 }
 
-// Peer is another node of the cluster.
-type Peer struct {
-	Address netip.Addr
-	Subnet  netip.Prefix
-}
-
 // Install leaves containerd running and kubelet waiting for its configuration. It may be repeated.
 func (s *Software) Install(ctx context.Context, host *sshhost.Host, node Node) error {
-	_, err := host.Unit(ctx, "install", sshconn.Command{Name: "install", Script: downloadScript + configureScript + installScript, Vars: s.variables(node)})
+	_, err := host.Unit(ctx, "install", sshconn.Command{
+		Name: "install", Script: downloadScript + configureScript + installScript, Vars: s.variables(node), Args: node.podNetworkFiles(),
+	})
 	return err
 }
 
+// podNetworkFiles returns pairs of a path and its content.
+func (n Node) podNetworkFiles() (pairs []string) {
+	if !n.Subnet.IsValid() {
+		return nil
+	}
+	files := podnetwork.Network{
+		Node:  podnetwork.Node{Address: n.Prefix.Addr(), Subnet: n.Subnet},
+		Peers: n.Peers, PodCIDR: n.PodCIDR, ServiceCIDR: n.ServiceCIDR, TunnelMTU: n.TunnelMTU,
+	}.Files()
+	for _, path := range slices.Sorted(maps.Keys(files)) {
+		pairs = append(pairs, path, files[path])
+	}
+	return pairs
+}
+
 // RemovePeer returns the change that deletes a node's route and firewall rule for a peer that has left.
-func RemovePeer(peer Peer) sshconn.Command {
-	return sshconn.Command{Name: "remove a peer", Script: removePeerScript, Vars: map[string]string{"address": peer.Address.String(), "subnet": peer.Subnet.String()}}
+func RemovePeer(peer podnetwork.Node) sshconn.Command {
+	return sshconn.Command{Name: "remove a peer", Script: removePeerScript, Vars: map[string]string{
+		"address": peer.Address.String(), "subnet": peer.Subnet.String(), "pod_network": podnetwork.Script,
+	}}
 }
 
 // variables are the input of the scripts.
 func (s *Software) variables(n Node) map[string]string {
-	var peers, routes strings.Builder
+	var peers strings.Builder
 	for _, p := range n.Peers {
-		fmt.Fprintln(&peers, p.Address)
-		fmt.Fprintf(&routes, "route replace %s via %s proto %v\n", p.Subnet, p.Address, sshhost.RouteProtocol)
+		peers.WriteString(p.Address.String() + "\n")
 	}
 	pods, services := []string{n.PodCIDR.String()}, []string{n.ServiceCIDR.String()}
 	if n.Machine != nil {
@@ -91,6 +104,7 @@ func (s *Software) variables(n Node) map[string]string {
 		"control_plane": strconv.FormatBool(n.ControlPlane), "api_port": strconv.Itoa(kubeadm.APIPort),
 		"joins": strconv.FormatBool(n.Joins), "failover": strconv.FormatBool(n.Failover), "machine": strconv.FormatBool(n.Machine != nil),
 		"pod_cidr": strings.Join(pods, " "), "service_cidr": strings.Join(services, " "), "peers": peers.String(), "subnet": "",
+		"tunnel_mtu": strconv.Itoa(n.TunnelMTU), "tunnel_link": podnetwork.Link, "config_path": hostsoftware.ConfigPath(s.dropIn),
 	}
 	registries := slices.Sorted(maps.Keys(n.RegistryHosts))
 	vars["registries"] = strings.Join(registries, " ")
@@ -101,7 +115,7 @@ func (s *Software) variables(n Node) map[string]string {
 		vars["origin"] = s.mirror
 	}
 	if n.Subnet.IsValid() {
-		vars["subnet"], vars["routes"], vars["pod_network_script"] = n.Subnet.String(), routes.String(), podNetworkScript
+		vars["subnet"], vars["pod_network_service"] = n.Subnet.String(), podnetwork.Service
 	}
 	return vars
 }

@@ -13,6 +13,7 @@ import (
 	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/internal/host/podnetwork"
 	"opdev.io/guestcluster/internal/remote/hostinstall"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/internal/remote/sshhost"
@@ -177,8 +178,18 @@ func (p *provisioner) claim(ctx context.Context, n *node) error {
 	return err
 }
 
-func (p *provisioner) peer(n *node) hostinstall.Peer {
-	return hostinstall.Peer{Address: n.facts.Prefix.Addr(), Subnet: p.cluster.NodeCIDR(n.index)}
+func (p *provisioner) peer(n *node) podnetwork.Node {
+	return podnetwork.Node{Address: n.facts.Prefix.Addr(), Subnet: p.cluster.NodeCIDR(n.index)}
+}
+
+// peers returns all nodes but one.
+func (p *provisioner) peers(n *node) (peers []podnetwork.Node) {
+	for _, other := range p.nodes {
+		if other != n {
+			peers = append(peers, p.peer(other))
+		}
+	}
+	return peers
 }
 
 func (p *provisioner) install(ctx context.Context, n *node) error {
@@ -187,11 +198,7 @@ func (p *provisioner) install(ctx context.Context, n *node) error {
 	if p.cluster.Bridge {
 		spec.Subnet = p.cluster.NodeCIDR(n.index)
 	}
-	for _, peer := range p.nodes {
-		if peer != n {
-			spec.Peers = append(spec.Peers, p.peer(peer))
-		}
-	}
+	spec.Peers, spec.TunnelMTU = p.peers(n), p.tunnelMTU
 	p.report("host " + n.Name + ": installing")
 	if err := p.software.Install(ctx, n.host, spec); err != nil {
 		return err

@@ -22,6 +22,7 @@ const (
 	exitStaleNode     = 81
 	exitAbsent        = 82
 	exitPresent       = 83
+	exitUnsuitable    = 84
 )
 
 // initPart selects phases of kubeadm init, and names their unit.

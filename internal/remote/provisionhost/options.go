@@ -19,6 +19,7 @@ import (
 	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/remote/hostinstall"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -87,6 +88,9 @@ func (p *provisioner) load() (err error) {
 	}
 	if p.software, err = hostinstall.New(&p.job.Software, p.job.Template.KubernetesVersion); err != nil {
 		return err
+	}
+	if len(p.job.RegistryHosts) > 0 && hostsoftware.HidesRegistryHosts(p.job.Software.ContainerdConfig) {
+		fmt.Fprintln(p.progress, "warning: imageMirrors has no effect, because the inventory's containerdConfig sets registry.mirrors or another registry.config_path")
 	}
 	if p.manifests, err = manifest.Parse(p.job.Manifests); err != nil {
 		return err

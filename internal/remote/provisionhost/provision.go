@@ -39,6 +39,8 @@ type provisioner struct {
 	requiredPods []bootstrap.RequiredPod
 	// nodes are in the order of the job, without a released bootstrap host.
 	nodes []*node
+	// tunnelMTU is zero unless the pod network uses VXLAN.
+	tunnelMTU int
 
 	// admin and api are set once the control plane runs.
 	admin *credentials
@@ -68,6 +70,7 @@ func (p *provisioner) Run(ctx context.Context) (err error) {
 		p.each(p.nodes, p.inspect),
 		p.checkLayout,
 		p.findEndpoint,
+		p.planTunnel,
 		p.each(p.nodes, p.claim),
 		p.formCluster(),
 		p.enter(v1alpha1.HostStageWaitingForNodes),

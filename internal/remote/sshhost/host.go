@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/podnetwork"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -31,7 +32,7 @@ const (
 )
 
 // RouteProtocol marks the routes that a reset deletes.
-const RouteProtocol = 201
+const RouteProtocol = podnetwork.RouteProtocol
 
 const (
 	exitFenced  = 90

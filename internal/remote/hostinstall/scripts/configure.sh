@@ -53,8 +53,11 @@ version = 3
 imports = ["/etc/guestcluster/containerd.toml"]
 
 [plugins."io.containerd.cri.v1.images"]
-# The transfer service does not read the default config_path, /etc/containerd/certs.d.
+# The transfer service reads no list in config_path, and ignores sync_fs.
 use_local_image_pull = true
+
+[plugins."io.containerd.cri.v1.images".registry]
+config_path = "$config_path"
 
 [plugins."io.containerd.cri.v1.images".pinned_images]
 sandbox = "$1"
@@ -64,6 +67,10 @@ runtime_type = "io.containerd.runc.v2"
 
 [plugins."io.containerd.cri.v1.runtime".containerd.runtimes.runc.options]
 SystemdCgroup = true
+
+[plugins."io.containerd.service.v1.diff-service"]
+# Otherwise a power cut after a pull leaves an image with empty files, which no later pull repairs.
+sync_fs = true
 EOF
   write /etc/systemd/system/containerd.service <<'EOF'
 [Unit]
@@ -108,6 +115,7 @@ configure_kubelet() {
   write /etc/systemd/system/kubelet.service <<'EOF'
 [Unit]
 Description=kubelet, installed by Guestcluster
+Wants=network-online.target
 After=network-online.target containerd.service
 ConditionPathExists=/var/lib/kubelet/config.yaml
 StartLimitIntervalSec=0
@@ -115,6 +123,8 @@ StartLimitIntervalSec=0
 [Service]
 EnvironmentFile=/etc/guestcluster/kubelet.env
 EnvironmentFile=-/var/lib/kubelet/kubeadm-flags.env
+# A service such as zramswap turns swap on at each boot, and by default kubelet then refuses to start.
+ExecStartPre=-/bin/sh -c 'grep -qsE "^failSwapOn: false|--fail-swap-on=false" /var/lib/kubelet/config.yaml /var/lib/kubelet/kubeadm-flags.env /etc/default/kubelet /etc/sysconfig/kubelet || swapoff -a'
 ExecStart=/usr/local/bin/kubelet --config=/var/lib/kubelet/config.yaml \
   --kubeconfig=/etc/kubernetes/kubelet.conf --bootstrap-kubeconfig=/etc/kubernetes/bootstrap-kubelet.conf \
   $KUBELET_KUBEADM_ARGS --node-ip=${NODE_IP} --provider-id=${PROVIDER_ID}
@@ -141,37 +151,25 @@ ExecStart=/usr/local/bin/kubelet --config=/var/lib/kubelet/config.yaml \
 EOF
 }
 
-# configure_pod_network MTU
+# configure_pod_network [PATH CONTENT]...
 configure_pod_network() {
+  local mtu=$tunnel_mtu
+  if ((mtu == 0)); then mtu=$(<"/sys/class/net/$interface/mtu"); else on_reset ip link delete "$tunnel_link"; fi
   write /etc/cni/net.d/00-guestcluster.conflist <<EOF
 {
   "cniVersion": "1.0.0",
   "name": "guestcluster",
   "plugins": [
     {
-      "type": "bridge", "bridge": "cni0", "mtu": $1, "isDefaultGateway": true, "hairpinMode": true,
+      "type": "bridge", "bridge": "cni0", "mtu": $mtu, "isDefaultGateway": true, "hairpinMode": true,
       "ipam": {"type": "host-local", "ranges": [[{"subnet": "$subnet"}]]}
     },
     {"type": "portmap", "capabilities": {"portMappings": true}}
   ]
 }
 EOF
-  write /etc/guestcluster/routes <<<"$routes"
-  write /etc/guestcluster/pod-network.sh <<<"$pod_network_script"
-  write /etc/systemd/system/guestcluster-pod-network.service <<EOF
-[Unit]
-Description=Routes and masquerading of the pod network, installed by Guestcluster
-After=network-online.target firewalld.service iptables.service nftables.service
-StartLimitIntervalSec=0
-
-[Service]
-Environment=POD_CIDR=$pod_cidr SERVICE_CIDR=$service_cidr NODE_CIDR=$subnet
-ExecStartPre=/bin/bash /etc/guestcluster/pod-network.sh once
-ExecStart=/bin/bash /etc/guestcluster/pod-network.sh repeat
-Restart=always
-RestartSec=2
-
-[Install]
-WantedBy=multi-user.target
-EOF
+  while (($# > 0)); do
+    printf %s "$2" | write "$1"
+    shift 2
+  done
 }

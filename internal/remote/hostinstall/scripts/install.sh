@@ -1,4 +1,4 @@
-# Installs the node. It follows download.sh and configure.sh.
+# Installs the node. It follows download.sh and configure.sh. The arguments are those of configure_pod_network.
 
 stage=$work_dir/stage
 
@@ -21,7 +21,8 @@ unpack() {
   cd "$stage/$1.d/$2"
   files=(*)
   track "${files[@]/#/$3/}"
-  mv -fZ -- "${files[@]}" "$3"
+  mv -f -- "${files[@]}" "$3" # with -Z, the mv of uutils fails where SELinux is off
+  if have restorecon; then restorecon -- "${files[@]/#/$3/}"; fi
   printf '%s\n' "${files[@]/#/$3/}" >>"$stage/written"
 }
 
@@ -52,8 +53,8 @@ configure_containerd "$(grep /pause: <<<"$images")"
 configure_kubelet
 [[ $machine == false ]] || allow_kubelet_overrides
 if [[ $subnet ]]; then
-  configure_pod_network "$(<"/sys/class/net/$interface/mtu")"
-  services+=(guestcluster-pod-network.service)
+  configure_pod_network "$@"
+  services+=("$pod_network_service")
 fi
 wait_all "${jobs[@]}"
 
@@ -66,11 +67,15 @@ for service in "${services[@]}"; do start "$service"; done
 sync /etc/systemd/system/multi-user.target.wants
 
 # A node pulls while it waits for the control plane. kubelet repeats a failed pull and reports the cause.
-# ctr would bypass registry settings in the drop-in.
+# ctr would bypass registry settings in the drop-in. Only with --local does it unpack through the service that syncs.
 if [[ $joins == true && $drop_in != *registry* ]]; then
   [[ $control_plane == true ]] || images=$(grep -E '/(pause|kube-proxy):' <<<"$images")
   for image in $images; do
-    timeout 60 ctr --namespace k8s.io images pull --hosts-dir /etc/containerd/certs.d "$image" &>/dev/null || true
+    (
+      set -a
+      source /etc/guestcluster/containerd.env
+      timeout 60 ctr --namespace k8s.io images pull --local --skip-metadata --hosts-dir /etc/containerd/certs.d "$image"
+    ) &>/dev/null || true
   done
 fi
 wait_all "${jobs[@]}"

@@ -1,11 +1,6 @@
-# Undoes what the installation did for one peer. Expects: address, subnet.
+# Undoes what the installation did for one peer. Expects: address, subnet, pod_network.
 
-routes=/etc/guestcluster/routes
-if [[ -f $routes ]]; then
-  sed -i "\\| $subnet |d" "$routes"
-  sync "$routes" "${routes%/*}"
-  ip route flush exact "$subnet" via "$address"
-fi
+[[ ! -f $pod_network ]] || bash "$pod_network" remove "$subnet"
 
 # The journal has only the rules that the host's owner did not have already.
 for file in "$journal_dir"/*.entry; do
