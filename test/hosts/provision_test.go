@@ -45,8 +45,8 @@ spec:
 }
 
 func newWebCluster(w *world) *cluster {
-	c := newCluster(w)
-	c.job.Manifests = map[string]string{"web.yaml": webPod("far", "h40", false, 80) + webPod("outside", "h40", true, 81) + webPod("near", "h41", false, 80)}
+	c, first, second := newCluster(w), w.hosts[0].Name(), w.hosts[1].Name()
+	c.job.Manifests = map[string]string{"web.yaml": webPod("far", first, false, 80) + webPod("outside", first, true, 81) + webPod("near", second, false, 80)}
 	return c
 }
 

@@ -85,14 +85,14 @@ func (p *provisioner) join(ctx context.Context, n *node, discovery []byte) error
 		"discovery": string(discovery), "discovery_file": kubeadm.DiscoveryFile,
 		"node_deleted": "false", "stale_node": strconv.Itoa(exitStaleNode),
 	}}
-	_, err = n.shell.Unit(ctx, "join", command)
+	err = n.runKubeadm(ctx, "join", command)
 	if exitedWith(err, exitStaleNode) {
 		p.report("host " + n.Name + ": repeating an interrupted join")
 		if err := p.undoJoin(ctx, n); err != nil {
 			return err
 		}
 		command.Vars["node_deleted"] = "true"
-		_, err = n.shell.Unit(ctx, "join", command)
+		err = n.runKubeadm(ctx, "join", command)
 	}
 	if err == nil {
 		p.report("host " + n.Name + ": joined")

@@ -45,11 +45,10 @@ func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) e
 	if err != nil {
 		return err
 	}
-	_, err = n.shell.Unit(ctx, string(part), sshconn.Command{Name: "kubeadm init", Script: kubeadmScript + initScript, Args: skipped, Vars: map[string]string{
+	return n.runKubeadm(ctx, string(part), sshconn.Command{Name: "kubeadm init", Script: kubeadmScript + initScript, Args: skipped, Vars: map[string]string{
 		"config": string(config), "invalid_config": strconv.Itoa(exitInvalidConfig), "patches_dir": kubeadm.PatchesDir,
 		"part": string(part), "assets_dir": assetsDir, "spread_dns": strconv.FormatBool(len(p.controlPlanes()) > 1),
 	}})
-	return err
 }
 
 func (p *provisioner) initControlPlane(ctx context.Context, n *node) error {

@@ -37,7 +37,7 @@ func (p *provisioner) pivot(ctx context.Context) error {
 	if err != nil {
 		return p.hostError(temporary, err)
 	}
-	return classify(bootstrap.Run(ctx, bootstrap.Config{
+	err = classify(bootstrap.Run(ctx, bootstrap.Config{
 		Files: hostFiles{temporary.shell}, StateFile: sshhost.WorkDir + "/bootstrap.json", ID: p.instanceUID,
 		StaticPods: pods, PodManifestPath: "/etc/kubernetes/manifests", Manifests: p.pendingManifests(),
 		// Only the Route is sure to be reachable. The temporary server's outage and termination are observed over SSH.
@@ -53,6 +53,7 @@ func (p *provisioner) pivot(ctx context.Context) error {
 		// A tear-down could cost etcd its quorum. After a failure, the hosts' reset stops everything.
 		Resumable: func(error) bool { return true },
 	}))
+	return p.withPodProblem(ctx, err)
 }
 
 func (p *provisioner) renderAssets(ctx context.Context, n *node) (pods map[string][]byte, err error) {

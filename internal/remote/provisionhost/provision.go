@@ -75,7 +75,7 @@ func (p *provisioner) Run(ctx context.Context) (err error) {
 		p.formCluster(),
 		p.enter(v1alpha1.HostStageWaitingForNodes),
 		p.waitForNodes,
-		together(p.each(permanent, p.waitForDNS), p.waitForDNSReplicas, p.deleteTokens),
+		together(p.each(permanent, p.verifyNode), p.waitForDNSReplicas, p.deleteTokens),
 		p.publish,
 	)(ctx)
 }
@@ -89,7 +89,7 @@ func (p *provisioner) formCluster() phase {
 	case !p.job.Template.Pivots():
 		return inOrder(prepare,
 			together(p.each(first, p.initControlPlane), p.each(others, p.install)),
-			together(p.joinNodes, p.applyManifests))
+			together(p.joinNodes, func(ctx context.Context) error { return p.withPodProblem(ctx, p.applyManifests(ctx)) }))
 	case p.status.BootstrapReleased():
 		return p.each(first, p.connectAPI)
 	}

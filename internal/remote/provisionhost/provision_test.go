@@ -2,20 +2,17 @@ package provisionhost
 
 import (
 	"context"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
-	"net/netip"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
 	"time"
 
-	"golang.org/x/net/dns/dnsmessage"
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
@@ -145,22 +142,6 @@ func TestNodeTimeoutNamesThePod(t *testing.T) {
 	})
 	p.readyTimeout, p.nodes = time.Second, []*node{{Target: hostjob.Target{Name: "a"}}}
 	wantError(t, p.waitForNodes(t.Context()), step.ExitTimeout, "node a is not Ready: no network plugin; pod net/agent: ErrImagePull: not found")
-}
-
-func TestDNSReplyMustHaveTheAddress(t *testing.T) {
-	address := netip.MustParseAddr("10.96.0.1")
-	packed, err := (&dnsmessage.Message{Answers: []dnsmessage.Resource{{
-		Header: dnsmessage.ResourceHeader{Name: dnsmessage.MustNewName("kubernetes.")}, Body: &dnsmessage.AResource{A: address.As4()},
-	}}}).Pack()
-	if err != nil {
-		t.Fatal(err)
-	}
-	reply := base64.StdEncoding.EncodeToString(packed) + "\n"
-	if err := checkDNSReply(reply, address); err != nil {
-		t.Error(err)
-	}
-	wantError(t, checkDNSReply(reply, address.Next()), step.ExitInfra, "does not have the address")
-	wantError(t, checkDNSReply("", address), step.ExitInfra, "no reply")
 }
 
 func FuzzAdminConfPassesOnlyCertificates(f *testing.F) {

@@ -1,0 +1,107 @@
+package provisionhost
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"opdev.io/guestcluster/internal/remote/sshconn"
+	"opdev.io/guestcluster/pkg/steps/step"
+)
+
+const (
+	firstLine    = "2026-01-01T00:00:00.1Z stderr F starting\n"
+	unknownFlag  = "2026-01-01T00:00:00.2Z stderr F Error: unknown flag: --typo"
+	etcdDeadline = "2026-01-01T00:00:20.2Z stderr F Error creating leases"
+)
+
+func TestCrashesAreReadFromTheLatestLog(t *testing.T) {
+	dir := t.TempDir()
+	for file, text := range map[string]string{
+		"kubeadm.started": "",
+		"kube-system_kube-scheduler-a_1/kube-scheduler/9.log":  firstLine + etcdDeadline + "\n",
+		"kube-system_kube-scheduler-a_1/kube-scheduler/10.log": firstLine + unknownFlag + "\n",
+		"kube-system_kube-scheduler-a_2/kube-scheduler/0.log":  firstLine,
+		"kube-system_coredns-a_3/coredns/4.log":                firstLine,
+	} {
+		path := filepath.Join(dir, file)
+		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, tt := range []struct {
+		started time.Duration
+		running string
+		want    string
+	}{
+		{-time.Hour, "kubelet", "[kube-scheduler keeps exiting: starting Error: unknown flag: --typo]"},
+		{-time.Hour, "kube-scheduler", "[]"},
+		{time.Hour, "kubelet", "[]"},
+	} {
+		if err := os.Chtimes(dir+"/kubeadm.started", time.Time{}, time.Now().Add(tt.started)); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.WriteFile(dir+"/comm", []byte(tt.running+"\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		// This machine may run a control plane of its own.
+		script := strings.Replace(crashesScript, "/proc/[0-9]*", `"$logs"`, 1)
+		out, err := runLocally(t.Context(), sshconn.Command{Script: script, Vars: map[string]string{"logs": dir, "work_dir": dir}})
+		if got := fmt.Sprint(parseCrashes(out)); err != nil || got != tt.want {
+			t.Errorf("%+v: got %s: %v", tt, got, err)
+		}
+	}
+}
+
+func TestKubeadmEndsWhenAStaticPodCannotStart(t *testing.T) {
+	for name, tt := range map[string]struct {
+		lastLine string
+		earlier  int32
+		took     time.Duration
+		want     string
+	}{
+		"bad flag": {unknownFlag, 0, 30 * time.Second, "kubeadm init: kube-apiserver keeps exiting: Error: unknown flag: --typo"},
+		"waits for etcd": {etcdDeadline, 0, 4*time.Minute + time.Second,
+			"kubeadm init: kube-apiserver keeps exiting: Error creating leases; error: wait-control-plane"},
+		"restarts of earlier attempts": {unknownFlag, 5, 4*time.Minute + time.Second, "--typo; error: wait-control-plane"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				began := time.Now()
+				n := &node{shell: shellFunc(func(ctx context.Context, c sshconn.Command) (string, error) {
+					if c.Script != crashesScript {
+						step.Pause(ctx, 4*time.Minute+time.Second)
+						return "", &sshconn.ExitError{Name: c.Name, Code: 1, Stderr: "log\nerror: wait-control-plane\n"}
+					}
+					restarts := cmp.Or(tt.earlier, crashingPod("", time.Since(began)).Status.ContainerStatuses[0].RestartCount)
+					return fmt.Sprintf("kube-apiserver %d\n%s%s\x00", restarts, firstLine, tt.lastLine), nil
+				})}
+				wantError(t, newProvisioner().hostError(n, n.runKubeadm(t.Context(), "init", sshconn.Command{Name: "kubeadm init"})), step.ExitInfra, tt.want)
+				if took := time.Since(began); took != tt.took {
+					t.Errorf("ended after %s, want %s", took, tt.took)
+				}
+			})
+		})
+	}
+}
+
+func FuzzCrashesArePrintableAndBounded(f *testing.F) {
+	f.Add("etcd 3\n" + firstLine + unknownFlag + "\x1b\xff\x00")
+	f.Add("etcd 1\n\na b c " + strings.Repeat("é ", 400))
+	f.Fuzz(func(t *testing.T, out string) {
+		for _, c := range parseCrashes(out) {
+			if len(c.output) > maxQuote+3 || c.output != sshconn.Printable(c.output) {
+				t.Errorf("got %q", c.output)
+			}
+		}
+	})
+}
