@@ -5,6 +5,7 @@ package e2e
 import (
 	"context"
 	"fmt"
+	"os/exec"
 	"strings"
 	"testing"
 
@@ -174,15 +175,25 @@ func (w *hostWorld) checkNotAllocated(t *testing.T) {
 // runRemedy runs the command at the end of a condition's message, and requires that it frees the host.
 func (w *hostWorld) runRemedy(t *testing.T, message string) {
 	t.Helper()
-	start := strings.LastIndex(message, "kubectl annotate ")
-	if start < 0 {
-		t.Fatalf("the condition has no command: %s", message)
+	bin := t.TempDir()
+	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", rig.Root, "-o", bin, "./cmd/kubectl-guestcluster").CombinedOutput(); err != nil {
+		t.Fatalf("build the plugin: %v\n%s", err, out)
 	}
-	_, err := rig.Exec(t.Context(), "", strings.Fields(message[start:])...)
-	noError(t, err)
-	waitFor(t, "the start of the reset", func(ctx context.Context) (bool, string) {
-		all, err := w.Hosts(ctx)
-		return len(all) == 1 && rigtest.HostReady(all[0]).Message != message, fmt.Sprint(all, err)
-	})
+	runLastCommand := func(text, flags string) string {
+		t.Helper()
+		start := strings.LastIndex(text, "kubectl guestcluster recover ")
+		if start < 0 {
+			t.Fatalf("no command in: %s", text)
+		}
+		command, _, _ := strings.Cut(text[start:], "\n")
+		out, err := rig.Exec(t.Context(), "", "sh", "-c", "PATH=$1:$PATH; "+command+flags+" 2>&1", "sh", bin)
+		t.Log(out)
+		noError(t, err)
+		return out
+	}
+	if strings.HasSuffix(message, "--force-reset") { // its dry run prints the command with the confirmation
+		message = runLastCommand(message, " --dry-run")
+	}
+	runLastCommand(message, "")
 	noError(t, w.WaitClean(t.Context()))
 }
