@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -169,7 +170,7 @@ cat >~ops/.bashrc <<'END'
 touch ~/profile-ran; seq 1000000; printf 'Password:' >&2; printf '\0=occupants\0no newline'
 trap 'echo goodbye; exit 3' EXIT; set -xv
 END`)
-	if diff := cmp.Diff(quiet, w.check(w.target(0))[0]); diff != "" {
+	if diff := cmp.Diff(quiet, w.check(w.target(0))[0], cmpopts.IgnoreTypes(&v1alpha1.HostFileSystem{})); diff != "" {
 		t.Error(diff)
 	}
 	w.sh(0, "test -e ~ops/profile-ran")

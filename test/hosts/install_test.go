@@ -99,7 +99,7 @@ func TestProvisionConfiguresTheSystem(t *testing.T) {
 	c.simulate("getenforce", "echo Enforcing")
 	c.simulate("setenforce", `echo setenforce "$@" >>/run/calls`)
 	c.sh(0, `systemd-run --quiet --unit=systemd-resolved sleep infinity
-		echo nameserver 127.0.0.53 >>/etc/resolv.conf
+		install -D -m 644 /etc/resolv.conf /run/systemd/resolve/resolv.conf; echo nameserver 127.0.0.53 >>/etc/resolv.conf
 		echo 'Defaults secure_path=/usr/sbin:/usr/bin' >/etc/sudoers.d/path
 		rm /usr/sbin/ip{,6}tables*
 		firewall-cmd --permanent --zone=work --add-interface=eth0; systemctl restart firewalld; firewall-cmd --state`)

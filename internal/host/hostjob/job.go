@@ -41,6 +41,25 @@ type Target struct {
 	MachineID string `json:"machineID,omitempty"`
 	// Claim is what the claim file must hold; nil in a check.
 	Claim *v1alpha1.HostClaim `json:"claim,omitempty"`
+	// NodeAddress is the address that the Node must have. Without it, NodeAddressSource selects one.
+	NodeAddress       string                     `json:"nodeAddress,omitempty"`
+	NodeAddressSource v1alpha1.NodeAddressSource `json:"nodeAddressSource,omitempty"`
+}
+
+// FollowsSSH says whether the Node gets the address that SSH reaches. A job with a
+// claim and no source was stored by a release that used the default route.
+func (t Target) FollowsSSH() bool {
+	return t.NodeAddressSource == v1alpha1.NodeAddressFromSSH || (t.NodeAddressSource == "" && t.Claim == nil)
+}
+
+// NewNodeTarget describes a Host that becomes a Node. The Node must get the
+// address in the Host's status, because the controller publishes that one.
+func NewNodeTarget(inventory *v1alpha1.HostInventory, h *v1alpha1.Host) Target {
+	t := NewTarget(inventory, h)
+	if info := h.Status.NodeInfo; info != nil && info.InternalIP != "" {
+		t.NodeAddress = info.InternalIP
+	}
+	return t
 }
 
 // NewTarget describes a Host of an inventory.
@@ -48,6 +67,7 @@ func NewTarget(inventory *v1alpha1.HostInventory, h *v1alpha1.Host) Target {
 	shared := &inventory.Spec.CredentialsRef
 	t := Target{
 		Name: h.Name, State: h.StateName(), MachineID: h.Spec.MachineID, Claim: h.Spec.Claim,
+		NodeAddress: h.Spec.NodeAddress, NodeAddressSource: cmp.Or(h.Spec.NodeAddressSource, v1alpha1.NodeAddressFromDefaultRoute),
 		Server: Server{SSHAddress: h.Spec.SSHAddress, Credentials: cmp.Or(h.Spec.CredentialsRef, shared).Name, HostKey: h.Spec.HostKey},
 	}
 	if b := inventory.Spec.Bastion; b != nil {

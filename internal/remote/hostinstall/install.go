@@ -101,6 +101,7 @@ func (s *Software) variables(n Node) map[string]string {
 		"http_proxy": s.proxy.HTTPProxy, "https_proxy": s.proxy.HTTPSProxy, "no_proxy": noProxy,
 		"trusted_ca": s.ca, "drop_in": s.dropIn, "resolv_conf": kubeadm.ResolvConf,
 		"node_ip": n.Prefix.Addr().String(), "interface": n.Interface, "provider_id": hostjob.ProviderID(n.MachineID),
+		"resolver_file": n.ResolvConf, "resolver_text": strings.TrimSpace(n.ResolvConfText), "ssh_interface": n.SSHInterface,
 		"control_plane": strconv.FormatBool(n.ControlPlane), "api_port": strconv.Itoa(kubeadm.APIPort),
 		"joins": strconv.FormatBool(n.Joins), "failover": strconv.FormatBool(n.Failover), "machine": strconv.FormatBool(n.Machine != nil),
 		"pod_cidr": strings.Join(pods, " "), "service_cidr": strings.Join(services, " "), "peers": peers.String(), "subnet": "",

@@ -36,7 +36,7 @@ func (h *Host) Claim(ctx context.Context, store *Store) (*Facts, error) {
 	}
 	switch own := sameClaim(facts.Claim, h.target.Claim); {
 	case own && facts.claimActive:
-		return facts, facts.unsupported()
+		return facts, cmp.Or(facts.unsupported(), facts.addressMissing())
 	case own || sameClaim(facts.released, h.target.Claim):
 		return nil, ErrFenced
 	}

@@ -27,6 +27,10 @@ type Facts struct {
 	v1alpha1.HostNodeInfo
 	// Prefix is InternalIP with the length of its subnet.
 	Prefix netip.Prefix
+	// SSHInterface is the interface that SSH reached, if that is known.
+	SSHInterface string
+	// ResolvConf is the path of the resolver file that suits pods. If none does, ResolvConfText may hold one.
+	ResolvConf, ResolvConfText string
 	// Time is the host's clock.
 	Time time.Time
 	// Claim is the content of the claim file, if there is a valid one.
@@ -39,6 +43,8 @@ type Facts struct {
 	missing   []string
 	occupants []string
 	disks     []disk
+	// required is the Node address that the target names.
+	required string
 }
 
 type disk struct {
@@ -60,11 +66,11 @@ func (h *Host) inspect(ctx context.Context, command sshconn.Command) (*Facts, se
 		return nil, nil, err
 	}
 	s := parseSections(out)
-	return parseFacts(s, h.target.Address), s, nil
+	return targetFacts(s, h.target), s, nil
 }
 
-// parseFacts keeps every value within the bounds of HostNodeInfo.
-func parseFacts(s sections, sshAddress string) *Facts {
+// parseFacts keeps every value within the bounds of HostNodeInfo. The Node gets the preferred address if the host has it.
+func parseFacts(s sections, preferred string) *Facts {
 	release, machine := properties(s.text("os-release")), word(s.text("kernel"), 1)
 	f := &Facts{
 		HostNodeInfo: v1alpha1.HostNodeInfo{
@@ -76,6 +82,8 @@ func parseFacts(s sections, sshAddress string) *Facts {
 			CgroupVersion:   int32(number(s.text("cgroup"))),
 			CPUs:            int32(number(s.text("cpus"))),
 			MemoryMiB:       number(wordAfter(s.text("memory"), "MemTotal:")) >> 10,
+			NodeFS:          parseFileSystem(s.text("nodefs")),
+			ImageFS:         parseFileSystem(s.text("imagefs")),
 		},
 		Time:         time.Unix(number(s.text("time")), 0),
 		Claim:        parseClaim(s.lines("claim")),
@@ -88,8 +96,8 @@ func parseFacts(s sections, sshAddress string) *Facts {
 	if id := s.text("machine-id"); machineIDPattern.MatchString(id) {
 		f.MachineID = id
 	}
-	if f.Interface, f.Prefix = nodeAddress(s, sshAddress); f.Prefix.IsValid() {
-		f.InternalIP = f.Prefix.Addr().String()
+	if a := choose(s, parseAddresses(s), preferred); a.prefix.IsValid() {
+		f.Interface, f.Prefix, f.InternalIP = a.link, a.prefix, a.prefix.Addr().String()
 	}
 	for _, line := range s.lines("disks") {
 		var path string
@@ -106,27 +114,13 @@ func parseFacts(s sections, sshAddress string) *Facts {
 	return f
 }
 
-// nodeAddress prefers the address by which the host is listed, then the source
-// of the default route, then that route's interface.
-func nodeAddress(s sections, sshAddress string) (link string, prefix netip.Prefix) {
-	route, _, _ := strings.Cut(s.text("default-routes"), "\n")
-	best := -1
-	for _, line := range s.lines("addresses") {
-		address := wordAfter(line, "inet")
-		if !strings.Contains(address, "/") { // point-to-point
-			address += "/32"
-		}
-		candidate, err := netip.ParsePrefix(address)
-		if err != nil {
-			continue
-		}
-		ip := candidate.Addr().String()
-		rank := slices.Index([]bool{ip == sshAddress, ip == wordAfter(route, "src"), word(line, 1) == wordAfter(route, "dev"), true}, true)
-		if best < 0 || rank < best {
-			best, link, prefix = rank, bounded(word(line, 1), 32), candidate
-		}
+// parseFileSystem reads the output of print_file_system.
+func parseFileSystem(text string) *v1alpha1.HostFileSystem {
+	var blockSize, blocks, freeBlocks, inodes, freeInodes int64
+	if _, err := fmt.Sscan(text, &blockSize, &blocks, &freeBlocks, &inodes, &freeInodes); err != nil {
+		return nil
 	}
-	return link, prefix
+	return &v1alpha1.HostFileSystem{CapacityMiB: blockSize * blocks >> 20, AvailableMiB: blockSize * freeBlocks >> 20, Inodes: inodes, InodesFree: freeInodes}
 }
 
 func parseClaim(lines []string) *v1alpha1.HostClaim {

@@ -22,7 +22,7 @@ var minFreeMiB = map[string]int64{imageDir: 2048, "/var/lib": 512, "/var/cache":
 
 // unfit returns the first reason why a new consumer cannot have the host.
 func (f *Facts) unfit() error {
-	return cmp.Or(f.claimedByOther(nil), f.unsupported(), f.occupied(), f.diskFull())
+	return cmp.Or(f.claimedByOther(nil), f.unsupported(), f.addressMissing(), f.occupied(), f.diskFull())
 }
 
 func (f *Facts) unsupported() error {
@@ -67,8 +67,12 @@ func (f *Facts) occupied() error {
 	if len(f.occupants) == 0 {
 		return nil
 	}
+	remedy := "remove it"
+	if slices.ContainsFunc(f.occupants, func(o string) bool { return strings.HasSuffix(o, "/dockerd") || strings.Contains(o, imageDir) }) {
+		remedy = "remove its packages, such as Docker's, and empty " + imageDir
+	}
 	return sshconn.Problem(v1alpha1.ReasonHostOccupied,
-		"Kubernetes or a container runtime is on the host: "+summary(f.occupants)+"; remove it, or remove the host from the inventory")
+		"Kubernetes or a container runtime is on the host: "+summary(f.occupants)+"; "+remedy+", or remove the host from the inventory")
 }
 
 func (f *Facts) diskFull() error {

@@ -23,6 +23,9 @@ configure_system() {
   for port in "${ports[@]}"; do
     firewalld_add "$(firewall-cmd --get-zone-of-interface="$interface" 2>/dev/null || true)" port "$port/tcp"
   done
+  # The management cluster connects to the address by which the host is listed.
+  [[ $control_plane == false || ${ssh_interface:-$interface} == "$interface" ]] ||
+    firewalld_add "$(firewall-cmd --get-zone-of-interface="$ssh_interface" 2>/dev/null || true)" port "$api_port/tcp"
 }
 
 # environment NAME VALUE prints a line of a systemd EnvironmentFile.
@@ -105,11 +108,11 @@ kubelet_environment() {
 }
 
 configure_kubelet() {
-  # Pods cannot reach the stub of systemd-resolved, which listens on loopback.
-  if systemctl --quiet is-active systemd-resolved.service && grep -qsE '^nameserver\s+127\.' /etc/resolv.conf; then
-    link /run/systemd/resolve/resolv.conf "$resolv_conf"
+  # Pods cannot reach a resolver on the host's loopback, so the facts name a file without one.
+  if [[ $resolver_text ]]; then
+    write "$resolv_conf" <<<"$resolver_text"
   else
-    link /etc/resolv.conf "$resolv_conf"
+    link "${resolver_file:-/etc/resolv.conf}" "$resolv_conf"
   fi
   write /etc/guestcluster/kubelet.env <<<"$(kubelet_environment)"
   write /etc/systemd/system/kubelet.service <<'EOF'

@@ -10,9 +10,25 @@ print_occupants() {
   printf '%s\n' {/etc,/usr/lib,/usr/local/lib}/systemd/system/{kubele[t],container[d],k3s*,k0s*,rke2-*,snap.microk8s.*}.service /sys/class/net/cni[0]
   grep -shxE 'kubelet|kubelite|kube-apiserver|containerd(-shim)?|crio|k3s(-.*)?|k0s|rke2' /proc/[0-9]*/comm | sed 's/^/process /' || true
   for dir in /etc/kubernetes /var/lib/{kubelet,etcd,containerd,k0s} /etc/rancher/{k3s,rke2}; do
-    if [[ -d $dir ]]; then find -H "$dir" -name lost+found -prune -o ! -type d ! -name .kubelet-keep -print -quit; fi
+    if [[ -d $dir ]]; then find -H "$dir" -name lost+found -prune -o ! -type d ! -name .kubelet-keep -printf 'the folder %H (with %p)\n' -quit; fi
   done
 }
+
+# print_file_system PATH describes the file system on which PATH is, or would be created.
+print_file_system() { stat -f -c '%S %b %a %c %d' "$1" 2>/dev/null || stat -f -c '%S %b %a %c %d' "${1%/*}" 2>/dev/null || true; }
+
+# print_ancestor_sockets prints the TCP connections of this script's ancestors, nearest first. One is that of SSH.
+print_ancestor_sockets() {
+  local pid=$$ sockets
+  sockets=$(ss -Htnp state established) || return 0
+  while ((pid > 1)); do
+    grep -F "pid=$pid," <<<"$sockets" || true
+    pid=$(sed -n 's/^PPid:\s*//p' "/proc/$pid/status") || return 0
+  done
+}
+
+# print_some COMMAND... bounds the output of a command that may fail or be missing.
+print_some() { timeout 20 "$@" 2>/dev/null | head -c 400K || true; }
 
 section machine-id; print_file /etc/machine-id
 section boot-id; print_file /proc/sys/kernel/random/boot_id
@@ -24,6 +40,8 @@ section cpus; nproc
 section memory; print_file /proc/meminfo
 section cgroup; if [[ -e /sys/fs/cgroup/cgroup.controllers ]]; then echo 2; else echo 1; fi
 section disks; stat -f -c '%n %S %b %a %c %d' / /var/lib{,/containerd} /var/cache /usr/local /opt 2>/dev/null || true
+section nodefs; print_file_system /var/lib/kubelet
+section imagefs; print_file_system /var/lib/containerd
 if exists "$claim_file"; then section claim; head -c 1024 "$claim_file" || true; fi
 section released; print_file "$state_dir/released"
 
@@ -37,4 +55,15 @@ section missing; printf '%s\n' "${missing[@]}"
 
 section addresses; ip -o -4 address show scope global
 section default-routes; ip -o -4 route show default
+section addresses6; print_some ip -o -6 address show
+section static-routes; print_some ip -o -4 route show type unicast
+section ancestor-sockets; print_ancestor_sockets
+section tcp-listeners; print_some ss -Htln
+for name in /etc/resolv.conf /run/{NetworkManager/no-stub-,dnsmasq/}resolv.conf; do section "resolver $name"; print_file "$name"; done
+if systemctl --quiet is-active systemd-resolved.service; then
+  section "resolver /run/systemd/resolve/resolv.conf"; print_file /run/systemd/resolve/resolv.conf
+fi
+section filter-nft; print_some nft --json --stateless list ruleset
+section filter-iptables; if have iptables-nft-save; then print_some iptables-nft-save; else print_some iptables-save; fi
+if grep -qsx filter /proc/net/ip_tables_names; then section filter-iptables-legacy; print_some iptables-legacy-save -t filter; fi
 section occupants; print_occupants
