@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"encoding/json"
 	"slices"
 	"time"
 
@@ -123,11 +124,18 @@ func unclaimedHosts(hosts []*v1alpha1.Host) []*v1alpha1.Host {
 // hostRequests returns the requests by priority, then name.
 func hostRequests(inventory *v1alpha1.HostInventory, instances []*v1alpha1.ClusterInstance, machines []*infrav1.SSHMachine) []*hostRequest {
 	var requests []*hostRequest
+	byTemplate := map[string]hostRequest{} // the patches of a pool's instances are read once
 	for _, i := range instances {
 		if !WantsHosts(i) {
 			continue
 		}
-		if r, err := newHostRequest(i.Spec.Template.Host, inventory); err == nil {
+		template, err := json.Marshal(i.Spec.Template.Host)
+		r, known := byTemplate[string(template)]
+		if !known && err == nil {
+			r, err = newHostRequest(i.Spec.Template.Host, inventory)
+		}
+		if err == nil {
+			byTemplate[string(template)] = r
 			r.consumer, r.since = v1alpha1.HostConsumer{Kind: "ClusterInstance", Name: i.Name, UID: i.UID}, i.CreationTimestamp.Time
 			requests = append(requests, &r)
 		}

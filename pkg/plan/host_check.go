@@ -26,7 +26,7 @@ const (
 // checkInputs hashes the settings whose change invalidates a check.
 func (f HostFacts) checkInputs() string {
 	t := hostjob.NewTarget(f.Inventory, f.Host)
-	sum := sha256.Sum256(fmt.Appendf(nil, "%v %v %v", t.Server, t.Bastion, f.Inventory.Spec.RegenerateMachineID))
+	sum := sha256.Sum256(fmt.Appendf(nil, "%v %v %v%s", t.Server, t.Bastion, f.Inventory.Spec.RegenerateMachineID, t.NodeAddress))
 	return fmt.Sprintf("%x", sum[:8])
 }
 
@@ -155,6 +155,9 @@ func (f HostFacts) EndReset(report *hostjob.Report, cause string, timedOut bool,
 	case report != nil && report.Problem == nil:
 		h = f.Record(*report, now)
 		h.Spec.Claim, h.Spec.Reset = nil, nil
+		if want := h.Spec.NodeAddress; want != "" && report.NodeInfo != nil && report.NodeInfo.InternalIP != want {
+			h.Status.LastCheck = nil // the entry changed during the reset, or the host lacks the address; a check tells which
+		}
 	case report != nil && metAnotherClaim(reset, report.Problem):
 		h = f.postponeReset(report.Problem, now)
 	case metAnotherClaim(reset, reset.Failure) && (report == nil || report.Problem.Reason == v1alpha1.ReasonHostUnreachable):

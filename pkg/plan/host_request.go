@@ -10,6 +10,8 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"opdev.io/guestcluster/internal/host/hostfit"
+	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -33,9 +35,14 @@ type hostNeed struct {
 	heldByZone map[string]int
 	// zone, if set, restricts the need to one zone.
 	zone *string
+	// needs excludes the hosts on which the role cannot work. needsKey is its text.
+	needs    hostfit.Needs
+	needsKey string
 }
 
-func (n hostNeed) key() string { return n.version + " " + n.selector.String() + n.inZone() }
+func (n hostNeed) key() string {
+	return n.version + " " + n.selector.String() + n.inZone() + n.needsKey
+}
 
 func (n hostNeed) inZone() string {
 	if n.zone == nil {
@@ -44,7 +51,9 @@ func (n hostNeed) inZone() string {
 	return " in zone " + *n.zone
 }
 
-func (n hostNeed) matches(h *v1alpha1.Host) bool {
+func (n hostNeed) matches(h *v1alpha1.Host) bool { return n.selects(h) && len(n.lacks(h)) == 0 }
+
+func (n hostNeed) selects(h *v1alpha1.Host) bool {
 	pin := h.Spec.KubernetesVersion.Tag()
 	return (pin == "" || pin == n.version) && (n.zone == nil || *n.zone == hostZone(h)) && n.selector.Matches(labels.Set(h.Labels))
 }
@@ -78,6 +87,13 @@ func newHostRequest(t *v1alpha1.HostTemplate, inventory *v1alpha1.HostInventory)
 		if err := r.add(v1alpha1.HostRoleBootstrap, &v1alpha1.HostGroup{HostSelector: t.Bootstrap.HostSelector}, version); err != nil {
 			return r, fmt.Errorf("template.host.bootstrap.hostSelector is invalid: %w", err)
 		}
+	}
+	byRole := kubeadm.HostNeeds(t)
+	for n := range r.needs {
+		needs := byRole[r.needs[n].role]
+		// Manifests may configure CoreDNS. Provisioning, which has them, judges the resolver.
+		needs.Resolver = needs.Resolver && t.ManifestsRef == nil
+		r.needs[n].require(needs)
 	}
 	return r, nil
 }
@@ -152,8 +168,10 @@ func (r *hostRequest) waiting(namespace string, inventory *v1alpha1.HostInventor
 		parts = append(parts, need.describe(hosts))
 	}
 	waiting := fmt.Sprintf("waiting for hosts of HostInventory %s: %s", inventory.Name, strings.Join(parts, ", "))
-	if cause := r.obstacle(inventory, hosts); cause != "" {
-		waiting += "; " + cause
+	for _, cause := range []string{r.obstacle(inventory, hosts), r.unsuitable(hosts)} {
+		if cause != "" {
+			waiting += "; " + cause
+		}
 	}
 	if newHostSupply(hosts).take(r.needs) == nil {
 		waiting += "; too few hosts match, even if all were Available: add hosts or change " + field
@@ -196,15 +214,19 @@ func nameSome(names []string) string {
 }
 
 func (n hostNeed) describe(hosts []*v1alpha1.Host) string {
-	counts := CountHosts(slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool { return !n.matches(h) }))
-	if len(counts) == 0 {
+	selected := slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool { return !n.selects(h) })
+	if len(selected) == 0 {
 		return fmt.Sprintf("%s needs %d%s (no host matches selector %q and version %s)", n.role, n.count, n.inZone(), n.selector, n.version)
 	}
 	var parts []string
-	for phase, count := range counts {
+	matching := slices.DeleteFunc(slices.Clone(selected), func(h *v1alpha1.Host) bool { return !needsAdministrator(h) && !n.matches(h) })
+	for phase, count := range CountHosts(matching) {
 		parts = append(parts, fmt.Sprintf("%d %s", count, phase))
 	}
 	slices.Sort(parts)
+	if unsuitable := len(selected) - len(matching); unsuitable > 0 {
+		parts = append(parts, fmt.Sprintf("%d unsuitable", unsuitable))
+	}
 	return fmt.Sprintf("%s needs %d%s (matching: %s)", n.role, n.count, n.inZone(), strings.Join(parts, ", "))
 }
 

@@ -18,8 +18,17 @@ func HostShortage(t *v1alpha1.HostTemplate, inventory *v1alpha1.HostInventory, h
 	if err != nil {
 		return err.Error()
 	}
-	if cause := request.obstacle(inventory, hosts); cause != "" || newHostSupply(hosts).take(request.needs) != nil {
+	cause := request.obstacle(inventory, hosts)
+	if cause == "" && newHostSupply(hosts).take(request.needs) != nil {
+		return ""
+	}
+	switch unsuitable := request.unsuitable(hosts); {
+	case cause != "" && unsuitable != "":
+		return cause + "; " + unsuitable
+	case cause != "":
 		return cause
+	case unsuitable != "":
+		return fmt.Sprintf("too few hosts of HostInventory %s are suitable: %s", inventory.Name, unsuitable)
 	}
 	return fmt.Sprintf("too few hosts of HostInventory %s match: add hosts or change template.host; see kubectl get chost --show-labels -n %s",
 		inventory.Name, inventory.Namespace)
@@ -63,7 +72,7 @@ func (r *hostRequest) obstacle(inventory *v1alpha1.HostInventory, hosts []*v1alp
 	var usable, unusable []*v1alpha1.Host
 	for _, h := range hosts {
 		switch {
-		case !r.matches(h):
+		case !slices.ContainsFunc(r.needs, func(n hostNeed) bool { return n.selects(h) }):
 		case needsAdministrator(h):
 			unusable = append(unusable, h)
 		case checks == "" || cmp.Or(h.Status.Phase, v1alpha1.HostChecking) != v1alpha1.HostChecking:

@@ -44,6 +44,7 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 	for _, h := range hosts {
 		existing[h.Name] = h
 	}
+	source := nodeAddressSource(hosts)
 	for n, entry := range entries {
 		name, problem := hostName(inventory.Name, entry.SSHAddress), entryLabelProblem(entry.Labels)
 		if listed[name] {
@@ -56,7 +57,7 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 		case h == nil:
 			sync.Create = append(sync.Create, syncedHost(inventory, entry, &v1alpha1.Host{
 				ObjectMeta: metav1.ObjectMeta{Namespace: inventory.Namespace, Name: name},
-				Spec:       v1alpha1.HostSpec{InventoryRef: v1alpha1.LocalReference{Name: inventory.Name}, HostSettings: entry.HostSettings},
+				Spec:       v1alpha1.HostSpec{InventoryRef: v1alpha1.LocalReference{Name: inventory.Name}, HostSettings: entry.HostSettings, NodeAddressSource: source},
 			}))
 		default:
 			if to := syncedHost(inventory, entry, h.DeepCopy()); !equality.Semantic.DeepEqual(h, to) {
@@ -72,6 +73,21 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 	return sync
 }
 
+// nodeAddressSource is the rule for an inventory's new Hosts. While an older Host has its Node on
+// the default route's network and SSH on another, new ones follow it, so that their Nodes share a network.
+func nodeAddressSource(hosts []*v1alpha1.Host) v1alpha1.NodeAddressSource {
+	for _, h := range hosts {
+		info := h.Status.NodeInfo
+		if h.Spec.NodeAddressSource == v1alpha1.NodeAddressFromSSH || h.Spec.NodeAddress != "" || info == nil || info.InternalIP == "" || info.InternalIP == h.Spec.Address {
+			continue
+		}
+		if info.Network == nil || (info.Network.SSHIP != "" && info.Network.SSHIP != info.InternalIP) {
+			return v1alpha1.NodeAddressFromDefaultRoute
+		}
+	}
+	return v1alpha1.NodeAddressFromSSH
+}
+
 // syncedHost applies an entry to h, and adopts a restored Host. What selected
 // the host stays fixed while it has a consumer.
 func syncedHost(inventory *v1alpha1.HostInventory, entry v1alpha1.HostEntry, h *v1alpha1.Host) *v1alpha1.Host {
@@ -84,7 +100,7 @@ func syncedHost(inventory *v1alpha1.HostInventory, entry v1alpha1.HostEntry, h *
 	if h.Spec.ConsumerRef != nil {
 		return h
 	}
-	h.Spec.KubernetesVersion = entry.KubernetesVersion
+	h.Spec.KubernetesVersion, h.Spec.NodeAddress = entry.KubernetesVersion, entry.NodeAddress
 	if childTemplateProblem(inventory.Spec.Template) == "" {
 		maps.DeleteFunc(h.Labels, func(key, _ string) bool { return !reservedLabel(key) })
 	}

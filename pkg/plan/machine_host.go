@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
+	"opdev.io/guestcluster/internal/host/hostfit"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -55,6 +56,9 @@ func (f MachineFacts) HostRequest(inventory *v1alpha1.HostInventory) (*infrav1.H
 func machineRequest(m *infrav1.SSHMachine, want *infrav1.HostRequest) (*hostRequest, error) {
 	r := &hostRequest{consumer: v1alpha1.HostConsumer{Kind: infrav1.MachineKind, Name: m.Name, UID: m.UID}, since: m.CreationTimestamp.Time}
 	err := r.add(want.Role, &v1alpha1.HostGroup{HostSelector: m.Spec.HostSelector}, string(want.KubernetesVersion))
+	if err == nil && want.Requirements != nil {
+		r.needs[0].require(hostfit.Needs{HostRequirements: *want.Requirements})
+	}
 	if err == nil && want.FailureDomain != "" {
 		r.needs[0].zone = &want.FailureDomain
 		r.priority++ // as for one more label

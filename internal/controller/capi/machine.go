@@ -116,8 +116,9 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error
 		return kit.Waitf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s is being deleted: create it again, or delete the Machine", inventory.Name)
 	}
 	// The data precedes the version, whose suffix is the lesser problem of another distribution.
+	var config *cloudconfig.Config
 	if !plan.MachineWantsHost(m) { // a waiting machine is reconciled for each change of a Host
-		if err := r.checkBootstrapData(ctx, f); err != nil {
+		if config, err = r.checkBootstrapData(ctx, f); err != nil {
 			return err
 		}
 	}
@@ -133,6 +134,9 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error
 	}
 	if _, _, err := r.Catalog.Lookup(runs.BootstrapMachine); err != nil {
 		return err
+	}
+	if m.Status.HostRequest == nil { // so the data was read above
+		request.Requirements = config.HostRequirements()
 	}
 	m.Status.HostRequest = request
 	m.MarkReady(v1alpha1.ReasonWaitingForHosts, plan.MachineWaiting(m, inventory, r.Hosts.HostsOf(m.Namespace, inventory.Name)))
@@ -164,24 +168,24 @@ func (r *clusterAPI) machineInventory(ctx context.Context, f plan.MachineFacts) 
 }
 
 // checkBootstrapData refuses another distribution only while the machine has no host: its commands may have started.
-func (r *clusterAPI) checkBootstrapData(ctx context.Context, f plan.MachineFacts) error {
+func (r *clusterAPI) checkBootstrapData(ctx context.Context, f plan.MachineFacts) (config *cloudconfig.Config, err error) {
 	name := f.Owner.Spec.Bootstrap.DataSecretName
 	secret, err := index.FindSecret(ctx, r.Kube, f.Owner.Namespace, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if secret == nil || len(secret.Data[hostjob.BootstrapDataKey]) == 0 {
-		return kit.Waitf(infrav1.ReasonWaitingForBootstrapData, "waiting for the key %s of Secret %s", hostjob.BootstrapDataKey, name)
+		return nil, kit.Waitf(infrav1.ReasonWaitingForBootstrapData, "waiting for the key %s of Secret %s", hostjob.BootstrapDataKey, name)
 	}
 	if data := secret.Data[hostjob.BootstrapDataKey]; f.Host == nil {
-		_, err = cloudconfig.Check(data, f.Owner.Spec.Bootstrap.ConfigRef.Kind)
+		config, err = cloudconfig.Check(data, f.Owner.Spec.Bootstrap.ConfigRef.Kind)
 	} else {
-		_, err = cloudconfig.Parse(data)
+		config, err = cloudconfig.Parse(data)
 	}
 	if err != nil {
-		return kit.Waitf(infrav1.ReasonUnsupportedBootstrapData, "Secret %s: %v", name, err)
+		return nil, kit.Waitf(infrav1.ReasonUnsupportedBootstrapData, "Secret %s: %v", name, err)
 	}
-	return nil
+	return config, nil
 }
 
 // releaseMachine ends the machine's runs, releases its host and removes the finalizer after the reset.

@@ -67,8 +67,9 @@ func (r *clusterAPI) buildBootstrap(ctx context.Context, f plan.MachineFacts) (*
 	if err != nil {
 		return nil, err
 	}
-	target, network := hostjob.NewTarget(inventory, f.Host), f.Cluster.Spec.ClusterNetwork
-	if err := cmp.Or(r.CheckCredentials(ctx, m.Namespace, target), r.checkBootstrapData(ctx, f), r.machineUnchanged(ctx, m)); err != nil {
+	target, network := hostjob.NewNodeTarget(inventory, f.Host), f.Cluster.Spec.ClusterNetwork
+	_, unusable := r.checkBootstrapData(ctx, f)
+	if err := cmp.Or(r.CheckCredentials(ctx, m.Namespace, target), unusable, r.machineUnchanged(ctx, m)); err != nil {
 		return nil, err
 	}
 	run, err := hostrun.Build(ctx, r.Runner, hostrun.Request{

@@ -69,6 +69,7 @@ func (p *provisioner) Run(ctx context.Context) (err error) {
 		p.enter(v1alpha1.HostStageInstalling),
 		p.each(p.nodes, p.inspect),
 		p.checkLayout,
+		p.checkNetworks,
 		p.findEndpoint,
 		p.planTunnel,
 		p.each(p.nodes, p.claim),

@@ -98,6 +98,7 @@ func (r *dependencies) writeState(ctx context.Context, facts plan.HostFacts, sta
 	}
 	updated.MarkDuplicateHostname(duplicate)
 	updated.MarkSharedMachine(facts.SharedMachine())
+	updated.MarkLimited(facts.Limits())
 	if h.DeletionTimestamp != nil {
 		updated.MarkRemovalPending("the Host is deleted after its consumer has released it and its reset has ended")
 	}
@@ -106,6 +107,7 @@ func (r *dependencies) writeState(ctx context.Context, facts plan.HostFacts, sta
 	}
 	event.Transition(ctx, updated, h.Status.Conditions, updated.Status.Conditions)
 	event.Change(ctx, updated, v1alpha1.ConditionMachineUnique, h.Status.Conditions, updated.Status.Conditions)
+	event.Change(ctx, updated, v1alpha1.ConditionSuitable, h.Status.Conditions, updated.Status.Conditions)
 	return nil
 }
 

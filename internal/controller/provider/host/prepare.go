@@ -72,7 +72,7 @@ func (p *Provider) newJob(ctx context.Context, i *v1alpha1.ClusterInstance) (*ho
 		}
 	}
 	for _, h := range hosts {
-		job.Nodes = append(job.Nodes, hostjob.Node{Target: hostjob.NewTarget(inventory, h), Role: h.Spec.ConsumerRef.Role})
+		job.Nodes = append(job.Nodes, hostjob.Node{Target: hostjob.NewNodeTarget(inventory, h), Role: h.Spec.ConsumerRef.Role})
 	}
 	return job, nil
 }

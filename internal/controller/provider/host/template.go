@@ -16,6 +16,7 @@ import (
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/host/hostfit"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/host/kubeadm"
@@ -121,6 +122,11 @@ func (p *Provider) resolve(ctx context.Context, namespace string, template *v1al
 	}
 	if err := p.addEgress(ctx, job, namespace, template); err != nil {
 		return nil, err
+	}
+	for _, server := range hostfit.ProxyHosts(job.Software.Proxy) {
+		if problem := kubeadm.HostNeeds(t)[v1alpha1.HostRoleControlPlane].Ranges.ProxyProblem(server); problem != "" {
+			return nil, invalid("%s", problem)
+		}
 	}
 	objects, err := p.addManifests(ctx, job, namespace)
 	if err != nil {

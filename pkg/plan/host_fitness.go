@@ -1,0 +1,63 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"opdev.io/guestcluster/internal/host/hostfit"
+	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// maxUnsuitableText leaves room for the rest of a condition's message.
+const maxUnsuitableText = 550
+
+// defaultNeeds are those of a cluster with one worker and no other settings.
+var defaultNeeds = kubeadm.HostNeeds(&v1alpha1.HostTemplate{Workers: &v1alpha1.HostGroup{}})
+
+// Limits returns a warning if a pool with default settings could not give the host every role, or "".
+func (f HostFacts) Limits() string {
+	var roles, lacks []string
+	for _, role := range []v1alpha1.HostRole{v1alpha1.HostRoleControlPlane, v1alpha1.HostRoleWorker} {
+		own := defaultNeeds[role].Lacks(f.Host.Status.NodeInfo)
+		if len(own) > 0 {
+			roles = append(roles, string(role))
+		}
+		lacks = append(lacks, slices.DeleteFunc(own, func(lack string) bool { return slices.Contains(lacks, lack) })...)
+	}
+	if len(roles) == 0 {
+		return ""
+	}
+	return fmt.Sprintf("a pool with workers and default settings cannot use the host as %s: %s", strings.Join(roles, " or "), strings.Join(lacks, "; "))
+}
+
+func (n *hostNeed) require(needs hostfit.Needs) { n.needs, n.needsKey = needs, fmt.Sprint(needs) }
+
+func (n hostNeed) lacks(h *v1alpha1.Host) []string { return n.needs.Lacks(h.Status.NodeInfo) }
+
+// unsuitable says what the selected hosts lack, for as many as fit into a message. It starts with
+// the role that has the fewest hosts to spare, and leaves out hosts that report a problem themselves.
+func (r *hostRequest) unsuitable(hosts []*v1alpha1.Host) string {
+	hosts = slices.SortedFunc(slices.Values(hosts), byHostName)
+	hosts = slices.DeleteFunc(hosts, needsAdministrator)
+	spare := func(n hostNeed) int { return len(newHostSupply(hosts).candidatesFor(n)) - n.count }
+	var named []string
+	length, others := 0, map[*v1alpha1.Host]bool{}
+	for _, need := range slices.SortedStableFunc(slices.Values(r.needs), func(a, b hostNeed) int { return spare(a) - spare(b) }) {
+		for _, h := range hosts {
+			if _, seen := others[h]; seen || !need.selects(h) || need.matches(h) {
+				continue
+			}
+			text := fmt.Sprintf("Host %s cannot be %s: %s", h.Name, need.role, strings.Join(need.lacks(h), "; "))
+			length += len(text)
+			if others[h] = len(named) > 0 && length > maxUnsuitableText; !others[h] {
+				named = append(named, text)
+			}
+		}
+	}
+	if more := len(others) - len(named); more > 0 {
+		named = append(named, fmt.Sprintf("%d more Hosts are unsuitable", more))
+	}
+	return strings.Join(named, "; ")
+}
