@@ -112,6 +112,11 @@ conformance: rig-hosts rig-deploy ## run Kubernetes conformance tests on a lease
 	@hack/need.sh curl dig:bind9-dnsutils nc.openbsd:netcat-openbsd
 	@go run ./test/hostconformance -focus "$$FOCUS"
 
+.PHONY: soak-hosts
+soak-hosts: rig-hosts rig-deploy ## lease the same two hosts LEASES=50 times and inspect them; LEASES=3 is a quick run, SEED=N repeats one
+	@hack/need.sh ipset sysctl:procps
+	@go run ./test/hostsoak -leases $(or $(LEASES),50) $(if $(SEED),-seed $(SEED))
+
 .PHONY: bench-host
 bench-host: rig-hosts rig-deploy ## benchmark host provisioning and reset against ssh and kubeadm; ROUNDS=1 is a quick run
 	@hack/need.sh ssh:openssh-client

@@ -67,8 +67,8 @@ stage_race() {
 stage_network() { hack/need.sh ip:iproute2 iptables nft:nftables && go_test -count=1 -tags e2e ./test/podnetwork; }
 stage_guests() { go_test -count=1 ./test/crc/...; }
 stage_hosts() {
-  local packages=(./test/rig/hosts ./test/hosts ./test/bootstrap)
-  [ "$tier" = all ] || packages=(./test/hosts)
+  local packages=(./test/rig/hosts ./test/internal/inspect ./test/hosts ./test/bootstrap)
+  if [ "$tier" = all ]; then hack/need.sh ipset sysctl:procps || return; else packages=(./test/hosts); fi
   only default_hosts -count=1 -p 1 -tags e2e "${packages[@]}"
 }
 stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e2e ./test/conformance; }
