@@ -60,7 +60,7 @@ The exit status is 1 if a host is left out of service. --all skips paused hosts.
 	flags.BoolVar(&r.request.All, "all", false, "Retry every Quarantined and Unavailable host of the namespace")
 	flags.BoolVarP(&r.allNamespaces, "all-namespaces", "A", false, "With --all, retry the hosts of all namespaces")
 	flags.BoolVar(&r.request.Accept, "accept", false, "Keep the differences that are shown, or accept a reinstalled host")
-	flags.BoolVar(&r.request.ForceReset, "force-reset", false, "Destroy a cluster that Guestcluster installed and nobody released")
+	flags.BoolVar(&r.request.ForceReset, "force-reset", false, "Destroy a cluster that Guestcluster installed and no consumer released")
 	flags.StringSliceVar(&r.request.Fingerprints, "accept-host-key", nil, "Pin a changed host key that has one of these `fingerprints`")
 	flags.StringSliceVar(&r.confirmed, "confirm", nil, "Confirm these `IDs` instead of asking")
 	flags.BoolVar(&r.dryRun, "dry-run", false, "Show the causes and actions, and change nothing")
