@@ -28,6 +28,10 @@ var (
 
 // Plain rewrites an error message of the API server or of kubeadm as one line without Go's types.
 func Plain(message string) string {
+	// A webhook can give its cause on further lines. Those of the API server are a diff of Go values.
+	if strings.Contains(message, " denied the request") {
+		message = strings.Join(strings.Fields(message), " ")
+	}
 	message, _, _ = strings.Cut(message, "\n")
 	message = kubeadmKind.ReplaceAllString(preamble.ReplaceAllString(message, ""), "$1")
 	if m := mismatch.FindStringSubmatch(message); m != nil {

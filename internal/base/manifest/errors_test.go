@@ -24,6 +24,14 @@ func TestPlainMessages(t *testing.T) {
 	}
 }
 
+func TestPlainKeepsTheCauseOfADenial(t *testing.T) {
+	const denied = `admission webhook "policy.example.com" denied the request:`
+	got := Plain(denied + " \n\nPod web was blocked\n\nrequire-labels:\n  team: the label is missing\n")
+	if want := denied + " Pod web was blocked require-labels: team: the label is missing"; got != want {
+		t.Errorf("got  %s\nwant %s", got, want)
+	}
+}
+
 func FuzzPlain(f *testing.F) {
 	for message := range messages {
 		f.Add(message)
