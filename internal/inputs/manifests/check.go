@@ -7,14 +7,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 	apivalidation "k8s.io/apimachinery/pkg/api/validation"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	metavalidation "k8s.io/apimachinery/pkg/apis/meta/v1/validation"
+	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/json"
+	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/apimachinery/pkg/util/validation/field"
 	"k8s.io/client-go/kubernetes/scheme"
 
@@ -24,6 +27,14 @@ import (
 
 // oldestMinor is that of the oldest Kubernetes that hosts run. The removal of an API after it could still be postponed.
 const oldestMinor = 33
+
+// builtIn has only the kinds of Kubernetes. The controller adds its own and Tekton's to client-go's scheme,
+// and a guest can have other definitions of those.
+var builtIn = sync.OnceValue(func() *runtime.Scheme {
+	kinds := runtime.NewScheme()
+	utilruntime.Must(scheme.AddToScheme(kinds))
+	return kinds
+})
 
 // namespaced has the common built-in kinds that need their namespace. Only a cluster knows the scope of all.
 var namespaced = strings.Fields("ConfigMap Secret Service ServiceAccount PersistentVolumeClaim LimitRange ResourceQuota Role RoleBinding " +
@@ -35,7 +46,7 @@ func Check(objects []manifest.Object, t *v1alpha1.HostTemplate) error {
 	// The admission plugins NamespaceAutoProvision and NamespaceLifecycle decide whether a namespace must exist.
 	patched := strings.Contains(t.KubeadmPatches, "Namespace")
 	lacksNamespace := func(o manifest.Object) bool {
-		return !patched && slices.Contains(namespaced, o.Kind) && scheme.Scheme.Recognizes(o.GroupVersionKind()) &&
+		return !patched && slices.Contains(namespaced, o.Kind) && builtIn().Recognizes(o.GroupVersionKind()) &&
 			!manifest.Has(objects, "Namespace", cmp.Or(o.Namespace, metav1.NamespaceDefault))
 	}
 	// An operator can create namespaces and CRDs.
@@ -61,13 +72,13 @@ func Check(objects []manifest.Object, t *v1alpha1.HostTemplate) error {
 
 // checkKind refuses a built-in kind that was removed, or has the wrong group or spelling.
 func checkKind(kind schema.GroupVersionKind) error {
-	known := scheme.Scheme.Recognizes(kind)
+	known := builtIn().Recognizes(kind)
 	// The group of a CRD has a dot.
 	if known && !removed(kind) || !known && strings.Contains(kind.Group, ".") {
 		return nil
 	}
 	var current []string
-	for other := range scheme.Scheme.AllKnownTypes() {
+	for other := range builtIn().AllKnownTypes() {
 		if strings.EqualFold(other.Kind, kind.Kind) && !strings.Contains(other.Version, "alpha") && !strings.Contains(other.Version, "beta") {
 			current = append(current, fmt.Sprintf("apiVersion: %s and kind: %s", other.GroupVersion(), other.Kind))
 		}
@@ -77,14 +88,14 @@ func checkKind(kind schema.GroupVersionKind) error {
 		return fmt.Errorf("this kind is not served in %s; write %s", kind.GroupVersion(), slices.Max(current))
 	case known || kind.Kind == "PodSecurityPolicy":
 		return fmt.Errorf("this kind was removed from %s; use a newer release of the manifest", kind.GroupVersion())
-	case !scheme.Scheme.IsGroupRegistered(kind.Group):
+	case !builtIn().IsGroupRegistered(kind.Group):
 		return fmt.Errorf("the API group %s does not exist; correct apiVersion", kind.Group)
 	}
 	return nil
 }
 
 func removed(kind schema.GroupVersionKind) bool {
-	typed, _ := scheme.Scheme.New(kind) // nil has no lifecycle
+	typed, _ := builtIn().New(kind) // nil has no lifecycle
 	lifecycle, ok := typed.(interface{ APILifecycleRemoved() (major, minor int) })
 	if !ok {
 		return false
@@ -105,7 +116,7 @@ func checkFields(o manifest.Object) error {
 		// The order is random, and the message is part of the pool's status.
 		return slices.MinFunc(invalid, func(a, b *field.Error) int { return cmp.Compare(a.Error(), b.Error()) })
 	}
-	typed, err := scheme.Scheme.New(o.GroupVersionKind())
+	typed, err := builtIn().New(o.GroupVersionKind())
 	if err != nil {
 		return nil // not a built-in kind
 	}
