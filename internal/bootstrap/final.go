@@ -3,6 +3,7 @@ package bootstrap
 import (
 	"errors"
 	"regexp"
+	"slices"
 	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -12,8 +13,8 @@ import (
 
 // Admission plugins give their cause only as text.
 var (
-	// violation matches Pod Security, a LimitRange, and a quota that needs requests or limits.
-	violation = regexp.MustCompile(`violates PodSecurity|(minimum|maximum) \S+ usage per |limit to request ratio per |failed quota: `)
+	// violation matches Pod Security and a LimitRange.
+	violation = regexp.MustCompile(`violates PodSecurity|(minimum|maximum) \S+ usage per |limit to request ratio per `)
 	missing   = map[string]*regexp.Regexp{
 		"Namespace":      regexp.MustCompile(`^namespaces "(.+)" not found`),
 		"ServiceAccount": regexp.MustCompile(`serviceaccount "(.+)" not found`),
@@ -36,6 +37,10 @@ func (m *Manifests) lacksPrerequisite(o manifest.Object, err error) bool {
 		if name := pattern.FindStringSubmatch(err.Error()); name != nil {
 			return !manifest.Has(m.all, kind, name[1])
 		}
+	}
+	// A quota needs requests or limits, for which a LimitRange can have defaults.
+	if strings.Contains(err.Error(), "failed quota: ") {
+		return !slices.ContainsFunc(m.all, func(other manifest.Object) bool { return other.Kind == "LimitRange" })
 	}
 	return errors.Is(err, errUnserved) && !manifest.HasCRD(m.all, o)
 }
