@@ -20,7 +20,7 @@ spec:
       kubeadmPatches: |
         kind: ClusterConfiguration
         apiServer:
-          extraArgs: [{name: runtime-config, value: api/beta=true}]
+          extraArgs: {runtime-config: api/beta=true}
         ---
         kind: KubeletConfiguration
         maxPods: 200
