@@ -12,7 +12,7 @@ spec:
     - name: namespace
       description: Namespace of the Hosts and their state ConfigMaps.
     - name: job
-      description: The host, its claim and the mode, as JSON; set by the controller.
+      description: The host, its claim, the mode and the policy, as JSON; set by the controller.
   workspaces:
     - name: credentials
       description: SSH credentials, as files <Secret name>/<key>.
@@ -20,7 +20,7 @@ spec:
   tasks:
     - name: reset-host
       taskRef: {name: reset-host}
-      timeout: 19m
+      timeout: 39m
       params:
         - {name: namespace, value: $(params.namespace)}
         - {name: job, value: $(params.job)}

@@ -15,12 +15,12 @@ spec:
     - name: namespace
       description: Namespace of the Hosts and their state ConfigMaps.
     - name: job
-      description: The host, its claim and the mode, as JSON; set by the controller.
+      description: The host, its claim, the mode and the policy, as JSON; set by the controller.
     - name: reconnect
       description: How long to retry connecting to an unreachable host, per outage.
       default: 2m
     - name: timeout
-      description: Time limit for one host.
+      description: Time limit for one host. A reset that may reboot it gets 20 minutes more.
       default: 15m
   workspaces:
     - name: credentials

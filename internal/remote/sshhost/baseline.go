@@ -44,6 +44,9 @@ func (b *baseline) purgeArgs() []string {
 	for _, root := range b.Roots {
 		args = append(args, "root", unescape(root))
 	}
+	for directory := range b.State[kindAbsent] {
+		args = append(args, "root", unescape(directory))
+	}
 	for _, mount := range b.Mounts {
 		args = append(args, "mount", unescape(mount))
 	}

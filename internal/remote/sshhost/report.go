@@ -57,6 +57,9 @@ func (r *Reporter) Connect(ctx context.Context) error {
 	return err
 }
 
+// Extend raises the time limit for one host.
+func (r *Reporter) Extend(by time.Duration) { r.timeout += by }
+
 // Report runs work on a host and stores the outcome. An interruption or an API
 // error says nothing about the host, so it is returned and nothing is stored.
 func (r *Reporter) Report(ctx context.Context, id string, target hostjob.Target, work func(context.Context, *Host) (*Facts, error)) error {
@@ -71,6 +74,9 @@ func (r *Reporter) Report(ctx context.Context, id string, target hostjob.Target,
 	default:
 		if !errors.As(err, &report.Problem) {
 			report.Problem = sshconn.Problem(r.fallback, err.Error()+"; repair the host and retry")
+		}
+		if d, ok := errors.AsType[*differsError](err); ok {
+			report.Differences, report.OmittedDifferences = d.listed, len(d.differences)-len(d.listed)
 		}
 		fmt.Fprintf(r.options.Progress, "%s: %v\n", target.Name, report.Problem)
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strconv"
 	"time"
 
@@ -27,9 +28,9 @@ const (
 )
 
 // Reset cleans the host as far as the claim file and the mode allow, verifies
-// it and removes the claim. It resumes after an interruption at any point. It
-// returns the facts whenever it could read them, and logs each difference.
-func (h *Host) Reset(ctx context.Context, store *Store, mode v1alpha1.HostResetMode, log io.Writer) (*Facts, error) {
+// it, reboots it if the policy says so, and removes the claim. It resumes after an interruption
+// at any point. It returns the facts whenever it could read them, and logs each difference.
+func (h *Host) Reset(ctx context.Context, store *Store, job hostjob.Reset, log io.Writer) (*Facts, error) {
 	if h.target.Claim == nil {
 		return nil, errNoClaim
 	}
@@ -37,7 +38,7 @@ func (h *Host) Reset(ctx context.Context, store *Store, mode v1alpha1.HostResetM
 	if err != nil {
 		return nil, err
 	}
-	r := &reset{Host: h, mode: mode, log: log, stored: parseBaseline(text, *h.target.Claim)}
+	r := &reset{Host: h, job: job, store: store, log: log, storedSize: len(text), stored: parseBaseline(text, *h.target.Claim)}
 	if err = r.run(ctx); errors.Is(err, ErrFenced) {
 		err = h.lostRace(ctx)
 	}
@@ -46,34 +47,42 @@ func (h *Host) Reset(ctx context.Context, store *Store, mode v1alpha1.HostResetM
 
 type reset struct {
 	*Host
-	mode v1alpha1.HostResetMode
-	log  io.Writer
+	job   hostjob.Reset
+	store *Store
+	log   io.Writer
 	// stored is the baseline that verification uses, or nil.
-	stored *baseline
+	stored     *baseline
+	storedSize int
 	// facts are the latest that were read.
 	facts *Facts
+	// accepted is true once verification has found the differences that the job accepts.
+	accepted bool
+	rebooted bool
 }
 
 func (r *reset) run(ctx context.Context) error {
+	if err := r.resumeReboot(ctx); err != nil {
+		return err
+	}
 	s, err := r.observe(ctx, sshconn.Command{Name: "inspect the host", Script: factsScript + baselineCopyScript})
 	if err != nil {
 		return err
 	}
-	force := r.mode == v1alpha1.HostResetForce
+	force := r.job.Mode == v1alpha1.HostResetForce
 	// After its release, whatever is on the host is someone else's.
 	released := sameClaim(r.facts.released, r.target.Claim)
 	switch {
-	case r.mode == v1alpha1.HostResetAcceptState:
+	case r.job.Mode == v1alpha1.HostResetAcceptState:
 		err = r.facts.occupied()
 	case r.facts.hasClaimFile || force && r.stored != nil && !released:
 		before := cmp.Or(r.stored, parseBaseline(s.text("baseline"), *r.target.Claim))
 		if force {
 			r.stored = before
 		}
-		err = r.clean(ctx, before)
+		err = r.restore(ctx, before)
 	default:
 		if err = r.facts.occupied(); err == nil {
-			err = r.verify(ctx, sshconn.Command{})
+			err = r.verify(ctx, nil)
 		}
 	}
 	if err != nil || !r.facts.hasClaimFile {
@@ -91,55 +100,84 @@ func (r *reset) observe(ctx context.Context, command sshconn.Command) (sections,
 	}
 	r.facts = facts
 	machineID := r.target.MachineID
-	if r.mode == v1alpha1.HostResetAcceptState {
+	if r.job.Mode == v1alpha1.HostResetAcceptState {
 		machineID = ""
 	}
 	return s, cmp.Or(facts.claimedByOther(r.target.Claim), facts.otherMachine(machineID), facts.unsupported())
+}
+
+// restore cleans the host, and once more after a reboot if that is due.
+func (r *reset) restore(ctx context.Context, before *baseline) error {
+	err := r.clean(ctx, before)
+	if ctx.Err() != nil || r.rebooted || r.accepted || !wantsReboot(r.job.Policy.Reboot, err) {
+		return err
+	}
+	if err != nil {
+		fmt.Fprintf(r.log, "%s: %v\n", r.target.Name, err)
+	}
+	if err := r.reboot(ctx); err != nil {
+		return err
+	}
+	return r.clean(ctx, before)
 }
 
 // clean removes Kubernetes and verifies the result. Without any baseline it
 // cannot tell what is the owner's, so it only stops Kubernetes and undoes the journal.
 func (r *reset) clean(ctx context.Context, before *baseline) error {
 	fmt.Fprintf(r.log, "%s: removing Kubernetes\n", r.target.Name)
-	command := sshconn.Command{
-		Name: "clean the host", Script: stopScript + bootedScript + purgeScript + undoScript + networkScript, Timeout: cleanTimeout,
-		Vars: map[string]string{"force": strconv.FormatBool(r.mode == v1alpha1.HostResetForce)},
+	force := map[string]string{"force": strconv.FormatBool(r.job.Mode == v1alpha1.HostResetForce)}
+	stop := sshconn.Command{Name: "stop Kubernetes", Script: stopScript + bootedScript + networkScript + tracesScript + directoriesScript, Vars: force, Timeout: cleanTimeout}
+	for _, directory := range r.job.Policy.EmptyDirectories {
+		stop.Args = append(stop.Args, string(directory))
 	}
-	if before != nil {
-		command.Args = before.purgeArgs()
-	}
-	out, err := r.Run(ctx, command)
+	out, err := r.Run(ctx, stop)
 	if err != nil {
 		return err
 	}
-	if before == nil {
-		return r.verify(ctx, sshconn.Command{})
+	seen := parseSections(out)
+	command := removals{}.command(seen)
+	var healer func(sections) removals
+	var refusal error
+	if before != nil {
+		t := parseTraces(seen)
+		var empty []string
+		empty, refusal = before.emptyArgs(r.job.Policy.EmptyDirectories, seen)
+		command = unplug(before.State, seen, t).command(seen)
+		command.Args = slices.Concat(command.Args, before.purgeArgs(), empty)
+		healer = func(now sections) removals { return heal(before.State, now, t) }
 	}
-	network := parseSections(out)
-	return r.verify(ctx, sshconn.Command{
-		Script: unplugScript, Args: unplugArgs(before.State, network), Vars: map[string]string{"boot_id": network.text("network-boot-id")},
-	})
+	// The traces go with the directories, so what they identify is removed first.
+	command.Name, command.Script, command.Timeout = "clean the host", command.Script+purgeScript+undoScript, cleanTimeout
+	if _, err := r.Run(ctx, prepend(command, stopScript+bootedScript, force)); err != nil {
+		return err
+	}
+	return cmp.Or(r.verify(ctx, healer), refusal)
 }
 
-// verify compares the host with the stored baseline. To save a round trip, it
-// runs first in the same command.
-func (r *reset) verify(ctx context.Context, first sshconn.Command) error {
+// verify compares the host with the stored baseline. Between its attempts it applies what healer returns, if there is one.
+func (r *reset) verify(ctx context.Context, healer func(sections) removals) error {
 	fmt.Fprintf(r.log, "%s: verifying\n", r.target.Name)
+	var command sshconn.Command
 	for attempt := 1; ; attempt++ {
-		command := sshconn.Command{Name: "verify the host", Script: bootedScript + factsScript + networkScript + snapshotScript}
-		if attempt == 1 {
-			command.Script, command.Args, command.Vars = first.Script+command.Script, first.Args, first.Vars
-		}
+		command.Name, command.Timeout = "verify the host", cleanTimeout
+		command.Script += bootedScript + factsScript + networkScript + snapshotScript
 		s, err := r.observe(ctx, command)
 		if err != nil {
 			return err
 		}
-		var differences []string
-		if r.stored != nil {
-			differences = r.stored.State.differences(parseSnapshot(s))
+		differences, err := r.compare(ctx, parseSnapshot(s))
+		if err != nil {
+			return err
 		}
-		if len(differences)+len(r.facts.occupants) == 0 || attempt == verifyAttempts {
+		var pending removals
+		if healer != nil {
+			pending = healer(s)
+		}
+		if len(differences)+len(r.facts.occupants)+len(pending) == 0 || attempt == verifyAttempts {
 			return r.verdict(differences)
+		}
+		if command = (sshconn.Command{}); len(pending) > 0 {
+			command = pending.command(s)
 		}
 		if !step.Pause(ctx, verifyPause) {
 			return ctx.Err()
@@ -147,15 +185,31 @@ func (r *reset) verify(ctx context.Context, first sshconn.Command) error {
 	}
 }
 
-func (r *reset) verdict(differences []string) error {
+// compare returns the differences that neither the inventory ignores nor an update explains.
+func (r *reset) compare(ctx context.Context, now snapshot) ([]difference, error) {
+	if r.stored == nil {
+		return nil, nil
+	}
+	differences, u := r.stored.State.differences(now), newUpdates(r.stored.State, now)
+	if query, ok := u.query(differences); ok {
+		out, err := r.Run(ctx, query)
+		if err != nil {
+			return nil, err
+		}
+		differences = u.unexplained(differences, parseSections(out))
+	}
+	return withoutIgnored(differences, r.job.Policy.IgnoreDifferences), nil
+}
+
+func (r *reset) verdict(differences []difference) error {
 	for _, difference := range differences {
 		fmt.Fprintf(r.log, "%s: %s\n", r.target.Name, difference)
 	}
+	r.accepted = len(differences) > 0 && hostjob.DifferencesID(texts(differences)) == r.job.AcceptedDifferences
 	switch {
-	case len(differences) > 0:
-		return sshconn.Problem(v1alpha1.ReasonVerificationFailed,
-			"the host differs from its baseline: "+summary(differences))
-	case r.stored == nil && r.facts.hasClaimFile && r.mode != v1alpha1.HostResetForce:
+	case len(differences) > 0 && !r.accepted:
+		return newDiffersError(differences, r.storedSize)
+	case r.stored == nil && r.facts.hasClaimFile && r.job.Mode != v1alpha1.HostResetForce:
 		return sshconn.Problem(v1alpha1.ReasonVerificationFailed,
 			"ConfigMap "+r.target.State+" has no baseline of this claim; inspect the host, then accept its state")
 	}

@@ -10,6 +10,8 @@ var (
 	claimScript string
 	//go:embed scripts/common.sh
 	commonScript string
+	//go:embed scripts/directories.sh
+	directoriesScript string
 	//go:embed scripts/facts.sh
 	factsScript string
 	//go:embed scripts/fence.sh
@@ -20,14 +22,20 @@ var (
 	machineIDScript string
 	//go:embed scripts/network.sh
 	networkScript string
+	//go:embed scripts/packages.sh
+	packagesScript string
 	//go:embed scripts/purge.sh
 	purgeScript string
+	//go:embed scripts/reboot.sh
+	rebootScript string
 	//go:embed scripts/release.sh
 	releaseScript string
 	//go:embed scripts/snapshot.sh
 	snapshotScript string
 	//go:embed scripts/stop.sh
 	stopScript string
+	//go:embed scripts/traces.sh
+	tracesScript string
 	//go:embed scripts/undo.sh
 	undoScript string
 	//go:embed scripts/unit.sh

@@ -26,8 +26,35 @@ const (
 	kindPath        kind = "path"
 )
 
-// kinds is the order in which differences are named.
-var kinds = []kind{kindUser, kindFile, kindGroup, kindService, kindListener, kindMount, kindLink, kindRoute, kindRoutingRule, kindSwap, kindSELinux, kindFirewall, kindPath}
+// Kinds that a baseline may lack, because an earlier release took it or the host lacked a tool.
+const (
+	kindPackage      kind = "package"
+	kindAddress      kind = "address"
+	kindRoutingRule6 kind = "IPv6 routing rule"
+	// These hold only what has a cluster's signature.
+	kindIPSet    kind = "ipset"
+	kindPin      kind = "eBPF pin"
+	kindTCFilter kind = "tc filter"
+	kindISCSI    kind = "iSCSI target"
+	// These guide the reset, and are not compared.
+	kindOtherRoute kind = "other route"
+	kindIPsec      kind = "IPsec policy"
+	kindFileOwner  kind = "file owner"
+	kindAbsent     kind = "absent directory"
+)
+
+// kinds are those that are compared, in the order in which differences are named.
+var kinds = []kind{
+	kindUser, kindPackage, kindFile, kindGroup, kindService, kindListener, kindMount, kindLink, kindAddress, kindRoute, kindRoutingRule, kindRoutingRule6,
+	kindSwap, kindSELinux, kindFirewall, kindIPSet, kindPin, kindTCFilter, kindISCSI, kindPath,
+}
+
+// optionalKinds names the section of each kind that a baseline may lack. A snapshot has the kind, if only empty, when the script printed that section.
+var optionalKinds = map[kind]string{
+	kindPackage: "packages", kindAddress: "all-addresses", kindRoutingRule6: "routing-rules6",
+	kindIPSet: "ipsets", kindPin: "ebpf-pins", kindTCFilter: "tc-filters", kindISCSI: "iscsi-targets",
+	kindOtherRoute: "all-routes", kindIPsec: "ipsec-policies", kindFileOwner: "file-owners", kindAbsent: "absent-directories",
+}
 
 // What comes and goes on an idle host.
 var (
@@ -40,7 +67,12 @@ var (
 	// DHCP and NTP clients, and the X11 forwarding of logins.
 	volatileListener = regexp.MustCompile(`^udp .*:(68|123|546)$|^tcp (127\.0\.0\.1|\[::1\]):60[1-6]\d$`)
 	volatileRoute    = regexp.MustCompile(` proto (kernel|dhcp|ra|redirect)\b| expires `)
+	// The first NFSv3 mount starts these daemons, which choose their ports at random.
+	onDemandProcess = regexp.MustCompile(`\("(rpc\.statd|rpcbind)",`)
 )
+
+// onDemand is the detail of a listener of an onDemandProcess.
+const onDemand = "on demand"
 
 // snapshot holds the escaped names of things, and a detail that must not change either.
 type snapshot map[kind]map[string]string
@@ -57,8 +89,27 @@ func (s snapshot) has(k kind, name string) bool {
 	return ok
 }
 
+// records is false for a kind about which the snapshot says nothing.
+func (s snapshot) records(k kind) bool { return s[k] != nil || optionalKinds[k] == "" }
+
+// added returns the sorted, unescaped names that are new in a later snapshot.
+func (s snapshot) added(later snapshot, k kind) []string {
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(later[k])) {
+		if _, ok := s[k][name]; !ok && s.records(k) {
+			names = append(names, unescape(name))
+		}
+	}
+	return names
+}
+
 func parseSnapshot(out sections) snapshot {
 	s := snapshot{}
+	for k, section := range optionalKinds {
+		if out.has(section) {
+			s[k] = map[string]string{}
+		}
+	}
 	for _, line := range out.lines("files") {
 		if content, path, ok := strings.Cut(line, "  /"); ok && !volatileFile.MatchString("/"+path) {
 			if volatileContent.MatchString("/" + path) {
@@ -68,8 +119,10 @@ func parseSnapshot(out sections) snapshot {
 			s.add(kindFile, "/"+path, s[kindFile][escape("/"+path)]+content)
 		}
 	}
-	for _, path := range out["paths"] {
-		s.add(kindPath, path, "")
+	for k, section := range map[kind]string{kindPath: "paths", kindAbsent: "absent-directories"} {
+		for _, path := range out[section] {
+			s.add(k, path, "")
+		}
 	}
 	for k, section := range map[kind]string{kindUser: "users", kindGroup: "groups"} {
 		for _, line := range out.lines(section) {
@@ -77,7 +130,7 @@ func parseSnapshot(out sections) snapshot {
 			s.add(k, name, detail)
 		}
 	}
-	for k, section := range map[kind]string{kindRoutingRule: "routing-rules", kindSwap: "swap", kindSELinux: "selinux"} {
+	for k, section := range map[kind]string{kindRoutingRule: "routing-rules", kindRoutingRule6: "routing-rules6", kindSwap: "swap", kindSELinux: "selinux"} {
 		for _, line := range out.lines(section) {
 			s.add(k, strings.Join(strings.Fields(line), " "), "")
 		}
@@ -86,6 +139,9 @@ func parseSnapshot(out sections) snapshot {
 	s.addListeners(out)
 	s.addMounts(out)
 	s.addNetwork(out)
+	s.addAddresses(out)
+	s.addSigned(out)
+	s.addPackages(out)
 	return s
 }
 
@@ -93,8 +149,8 @@ func parseSnapshot(out sections) snapshot {
 func (s snapshot) addServices(out sections) {
 	for block := range strings.SplitSeq(out.text("services"), "\n\n") {
 		unit := properties(block)
-		onDemand := unit["Type"] == "dbus" || unit["TriggeredBy"] != "" || unit["UnitFileState"] == "static" || strings.Contains(unit["Id"], "getty@")
-		if unit["Id"] != "" && unit["Transient"] != "yes" && !onDemand {
+		triggered := unit["Type"] == "dbus" || unit["TriggeredBy"] != "" || unit["UnitFileState"] == "static" || strings.Contains(unit["Id"], "getty@")
+		if unit["Id"] != "" && unit["Transient"] != "yes" && !triggered {
 			s.add(kindService, unit["Id"], "")
 		}
 	}
@@ -106,7 +162,11 @@ func (s snapshot) addListeners(out sections) {
 	for _, line := range out.lines("listeners") {
 		name := word(line, 0) + " " + word(line, 4)
 		port := number(name[strings.LastIndex(name, ":")+1:])
-		if (port < first || port > last) && !volatileListener.MatchString(name) {
+		switch {
+		case port >= first && port <= last, volatileListener.MatchString(name):
+		case onDemandProcess.MatchString(line):
+			s.add(kindListener, name, onDemand)
+		default:
 			s.add(kindListener, name, "")
 		}
 	}
@@ -138,6 +198,16 @@ func (s snapshot) addNetwork(out sections) {
 			s.add(kindRoute, routeName(line), "")
 		}
 	}
+	for _, line := range out.lines("all-routes") {
+		if table := wordAfter(line, "table"); (table != "" && table != "local" || directRoute.MatchString(line)) && !strings.Contains(line, " expires ") {
+			s.add(kindOtherRoute, routeName(line), "")
+		}
+	}
+	for _, line := range out.lines("ipsec-policies") {
+		if direction := wordAfter(line, "dir"); direction != "" {
+			s.add(kindIPsec, "src "+wordAfter(line, "src")+" dst "+wordAfter(line, "dst")+" dir "+direction, "")
+		}
+	}
 	for _, entry := range parseFirewall(out) {
 		if !entry.ignored() {
 			s.add(kindFirewall, entry.String(), "")
@@ -145,31 +215,44 @@ func (s snapshot) addNetwork(out sections) {
 	}
 }
 
+// addAddresses leaves out those that expire, and the link-local ones.
+func (s snapshot) addAddresses(out sections) {
+	for _, line := range out.lines("all-addresses") {
+		if wordAfter(line, "valid_lft") == "forever" && wordAfter(line, "scope") != "link" {
+			s.add(kindAddress, addressName(line), "")
+		}
+	}
+}
+
+// addSigned adds the kinds that hold only what has a cluster's signature.
+func (s snapshot) addSigned(out sections) {
+	for _, name := range out.lines("ipsets") {
+		if clusterIPSet.MatchString(name) {
+			s.add(kindIPSet, name, "")
+		}
+	}
+	for _, line := range out.lines("ebpf-pins") {
+		if fileType, path, _ := strings.Cut(line, " "); strings.HasPrefix(path, "/sys/fs/bpf/") {
+			s.add(kindPin, path, fileType)
+		}
+	}
+	for _, line := range out.lines("tc-filters") {
+		if m := clusterTCFilter.FindStringSubmatch(line); m != nil {
+			s.add(kindTCFilter, strings.Join(m[1:], " "), "")
+		}
+	}
+	for _, line := range out.lines("iscsi-targets") {
+		if target := word(line, 1); clusterISCSITarget.MatchString(target) {
+			s.add(kindISCSI, target, "")
+		}
+	}
+}
+
+func addressName(line string) string { return word(line, 3) + " dev " + word(line, 1) }
+
 func linkName(line string) string {
 	name, _, _ := strings.Cut(strings.TrimSuffix(word(line, 1), ":"), "@")
 	return name
 }
 
 func routeName(line string) string { return strings.Replace(line, " linkdown", "", 1) }
-
-// differences names everything that is new, changed or missing in a later snapshot.
-func (s snapshot) differences(later snapshot) []string {
-	var found []string
-	for _, k := range kinds {
-		for _, name := range slices.Sorted(maps.Keys(later[k])) {
-			if detail, ok := s[k][name]; !ok {
-				found = append(found, "new "+string(k)+" "+name)
-			} else if detail != later[k][name] {
-				found = append(found, "changed "+string(k)+" "+name)
-			}
-		}
-		for _, name := range slices.Sorted(maps.Keys(s[k])) {
-			// A reboot empties /run, the kubelet deletes old pod logs, and kubeadm reset deletes lost+found.
-			disposable := k == kindPath && (strings.HasPrefix(name, "/run/") || strings.HasPrefix(name, "/var/log/") || strings.HasSuffix(name, "/lost+found"))
-			if _, ok := later[k][name]; !ok && !disposable {
-				found = append(found, "missing "+string(k)+" "+name)
-			}
-		}
-	}
-	return found
-}

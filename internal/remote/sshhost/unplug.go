@@ -3,27 +3,150 @@ package sshhost
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
+
+	"opdev.io/guestcluster/internal/remote/sshconn"
 )
 
-// The names that Kubernetes, common pod networks and Guestcluster use. A reset
-// deletes what has such a name and is not in the baseline.
-var (
-	clusterLink    = regexp.MustCompile(`^(cni0|kube-(ipvs0|bridge|dummy-if)|nodelocaldns|flannel[-.\w]+|vxlan(-v6)?\.calico|cilium_\w+|lxc_health|cali[0-9a-f]{11}|lxc[0-9a-f]{12}|veth[0-9a-f]{8})$`)
-	clusterTable   = regexp.MustCompile(`^\w+ (kube-proxy|calico|(cni_|flannel-|guestcluster)[-\w]*)$`)
-	clusterChain   = regexp.MustCompile(`^(KUBE-|CNI-|GUESTCLUSTER|FLANNEL-|CILIUM_|cali-)[-\w.]*$`)
-	clusterComment = regexp.MustCompile(`comment "?(guestcluster|cali:|cilium|flanneld)`)
-)
+// removals are the arguments of scripts/unplug.sh: pairs of a tool and its input.
+type removals []string
 
-// unplugArgs returns the arguments of scripts/unplug.sh.
-func unplugArgs(before snapshot, now sections) []string {
-	var args []string
-	if commands := ipCommands(before, now); commands != "" {
-		args = append(args, "ip", commands)
+// add joins the lines to one input, and does nothing without any.
+func (r *removals) add(tool string, lines ...string) {
+	if len(lines) > 0 {
+		*r = append(*r, tool, strings.Join(lines, "\n")+"\n")
 	}
+}
+
+// command returns the removals as a command. It does nothing if the host has rebooted since it printed seen.
+func (r removals) command(seen sections) sshconn.Command {
+	return sshconn.Command{
+		Script: unplugScript, Args: r,
+		Vars: map[string]string{"removals": strconv.Itoa(len(r) / 2), "boot_id": seen.text("network-boot-id")},
+	}
+}
+
+// unplug returns the removal of what is new since the baseline and has a cluster's signature.
+func unplug(before snapshot, seen sections, t traces) removals {
+	var r removals
+	now := parseSnapshot(seen)
+	r.add("tc", tcCommands(before, now)...)
+	r.add("-4", ruleCommands(before, now, kindRoutingRule, t)...)
+	r.add("-6", ruleCommands(before, now, kindRoutingRule6, t)...)
+	v4, v6 := routeCommands(before, now, t)
+	r.add("ip6", v6...)
+	r.add("ip", slices.Concat(v4, addressCommands(before, now, seen, t), linkCommands(before, now, t))...)
+	r = append(r, firewallRemovals(before, seen)...)
+	for _, name := range before.added(now, kindIPSet) {
+		r = append(r, "ipset", name)
+	}
+	for _, target := range before.added(now, kindISCSI) {
+		r = append(r, "iscsi", target)
+	}
+	files := slices.DeleteFunc(before.added(now, kindFile), func(path string) bool { return !slices.Contains(clusterFiles, path) })
+	r.add("rm", append(files, pins(before, now, seen)...)...)
+	return r
+}
+
+// heal is unplug after the journal was undone. firewalld 2 counts the rules between two
+// sources twice when it loads a zone, and so keeps them after their removal until the next reload.
+func heal(before snapshot, seen sections, t traces) removals {
+	r := unplug(before, seen, t)
+	if slices.ContainsFunc(before.added(parseSnapshot(seen), kindFirewall), firewalldSourcePair.MatchString) {
+		r = append(r, "firewalld", "")
+	}
+	return r
+}
+
+func tcCommands(before, now snapshot) (commands []string) {
+	for _, filter := range before.added(now, kindTCFilter) {
+		commands = append(commands, "filter delete "+filter+" bpf")
+	}
+	return commands
+}
+
+// pins returns the new eBPF pins, each before its directory. A program that stays attached to
+// a network card drops all traffic once its maps are gone. Where one may, only directories are returned.
+func pins(before, now snapshot, seen sections) []string {
+	detached := before.records(kindTCFilter) && now.records(kindTCFilter) && !strings.Contains(seen.text("links"), " xdp")
+	paths := slices.DeleteFunc(before.added(now, kindPin), func(path string) bool { return !detached && now[kindPin][escape(path)] != "d" })
+	slices.Reverse(paths)
+	return paths
+}
+
+// ruleCommands must stop at the first failure: a host without a rule for the local table is unreachable.
+func ruleCommands(before, now snapshot, k kind, t traces) (commands []string) {
+	for _, rule := range before.added(now, k) {
+		moved := rule == movedLocalRule && before.has(k, localRule)
+		if moved && !now.has(k, localRule) {
+			commands = append(commands, "rule add pref 0 table local protocol kernel")
+		}
+		if moved || clusterRoutingRule.MatchString(rule) || podRoutingRule.MatchString(rule) && t.isPodSubnet(wordAfter(rule, "from")) {
+			commands = append(commands, "rule delete pref "+strings.Replace(rule, ":", "", 1))
+		}
+	}
+	return commands
+}
+
+func routeCommands(before, now snapshot, t traces) (v4, v6 []string) {
+	protocols := clusterProtocols(before)
+	cilium := slices.Contains(before.added(now, kindLink), "cilium_host")
+	for _, route := range slices.Concat(before.added(now, kindRoute), before.added(now, kindOtherRoute)) {
+		protocol := wordAfter(route, "proto")
+		toPods := protocol == "" && t.isPodSubnet(word(routeType.ReplaceAllString(route, ""), 0))
+		switch {
+		case !protocols[protocol] && !toPods && !proxyRoute.MatchString(route) && !(cilium && directRoute.MatchString(route)):
+		case wordAfter(route, "pref") != "":
+			v6 = append(v6, "route delete "+route)
+		default:
+			v4 = append(v4, "route delete "+route)
+		}
+	}
+	return v4, v6
+}
+
+// clusterProtocols returns our route protocol, and those of Calico's Felix and BIRD,
+// kube-router and kube-vip unless the host's owner uses them too.
+func clusterProtocols(before snapshot) map[string]bool {
+	protocols := map[string]bool{"80": true, "bird": true, "17": true, "248": true}
+	for _, k := range []kind{kindRoute, kindOtherRoute} {
+		for route := range before[k] {
+			delete(protocols, wordAfter(route, "proto"))
+		}
+	}
+	protocols[strconv.Itoa(RouteProtocol)] = true
+	return protocols
+}
+
+func addressCommands(before, now snapshot, seen sections, t traces) (commands []string) {
+	added := before.added(now, kindAddress)
+	for _, line := range seen.lines("all-addresses") {
+		if slices.Contains(added, addressName(line)) && t.isClusterAddress(line) {
+			commands = append(commands, "address delete "+addressName(line))
+		}
+	}
+	return commands
+}
+
+// linkCommands also deletes the IPsec policies between pod subnets, which take the place of links in Flannel's backend ipsec.
+func linkCommands(before, now snapshot, t traces) (commands []string) {
+	for _, name := range before.added(now, kindLink) {
+		if clusterLink.MatchString(name) {
+			commands = append(commands, "link delete dev "+name)
+		}
+	}
+	for _, policy := range before.added(now, kindIPsec) {
+		if t.isPodSubnet(wordAfter(policy, "src")) && t.isPodSubnet(wordAfter(policy, "dst")) {
+			commands = append(commands, "xfrm policy delete "+policy)
+		}
+	}
+	return commands
+}
+
+func firewallRemovals(before snapshot, now sections) removals {
+	var args removals
 	// iptables-nft and nft show the same rules. Each must be deleted only once.
 	hasIptables := now.has("iptables-nft") || now.has("iptables")
 	tables := map[string][]firewallEntry{}
@@ -31,7 +154,7 @@ func unplugArgs(before snapshot, now sections) []string {
 		if e.ignored() || before.has(kindFirewall, e.String()) || e.tool == nft && hasIptables && builtinTable.MatchString(e.table) {
 			continue
 		}
-		if clusterTable.MatchString(e.table) || clusterChain.MatchString(e.chain) || clusterChain.MatchString(e.target()) || clusterComment.MatchString(e.rule) {
+		if clusterTable.MatchString(e.table) || clusterChain.MatchString(e.chain) || clusterChain.MatchString(e.target()) || clusterRule.MatchString(e.rule) {
 			tables[e.tool+" "+e.table] = append(tables[e.tool+" "+e.table], e)
 		}
 	}
@@ -43,37 +166,6 @@ func unplugArgs(before snapshot, now sections) []string {
 		}
 	}
 	return args
-}
-
-// clusterProtocols returns our route protocol, and those of Calico's Felix and
-// BIRD unless the host's owner uses them too.
-func clusterProtocols(before snapshot) map[string]bool {
-	protocols := map[string]bool{"80": true, "bird": true}
-	for route := range before[kindRoute] {
-		delete(protocols, wordAfter(route, "proto"))
-	}
-	protocols[strconv.Itoa(RouteProtocol)] = true
-	return protocols
-}
-
-func ipCommands(before snapshot, now sections) string {
-	var b strings.Builder
-	protocols := clusterProtocols(before)
-	for _, line := range now.lines("routes") {
-		if protocols[wordAfter(line, "proto")] && !volatileRoute.MatchString(line) && !before.has(kindRoute, routeName(line)) {
-			fmt.Fprintf(&b, "route delete %s\n", routeName(line))
-		}
-	}
-	// The kernel's IP-in-IP device cannot be deleted.
-	if strings.Contains(b.String(), " dev tunl0 ") {
-		b.WriteString("address flush dev tunl0\n")
-	}
-	for _, line := range now.lines("links") {
-		if name := linkName(line); clusterLink.MatchString(name) && !before.has(kindLink, name) {
-			fmt.Fprintf(&b, "link delete dev %s\n", name)
-		}
-	}
-	return b.String()
 }
 
 // iptablesCommands deletes entries of one table. A chain precedes its rules in entries.

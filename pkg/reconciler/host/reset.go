@@ -17,7 +17,8 @@ import (
 	"opdev.io/guestcluster/pkg/runs"
 )
 
-const resetTimeout = 20 * time.Minute
+// resetTimeout allows for a reboot. The step has shorter limits of its own.
+const resetTimeout = 40 * time.Minute
 
 // resetRunName is also the ID of the run's job; empty for a Host without a reset.
 func resetRunName(h *v1alpha1.Host) string {

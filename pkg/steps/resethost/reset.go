@@ -37,8 +37,11 @@ func (r resetter) Run(ctx context.Context) error {
 	if err := r.Connect(ctx); err != nil {
 		return err
 	}
+	if job.Policy.Reboot == v1alpha1.HostRebootOnDifference || job.Policy.Reboot == v1alpha1.HostRebootAlways {
+		r.Extend(sshhost.RebootTimeout)
+	}
 	return r.Report(ctx, job.ID, job.Host, func(ctx context.Context, host *sshhost.Host) (*sshhost.Facts, error) {
-		return host.Reset(ctx, r.Store, job.Mode, r.progress)
+		return host.Reset(ctx, r.Store, job, r.progress)
 	})
 }
 

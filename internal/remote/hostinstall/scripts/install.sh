@@ -48,6 +48,7 @@ images=$(kubeadm config images list --kubernetes-version "$kubernetes_version" -
 
 services=(containerd.service)
 own_dir /etc/guestcluster
+journal add_entry pods $pod_cidr # the reset deletes routes into these
 configure_system
 configure_containerd "$(grep /pause: <<<"$images")"
 configure_kubelet

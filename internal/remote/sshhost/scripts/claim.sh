@@ -15,7 +15,13 @@ mkdir -m 700 "$journal_dir" "$work_dir"
 journal add_sysctls /proc/sys/vm/{overcommit_memory,panic_on_oom} \
   /proc/sys/kernel/{panic,panic_on_oops,keys/root_maxkeys,keys/root_maxbytes} \
   /proc/sys/net/netfilter/nf_conntrack_{max,tcp_timeout_established,tcp_timeout_close_wait} \
-  /proc/sys/net/ipv4/{ip_forward,conf/all/{accept_redirects,route_localnet}}
+  /proc/sys/net/ipv4/{ip_forward,fib_multipath_use_neigh,conf/all/{accept_redirects,route_localnet,rp_filter,arp_ignore,arp_announce}} \
+  /proc/sys/net/ipv6/conf/all/forwarding
+# containerd loads this profile for the first container.
+apparmor=/sys/kernel/security/apparmor profile=cri-containerd.apparmor.d
+if [[ -w $apparmor/.remove ]] && ! grep -q "^$profile " "$apparmor/profiles"; then
+  on_reset sh -c 'printf %s "$1" >"$2"' sh "$profile" "$apparmor/.remove"
+fi
 printf %s "$baseline" >"$state_dir/baseline"
 # The state is as wide as "resetting", which replaces it in place.
 printf '%-9s\n%s\n' active "$claim" >"$claim_file.new"

@@ -16,9 +16,24 @@ kubernetes_paths=(
   /run/{containerd,nri,flannel,calico,cilium}
 )
 path_depth=3
+# Storage provisioners, pod networks and meshes create these. Reset deletes those that were absent at the claim.
+addon_paths=(
+  /opt/local-path-provisioner /var/{,local/}openebs /var/lib/{longhorn,rook,csi-hostpath-data} /dev/longhorn
+  /var/lib/{cilium,kube-router,weave} /var/log/antrea /run/{antrea,nodeagent,istio-cni,ztunnel}
+)
 
 have() { type -P "$1" >/dev/null; }
 exists() { [[ -e $1 || -L $1 ]]; }
+uses_dpkg() { have dpkg-query && [[ -s /var/lib/dpkg/status ]]; }
+
+# sync FILE... flushes only those files. Without --data, uutils flushes every file system and blocks
+# on a dead NFS mount. It also flushes nothing if one file is missing.
+sync() {
+  local file
+  command sync ${1:+--data} "$@" && return
+  for file; do [[ ! -e $file ]] || command sync --data -- "$file" || true; done
+  return 1
+}
 
 # section NAME starts a part of the output.
 section() { printf '\0=%s\0' "$1"; }

@@ -10,7 +10,9 @@ print_occupants() {
   printf '%s\n' {/etc,/usr/lib,/usr/local/lib}/systemd/system/{kubele[t],container[d],k3s*,k0s*,rke2-*,snap.microk8s.*}.service /sys/class/net/cni[0]
   grep -shxE 'kubelet|kubelite|kube-apiserver|containerd(-shim)?|crio|k3s(-.*)?|k0s|rke2' /proc/[0-9]*/comm | sed 's/^/process /' || true
   for dir in /etc/kubernetes /var/lib/{kubelet,etcd,containerd,k0s} /etc/rancher/{k3s,rke2}; do
-    if [[ -d $dir ]]; then find -H "$dir" -name lost+found -prune -o ! -type d ! -name .kubelet-keep -printf 'the folder %H (with %p)\n' -quit; fi
+    # A pod's volume blocks or fails find if its server is gone.
+    [[ ! -d $dir ]] || timeout -s KILL 10 find -H "$dir" -name lost+found -prune -o ! -type d ! -name .kubelet-keep \
+      -printf 'the folder %H (with %p)\n' -quit || echo "the folder $dir"
   done
 }
 

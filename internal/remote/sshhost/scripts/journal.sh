@@ -69,6 +69,20 @@ add_units() {
   done
 }
 
+# add_zone NAME saves the permanent settings of a firewalld zone, and its files.
+add_zone() {
+  if is_recorded zone "$1"; then return; fi
+  local file saved=$journal_dir/$count.zone
+  rm -rf "$saved"
+  mkdir "$saved"
+  firewall-cmd --permanent "--zone=$1" --list-all >"$saved/settings"
+  for file in "/etc/firewalld/zones/$1".xml{,.old}; do
+    if [[ -f $file ]]; then cp -aL -- "$file" "$saved"; fi
+  done
+  sync -- "$saved"/* "$saved"
+  add_entry zone "$1"
+}
+
 # track PATH... precedes the creation or modification of files, and creates their parents.
 track() {
   local path
@@ -120,10 +134,13 @@ load_module() {
 
 # disable_swap keeps swap off across reboots with a condition on each swap unit.
 disable_swap() {
-  local devices device name active drop_in
-  devices=$(swapon --show=NAME --noheadings --raw)
+  local devices device priority name active drop_in
+  devices=$(swapon --show=NAME,PRIO --noheadings --raw)
   [[ $devices ]] || return 0
-  while read -r device; do on_reset swapon -- "$(printf %b "$device")"; done <<<"$devices"
+  while read -r device priority; do
+    [[ $priority != -* ]] || priority= # the kernel assigns negative ones
+    on_reset swapon ${priority:+"--priority=$priority"} -- "$(printf %b "$device")"
+  done <<<"$devices"
   systemctl list-units --type=swap --all --plain --no-legend | while read -r name _ active _; do
     [[ $active == active ]] || continue
     on_reset systemctl start -- "$name"
@@ -151,6 +168,7 @@ firewalld_add() {
   for scope in --permanent ''; do
     firewall=(firewall-cmd --quiet ${scope:+"$scope"} ${1:+"--zone=$1"})
     if "${firewall[@]}" "--query-$setting"; then continue; fi
+    [[ -z $scope ]] || journal add_zone "${1:-$(firewall-cmd --get-default-zone)}"
     on_reset "${firewall[@]}" "--remove-$setting"
     "${firewall[@]}" "--add-$setting"
   done

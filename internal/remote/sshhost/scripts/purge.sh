@@ -1,12 +1,13 @@
 # Deletes what is new in Kubernetes' paths. Follows stop.sh.
-# Expects pairs of arguments from the baseline: root PATH, path PATH, mount PATH.
+# Expects pairs of arguments: root PATH, path PATH and mount PATH from the baseline, and empty PATH.
 
 declare -A kept=() kept_mounts=()
-roots=("$(realpath -m "$work_dir")" "$run_dir" /run/netns/cni-*)
+roots=("$(realpath -m "$work_dir")" "$run_dir" /run/netns/{cni,cilium}-*)
 while (($# > 0)); do
   case $1 in
     root) roots+=("$2") ;;
     path) kept[$2]=1 ;;
+    empty) roots+=("$2") kept[$2]=1 ;;
     mount) kept_mounts[$2]+=x ;;
   esac
   shift 2
@@ -67,8 +68,16 @@ collect() {
 }
 
 unmount_new
+# Cilium renames the other networks' configuration files.
+for path in "${!kept[@]}"; do
+  if ! exists "$path" && exists "$path.cilium_bak"; then mv -T -- "$path.cilium_bak" "$path"; fi
+done
 shopt -s dotglob
 doomed=()
-for root in "${roots[@]}"; do collect "$root" 0; done
+for root in "${roots[@]}"; do
+  # A parent that has become a symbolic link leads to something else.
+  if exists "$root" && cd -P -- "${root%/*}/" && [[ ${PWD%/} == "${root%/*}" ]]; then collect "$root" 0; fi
+done
+cd /
 shopt -u dotglob
-rm -rf --one-file-system -- "${doomed[@]}"
+((${#doomed[@]} == 0)) || printf '%s\0' "${doomed[@]}" | xargs -0 rm -rf --one-file-system --

@@ -41,8 +41,25 @@ if select_existing "${roots[@]}"; then
   find "${existing[@]}" -maxdepth "$path_depth" -xdev -ignore_readdir_race -print0
 fi
 
+absent=()
+for path in "${addon_paths[@]}"; do exists "$path" || absent+=("$path"); done
+section absent-directories; ((${#absent[@]} == 0)) || realpath -mz -- "${absent[@]}"
+
+# A failed query leaves the packages unrecorded.
+# shellcheck disable=SC2016 # the format is dpkg's
+if uses_dpkg; then
+  if packages=$(dpkg-query --show --showformat='${Package} ${Version} ${db:Status-Status}\n'); then
+    section packages; printf '%s\n' "$packages" | grep -vE ' (not-installed|config-files)$'
+    section file-owners; dpkg-query --search '/etc/*' '*/lib/systemd/system/*' || true
+  fi
+elif have rpm && packages=$(rpm --query --all --queryformat '%{NAME} %{EVR}\n') && [[ $packages ]]; then
+  section packages; printf '%s\n' "$packages"
+  section file-owners
+  rpm --query --all --queryformat '[%{=NAME}: %{FILENAMES}\n]' | grep -E ': (/etc|(/usr)?/lib/systemd/system)/' || true
+fi
+
 section services; systemctl show --state=running -p Id,Type,Transient,TriggeredBy,UnitFileState '*.service'
-section listeners; ss -Hlntu
+section listeners; ss -Hlntup
 section ephemeral-ports; print_file /proc/sys/net/ipv4/ip_local_port_range
 section mounts; findmnt --raw --noheadings -o TARGET,FSTYPE
 section swap; swapon --show=NAME --noheadings --raw

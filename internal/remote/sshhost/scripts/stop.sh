@@ -1,18 +1,39 @@
 # Begins a reset: fences the consumer's commands, then stops them and Kubernetes.
 # Expects: claim, force.
 
+# abort_volumes ends the requests of pods to network file systems, whose server may have
+# been a pod. That affects every mount of a file system, so it spares those that the owner has mounted too.
+abort_volumes() {
+  local -A shared=() volumes=()
+  local kubelet device target rest
+  kubelet=$(realpath -m /var/lib/kubelet)
+  while read -r _ _ device _ target rest; do
+    printf -v target %b "${target//\\/\\0}"
+    if [[ $target != "$kubelet"/pods/* && $target != "$kubelet"/plugins/* ]]; then
+      shared[$device]=1
+    elif [[ $rest =~ \ -\ (nfs4?|cifs|smb3|ceph|fuse(\.[^ ]+)?)\  ]]; then
+      volumes[$target]=$device
+    fi
+  done </proc/self/mountinfo
+  for target in "${!volumes[@]}"; do
+    [[ ${shared[${volumes[$target]}]-} ]] || timeout -s KILL 10 umount --force --no-canonicalize --internal-only -- "$target" 2>/dev/null || true
+  done
+}
+
 # kill_all LIST kills the processes whose /proc files LIST prints, until none is left.
+# The limit outlasts the two minutes for which iSCSI waits for a lost target.
 kill_all() {
-  local pids
-  for _ in {1..300}; do
+  local pids round deadline=$((SECONDS + 150))
+  for ((round = 1; SECONDS < deadline; round++)); do
     mapfile -t pids < <("$1" 2>/dev/null)
     ((${#pids[@]} > 0)) || return 0
     pids=("${pids[@]#/proc/}")
     pids=("${pids[@]%%/*}")
     kill -KILL "${pids[@]}" 2>/dev/null || true
     sleep 0.1
+    ((round % 10 != 0)) || abort_volumes
   done
-  echo "processes ${pids[*]} survive SIGKILL; reboot the host" >&2
+  echo "processes ${pids[*]} survive SIGKILL; reboot the host, or set spec.reset.reboot to OnDifference in the inventory" >&2
   exit 1
 }
 
@@ -43,10 +64,14 @@ claim_is resetting || exit "$exit_fenced"
 entries=("$journal_dir"/*.entry)
 units=(kubelet.service containerd.service 'guestcluster-*.service')
 for file in "${entries[@]}"; do
-  if read_entry "$file" && [[ ${entry[0]} == unit ]]; then units+=("${entry[1]}"); fi
+  if read_entry "$file" && [[ ${entry[0]} == unit ]]; then
+    units+=("${entry[1]}")
+    rm -f -- /etc/systemd/system/*.{wants,requires}/"${entry[1]}"
+  fi
 done
 # A stop fails for a unit that was never installed. The first one prevents restarts.
 systemctl stop --no-block -- "${units[@]}" 2>/dev/null || true
 kill_all kubernetes_processes
+abort_volumes
 systemctl stop -- "${units[@]}" 'kubepods*.slice' 2>/dev/null || true
 find /sys/fs/cgroup/{,*/}{kubepods,kubepods.slice,k8s.io} -depth -type d -delete 2>/dev/null || true

@@ -8,6 +8,29 @@ restore_sysctls() {
   done
 }
 
+# run_command COMMAND ARG... also reaches the permanent settings of a firewalld that was stopped.
+run_command() {
+  if [[ ${*:1:3} == 'firewall-cmd --quiet --permanent' ]] && ! systemctl is-active --quiet firewalld; then
+    set -- firewall-offline-cmd --quiet "${@:4}"
+  fi
+  timeout 60 "$@"
+}
+
+# restore_zone NAME SAVED restores the files of a firewalld zone, unless the owner has changed
+# its settings. Otherwise firewalld's copy would hide updates of the distribution's file.
+restore_zone() {
+  local name
+  [[ $(firewall-cmd --permanent "--zone=$1" --list-all) == "$(<"$2/settings")" ]] || return 0
+  for name in "$1".xml{,.old}; do
+    if [[ -f $2/$name ]]; then
+      cp -aT -- "$2/$name" "/etc/firewalld/zones/$name"
+      sync -- "/etc/firewalld/zones/$name"
+    else
+      rm -f -- "/etc/firewalld/zones/$name"
+    fi
+  done
+}
+
 for ((i = ${#entries[@]} - 1; i >= 0; i--)); do
   read_entry "${entries[i]}" || continue
   value=${entry[1]-}
@@ -22,10 +45,10 @@ for ((i = ${#entries[@]} - 1; i >= 0; i--)); do
       [[ -L $value ]] || sync -- "$value"
       ;;
     directory) if [[ -d $value ]]; then rmdir -- "$value" 2>/dev/null || true; fi ;;
-    unit) rm -f -- /etc/systemd/system/*.{wants,requires}/"$value" ;;
+    zone) restore_zone "$value" "${entries[i]%.entry}.zone" ;;
     sysctls) restore_sysctls "${entry[@]:1}" ;;
     # A command fails if its change never happened. Verification judges the outcome.
-    command) timeout 60 "${entry[@]:1}" >&2 || true ;;
+    command) run_command "${entry[@]:1}" >&2 || true ;;
   esac
 done
 systemctl daemon-reload

@@ -1,15 +1,45 @@
-# Deletes Kubernetes' links, routes and rules. Expects: claim, boot_id, and pairs of
-# arguments: a tool and its input. Verification names what is left.
+# Deletes what a cluster left outside its directories. Verification names what remains.
+# Expects: claim, boot_id, removals, and that many pairs of arguments, which it consumes: a tool and its input.
+
+# firewalld_settings [--permanent] leaves out the interfaces, which a reload keeps.
+firewalld_settings() {
+  local listing
+  for listing in --list-all-zones --list-all-policies; do firewall-cmd "$@" "$listing"; done | sed -E '/^ *interfaces:/d; s/ \(.*\)$//'
+  firewall-cmd "$@" --direct --get-all-rules
+}
+
+# reload_firewalld neither drops a runtime rule of the owner nor activates a permanent one.
+reload_firewalld() {
+  [[ $(firewalld_settings) == "$(firewalld_settings --permanent)" ]] && firewall-cmd --quiet --reload
+}
+
+# apply TOOL INPUT
+apply() {
+  printf %s "$2" | case $1 in
+    ip) ip -force -batch - ;;
+    ip6) ip -6 -force -batch - ;;
+    -4 | -6) ip "$1" -batch - ;;
+    tc) tc -force -batch - ;;
+    nft) nft -f - ;;
+    ip*tables*) "$1-restore" --wait --noflush ;;
+    ipset) ipset destroy "$2" ;;
+    iscsi)
+      timeout 60 iscsiadm --mode node --targetname "$2" --logout
+      iscsiadm --mode node --targetname "$2" --op delete
+      ;;
+    rm) xargs -d '\n' rm -df -- ;;
+    firewalld) reload_firewalld ;;
+  esac
+}
 
 lock --exclusive
 claim_is resetting || exit "$exit_fenced"
 # After a reboot they are gone, and the same nft handles identify other rules.
-[[ $(</proc/sys/kernel/random/boot_id) == "$boot_id" ]] || set --
-while (($# > 0)); do
-  printf %s "$2" | case $1 in
-    ip) ip -force -batch - ;;
-    nft) nft -f - ;;
-    *) "$1-restore" --wait --noflush ;;
-  esac >&2 || true
-  shift 2
-done
+if [[ $(</proc/sys/kernel/random/boot_id) != "$boot_id" ]]; then
+  shift $((2 * removals))
+else
+  for ((i = 0; i < removals; i++)); do
+    apply "$1" "$2" >&2 || true
+    shift 2
+  done
+fi

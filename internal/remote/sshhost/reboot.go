@@ -1,0 +1,84 @@
+package sshhost
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/remote/sshconn"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/steps/step"
+)
+
+const (
+	// RebootTimeout allows for a server's shutdown, memory test and boot.
+	RebootTimeout = 20 * time.Minute
+	rebootPause   = 2 * time.Second
+)
+
+// wantsReboot decides by the outcome of cleaning and verifying. OnDifference does
+// not reboot a host that has a difference on its disk, which quarantines it anyway.
+func wantsReboot(policy v1alpha1.HostRebootPolicy, outcome error) bool {
+	always := policy == v1alpha1.HostRebootAlways
+	if !always && policy != v1alpha1.HostRebootOnDifference {
+		return false
+	}
+	if differs, ok := errors.AsType[*differsError](outcome); ok {
+		return always || !slices.ContainsFunc(differs.differences, difference.survivesReboot)
+	}
+	// A process that cannot be killed, or a mount that cannot be unmounted, fails or blocks a script.
+	_, failed := errors.AsType[*sshconn.ExitError](outcome)
+	return failed || errors.Is(outcome, context.DeadlineExceeded) || always && outcome == nil
+}
+
+// request identifies the reset in the record of its reboot, across steps and runs.
+func (r *reset) request() string {
+	return fmt.Sprintf("%s/%d ", r.target.Claim.ConsumerUID, r.job.Generation)
+}
+
+// reboot records the boot that it ends before it does so. A later step thus never reboots again.
+func (r *reset) reboot(ctx context.Context) error {
+	if err := r.store.put(ctx, r.target, hostjob.RebootKey, []byte(r.request()+r.facts.BootID)); err != nil {
+		return err
+	}
+	return r.leaveBoot(ctx, r.facts.BootID)
+}
+
+// resumeReboot finishes the reboot that an earlier step of this reset has recorded.
+func (r *reset) resumeReboot(ctx context.Context) error {
+	record, err := r.store.get(ctx, r.target, hostjob.RebootKey)
+	if bootID, ok := strings.CutPrefix(record, r.request()); ok {
+		return r.leaveBoot(ctx, bootID)
+	}
+	return err
+}
+
+// leaveBoot returns once the host has finished another boot. Until then, commands fail in many ways.
+func (r *reset) leaveBoot(ctx context.Context, bootID string) error {
+	fmt.Fprintf(r.log, "%s: rebooting\n", r.target.Name)
+	r.rebooted = true
+	wait, cancel := context.WithTimeout(ctx, RebootTimeout)
+	defer cancel()
+	last := errors.New("it has not shut down")
+	for {
+		out, err := r.Run(wait, sshconn.Command{Name: "reboot", Script: rebootScript, Vars: map[string]string{"boot_id": bootID}, Timeout: cleanTimeout})
+		problem, _ := errors.AsType[*v1alpha1.HostProblem](err)
+		switch {
+		case err == nil && out == "":
+			return nil
+		case errors.Is(err, ErrFenced), problem != nil && (problem.Reason == v1alpha1.ReasonAuthenticationFailed || problem.Reason == v1alpha1.ReasonHostKeyChanged):
+			return err
+		case err != nil && wait.Err() == nil:
+			last = err
+		}
+		if !step.Pause(wait, rebootPause) {
+			return cmp.Or(context.Cause(ctx), error(sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
+				"the host did not finish its reboot within %s (%s); check its console, and retry", RebootTimeout, bounded(last.Error(), maxListLength)))))
+		}
+	}
+}
