@@ -39,6 +39,17 @@ func TestHostInventorySpec(t *testing.T) {
 	for _, address := range []string{"", "root@lab", "lab:22", "[::1]", "192.0.2.256", "a;b"} {
 		rows = append(rows, row{name: "address " + address, with: "spec: {hosts: [{address: '" + address + "'}]}", refused: "must be an IP address or a DNS name"})
 	}
+	for directory, refused := range map[string]string{
+		"/srv/volumes": "", "/data/": "", "/var/lib/longhorn": "", "/home/ci/volumes": "", "/etcetera": "",
+		"/": "absolute path", "data": "absolute path", "/srv/../etc": "absolute path", "//etc": "absolute path", "/srv/*": "absolute path", "/home/ci/.ssh": "absolute path",
+		"/etc/ssh": "system directory", "/usr": "system directory", "/var/lib/": "system directory", "/var/lib/dpkg/info": "system directory", "/home/ci": "system directory",
+	} {
+		rows = append(rows, row{name: "emptying " + directory, with: "spec: {reset: {emptyDirectories: ['" + directory + "']}}", refused: refused})
+	}
+	rows = append(rows,
+		row{name: "a reset policy", with: "spec: {reset: {reboot: OnDifference, ignoreDifferences: ['new package *', '* file /etc/shadow']}}"},
+		row{name: "an unknown reboot policy", with: "spec: {reset: {reboot: Sometimes}}", refused: "spec.reset.reboot"},
+		row{name: "a path as a difference", with: "spec: {reset: {ignoreDifferences: [/etc/shadow]}}", refused: "must begin with new, changed, missing"})
 	run(t, inventories, rows)
 }
 

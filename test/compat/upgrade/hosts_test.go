@@ -15,6 +15,8 @@ import (
 const (
 	// hostState prints the claim, the baseline, the journal and the kubelet's process ID.
 	hostState = "cd /var/lib/guestcluster && cat claim && md5sum baseline journal/*.entry && pidof kubelet"
+	// ownerData is in a storage directory, about which the release's baseline says nothing.
+	ownerData = "/var/lib/longhorn/replicas/data"
 	// tenantFile is a change that a reset does not undo.
 	tenantFile = "/etc/cron.d/tenant"
 	// stallReset makes a reset wait at its first systemctl, while stallFile exists.
@@ -29,6 +31,7 @@ END`
 // leasedHostCluster keeps a cluster running. The new steps reset its host from the release's baseline, claim and journal.
 func leasedHostCluster(c *cluster) {
 	pool := c.startHosts(91)
+	c.sh(pool.Machines[0], "install -D /etc/hostname "+ownerData)
 	c.leaseHosts(pool)
 	c.onLeasedCluster("job", "create", "namespace", "before-upgrade")
 	c.awaitOthers()
@@ -40,6 +43,7 @@ func leasedHostCluster(c *cluster) {
 	c.onLeasedCluster("job", "get", "namespace", "before-upgrade")
 	c.plugin("release", "job")
 	c.awaitClean(pool)
+	c.sh(pool.Machines[0], "cmp /etc/hostname "+ownerData)
 }
 
 // resetInFlightAndQuarantine releases two hosts before the upgrade. The release's step
