@@ -7,6 +7,9 @@ spec:
   credentialsRef:
     name: lab-ssh
   kubernetesVersion: v1.36.3
+  reset:
+    # Reboot a host on which a lease left something that the reset does not know. Without this it is quarantined.
+    reboot: OnDifference
   # Replace these SSH addresses. The hosts must reach each other over IPv4.
   hosts:
     - address: 192.0.2.10
