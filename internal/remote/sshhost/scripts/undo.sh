@@ -8,19 +8,21 @@ restore_sysctls() {
   done
 }
 
-# run_command COMMAND ARG... also reaches the permanent settings of a firewalld that was stopped.
+# permanent_firewall ARG... also reaches the settings of a firewalld that was stopped.
+permanent_firewall() {
+  if systemctl is-active --quiet firewalld; then timeout 60 firewall-cmd --permanent "$@"; else timeout 60 firewall-offline-cmd "$@"; fi
+}
+
 run_command() {
-  if [[ ${*:1:3} == 'firewall-cmd --quiet --permanent' ]] && ! systemctl is-active --quiet firewalld; then
-    set -- firewall-offline-cmd --quiet "${@:4}"
-  fi
-  timeout 60 "$@"
+  if [[ ${*:1:3} == 'firewall-cmd --quiet --permanent' ]]; then permanent_firewall --quiet "${@:4}"; else timeout 60 "$@"; fi
 }
 
 # restore_zone NAME SAVED restores the files of a firewalld zone, unless the owner has changed
 # its settings. Otherwise firewalld's copy would hide updates of the distribution's file.
 restore_zone() {
   local name
-  [[ $(firewall-cmd --permanent "--zone=$1" --list-all) == "$(<"$2/settings")" ]] || return 0
+  # The first line says whether the zone is active.
+  [[ $(permanent_firewall "--zone=$1" --list-all | sed 1d) == "$(sed 1d "$2/settings")" ]] || return 0
   for name in "$1".xml{,.old}; do
     if [[ -f $2/$name ]]; then
       cp -aT -- "$2/$name" "/etc/firewalld/zones/$name"
