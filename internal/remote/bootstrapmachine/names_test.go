@@ -41,6 +41,9 @@ func TestNamesAreRestored(t *testing.T) {
 		"commands cut off":       {commands: overwrite, cut: "yes", want: original},
 		"mode and deletion":      {commands: "chmod 600 etc/hosts; rm etc/hostname", want: original},
 		"static name and reboot": {commands: "echo node >etc/hostname", owner: "echo node >kernel", want: original},
+		"bind mount": {
+			setup: `printf '#!/bin/sh\ncase $* in *etc/hosts) exit 1; esac; PATH=${PATH#*:} exec mv "$@"\n' >bin/mv; chmod +x bin/mv`, commands: overwrite + "; chmod 600 etc/hosts", want: original,
+		},
 		"only the owner": {
 			owner: "echo a >etc/hosts; echo new | tee etc/hostname >kernel",
 			want:  "etc/hostname 644 new|\netc/hosts 644 a|\nkernel 644 new|\n",

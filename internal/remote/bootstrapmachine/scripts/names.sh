@@ -12,7 +12,7 @@ save_names() {
   local file new=$names_dir/$1.new
   rm -rf -- "$new" && mkdir -p -- "$new" || return
   for file in "${name_files[@]}"; do
-    [[ ! -f $etc/$file ]] || cp -aL -- "$etc/$file" "$new" || return
+    [[ ! -f $etc/$file ]] || cp -aT -- "$(realpath -- "$etc/$file")" "$new/$file" || return
   done
   cat "$kernel_hostname" >"$new/kernel" && sync -- "$new"/* "$new" && mv -T -- "$new" "$names_dir/$1" && sync -- "$names_dir"
 }
@@ -71,7 +71,7 @@ restore_file() {
   local file=$etc/$1 before=$names_dir/before/$1 after=$names_dir/after/$1 new=$etc/$1.guestcluster-new
   if same_file "$before" "$file" || { [[ -d $names_dir/after ]] && same_file "$before" "$after"; }; then return; fi
   if [[ -d $names_dir/after ]] && ! same_file "$after" "$file"; then
-    { cp -aT -- "$before" "$new" || cp -aLT -- "$file" "$new"; } 2>/dev/null
+    { cp -aT -- "$before" "$new" || cp -aT -- "$(realpath -- "$file")" "$new"; } 2>/dev/null
     merge_lines "$1" >"$new" || return
   elif [[ -e $before ]]; then
     cp -aT -- "$before" "$new" || return
@@ -81,7 +81,7 @@ restore_file() {
   fi
   sync -- "$new"
   # A bind mount cannot be replaced, and a link stays one.
-  if [[ -L $file ]] || ! mv -fT -- "$new" "$file"; then cat -- "$new" >"$file"; fi
+  if [[ -L $file ]] || ! mv -fT -- "$new" "$file"; then cp --preserve=mode,ownership -T -- "$new" "$(realpath -m -- "$file")"; fi
   rm -f -- "$new"
   if type -P restorecon >/dev/null; then restorecon "$file"; fi
 }
