@@ -24,7 +24,10 @@ chain() {
 pod_link() {
   local sandbox
   sandbox=cni-$(</proc/sys/kernel/random/uuid)
-  ip netns add "$sandbox"
+  # Unlike containerd, ip netns add would also make /run/netns a mount point.
+  mkdir -p /run/netns
+  touch "/run/netns/$sandbox"
+  unshare "--net=/run/netns/$sandbox" true
   ip link add "$1" up type veth peer eth0 netns "$sandbox"
   ip -n "$sandbox" link set eth0 up
 }
