@@ -17,7 +17,7 @@ runcmd:
 `
 
 func TestMachineNamesAreRestored(t *testing.T) {
-	const observe = "stat -c %a /etc/hosts /dev/null; uname -n; cat /etc/hostname /etc/machine-info 2>/dev/null; cat /etc/hosts"
+	const observe = "stat -c %a /etc/hosts /dev/null; uname -n; cat /etc/hostname /etc/machine-info 2>/dev/null || true; cat /etc/hosts"
 	w := newWorld(t, 64)
 	w.run("as before", func(t *testing.T) {
 		c := newCluster(w)
