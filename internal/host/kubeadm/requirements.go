@@ -2,7 +2,9 @@ package kubeadm
 
 import (
 	"encoding/json"
+	"net/netip"
 	"slices"
+	"strconv"
 	"strings"
 
 	"opdev.io/guestcluster/internal/host/hostfit"
@@ -23,6 +25,8 @@ type demands struct {
 	EvictionHard, EvictionSoft   hostfit.Eviction
 	MergeDefaultEvictionSettings bool
 	ResolvConf                   *string
+	EnableServer                 *bool
+	Address                      string
 	Port                         int
 
 	// KubeProxyConfiguration
@@ -86,6 +90,16 @@ func HostNeeds(t *v1alpha1.HostTemplate) map[v1alpha1.HostRole]hostfit.Needs {
 	}
 }
 
+// KubeletListens reports whether the patches let an API server connect to the kubelet of the first host, or of one that joins.
+func (c *Cluster) KubeletListens(joins bool) bool {
+	kind := initKind
+	if joins {
+		kind = joinKind
+	}
+	d, _ := c.demands(kind, kubeletKind) // kubeadm refuses what is not readable
+	return d.kubeletListens()
+}
+
 func (c *Cluster) demands(patched ...string) (d demands, readable bool) {
 	for _, kind := range patched {
 		if len(c.patches[kind]) == 0 {
@@ -105,7 +119,7 @@ func (d demands) addKubelet(n *hostfit.Needs, remote, runsDNS bool) {
 		flags[a.Name] = a.Value
 	}
 	given := func(flag string) bool { _, found := flags[flag]; return found }
-	if remote && (d.Port == 0 || d.Port == 10250) && !given("port") {
+	if remote && d.kubeletListens() && (d.Port == 0 || d.Port == 10250) && !given("port") {
 		n.Ports = append(n.Ports, hostfit.Kubelet)
 	}
 	// Files on the host may change the rest.
@@ -128,6 +142,21 @@ func (d demands) addKubelet(n *hostfit.Needs, remote, runsDNS bool) {
 			n.EvictionHard = append(n.EvictionHard, threshold)
 		}
 	}
+}
+
+// kubeletListens is false if the kubelet's server is off, or on loopback. Flags override the configuration file.
+func (d demands) kubeletListens() bool {
+	enabled, address := d.EnableServer == nil || *d.EnableServer, d.Address
+	for _, a := range d.NodeRegistration.KubeletExtraArgs {
+		switch a.Name {
+		case "enable-server":
+			enabled, _ = strconv.ParseBool(a.Value)
+		case "address":
+			address = a.Value
+		}
+	}
+	ip, _ := netip.ParseAddr(address)
+	return enabled && !ip.IsLoopback()
 }
 
 func (d demands) skips(addon string) bool {

@@ -84,6 +84,7 @@ func TestHostNeeds(t *testing.T) {
 		"kubelet of a single node":  {single, closed("10250/tcp"), "", ""},
 		"kubelet of a worker":       {pair, closed("10250/tcp"), "W", "10250/tcp"},
 		"kubelet on another port":   {kubelet("port: 10251"), closed("10250/tcp"), "", ""},
+		"kubelet without a server":  {kubelet("enableServer: false"), closed("10250/tcp"), "", ""},
 		"kubelet of control planes": {three, closed("10250/tcp"), "C", "10250/tcp"},
 		"one etcd":                  {pair, closed("2380/tcp"), "", ""},
 		"two etcds":                 {pivot, closed("2380/tcp"), "BC", "2380/tcp"},

@@ -21,8 +21,11 @@ const kubeletWait = 10 * time.Second
 
 var errKubeletBlocked = errors.New("the API server cannot connect to the kubelet")
 
-// waitForKubelet waits until the API server reaches a kubelet, as it must for logs and exec.
+// waitForKubelet waits until the API server reaches a kubelet, as it must for logs and exec, unless the patches forgo those.
 func (p *provisioner) waitForKubelet(ctx context.Context, n *node) error {
+	if !p.cluster.KubeletListens(n.index > 0) {
+		return nil
+	}
 	blocked := p.newStreak()
 	return p.poll(ctx, func(ctx context.Context) error { return blocked.judge(p.checkKubelet(ctx, n), errKubeletBlocked) })
 }
