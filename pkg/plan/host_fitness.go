@@ -20,7 +20,7 @@ var defaultNeeds = kubeadm.HostNeeds(&v1alpha1.HostTemplate{Workers: &v1alpha1.H
 func (f HostFacts) Limits() string {
 	var roles, lacks []string
 	for _, role := range []v1alpha1.HostRole{v1alpha1.HostRoleControlPlane, v1alpha1.HostRoleWorker} {
-		own := defaultNeeds[role].Lacks(f.Host.Status.NodeInfo)
+		own := defaultNeeds[role].Lacks(lastingFacts(f.Host))
 		if len(own) > 0 {
 			roles = append(roles, string(role))
 		}
@@ -34,7 +34,15 @@ func (f HostFacts) Limits() string {
 
 func (n *hostNeed) require(needs hostfit.Needs) { n.needs, n.needsKey = needs, fmt.Sprint(needs) }
 
-func (n hostNeed) lacks(h *v1alpha1.Host) []string { return n.needs.Lacks(h.Status.NodeInfo) }
+func (n hostNeed) lacks(h *v1alpha1.Host) []string { return n.needs.Lacks(lastingFacts(h)) }
+
+// lastingFacts returns nil for an occupied host: the networks, rules and files of its occupant go with it.
+func lastingFacts(h *v1alpha1.Host) *v1alpha1.HostNodeInfo {
+	if check := h.Status.LastCheck; check != nil && check.Problem != nil && check.Problem.Reason == v1alpha1.ReasonHostOccupied {
+		return nil
+	}
+	return h.Status.NodeInfo
+}
 
 // unsuitable says what the selected hosts lack, for as many as fit into a message. It starts with
 // the role that has the fewest hosts to spare, and leaves out hosts that report a problem themselves.

@@ -83,6 +83,18 @@ func TestUnsuitableHostsFitIntoAMessage(t *testing.T) {
 	}
 }
 
+func TestOccupiedHostIsNotJudgedByTheNetworkOfItsOccupant(t *testing.T) {
+	f := availableFacts()
+	f.Host.Status.NodeInfo.Network = &v1alpha1.HostNetwork{Addresses: []string{"192.0.2.1/24", "10.244.0.1/24"}, Resolvers: []string{"192.0.2.53"}}
+	for _, problem := range []*v1alpha1.HostProblem{nil, {Reason: v1alpha1.ReasonHostOccupied}} {
+		f.Host.Status.LastCheck.Problem = problem
+		_, waiting := HostsOf(hostInstance("a", 0), f.Inventory, []*v1alpha1.Host{f.Host})
+		if judged := problem == nil; (f.Limits() != "") != judged || strings.Contains(waiting, "too few hosts match") != judged {
+			t.Errorf("with the problem %v: %q, %q", problem, f.Limits(), waiting)
+		}
+	}
+}
+
 func TestManifestsMayReplaceTheResolver(t *testing.T) {
 	v, template := testInventory(1), &v1alpha1.HostTemplate{}
 	hosts := availableHosts(v)
