@@ -105,7 +105,7 @@ func (s *Software) variables(n Node) map[string]string {
 		"control_plane": strconv.FormatBool(n.ControlPlane), "api_port": strconv.Itoa(kubeadm.APIPort),
 		"joins": strconv.FormatBool(n.Joins), "failover": strconv.FormatBool(n.Failover), "machine": strconv.FormatBool(n.Machine != nil),
 		"pod_cidr": strings.Join(pods, " "), "service_cidr": strings.Join(services, " "), "peers": peers.String(), "subnet": "",
-		"tunnel_mtu": strconv.Itoa(n.TunnelMTU), "tunnel_link": podnetwork.Link, "config_path": hostsoftware.ConfigPath(s.dropIn),
+		"tunnel_mtu": strconv.Itoa(n.TunnelMTU), "config_path": hostsoftware.ConfigPath(s.dropIn),
 	}
 	registries := slices.Sorted(maps.Keys(n.RegistryHosts))
 	vars["registries"] = strings.Join(registries, " ")

@@ -157,7 +157,7 @@ EOF
 # configure_pod_network [PATH CONTENT]...
 configure_pod_network() {
   local mtu=$tunnel_mtu
-  if ((mtu == 0)); then mtu=$(<"/sys/class/net/$interface/mtu"); else on_reset ip link delete "$tunnel_link"; fi
+  ((mtu != 0)) || mtu=$(<"/sys/class/net/$interface/mtu")
   write /etc/cni/net.d/00-guestcluster.conflist <<EOF
 {
   "cniVersion": "1.0.0",
