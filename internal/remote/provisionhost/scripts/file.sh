@@ -4,7 +4,7 @@ read)
   exists "$file" || exit "$absent"
   cat -- "$file"
   ;;
-remove) rm -rf --one-file-system -- "$file" ;;
+remove) remove_trees "$file" ;;
 create | write)
   if [[ $operation == create ]] && exists "$file"; then exit "$present"; fi
   umask 077

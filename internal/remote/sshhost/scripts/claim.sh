@@ -9,7 +9,7 @@ fi
 # A run that outlived its reset must not claim the host again.
 if grep -qsxF -- "$claim" "$state_dir/released"; then exit "$exit_fenced"; fi
 
-rm -rf --one-file-system "$journal_dir" "$work_dir" "$run_dir"
+remove_trees "$journal_dir" "$work_dir" "$run_dir"
 mkdir -m 700 "$journal_dir" "$work_dir"
 # The kubelet, kube-proxy and the CNI plugins set these themselves.
 journal add_sysctls /proc/sys/vm/{overcommit_memory,panic_on_oom} \

@@ -35,6 +35,20 @@ sync() {
   return 1
 }
 
+# remove_trees PATH... takes absolute paths, follows no link and enters no other file system.
+# uutils' rm accepts --one-file-system and ignores it.
+remove_trees() {
+  local path others=()
+  for path; do
+    if [[ -d $path && ! -L $path ]]; then
+      find "$path" -xdev -ignore_readdir_race -delete
+    elif exists "$path"; then
+      others+=("$path")
+    fi
+  done
+  ((${#others[@]} == 0)) || printf '%s\0' "${others[@]}" | xargs -0 rm -f --
+}
+
 # section NAME starts a part of the output.
 section() { printf '\0=%s\0' "$1"; }
 

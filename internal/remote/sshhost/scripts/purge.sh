@@ -80,4 +80,4 @@ for root in "${roots[@]}"; do
 done
 cd /
 shopt -u dotglob
-((${#doomed[@]} == 0)) || printf '%s\0' "${doomed[@]}" | xargs -0 rm -rf --one-file-system --
+remove_trees "${doomed[@]}"

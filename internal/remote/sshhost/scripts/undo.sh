@@ -55,4 +55,4 @@ for ((i = ${#entries[@]} - 1; i >= 0; i--)); do
 done
 systemctl daemon-reload
 systemctl reset-failed -- "${units[@]}" 2>/dev/null || true
-rm -rf --one-file-system "$journal_dir"
+remove_trees "$journal_dir"
