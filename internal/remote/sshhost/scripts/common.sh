@@ -29,9 +29,11 @@ uses_dpkg() { have dpkg-query && [[ -s /var/lib/dpkg/status ]]; }
 # sync FILE... flushes only those files. Without --data, uutils flushes every file system and blocks
 # on a dead NFS mount. It also flushes nothing if one file is missing.
 sync() {
-  local file
-  command sync ${1:+--data} "$@" && return
-  for file; do [[ ! -e $file ]] || command sync --data -- "$file" || true; done
+  local file options=()
+  # Elsewhere --data does harm: it may leave out a rename or a mode.
+  if (($# > 0)) && [[ $(command sync --version) != *GNU* ]]; then options=(--data); fi
+  command sync "${options[@]}" "$@" && return
+  for file; do [[ ! -e $file ]] || command sync "${options[@]}" -- "$file" || true; done
   return 1
 }
 
