@@ -84,3 +84,26 @@ func TestOneRequestRebootsOnce(t *testing.T) {
 	w.wantReport(w.report(target), "")
 	w.wantOutput(takeBoots, "1")
 }
+
+func TestResetKeepsTheOwnersRoutesAcrossAReboot(t *testing.T) {
+	w := newWorld(t, 74)
+	w.sh(0, countBoots+`
+ip route add 203.0.113.9 dev eth0; ip route add 198.51.100.0/24 via 203.0.113.9 proto static metric 7; ip route add 2001:db8::/64 via fd00:88::fe`)
+	const routes = "ip -4 route; ip -6 route"
+	before := w.sh(0, routes)
+	policy := v1alpha1.HostResetPolicy{Reboot: v1alpha1.HostRebootOnDifference}
+	target, _ := w.claim(0, "ip link add lessee0 up type bridge; ip route add 192.0.2.128/25 dev lessee0")
+	w.wantReport(w.resetWith(target, policy), "")
+	w.wantOutput(takeBoots, "1")
+	w.wantOutput(routes, before)
+
+	target, _ = w.claim(0, "")
+	w.sh(0, "ip route add 192.0.2.0/25 via 10.88.0.1")
+	before = w.sh(0, routes)
+	for _, boots := range []string{"0", "1"} {
+		w.wantDifferences(w.resetWith(target, policy), "new route 192.0.2.0/25 via 10.88.0.1 dev eth0")
+		w.wantOutput(takeBoots, boots)
+		w.wantOutput(routes, before)
+		policy.Reboot = v1alpha1.HostRebootAlways
+	}
+}

@@ -90,9 +90,14 @@ func (d difference) harmless(before, now string) bool {
 	return false
 }
 
-// survivesReboot is true for what is stored on the host's disk.
-func (d difference) survivesReboot() bool {
+// survivesReboot is true for what is stored on the host's disk, and for a route
+// that scripts/reboot.sh adds again. all are the host's differences.
+func (d difference) survivesReboot(all []difference) bool {
 	switch d.kind {
+	case kindRoute:
+		protocol, link := wordAfter(d.name, "proto"), wordAfter(d.name, "dev")
+		newLink := slices.Contains(all, difference{added, kindLink, link}) || fallbackLink.MatchString(link)
+		return d.change == added && (protocol == "" || protocol == "static") && !newLink
 	case kindUser, kindGroup, kindPackage:
 		return true
 	case kindFile, kindPath:

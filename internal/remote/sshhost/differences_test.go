@@ -43,6 +43,8 @@ func TestTheReportFitsBesideTheBaseline(t *testing.T) {
 
 func TestWhenAResetReboots(t *testing.T) {
 	chain, runtimeUnit, user := difference{added, kindFirewall, "a"}, difference{added, kindFile, "/run/systemd/system/a"}, difference{added, kindUser, "a"}
+	route, link := difference{added, kindRoute, "192.0.2.0/24 dev a"}, difference{added, kindLink, "a"}
+	learned := difference{added, kindRoute, "192.0.2.0/24 dev a proto bgp"}
 	for name, c := range map[string]struct {
 		outcome              error
 		onDifference, always bool
@@ -50,6 +52,9 @@ func TestWhenAResetReboots(t *testing.T) {
 		"a clean host":          {nil, false, true},
 		"an unknown chain":      {newDiffersError([]difference{chain, runtimeUnit}, 0), true, true},
 		"a chain and a user":    {newDiffersError([]difference{chain, user}, 0), false, true},
+		"the owner's route":     {newDiffersError([]difference{chain, route}, 0), false, true},
+		"a route on a new link": {newDiffersError([]difference{link, route}, 0), true, true},
+		"a daemon's route":      {newDiffersError([]difference{learned}, 0), true, true},
 		"a stuck process":       {&sshconn.ExitError{Code: 1}, true, true},
 		"a script that blocks":  {fmt.Errorf("stop: %w", context.DeadlineExceeded), true, true},
 		"another claim":         {ErrFenced, false, false},

@@ -22,14 +22,14 @@ const (
 )
 
 // wantsReboot decides by the outcome of cleaning and verifying. OnDifference does
-// not reboot a host that has a difference on its disk, which quarantines it anyway.
+// not reboot a host that has a difference that would stay, and quarantine it anyway.
 func wantsReboot(policy v1alpha1.HostRebootPolicy, outcome error) bool {
 	always := policy == v1alpha1.HostRebootAlways
 	if !always && policy != v1alpha1.HostRebootOnDifference {
 		return false
 	}
 	if differs, ok := errors.AsType[*differsError](outcome); ok {
-		return always || !slices.ContainsFunc(differs.differences, difference.survivesReboot)
+		return always || !slices.ContainsFunc(differs.differences, func(d difference) bool { return d.survivesReboot(differs.differences) })
 	}
 	// A process that cannot be killed, or a mount that cannot be unmounted, fails or blocks a script.
 	_, failed := errors.AsType[*sshconn.ExitError](outcome)
