@@ -17,11 +17,12 @@ var (
 		`antrea-[-.\w]+|weave|vethwe[-\w]+`,
 		`vip-[0-9a-f]{8}`, // kube-vip with DHCP
 	)
-	clusterTable = regexp.MustCompile(`^\w+ (kube-proxy|calico(-arp)?|(cni_|flannel-|guestcluster|kube-router-|kube_vip|istio-ambient-)[-\w]*)$`)
-	clusterChain = regexp.MustCompile(`^(KUBE-|CNI-|GUESTCLUSTER|FLANNEL-|(OLD_)?CILIUM_|cali-|ISTIO_|ANTREA-|WEAVE)[-\w.]*$`)
+	clusterTable = regexp.MustCompile(`^\w+ (kube-proxy|calico(-arp)?|guestcluster|(cni_|flannel-|kube-router-|kube_vip|istio-ambient-)[-\w]*)$`)
+	clusterChain = regexp.MustCompile(`^(KUBE-|CNI-|FLANNEL-|(OLD_)?CILIUM_|cali-|ISTIO_|ANTREA-|WEAVE)[-\w.]*$`)
 	// clusterRule matches rules in the built-in chains that jump to no clusterChain.
 	clusterRule = anyOf(
-		`.*comment "?(guestcluster|cali:|cilium|flanneld|Antrea: |Block non-local access to Weave Net).*`,
+		`.*comment (guestcluster|"guestcluster"|"flanneld (masq|forward)")( .*)?`,
+		`.*comment "?(cali:|cilium(-feeder)?: |Antrea: |Block non-local access to Weave Net).*`,
 		`.*comment "?[^"]*(=kube-vip| kube-vip load balancer IP).*`,
 		// kube-router
 		`.*comment "allow (outbound traffic from pods|inbound traffic to pods|outbound node port traffic on node interface)[^"]*".*`,

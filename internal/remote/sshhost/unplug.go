@@ -35,7 +35,7 @@ func unplug(before snapshot, seen sections, t traces) removals {
 	r.add("tc", tcCommands(before, now)...)
 	r.add("-4", ruleCommands(before, now, kindRoutingRule, t)...)
 	r.add("-6", ruleCommands(before, now, kindRoutingRule6, t)...)
-	v4, v6 := routeCommands(before, now, t)
+	v4, v6 := routeCommands(before, now, seen, t)
 	r.add("ip6", v6...)
 	r.add("ip", slices.Concat(v4, addressCommands(before, now, seen, t), linkCommands(before, now, t))...)
 	r = append(r, firewallRemovals(before, seen)...)
@@ -90,12 +90,20 @@ func ruleCommands(before, now snapshot, k kind, t traces) (commands []string) {
 	return commands
 }
 
-func routeCommands(before, now snapshot, t traces) (v4, v6 []string) {
+func routeCommands(before, now snapshot, seen sections, t traces) (v4, v6 []string) {
+	routers := map[string]bool{}
+	for _, route := range seen.lines("routes") {
+		if word(route, 0) == "default" {
+			routers[wordAfter(route, "via")] = true
+		}
+	}
 	protocols := clusterProtocols(before)
 	cilium := slices.Contains(before.added(now, kindLink), "cilium_host")
 	for _, route := range slices.Concat(before.added(now, kindRoute), before.added(now, kindOtherRoute)) {
-		protocol := wordAfter(route, "proto")
-		toPods := protocol == "" && t.isPodSubnet(word(routeType.ReplaceAllString(route, ""), 0))
+		protocol, gateway := wordAfter(route, "proto"), wordAfter(route, "via")
+		// A pod network's gateway is another node, and not the site's router.
+		toNode := routeType.MatchString(route) || gateway != "" && !routers[gateway]
+		toPods := protocol == "" && toNode && t.isPodSubnet(word(routeType.ReplaceAllString(route, ""), 0))
 		switch {
 		case !protocols[protocol] && !toPods && !proxyRoute.MatchString(route) && !(cilium && directRoute.MatchString(route)):
 		case wordAfter(route, "pref") != "":
