@@ -266,3 +266,11 @@ printf '%s\n' '#!/bin/bash' 'case $1 in --show=NAME) ;; --show=*) printf "/dev/z
 	w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
 	w.wantOutput("cat /run/swapon", "-- /dev/sda2\n--priority=100 -- /dev/zram0")
 }
+
+func TestResetKeepsTheZonesOfInterfaces(t *testing.T) {
+	w := newWorldWith(t, hosts.Variants{72: hosts.Firewalld})
+	target, _ := w.claim(0, "firewalld_add trusted source 10.245.0.0/16; firewalld_add trusted source 10.88.0.73; firewall-cmd --reload")
+	w.sh(0, "firewall-cmd --zone=drop --add-interface=owner0")
+	w.resetWith(target, v1alpha1.HostResetPolicy{})
+	w.wantOutput("firewall-cmd --get-zone-of-interface=owner0; nft list ruleset | grep -c 10.245.0.0 || true", "drop\n0")
+}

@@ -1,16 +1,32 @@
 # Deletes what a cluster left outside its directories. Verification names what remains.
 # Expects: claim, boot_id, removals, and that many pairs of arguments, which it consumes: a tool and its input.
 
-# firewalld_settings [--permanent] leaves out the interfaces, which a reload keeps.
+# firewalld_settings [--permanent] leaves out the interfaces, which often have a zone only at runtime.
 firewalld_settings() {
-  local listing
+  local listing ipset
   for listing in --list-all-zones --list-all-policies; do firewall-cmd "$@" "$listing"; done | sed -E '/^ *interfaces:/d; s/ \(.*\)$//'
   firewall-cmd "$@" --direct --get-all-rules
+  for ipset in $(firewall-cmd "$@" --get-ipsets); do firewall-cmd "$@" "--ipset=$ipset" --get-entries | sort; done
 }
 
 # reload_firewalld neither drops a runtime rule of the owner nor activates a permanent one.
 reload_firewalld() {
-  [[ $(firewalld_settings) == "$(firewalld_settings --permanent)" ]] && firewall-cmd --quiet --reload
+  local zones zone words interface
+  [[ $(firewalld_settings) == "$(firewalld_settings --permanent)" ]] || return 0
+  zones=$(firewall-cmd --get-active-zones) || return 0
+  firewall-cmd --quiet --reload
+  # The reload forgets the zones of interfaces, unless they are permanent or NetworkManager's.
+  while read -ra words; do
+    case ${words[0]-} in
+      interfaces:)
+        for interface in "${words[@]:1}"; do
+          [[ $(firewall-cmd "--get-zone-of-interface=$interface") == "$zone" ]] || firewall-cmd --quiet "--zone=$zone" "--change-interface=$interface"
+        done
+        ;;
+      *:) ;;
+      *) zone=${words[0]-} ;;
+    esac
+  done <<<"$zones"
 }
 
 # apply TOOL INPUT
