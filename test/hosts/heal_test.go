@@ -167,9 +167,9 @@ func TestResetEmptiesTheInventorysDirectories(t *testing.T) {
 ln -s real linked; ln -s /etc/opt config; ln -s /home people; mount --bind /etc/opt system`)
 	const left = "cd /srv; find volumes real keep /etc/opt | sort | xargs; stat -c %a volumes; ls ~ops/.ssh"
 	const want = "/etc/opt /etc/opt/file keep keep/file real volumes volumes/disk volumes/disk/file\n1777\nauthorized_keys"
-	target, _ := w.claim(0, "cd /srv; mkdir volumes/bind; mount --bind keep volumes/bind; ln -s ../keep volumes/link; touch volumes/{1..3000} real/a")
+	target, _ := w.claim(0, "cd /srv; mkdir volumes/bind; mount --bind keep volumes/bind; ln -s ../keep volumes/link; ln -s keep lessee; touch volumes/{1..3000} real/a")
 	policy := v1alpha1.HostResetPolicy{EmptyDirectories: []v1alpha1.HostDirectory{"/srv/volumes/", "/srv/linked", "/srv/absent"}}
-	for _, system := range []v1alpha1.HostDirectory{"/etc/opt", "/srv/config", "/srv/system", "/srv/people/ops"} {
+	for _, system := range []v1alpha1.HostDirectory{"/etc/opt", "/srv/config", "/srv/system", "/srv/people/ops", "/srv/lessee"} {
 		refused := v1alpha1.HostResetPolicy{EmptyDirectories: append(slices.Clone(policy.EmptyDirectories), system)}
 		w.wantReport(w.resetWith(target, refused), v1alpha1.ReasonResetFailed, string(system)+" was not emptied", "spec.reset.emptyDirectories")
 		w.wantOutput(left, want)

@@ -21,7 +21,7 @@ var systemDirectory = regexp.MustCompile(`^/(bin|boot|dev|efi|etc|lib(32|64|x32)
 type mountSource struct{ device, root, target string }
 
 // emptyArgs returns the arguments with which scripts/purge.sh empties the inventory's directories.
-// It leaves out each that is a system directory on this host, and returns a problem for the first.
+// It leaves out each that is a system directory on this host or is behind a new link, and returns a problem for the first.
 func (b *baseline) emptyArgs(listed []v1alpha1.HostDirectory, out sections) (args []string, refusal error) {
 	var mounts []mountSource
 	for _, line := range out.lines("mount-sources") {
@@ -30,10 +30,16 @@ func (b *baseline) emptyArgs(listed []v1alpha1.HostDirectory, out sections) (arg
 		}
 	}
 	for i, resolved := range out["directories"][:min(len(listed), len(out["directories"]))] {
+		link := slices.IndexFunc(out["new-links"], func(l string) bool { return within(string(listed[i]), l) })
 		switch system := firstSystemDirectory(append([]string{resolved}, aliases(resolved, mounts)...), out["protected"]); {
-		case system == "":
+		case system == "" && link < 0:
 			args = append(args, "empty", resolved)
-		case refusal == nil:
+		case refusal != nil:
+		case link >= 0:
+			refusal = sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
+				"%s was not emptied, because the symbolic link %s was made during the claim and may lead to the owner's data; remove the link, or list its target in spec.reset.emptyDirectories instead, and retry",
+				listed[i], out["new-links"][link]))
+		default:
 			refusal = sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
 				"%s was not emptied, because on this host that would delete from the system or home directory %s; remove it from spec.reset.emptyDirectories of the inventory, and retry",
 				listed[i], bounded(system, maxItemLength)))

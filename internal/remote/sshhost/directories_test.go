@@ -46,3 +46,11 @@ func TestSystemDirectoriesAreNotEmptied(t *testing.T) {
 		}
 	}
 }
+
+func TestNothingIsEmptiedThroughANewLink(t *testing.T) {
+	out := sections{"directories": {"/data/owner/a", "/data/owner", "/srv/volumes2"}, "new-links": {"/srv/volumes"}}
+	args, err := (&baseline{}).emptyArgs([]v1alpha1.HostDirectory{"/srv/volumes/a", "/srv/volumes/", "/srv/volumes2"}, out)
+	if !slices.Equal(args, []string{"empty", "/srv/volumes2"}) || !strings.Contains(fmt.Sprint(err), "/srv/volumes/a was not emptied, because the symbolic link /srv/volumes ") {
+		t.Errorf("%q, %v", args, err)
+	}
+}
