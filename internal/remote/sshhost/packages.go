@@ -16,8 +16,8 @@ const unitDir = "/usr/lib/systemd/system/"
 var (
 	// An update leaves these beside a configuration file that the owner has edited.
 	packageBackup = regexp.MustCompile(`\.(dpkg-(dist|old|bak|new|remove)|rpm(new|save|orig))$`)
-	// What surrounds the names in dpkg's relations: versions, architectures and separators.
-	relationSyntax = regexp.MustCompile(` \([<=>][^)]*\)|:any\b|[,|]`)
+	// What surrounds the names in dpkg's relations: versions, architectures and separators. rpm's conditions begin with parentheses.
+	relationSyntax = regexp.MustCompile(` \([<=>][^)]*\)|:any\b|[,|]| \(+`)
 )
 
 // addPackages follows the files, and records the package of each that has one.

@@ -54,3 +54,9 @@ func FuzzUpdatesNeverExplainUsers(f *testing.F) {
 		}
 	})
 }
+
+func TestAnUpdateMayNeedAPackageOnACondition(t *testing.T) {
+	if got := relations([]string{"agent (agent-selinux = 2 if selinux-policy)"})["agent"]; !slices.Contains(got, "agent-selinux") {
+		t.Errorf("%q", got)
+	}
+}
