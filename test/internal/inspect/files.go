@@ -28,6 +28,9 @@ var unwatched = regexp.MustCompile(`^(` + strings.Join([]string{
 	`/etc/firewalld/.*\.old`,
 }, "|") + `)$`)
 
+// releaseRecord matches the name of the last claim, which the reset keeps, and its directory. All else in there is compared.
+var releaseRecord = regexp.MustCompile(`^/var/lib/guestcluster(/released)?$`)
+
 // fileVersion changes whenever the content of a file does.
 type fileVersion struct {
 	path    string
@@ -48,7 +51,7 @@ func (in *Inspector) addFiles(s state, root, prefix string) error {
 			}
 			return nil
 		}
-		if !wanted || strings.HasPrefix(path, "/sys/fs/cgroup/") && !entry.IsDir() {
+		if !wanted || releaseRecord.MatchString(path) || strings.HasPrefix(path, "/sys/fs/cgroup/") && !entry.IsDir() {
 			return nil
 		}
 		description, err := in.describe(outside, path)

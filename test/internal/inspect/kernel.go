@@ -82,6 +82,10 @@ func addNetwork(ctx context.Context, s state, proc string) error {
 var iptablesFrame = regexp.MustCompile(`^table ip6? (filter|nat|mangle|raw)` +
 	`( / chain (INPUT|FORWARD|OUTPUT|PREROUTING|POSTROUTING)( / type .* policy accept;)?)?$`)
 
+// trustedZone matches the chains that firewalld keeps when that zone loses its last source. Only a jump
+// to them has an effect, and that is in another chain.
+var trustedZone = regexp.MustCompile(`^table inet firewalld / chain [a-z]+_[A-Z]+_trusted(_[a-z]+)?( / |$)`)
+
 // addRuleset adds each line of nft's listing, after the names of the blocks around it.
 func addRuleset(s state, ruleset string) {
 	var blocks []string
@@ -91,7 +95,7 @@ func addRuleset(s state, ruleset string) {
 			continue
 		}
 		blocks = append(blocks[:min(depth, len(blocks))], strings.TrimSuffix(line, " {"))
-		if path := strings.Join(blocks, " / "); !iptablesFrame.MatchString(path) {
+		if path := strings.Join(blocks, " / "); !iptablesFrame.MatchString(path) && !trustedZone.MatchString(path) {
 			s.count("firewall " + path)
 		}
 	}
