@@ -5,7 +5,7 @@ saved_routes=$work_dir/routes
 # save_routes writes the routes that the owner may have added by hand, as arguments of ip.
 save_routes() {
   local family
-  mkdir -p -m 700 "$work_dir"
+  [[ -d $work_dir ]] || mkdir -m 700 "$work_dir"
   for family in -4 -6; do
     ip -o "$family" route show | sed -E -e '/ proto static\b/!{/ proto /d}' -e '/ expires /d' -e 's/\\| linkdown//g' -e "s/^/$family route add /"
   done >"$saved_routes"

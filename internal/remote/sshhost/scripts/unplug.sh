@@ -13,6 +13,8 @@ firewalld_settings() {
 reload_firewalld() {
   local zones zone words interface
   [[ $(firewalld_settings) == "$(firewalld_settings --permanent)" ]] || return 0
+  # With direct rules, a reload also flushes the owner's other iptables rules.
+  [[ -z $(for kind in chains rules passthroughs; do firewall-cmd --direct "--get-all-$kind"; done) ]] || return 0
   zones=$(firewall-cmd --get-active-zones) || return 0
   firewall-cmd --quiet --reload
   # The reload forgets the zones of interfaces, unless they are permanent or NetworkManager's.
