@@ -18,6 +18,7 @@ journal add_sysctls /proc/sys/vm/{overcommit_memory,panic_on_oom} \
   /proc/sys/net/ipv4/{ip_forward,fib_multipath_use_neigh,conf/all/{accept_redirects,route_localnet,rp_filter,arp_ignore,arp_announce}} \
   /proc/sys/net/ipv6/conf/all/forwarding
 journal add_directory /run/netns # containerd creates it for the first pod
+journal add_directory /lib/modules # and this for kube-proxy, on a host without modules
 # containerd loads this profile for the first container.
 apparmor=/sys/kernel/security/apparmor profile=cri-containerd.apparmor.d
 if [[ -w $apparmor/.remove ]] && ! grep -q "^$profile " "$apparmor/profiles"; then
