@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -27,16 +28,19 @@ func ClusterExposure(c *infrav1.SSHCluster) v1alpha1.Exposure {
 	return exposure
 }
 
+// hostedControlPlanes are the kinds that run on no machines and supply the endpoint.
+var hostedControlPlanes = []string{"KamajiControlPlane", "StewardControlPlane", "K0smotronControlPlane", "HostedControlPlane"}
+
 // AwaitedEndpoint says why an SSHCluster does not get the default endpoint; empty if it may. Cluster API keeps the first
-// endpoint that it sees, and ours leads only to SSHMachines. So another control plane provider than kubeadm's goes first.
+// endpoint that it sees, and ours leads only to SSHMachines. So a hosted control plane goes first.
 func AwaitedEndpoint(c *infrav1.SSHCluster, cluster *clusterapi.Cluster) string {
 	switch kind := cluster.Spec.ControlPlaneRef.Kind; {
 	case c.Spec.ControlPlaneEndpoint != nil || c.Spec.Exposure != nil:
 	case kind == "" && cluster.Spec.Topology != nil:
 		return fmt.Sprintf("waiting for the ClusterClass to set spec.controlPlaneRef of Cluster %s; if this lasts, read the Cluster's condition TopologyReconciled", cluster.Name)
-	case kind != "" && kind != "KubeadmControlPlane":
-		return fmt.Sprintf("waiting for the %s to supply the endpoint of Cluster %s; if it runs on SSHMachines, which support only kubeadm, "+
-			"set spec.exposure or spec.controlPlaneEndpoint of this SSHCluster", kind, cluster.Name)
+	case slices.Contains(hostedControlPlanes, kind):
+		return fmt.Sprintf("waiting for the %s to supply the endpoint of Cluster %s; if this lasts, read its conditions, "+
+			"or set spec.controlPlaneEndpoint of this SSHCluster", kind, cluster.Name)
 	}
 	return ""
 }

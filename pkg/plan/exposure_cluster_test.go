@@ -7,6 +7,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
@@ -54,6 +55,20 @@ func TestClusterExposureHonoursOrRefusesEverySetting(t *testing.T) {
 		honoured := (c.Spec.Exposure == nil || c.Spec.Exposure.Type == got) && (len(c.Spec.AllowedSourceRanges) == 0 || got == "Route" || got == "LoadBalancer")
 		if problem := ClusterExposureProblem(&c.Spec, got); honoured != (problem == "") {
 			t.Fatalf("%+v has exposure %s and problem %q", c, got, problem)
+		}
+	}
+}
+
+// The first release gave every control plane a Route, which worked for each that runs kubeadm on SSHMachines.
+func TestOnlyHostedControlPlanesSupplyTheEndpoint(t *testing.T) {
+	for kind, waits := range map[string]bool{"": false, "KubeadmControlPlane": false, "OwnControlPlane": false, "K0sControlPlane": false,
+		"KamajiControlPlane": true, "K0smotronControlPlane": true} {
+		c, cluster := &infrav1.SSHCluster{}, &clusterapi.Cluster{}
+		if cluster.Spec.ControlPlaneRef.Kind = kind; (AwaitedEndpoint(c, cluster) != "") != waits {
+			t.Errorf("%q: got %q", kind, AwaitedEndpoint(c, cluster))
+		}
+		if c.Spec.Exposure = (&v1alpha1.Exposure{Type: v1alpha1.ExposureRoute}); AwaitedEndpoint(c, cluster) != "" {
+			t.Errorf("%q waits although it has an exposure", kind)
 		}
 	}
 }

@@ -62,7 +62,7 @@ func TestClusterAPIControlPlaneSuppliesTheEndpoint(t *testing.T) {
 
 func TestClusterAPIOwnEndpointForControlPlanes(t *testing.T) {
 	t.Parallel()
-	for kind, fields := range map[string]string{"KubeadmControlPlane": "", "OtherControlPlane": "exposure: {type: Route}"} {
+	for kind, fields := range map[string]string{"KubeadmControlPlane": "", "OtherControlPlane": ""} {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			w := newCAPIWorld(t, nil)
