@@ -54,6 +54,23 @@ func TestAcceptedFilesAreUnchanged(t *testing.T) {
 	}
 }
 
+func TestOnlyOtherFilesMayBeBroken(t *testing.T) {
+	const broken = "apiVersion: v1\nkind: ["
+	for _, name := range []string{"calico-v3.28", "calico-3.28.1-arm64", "cni.v2", "metallb.native", "00.cni", "cni.txt", "a.tmpl.yaml"} {
+		for _, text := range []string{broken, `{"apiVersion": "v1",`} {
+			if _, err := check(files{"a.yaml": settings, name: text}, ""); !strings.Contains(fmt.Sprint(err), "manifest "+name+":") {
+				t.Errorf("%s: got %v", name, err)
+			}
+		}
+	}
+	for name, text := range map[string]string{"README.md": "# Example\n" + broken, "b.yaml.v1": broken, "b.YML.jinja2": broken, "b.tmpl": broken, "b.bak": broken,
+		"notes-v1.2": "See: this: page", "flake.lock": `{"nodes": {}}`} {
+		if kept, err := check(files{"a.yaml": settings, name: text}, ""); err != nil || len(kept) != 1 {
+			t.Errorf("%s: got %v, %v", name, kept, err)
+		}
+	}
+}
+
 var mistakes = map[string]files{
 	"kustomization.yaml is not a manifest; run kubectl kustomize": {"a.yaml": "- op: add", "kustomization.yaml": "resources: [a.yaml]"},
 	"base.yaml is not a manifest; run kubectl kustomize":          {"base.yaml": object("kustomize.config.k8s.io/v1alpha1", "Component", "a", "")},

@@ -19,8 +19,12 @@ import (
 	"opdev.io/guestcluster/internal/base/savedtext"
 )
 
-// objectStart matches a text whose first line, after comments, is that of an object.
-var objectStart = regexp.MustCompile(`^\x{feff}?(\s|#.*\n|---)*(\{|apiVersion:|kind:|metadata:)`)
+var (
+	// objectStart matches a text whose first line, after comments, is that of an object.
+	objectStart = regexp.MustCompile(`^\x{feff}?(\s|#.*\n|---)*(\{|apiVersion:|kind:|metadata:)`)
+	// otherFile matches the names of documents, templates and backups, which can start like an object.
+	otherFile = regexp.MustCompile(`(?i)\.(ya?ml|json)\W|\.(md|markdown|rst|adoc|in|j2|jinja2?|tpl|(go)?tmpl|template|(j|lib)sonnet|cue|patch|example|sample|bak|old|orig|disabled)$`)
+)
 
 // Read returns the files of a ConfigMap that are manifests, and their objects.
 func Read(configMap *corev1.ConfigMap) (files map[string]string, objects []manifest.Object, err error) {
@@ -53,9 +57,15 @@ func Read(configMap *corev1.ConfigMap) (files map[string]string, objects []manif
 }
 
 // meantAsManifest is false for files such as a README, which kubectl skips in a folder.
+// What follows a dot need not be a file type, as in calico-v3.28.
 func meantAsManifest(name, text string) bool {
-	suffix := strings.ToLower(path.Ext(name))
-	return suffix == ".yaml" || suffix == ".yml" || suffix == ".json" || suffix == "" && objectStart.MatchString(text)
+	switch strings.ToLower(path.Ext(name)) {
+	case ".yaml", ".yml", ".json":
+		return true
+	case "":
+		return objectStart.MatchString(text)
+	}
+	return !otherFile.MatchString(name) && objectStart.MatchString(text) && strings.Contains(text, "apiVersion")
 }
 
 // renderer returns the command that turns a folder with this file into manifests, if it needs one.
