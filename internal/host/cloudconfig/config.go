@@ -69,6 +69,11 @@ func Render(data []byte, instance Instance) (*Config, error) {
 func script(into *string) decoder {
 	var lines strings.Builder
 	return list(func(n *yaml.Node) error {
+		for _, argument := range n.Content {
+			if isNull(argument) { // cloud-init passes it as Python prints it
+				argument.SetString("None")
+			}
+		}
 		var words []string
 		if err := stringOrList(&words, text)(n); err != nil {
 			return err

@@ -40,3 +40,8 @@ func TestModulesThatChangeAHostAreRefused(t *testing.T) {
 		}
 	}
 }
+
+// cloud-init skips an empty command, and passes an empty argument as Python prints it (util.py: shellify).
+func TestNullArgumentKeepsItsPlace(t *testing.T) {
+	equal(t, render(t, headers+"runcmd:\n-\n- [cp, ~, null, '', 'null']\n- - echo\n  -\n").RunScript, "'cp' 'None' 'None' '' 'null'\n'echo' 'None'\n")
+}
