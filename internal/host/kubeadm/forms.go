@@ -67,8 +67,8 @@ func (f *form) misfit(path string, value json.RawMessage) error {
 
 // converter checks the documents of one kind against their forms, and converts them to v1beta4.
 type converter struct {
-	// source is the text of all documents.
-	source string
+	// numbers are those of all documents.
+	numbers writtenNumbers
 	// flags has the flags that the documents so far have set, by the field's path.
 	flags map[string]flagList
 }
@@ -108,13 +108,16 @@ func (c *converter) convert(f *form, path string, value json.RawMessage) (_ json
 
 // quote turns a number or a boolean into a string.
 func (c *converter) quote(path string, value json.RawMessage) (json.RawMessage, error) {
-	switch text := string(value); {
-	case value[0] == '"':
+	if value[0] == '"' {
 		return value, nil
-	case strings.Contains(text, ".") && strings.Contains(c.source, text+"0"): // as in the version 1.30
-		return nil, fmt.Errorf("%s is read as the number %s, without its final zeros; write it in quotes", path, text)
+	}
+	switch written := c.numbers.spellings(path, string(value)); len(written) {
+	case 0:
+		return json.Marshal(string(value))
+	case 1:
+		return json.Marshal(written[0])
 	default:
-		return json.Marshal(text)
+		return nil, fmt.Errorf("%s is read as the number %s, which the patches write as %s; write it in quotes", path, value, strings.Join(written, " and "))
 	}
 }
 

@@ -67,9 +67,9 @@ func (c *Cluster) setPatches(text string) error {
 		return err
 	}
 	c.patches = map[string][][]byte{}
-	converters := map[string]*converter{}
+	converters, numbers := map[string]*converter{}, readNumbers(text)
 	for kind := range kinds {
-		converters[kind] = &converter{source: text, flags: map[string]flagList{}}
+		converters[kind] = &converter{numbers: numbers, flags: map[string]flagList{}}
 	}
 	for n, document := range documents {
 		if err := c.addPatch(document, converters); err != nil {

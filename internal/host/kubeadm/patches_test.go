@@ -56,6 +56,11 @@ var kindPatches = map[string]string{
 
 	kubeletDoc + "metadata: {name: config}\nevictionHard: {nodefs.available: 0}\nkubeReserved: {cpu: 0.5}\nregisterWithTaints: [{key: a, value: true}]": kubeletDoc +
 		"evictionHard: {nodefs.available: '0'}\nkubeReserved: {cpu: '0.5'}\nregisterWithTaints: [{key: a, value: 'true'}]",
+
+	kubeletDoc + "clusterDNS: [10.96.0.50]\nkubeReserved: {cpu: 0.5} # not 0.50": kubeletDoc + "clusterDNS: [10.96.0.50]\nkubeReserved: {cpu: '0.5'}",
+
+	clusterDoc + "apiServer: {extraArgs: {a: &v 1.40, b: 1.4, c: 2.0, d: 0640, e.f: 1e3, g: *v}, certSANs: [1.10]}": clusterDoc +
+		"apiServer: {extraArgs: {a: '1.40', b: '1.4', c: '2.0', d: '0640', e.f: '1e3', g: '1.40'}, certSANs: ['1.10']}",
 }
 
 func rendered(t *testing.T, patches string) string {
@@ -113,7 +118,7 @@ var wrongPatches = map[string]string{
 	clusterDoc + "apiServer: {extraArgs: [{name: v, valeu: 4}]}":    "apiServer.extraArgs[0] has no value",
 	clusterDoc + "apiServer: {extraArgs: {a: [b, c]}}":              "apiServer.extraArgs.a is a list; write a string",
 	clusterDoc + "apiServer: {extraArgs: {'': a}}":                  "a flag without a name",
-	clusterDoc + "apiServer: {extraArgs: {emulated-version: 1.40}}": "emulated-version is read as the number 1.4, without its final zeros; write it in quotes",
+	clusterDoc + "apiServer: {extraArgs: {v: 1.40}}\ndns: {v: 1.4}": "extraArgs.v is read as the number 1.4, which the patches write as 1.4 and 1.40; write it in quotes",
 	clusterDoc + "apiServer: {certSANs: a.example.com}":             "write a list, with each item a string",
 	clusterDoc + "apiServer: {ExtraArgs: {v: 4}}":                   "apiServer.extraArgs has a map; write a list",
 	clusterDoc + "apiServer: {timeoutForControlPlane: 600}":         "timeoutForControlPlane is 600; write a duration",
