@@ -26,7 +26,11 @@ const (
 // checkInputs hashes the settings whose change invalidates a check.
 func (f HostFacts) checkInputs() string {
 	t := hostjob.NewTarget(f.Inventory, f.Host)
-	sum := sha256.Sum256(fmt.Appendf(nil, "%v %v %v%s", t.Server, t.Bastion, f.Inventory.Spec.RegenerateMachineID, t.NodeAddress))
+	inputs := fmt.Appendf(nil, "%v %v %v%s", t.Server, t.Bastion, f.Inventory.Spec.RegenerateMachineID, t.NodeAddress)
+	if t.FollowsSSH() { // the checks of earlier releases stay valid
+		inputs = append(inputs, t.NodeAddressSource...)
+	}
+	sum := sha256.Sum256(inputs)
 	return fmt.Sprintf("%x", sum[:8])
 }
 

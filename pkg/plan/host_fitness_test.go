@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"crypto/sha256"
+	"fmt"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -136,6 +138,8 @@ func TestOlderHostsKeepTheirRuleAndPassItOn(t *testing.T) {
 			t.Fatal("the Host of a new inventory uses the default route")
 		}
 		older.Host.Spec.NodeAddressSource, older.Host.Status.NodeInfo = "", &c.info
+		target := older.CheckTarget()
+		older.Host.Status.LastCheck.Inputs = fmt.Sprintf("%.8x", sha256.Sum256(fmt.Appendf(nil, "%v %v false", target.Server, target.Bastion))) // as the first release stored it
 		sync := SyncHosts(testInventory(2), []*v1alpha1.Host{older.Host})
 		if got := sync.Create[0].Spec.NodeAddressSource; got != c.want || len(sync.Update) > 0 || older.CheckTarget().FollowsSSH() || !older.checked() {
 			t.Errorf("%s: a new Host gets %s; updates: %+v", name, got, sync.Update)
@@ -162,5 +166,27 @@ func TestNodeAddressChangesOnlyBetweenConsumers(t *testing.T) {
 		if got := reset.State().Phase; got != want {
 			t.Errorf("after a reset that reports %s, the Host is %s", reported, got)
 		}
+	}
+}
+
+func TestInventoryKeepsTheEarlierRuleWhenItIsRecreated(t *testing.T) {
+	const key = "guestcluster.opdev.io/node-address-source"
+	f := availableFacts()
+	f.Inventory.Annotations = map[string]string{key: "DefaultRoute"}
+	if got := SyncHosts(f.Inventory, nil).Create[0].Spec.NodeAddressSource; got != v1alpha1.NodeAddressFromDefaultRoute {
+		t.Errorf("a new Host gets %s", got)
+	}
+	if updates := SyncHosts(f.Inventory, []*v1alpha1.Host{f.Host}).Update; len(updates) != 1 {
+		t.Errorf("a free Host gets %d updates", len(updates))
+	} else if free := (HostFacts{Inventory: f.Inventory, Host: updates[0].To}); free.State().Phase != v1alpha1.HostChecking || free.CheckTarget().FollowsSSH() {
+		t.Errorf("%+v, %+v", free.State(), free.CheckTarget())
+	}
+	claimFor(f.Host, "a")
+	if updates := SyncHosts(f.Inventory, []*v1alpha1.Host{f.Host}).Update; len(updates) > 0 {
+		t.Errorf("a claimed Host changed: %+v", updates)
+	}
+	f.Inventory.Annotations[key] = "default"
+	if problems := SyncHosts(f.Inventory, nil).Problems; len(problems) != 1 || !strings.Contains(problems[0], "DefaultRoute or SSH") {
+		t.Errorf("%q", problems)
 	}
 }

@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"fmt"
 	"maps"
@@ -40,6 +41,9 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 	if problem := childTemplateProblem(inventory.Spec.Template); problem != "" {
 		sync.Problems = append(sync.Problems, "spec."+problem)
 	}
+	if value, set := inventory.Annotations[addressSourceAnnotation]; set && chosenAddressSource(inventory) == "" {
+		sync.Problems = append(sync.Problems, fmt.Sprintf("the annotation %s is %.40q; set it to DefaultRoute or SSH", addressSourceAnnotation, value))
+	}
 	existing, listed := map[string]*v1alpha1.Host{}, map[string]bool{}
 	for _, h := range hosts {
 		existing[h.Name] = h
@@ -73,6 +77,18 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 	return sync
 }
 
+// addressSourceAnnotation on an inventory sets spec.nodeAddressSource of its free Hosts.
+const addressSourceAnnotation = guestcluster.GroupName + "/node-address-source"
+
+// chosenAddressSource is empty unless the inventory has a valid addressSourceAnnotation.
+func chosenAddressSource(inventory *v1alpha1.HostInventory) v1alpha1.NodeAddressSource {
+	source := v1alpha1.NodeAddressSource(inventory.Annotations[addressSourceAnnotation])
+	if source != v1alpha1.NodeAddressFromDefaultRoute && source != v1alpha1.NodeAddressFromSSH {
+		return ""
+	}
+	return source
+}
+
 // nodeAddressSource is the rule for an inventory's new Hosts. While an older Host has its Node on
 // the default route's network and SSH on another, new ones follow it, so that their Nodes share a network.
 func nodeAddressSource(hosts []*v1alpha1.Host) v1alpha1.NodeAddressSource {
@@ -101,6 +117,7 @@ func syncedHost(inventory *v1alpha1.HostInventory, entry v1alpha1.HostEntry, h *
 		return h
 	}
 	h.Spec.KubernetesVersion, h.Spec.NodeAddress = entry.KubernetesVersion, entry.NodeAddress
+	h.Spec.NodeAddressSource = cmp.Or(chosenAddressSource(inventory), h.Spec.NodeAddressSource)
 	if childTemplateProblem(inventory.Spec.Template) == "" {
 		maps.DeleteFunc(h.Labels, func(key, _ string) bool { return !reservedLabel(key) })
 	}
