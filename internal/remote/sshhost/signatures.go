@@ -47,7 +47,10 @@ var (
 	proxyRoute = regexp.MustCompile(`^local default dev lo table (2004|kube-router-dsr) `)
 	// directRoute is Cilium's route to another node's pods. The kernel itself adds no route with a gateway.
 	directRoute = regexp.MustCompile(`^\S+/\d+ via \S+ dev \S+ proto kernel\b`)
-	routeType   = regexp.MustCompile(`^(blackhole|throw) `)
+	// plainRoute is in the table main, and has only the kernel's default attributes.
+	plainRoute = regexp.MustCompile(`^(?:(\S+) via \S+ dev \S+|blackhole (\S+)(?: dev lo)?)(?: metric 1024 pref medium)?\s*$`)
+	// throwRoute is Calico's, in its table for WireGuard, if it leads to a pod subnet.
+	throwRoute = regexp.MustCompile(`^throw \S+( dev lo)? table \S+( metric 1024 pref medium)?\s*$`)
 
 	firewalldSourcePair = regexp.MustCompile(`^nft inet firewalld \w+_POLICIES ip6? saddr \S+ ip6? daddr `)
 )

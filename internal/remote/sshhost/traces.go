@@ -10,6 +10,8 @@ import (
 // and addresses that look like any other.
 type traces struct {
 	podCIDRs []netip.Prefix
+	// flannelSubnets are this node's, if Flannel ran.
+	flannelSubnets []netip.Prefix
 	// calico and kubeVIP are true if that program ran on the host.
 	calico, kubeVIP bool
 	// named are the host's addresses that kube-vip's log or static pod names.
@@ -18,17 +20,21 @@ type traces struct {
 
 func parseTraces(out sections) traces {
 	containers := out.lines("containers")
-	t := traces{
+	return traces{
+		podCIDRs: parsePrefixes(out.lines("pod-cidrs")), flannelSubnets: parsePrefixes(out.lines("flannel-subnets")),
 		calico:  slices.Contains(containers, "calico-node"),
 		kubeVIP: slices.Contains(containers, "kube-vip") || out.has("kube-vip"),
 		named:   out.lines("kube-vip"),
 	}
-	for _, line := range out.lines("pod-cidrs") {
-		if cidr, err := netip.ParsePrefix(line); err == nil {
-			t.podCIDRs = append(t.podCIDRs, cidr)
+}
+
+func parsePrefixes(lines []string) (prefixes []netip.Prefix) {
+	for _, line := range lines {
+		if prefix, err := netip.ParsePrefix(line); err == nil {
+			prefixes = append(prefixes, prefix.Masked())
 		}
 	}
-	return t
+	return prefixes
 }
 
 // isPodSubnet is true for a part of a pod CIDR, and not for the whole.
@@ -37,6 +43,22 @@ func (t traces) isPodSubnet(text string) bool {
 	return err == nil && slices.ContainsFunc(t.podCIDRs, func(cidr netip.Prefix) bool {
 		return cidr.Contains(subnet.Addr()) && subnet.Bits() > cidr.Bits()
 	})
+}
+
+// isNodeRoute is true for a route that Flannel would add: to another node's subnet, or a blackhole for this node's.
+// Without Flannel's file, as for pod networks that add the same routes, a subnet has Kubernetes' default size.
+func (t traces) isNodeRoute(route string) bool {
+	match := plainRoute.FindStringSubmatch(route)
+	if match == nil || !t.isPodSubnet(match[1]+match[2]) {
+		return false
+	}
+	subnet, blackhole := netip.MustParsePrefix(match[1]+match[2]), match[2] != ""
+	for _, own := range t.flannelSubnets {
+		if own.Addr().Is4() == subnet.Addr().Is4() {
+			return subnet.Bits() == own.Bits() && blackhole == (subnet == own)
+		}
+	}
+	return subnet.Addr().Is4() && subnet.Bits() == 24 || subnet.Bits() == 64
 }
 
 // isClusterAddress judges a line of ip address. kube-vip marks its addresses as

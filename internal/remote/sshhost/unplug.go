@@ -102,8 +102,8 @@ func routeCommands(before, now snapshot, seen sections, t traces) (v4, v6 []stri
 	for _, route := range slices.Concat(before.added(now, kindRoute), before.added(now, kindOtherRoute)) {
 		protocol, gateway := wordAfter(route, "proto"), wordAfter(route, "via")
 		// A pod network's gateway is another node, and not the site's router.
-		toNode := routeType.MatchString(route) || gateway != "" && !routers[gateway]
-		toPods := protocol == "" && toNode && t.isPodSubnet(word(routeType.ReplaceAllString(route, ""), 0))
+		toNode := t.isNodeRoute(route) && (gateway == "" || !routers[gateway])
+		toPods := toNode || throwRoute.MatchString(route) && t.isPodSubnet(word(route, 1))
 		switch {
 		case !protocols[protocol] && !toPods && !proxyRoute.MatchString(route) && !(cilium && directRoute.MatchString(route)):
 		case wordAfter(route, "pref") != "":

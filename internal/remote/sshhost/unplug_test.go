@@ -29,6 +29,8 @@ var clusterLeftovers = []leftover{
 	{"routes", "blackhole 10.244.2.0/24", "route delete blackhole 10.244.2.0/24"},
 	{"routes", "fd00:10:0:1::/64 via fd00::2 dev eth0 metric 1024 pref medium", "route delete fd00:10:0:1::/64 via"},
 	{"routes", "10.9.1.0/24 via 192.0.2.2 dev eth0 proto 17", "route delete 10.9.1.0/24 via"},
+	{"routes", "blackhole fd00:10:0:3::/64 dev lo metric 1024 pref medium", "route delete blackhole fd00:10:0:3::/64"},
+	{"all-routes", "throw 10.244.3.64/26 table 1", "route delete throw 10.244.3.64/26 table 1"},
 	{"all-routes", "local default dev lo table 2004 proto kernel scope host", "route delete local default dev lo table 2004"},
 	{"all-routes", "192.0.2.60 dev eth0 table 198 proto 248", "route delete 192.0.2.60 dev eth0 table 198"},
 	{"routing-rules", "9:\tfrom all fwmark 0x200/0xf00 lookup 2004", "rule delete pref 9 from all fwmark 0x200/0xf00 lookup 2004"},
@@ -61,6 +63,10 @@ var ownerChanges = []leftover{
 	{section: "routes", line: "10.244.7.0/24 via 192.0.2.2 dev eth0 proto static"},
 	{section: "routes", line: "default via 192.0.2.1 dev eth0 proto dhcp\n10.244.8.0/24 via 192.0.2.1 dev eth0"},
 	{section: "routes", line: "10.244.9.0/24 dev eth1 scope link"},
+	{section: "routes", line: "10.244.128.0/17 via 192.0.2.2 dev eth0\n10.244.10.8/29 via 192.0.2.2 dev eth0\nblackhole 10.244.64.0/18"},
+	{section: "routes", line: "10.244.11.0/24 via 192.0.2.2 dev eth0 metric 50\n10.244.12.0/24 via 192.0.2.2 dev eth0 src 192.0.2.9"},
+	{section: "routes", line: "fd00:10:0:2::/64 via fd00::2 dev eth0 metric 50 pref medium\nthrow 10.244.13.0/24"},
+	{section: "all-routes", line: "10.244.14.0/24 via 192.0.2.2 dev eth0 table 7"},
 	{section: "all-routes", line: "default via 192.0.2.2 dev eth0 table 77"},
 	{section: "all-routes", line: "local default dev lo table 100 scope host"},
 	{section: "all-routes", line: "10.8.0.0/24 via 192.0.2.2 dev eth0 proto kernel"},
@@ -127,6 +133,19 @@ func TestUnplugNeedsTracesForWhatLooksLikeTheOwners(t *testing.T) {
 		leftover{section: "all-addresses", line: address("eth0", "192.0.2.50/32 deprecated") + "\n" + address("tunl0", "192.0.2.51/32")})
 	if got := unplug(parseSnapshot(hostWith()), now, traces{}); len(got) > 0 {
 		t.Errorf("%q", got)
+	}
+}
+
+func TestFlannelsOwnSubnetTellsItsRoutes(t *testing.T) {
+	const via = " via 192.0.2.2 dev eth0"
+	flannel := parseTraces(sections{"pod-cidrs": {"10.244.0.0/16"}, "flannel-subnets": {"10.244.0.65/26\nfd00:10::1/80"}})
+	for route, want := range map[string]bool{
+		"10.244.0.128/26" + via: true, "blackhole 10.244.0.64/26": true,
+		"10.244.1.0/24" + via: false, "blackhole 10.244.0.128/26": false, "10.244.0.64/26" + via: false,
+	} {
+		if got := unplug(parseSnapshot(hostWith()), hostWith(leftover{section: "routes", line: route}), flannel); (len(got) > 0) != want {
+			t.Errorf("%s: %q", route, got)
+		}
 	}
 }
 

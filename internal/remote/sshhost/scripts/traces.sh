@@ -6,6 +6,9 @@ for file in "${entries[@]}"; do
 done
 sed -nE 's/^FLANNEL_(IPV6_)?NETWORK=//p' /run/flannel/subnet.env 2>/dev/null || true
 
+section flannel-subnets
+sed -nE 's/^FLANNEL_(IPV6_)?SUBNET=//p' /run/flannel/subnet.env 2>/dev/null || true
+
 section containers
 for path in /var/log/pods/*/*/; do
   path=${path%/}
