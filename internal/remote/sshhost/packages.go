@@ -64,7 +64,7 @@ func newUpdates(before, now snapshot) updates {
 
 // query returns the command whose output unexplained needs. It is false if no update can explain a difference.
 func (u updates) query(differences []difference) (sshconn.Command, bool) {
-	if len(u.packages) == 0 || !slices.ContainsFunc(differences, func(d difference) bool { return d.kind == kindFile || d.kind == kindPackage }) {
+	if len(u.packages) == 0 || !slices.ContainsFunc(differences, func(d difference) bool { return d.kind == kindFile || d.kind == kindPackage || d.kind == kindListener }) {
 		return sshconn.Command{}, false
 	}
 	packages := append(slices.Sorted(maps.Keys(u.packages)), u.before.added(u.now, kindPackage)...)
@@ -81,7 +81,7 @@ func (u updates) query(differences []difference) (sshconn.Command, bool) {
 }
 
 // unexplained returns the differences that no update has caused. An update may need new packages, and
-// may add, change and drop files. A unit that it adds or drops may be enabled and running.
+// may add, change and drop files. A unit that it adds or drops may be enabled and running, and its services may open and close ports.
 func (u updates) unexplained(differences []difference, out sections) []difference {
 	updated := u.withDependencies(out)
 	modified := map[string]bool{}
@@ -94,6 +94,10 @@ func (u updates) unexplained(differences []difference, out sections) []differenc
 		switch original := packageBackup.ReplaceAllString(d.name, ""); {
 		case d.kind == kindPackage:
 			explained[d] = updated[d.name]
+		case d.kind == kindListener && d.change == missing:
+			explained[d] = updated[u.before[kindFileOwner][u.before[kindListenerUnit][d.name]]]
+		case d.kind == kindListener:
+			explained[d] = updated[u.now[kindFileOwner][u.now[kindListenerUnit][d.name]]]
 		case d.kind != kindFile:
 		case original != d.name:
 			explained[d] = updated[u.before[kindFileOwner][original]] || updated[u.now[kindFileOwner][original]]

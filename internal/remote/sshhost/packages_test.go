@@ -43,6 +43,35 @@ func TestUpdatesExplainOnlyTheirOwnChanges(t *testing.T) {
 	}
 }
 
+func TestUpdatesExplainTheListenersOfTheirServices(t *testing.T) {
+	host := func(version string, listeners ...string) snapshot {
+		return parseSnapshot(sections{
+			"packages":    {"agent " + version + "\nproxy 1"},
+			"files":       {"f  /usr/lib/systemd/system/agent.service\nf  /usr/lib/systemd/system/agent@.service\nf  /usr/lib/systemd/system/proxy.service"},
+			"file-owners": {"agent: /lib/systemd/system/agent.service\nagent: /lib/systemd/system/agent@.service\nproxy: /lib/systemd/system/proxy.service"},
+			"services":    {"Id=agent.service\nMainPID=10\n\nId=agent@a.b.service\nMainPID=20\n\nId=proxy.service\nMainPID=30"},
+			"listeners":   listeners,
+		})
+	}
+	listener := func(port, processes string) string {
+		return "tcp LISTEN 0 9 *:" + port + " *:* users:(" + processes + ")"
+	}
+	before := host("1", listener("1", `("agent",pid=10,fd=3)`), listener("2", `("proxy",pid=30,fd=3)`))
+	listeners := []string{
+		listener("3", `("worker",pid=11,fd=3),("agent",pid=10,fd=3)`), listener("4", `("agent",pid=20,fd=3)`), listener("5", `("proxy",pid=30,fd=3)`),
+		listener("6", `("agent",pid=100,fd=3)`), listener("7", `("x,pid=10,fd=3)",pid=99,fd=3)`),
+	}
+	now := host("2", listeners...)
+	u, differences := newUpdates(before, now), before.differences(now)
+	if _, ok := u.query(differences); !ok {
+		t.Error("the updates are not asked about")
+	}
+	want := []string{"new listener tcp *:5", "new listener tcp *:6", "new listener tcp *:7", "missing listener tcp *:2"}
+	if got := texts(u.unexplained(differences, nil)); !slices.Equal(got, want) {
+		t.Errorf("%q\nwant %q", got, want)
+	}
+}
+
 func FuzzUpdatesNeverExplainUsers(f *testing.F) {
 	f.Add("=packages\x00a 1", "=packages\x00a 2\nb 1\x00=needs\x00a b (>= 1)\nb a\x00=modified-files\x00missing /lib/x\x00=files\x001  /etc/systemd/system/x.rpmnew")
 	f.Fuzz(func(t *testing.T, first, second string) {

@@ -41,6 +41,8 @@ const (
 	kindIPsec      kind = "IPsec policy"
 	kindFileOwner  kind = "file owner"
 	kindAbsent     kind = "absent directory"
+	// kindListenerUnit is the unit file of the service whose main process holds a listener.
+	kindListenerUnit kind = "listener unit"
 )
 
 // kinds are those that are compared, in the order in which differences are named.
@@ -69,6 +71,8 @@ var (
 	volatileRoute    = regexp.MustCompile(` proto (kernel|dhcp|ra|redirect)\b| expires `)
 	// The first NFSv3 mount starts these daemons, which choose their ports at random.
 	onDemandProcess = regexp.MustCompile(`\("(rpc\.statd|rpcbind)",`)
+	listenerProcess = regexp.MustCompile(`",pid=(\d+),`)
+	unitInstance    = regexp.MustCompile(`@.*\.`)
 )
 
 // onDemand is the detail of a listener of an onDemandProcess.
@@ -159,6 +163,11 @@ func (s snapshot) addServices(out sections) {
 func (s snapshot) addListeners(out sections) {
 	ephemeral := out.text("ephemeral-ports")
 	first, last := number(word(ephemeral, 0)), number(word(ephemeral, 1))
+	units := map[string]string{}
+	for block := range strings.SplitSeq(out.text("services"), "\n\n") {
+		unit := properties(block)
+		units[unit["MainPID"]] = unitInstance.ReplaceAllString(unit["Id"], "@.")
+	}
 	for _, line := range out.lines("listeners") {
 		name := word(line, 0) + " " + word(line, 4)
 		port := number(name[strings.LastIndex(name, ":")+1:])
@@ -168,6 +177,11 @@ func (s snapshot) addListeners(out sections) {
 			s.add(kindListener, name, onDemand)
 		default:
 			s.add(kindListener, name, "")
+			for _, process := range listenerProcess.FindAllStringSubmatch(line, -1) {
+				if unit := units[process[1]]; unit != "" {
+					s.add(kindListenerUnit, name, unitDir+unit)
+				}
+			}
 		}
 	}
 }

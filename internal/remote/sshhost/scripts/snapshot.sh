@@ -58,7 +58,7 @@ elif have rpm && packages=$(rpm --query --all --queryformat '%{NAME} %{EVR}\n') 
   rpm --query --all --queryformat '[%{=NAME}: %{FILENAMES}\n]' | grep -E ': (/etc|(/usr)?/lib/systemd/system)/' || true
 fi
 
-section services; systemctl show --state=running -p Id,Type,Transient,TriggeredBy,UnitFileState '*.service'
+section services; systemctl show --state=running -p Id,MainPID,Type,Transient,TriggeredBy,UnitFileState '*.service'
 section listeners; ss -Hlntup
 section ephemeral-ports; print_file /proc/sys/net/ipv4/ip_local_port_range
 section mounts; findmnt --raw --noheadings -o TARGET,FSTYPE
