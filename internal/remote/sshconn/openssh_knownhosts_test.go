@@ -146,6 +146,7 @@ var knownHostsCases = map[string]knownHostsCase{
 	"hashed authority":          {file: "@cert-authority $HASH $CA\n", certificate: forThisHost, want: confirmed},
 	"certificate and port":      {file: "@cert-authority [*.example]:2222 $CA\n", address: "lab.example:2222", certificate: forThisHost, want: confirmed},
 	"wildcard principal":        {file: authority, certificate: "-h -n other,*.example", want: confirmed, ssh: varies},
+	"no principal":              {file: authority, certificate: "-h", want: confirmed, ssh: varies},
 	"principal and upper case":  {file: authority, address: "LAB.example:22", certificate: forThisHost, want: confirmed},
 	"principal and IPv6":        {file: "@cert-authority * $CA\n", address: "[2001:db8:0::1]:22", certificate: "-h -n 2001:db8::1", want: confirmed},
 	"authority of other hosts":  {file: "@cert-authority *.example,!lab.* $CA\n", certificate: forThisHost, want: unlisted},
