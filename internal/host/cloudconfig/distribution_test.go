@@ -15,8 +15,11 @@ var foreignData = []struct{ name, provider, data string }{
 	{"k0s", "K0sControllerConfig", headers + "runcmd: [[k0s, install, controller]]"},
 	{"MicroK8s", "MicroK8sConfig", headers + "runcmd: [set -x, '/capi-scripts/00-install-microk8s.sh \"--classic\" false']"},
 	{"Canonical Kubernetes", "CK8sConfig", headers + "write_files: [{path: /a, encoding: b64, content: c25hcCBpbnN0YWxsIGs4cw==}]\nruncmd: [sh /a]"},
+	{"Canonical Kubernetes", "CK8sConfig", headers + "write_files: [{path: /capi/scripts/join-cluster.sh, content: 'k8s join-cluster \"${token}\"'}]\nruncmd: [/capi/scripts/join-cluster.sh]"},
+	{"Talos", "TalosConfig", "#!talos\nversion: v1alpha1\nmachine:\n    type: worker\ncluster:\n    token: S3CRET\n---\napiVersion: v1alpha1\nkind: KubeletConfig\n"},
 	{"Talos", "TalosConfig", "version: v1alpha1\nmachine:\n  token: S3CRET\ncluster:\n  id: S3CRET\n"},
 	{"EKS", "EKSConfig", headers + "runcmd: [/etc/eks/bootstrap.sh demo]"},
+	{"EKS", "NodeadmConfig", "MIME-Version: 1.0\nContent-Type: multipart/mixed; boundary=\"//\"\n\n--//\nContent-Type: application/node.eks.aws\n\n---\napiVersion: node.eks.aws/v1alpha1\n--//--"},
 }
 
 func TestOtherDistributionsAreRefused(t *testing.T) {
