@@ -20,10 +20,15 @@ type HostAction struct {
 	Refused error
 }
 
+// HostAnnotations returns the annotations by which an administrator acts on a Host, in the order in which they apply.
+func HostAnnotations() []string {
+	return []string{guestcluster.AcceptHostKeyAnnotation, guestcluster.RecheckAnnotation,
+		guestcluster.AcceptStateAnnotation, guestcluster.ForceResetAnnotation, guestcluster.RetryResetAnnotation}
+}
+
 // Action applies the first of an administrator's annotations; nil if the Host has none.
 func (f HostFacts) Action() *HostAction {
-	for _, key := range []string{guestcluster.AcceptHostKeyAnnotation, guestcluster.RecheckAnnotation,
-		guestcluster.AcceptStateAnnotation, guestcluster.ForceResetAnnotation, guestcluster.RetryResetAnnotation} {
+	for _, key := range HostAnnotations() {
 		value, ok := f.Host.Annotations[key]
 		if !ok {
 			continue
@@ -48,14 +53,17 @@ func (f HostFacts) Action() *HostAction {
 }
 
 // problem is what the last run reported, if it is the cause of the current state.
-func (f HostFacts) problem() v1alpha1.HostProblem {
+func (f HostFacts) problem() v1alpha1.HostProblem { return ReportedProblem(f.Host, f.State().Reason) }
+
+// ReportedProblem returns the problem of a Host's last run if it has this reason, and else the zero value.
+func ReportedProblem(h *v1alpha1.Host, reason v1alpha1.Reason) v1alpha1.HostProblem {
 	var p *v1alpha1.HostProblem
-	if reset := f.Host.Spec.Reset; reset != nil {
+	if reset := h.Spec.Reset; reset != nil {
 		p = reset.Failure
-	} else if check := f.Host.Status.LastCheck; check != nil {
+	} else if check := h.Status.LastCheck; check != nil {
 		p = check.Problem
 	}
-	if p == nil || p.Reason != f.State().Reason {
+	if p == nil || p.Reason != reason {
 		return v1alpha1.HostProblem{}
 	}
 	return *p

@@ -10,8 +10,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 // Facts is what was read about a host.
@@ -67,23 +67,11 @@ func (f Facts) ready() metav1.Condition {
 func (f Facts) reason() v1alpha1.Reason { return v1alpha1.Reason(f.ready().Reason) }
 
 // problem is what the last run reported, if it is the cause of the condition Ready.
-func (f Facts) problem() v1alpha1.HostProblem {
-	var p *v1alpha1.HostProblem
-	if reset := f.Host.Spec.Reset; reset != nil {
-		p = reset.Failure
-	} else if check := f.Host.Status.LastCheck; check != nil {
-		p = check.Problem
-	}
-	if p == nil || p.Reason != f.reason() {
-		return v1alpha1.HostProblem{}
-	}
-	return *p
-}
+func (f Facts) problem() v1alpha1.HostProblem { return plan.ReportedProblem(f.Host, f.reason()) }
 
 // reconciled says whether the status describes the spec, and no annotation is left to apply.
 func (f Facts) reconciled() bool {
-	for _, key := range []string{guestcluster.AcceptHostKeyAnnotation, guestcluster.RecheckAnnotation,
-		guestcluster.AcceptStateAnnotation, guestcluster.ForceResetAnnotation, guestcluster.RetryResetAnnotation} {
+	for _, key := range plan.HostAnnotations() {
 		if _, pending := f.Host.Annotations[key]; pending {
 			return false
 		}

@@ -32,7 +32,7 @@ func TestBadInputIsRefusedBeforeConnecting(t *testing.T) {
 		job:                                  "not a machine in JSON",
 		job + `, "podCIDRs": ["10.0.0.0"]}`:  "not a CIDR",
 		job + `, "kubernetesVersion": "v1"}`: "kubernetesVersion",
-		job + `, "podCIDRs": 1}`:             "JSON: unexpected number in podCIDRs",
+		job + `, "podCIDRs": 1}`:             "JSON: podCIDRs has a number; write a list",
 		"--job={}":                           "needs a host",
 		"--timeout=0":                        "must be positive",
 		"--bootstrap-data=" + t.TempDir():    "key value of the bootstrap Secret",

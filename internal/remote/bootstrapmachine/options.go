@@ -4,7 +4,6 @@
 package bootstrapmachine
 
 import (
-	"cmp"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -16,6 +15,7 @@ import (
 	"slices"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/host/cloudconfig"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/remote/hostinstall"
@@ -57,10 +57,7 @@ func (b *bootstrapper) load() (err error) {
 		return errors.New("timeout and reconnect must be positive")
 	}
 	if err := json.Unmarshal([]byte(b.jobJSON), &b.job); err != nil {
-		if mistyped, ok := errors.AsType[*json.UnmarshalTypeError](err); ok {
-			err = fmt.Errorf("unexpected %s in %s", mistyped.Value, cmp.Or(mistyped.Field, "place of an object"))
-		}
-		return fmt.Errorf("the job is not a machine in JSON: %w", err)
+		return fmt.Errorf("the job is not a machine in JSON: %w", manifest.Explain(err))
 	}
 	if h := b.job.Host; h.Name == "" || h.Address == "" || h.State == "" || h.Claim == nil {
 		return errors.New("the job needs a host with a name, an address, a state and a claim")
