@@ -37,7 +37,7 @@ func (b *baseline) emptyArgs(listed []v1alpha1.HostDirectory, out sections) (arg
 		case refusal != nil:
 		case link >= 0:
 			refusal = sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
-				"%s was not emptied, because the symbolic link %s was made during the claim and may lead to the owner's data; remove the link, or list its target in spec.reset.emptyDirectories instead, and retry",
+				"%s was not emptied, because the symbolic link %s was created during the claim and may lead to the owner's data; remove the link, or list its target in spec.reset.emptyDirectories instead, and retry",
 				listed[i], out["new-links"][link]))
 		default:
 			refusal = sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
