@@ -22,8 +22,8 @@ import (
 // withPods records the pod CIDR, as an installation does.
 const withPods = "journal add_entry pods 10.245.0.0/16\n"
 
-// networkState shares no code with the verification.
-const networkState = `ip -br address | sed 's/@\S*//'; ip xfrm policy; for family in -4 -6; do ip $family rule; ip $family route show table all; done
+// networkState shares no code with the verification. The link-local address gets its route some time after the boot.
+const networkState = `ip -br address | sed 's/@\S*//'; ip xfrm policy; for family in -4 -6; do ip $family rule; ip $family route show table all; done | grep -v '^local fe80:'
 { iptables-save; ip6tables-save; } | grep -E '^(-A|:\S+ -)' || true; nft list tables | grep -vE ' (filter|nat|mangle|raw)$' || true
 cat /proc/sys/net/ipv4/conf/all/rp_filter; grep -rs . /etc/cni /etc/sysctl.d | sort; ls -I guestcluster /opt /var /var/lib; find /sys/fs/bpf
 ls /run | grep -E 'antrea|cilium|calico|flannel|istio|ztunnel' || true`
