@@ -2,13 +2,13 @@ package bundle
 
 import (
 	"encoding/json"
-	"errors"
 	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -66,11 +66,7 @@ var (
 func ParseInfo(raw []byte, source *Source) (*Info, error) {
 	doc := &document{}
 	if err := json.Unmarshal(raw, doc); err != nil {
-		var mistyped *json.UnmarshalTypeError
-		if errors.As(err, &mistyped) {
-			return nil, step.UserError("%s: field %s is a %s, not a %s", InfoName, mistyped.Field, mistyped.Value, mistyped.Type)
-		}
-		return nil, step.UserError("%s: %w", InfoName, err)
+		return nil, step.UserError("%s: %w", InfoName, manifest.Explain(err))
 	}
 	for _, check := range []func(*document, *Source) error{checkKind, checkCluster, checkNames} {
 		if err := check(doc, source); err != nil {

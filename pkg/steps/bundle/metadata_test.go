@@ -47,7 +47,7 @@ func TestDescriptionsThatAreRefused(t *testing.T) {
 		"no key":                    {func(i object) { delete(part(i, "clusterInfo"), "sshPrivateKeyFile") }, []string{"sshPrivateKeyFile"}},
 		"a key that is the disk":    {func(i object) { part(i, "clusterInfo")["sshPrivateKeyFile"] = "crc.qcow2" }, []string{"sshPrivateKeyFile"}},
 		"no kubeconfig":             {func(i object) { part(i, "clusterInfo")["kubeConfig"] = "" }, []string{"kubeConfig"}},
-		"a field of another type":   {func(i object) { i["clusterInfo"] = "none" }, []string{"clusterInfo", "string"}},
+		"a field of another type":   {func(i object) { i["clusterInfo"] = "none" }, []string{"clusterInfo has a string; write a map"}},
 		"a disk of another length ": {func(i object) { disk(i)["size"] = "-5" }, []string{"size"}},
 	} {
 		t.Run(name, func(t *testing.T) {
