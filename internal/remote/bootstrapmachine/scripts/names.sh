@@ -93,7 +93,8 @@ restore_names() {
   name=$(<"$kernel_hostname")
   # After a reboot the kernel has the name from /etc/hostname.
   if [[ ! -d $after || $name == "$(<"$after/kernel")" ]] || { ! same_file {"$before","$after"}/hostname && grep -qsxF -- "$name" "$after/hostname"; }; then
-    [[ $name == "$(<"$before/kernel")" ]] || cat "$before/kernel" >"$kernel_hostname"
+    # /proc/sys is read-only in a system container.
+    [[ $name == "$(<"$before/kernel")" ]] || cat "$before/kernel" 2>/dev/null >"$kernel_hostname" || hostname --file "$before/kernel"
   fi
   # It remembers the names until it is idle.
   systemctl try-restart systemd-hostnamed.service 2>/dev/null || true
