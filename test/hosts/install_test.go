@@ -32,7 +32,7 @@ func (c *cluster) golden(file, got string) {
 
 // simulate shadows a program of the first host with a script.
 func (c *cluster) simulate(program, script string) {
-	c.sh(0, "install /dev/stdin /usr/local/sbin/"+program+" <<'END'\n#!/bin/bash\n"+script+"\nEND")
+	c.sh(0, "cd /usr/local/sbin; cat >"+program+".new <<'END'\n#!/bin/bash\n"+script+"\nEND\nchmod 755 "+program+".new; mv "+program+".new "+program)
 }
 
 func TestProvisionRefusesALayoutBeforeAnyChange(t *testing.T) {
