@@ -18,14 +18,17 @@ import (
 	"opdev.io/guestcluster/internal/remote/sshhost"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
+	"opdev.io/guestcluster/test/rig/hosts"
 )
+
+// trustedSources prints one line for firewalld's runtime settings, and one for its permanent ones.
+const trustedSources = "for scope in '' --permanent; do firewall-cmd $scope --zone=trusted --list-sources; done"
 
 // One cluster passes through all faults, because no failure tears the temporary control plane down.
 func TestPivotResumesAndLosesNoWrite(t *testing.T) {
-	c := newHACluster(newWorld(t, 60, 61, 62, 63), v1alpha1.HostBootstrapTemporary)
+	c := newHACluster(newWorldWith(t, hosts.Variants{60: 0, 61: hosts.Firewalld, 62: 0, 63: 0}), v1alpha1.HostBootstrapTemporary)
 	c.job.Manifests = map[string]string{"web.yaml": scheduledPod("web", "h61", 80) + scheduledPod("stuck", "absent", 81)}
 	c.job.Template.Bootstrap.RequiredPods = []string{"default/web"}
-	c.sh(1, simulators)
 
 	c.runUntil("the static pods are being copied", c.holds(0, "[[ -e /etc/kubernetes/manifests/etcd.yaml ]]"))
 	c.balancer.closed.Store(true) // holds the joins back
@@ -47,11 +50,11 @@ func TestPivotResumesAndLosesNoWrite(t *testing.T) {
 
 	c.runUntil("the controller has not answered", c.reached(v1alpha1.HostStageDrainingBootstrapHost))
 	c.sh(0, "[[ -e /etc/kubernetes/manifests/kube-apiserver.yaml ]]")
-	c.equal("trusted", c.sh(1, "ls /root/on | grep -c source=10.88.0.60"), "2")
+	c.equal("the bootstrap host's entries in firewalld", c.sh(1, trustedSources+" | grep -cw 10.88.0.60"), "2")
 	c.api.Merge(progressPath, `{"data": {"drained": "h60"}}`)
 	c.runUntil("the API server drains", c.holds(0, "[[ ! -e /etc/kubernetes/manifests/kube-apiserver.yaml ]]"))
 	c.runUntil("the member has left", c.holds(0, "[[ ! -e /etc/kubernetes/manifests/etcd.yaml ]]"))
-	c.sh(1, "rm /root/on/permanent-trusted-source=10.88.0.60") // as after a kill between the two removals
+	c.sh(1, "firewall-cmd --permanent --zone=trusted --remove-source=10.88.0.60") // as after a kill between the two removals
 	c.must(<-c.start(c.ctx))
 	checkWrites()
 	c.checkControlPlanes("h61 h62 h63")
@@ -77,7 +80,7 @@ func (c *cluster) checkBootstrapHostLeft() {
 		}
 	}
 	for i := 1; i < len(c.hosts); i++ {
-		c.equal("references on a node", c.sh(i, "{ ip route; ls /root/on; grep -rv initial-cluster= /etc/kubernetes /etc/guestcluster; } | grep -F "+address+" || true"), "")
+		c.equal("references on a node", c.sh(i, "{ ip route; "+trustedSources+"; grep -rv initial-cluster= /etc/kubernetes /etc/guestcluster; } | grep -F "+address+" || true"), "")
 		c.equal("routes to peers", c.sh(i, "ip route | grep -c '^10.245.* via'; grep -c . /etc/guestcluster/peers"), "2\n2")
 	}
 	for _, name := range []string{"bootstrap-success", "bootstrap-finished"} {
