@@ -58,7 +58,7 @@ func TestOneRequestRebootsOnce(t *testing.T) {
 	job := hostjob.Reset{Host: target, Generation: 1, Policy: v1alpha1.HostResetPolicy{Reboot: v1alpha1.HostRebootOnDifference}}
 
 	// The step is killed during a shutdown, and its successor finds the host off for longer than it reconnects.
-	w.sh(0, "systemd-run -q -p 'ExecStop=sh -c \"touch /root/stopping; sleep 60\"' sleep infinity")
+	w.sh(0, "systemd-run -q -p 'ExecStop=sh -c \"touch /root/stopping && sleep 60\"' sleep infinity")
 	ctx, kill := context.WithCancel(w.ctx)
 	defer kill()
 	done := w.startResetJob(ctx, job)
