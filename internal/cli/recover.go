@@ -34,7 +34,8 @@ func newRecoverCommand(o *options) *cobra.Command {
 		Use:   "recover (HOST... | --all)",
 		Short: "Show why hosts are out of service, and return them to it",
 		Long: `Show why hosts are Quarantined or Unavailable, repeat their reset or check, and wait for
-the result. HOST is the name or the address of a Host, or NAMESPACE/NAME.
+the result. HOST is the name or the address of a Host, or NAMESPACE/NAME. A named host that
+is Available, but not suitable for every role, is checked again too.
 
 --accept and --force-reset need named hosts and a confirmation: type yes, or pass the IDs
 that --dry-run prints to --confirm. A host whose differences change meanwhile stays Quarantined.

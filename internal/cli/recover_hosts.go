@@ -170,7 +170,7 @@ func (r *recoverer) annotate(ctx context.Context, c *hostCase) error {
 		switch d := recovery.Decide(now, r.request); {
 		case now.Host.UID == c.Host.UID && d == c.Decision:
 			c.Facts = now
-		case d.Annotation == "" && (d.Wait || now.InService()) && !d.Refused: // someone was faster, or a response was lost
+		case (now.InService() || (d.Annotation == "" && d.Wait)) && !d.Refused: // someone was faster, or a response was lost
 			c.Facts, c.Decision = c.WithHost(now.Host), recovery.Decision{Wait: true, Text: c.Text}
 			return nil
 		default:

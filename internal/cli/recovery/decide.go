@@ -20,6 +20,10 @@ type Request struct {
 	Fingerprints []string
 }
 
+func (r Request) retriesNamedHosts() bool {
+	return !r.All && !r.Accept && !r.ForceReset && len(r.Fingerprints) == 0
+}
+
 // Decision is what to do with a host. The zero value leaves it alone.
 type Decision struct {
 	// Annotation and Value are set on the Host.
@@ -41,6 +45,8 @@ func annotate(key, value, action string) Decision {
 	return Decision{Annotation: key, Value: value, Wait: true, Text: action}
 }
 
+func recheck() Decision { return annotate(guestcluster.RecheckAnnotation, "now", "repeat the check") }
+
 // Decide says what a request does with a host.
 func Decide(f Facts, r Request) Decision {
 	switch {
@@ -48,6 +54,8 @@ func Decide(f Facts, r Request) Decision {
 		return Decision{Wait: true, Text: "wait for the controller"}
 	case f.phase() == v1alpha1.HostInUse && r.ForceReset:
 		return Refuse("its cluster is in use; release the lease, or delete the spare or the Machine")
+	case f.phase() == v1alpha1.HostAvailable && f.limits() != "" && r.retriesNamedHosts():
+		return recheck()
 	case f.InService():
 		return Decision{Text: "nothing to recover"}
 	case f.Host.Spec.Paused || f.Inventory.Spec.Paused || f.reason() == v1alpha1.ReasonHostPaused:
@@ -69,7 +77,7 @@ func Decide(f Facts, r Request) Decision {
 func (f Facts) retry(all bool) Decision {
 	switch reset := f.Host.Spec.Reset; {
 	case f.phase() == v1alpha1.HostUnavailable:
-		return annotate(guestcluster.RecheckAnnotation, "now", "repeat the check")
+		return recheck()
 	case reset == nil || f.reason() == v1alpha1.ReasonConsumerLost:
 		return Refuse("no consumer released it, so there is no reset to retry")
 	case all && reset.Mode == v1alpha1.HostResetAcceptState && f.reason() == v1alpha1.ReasonHostOccupied:
@@ -135,17 +143,19 @@ const AwaitingController = "waiting for the controller"
 // Progress compares a Host with the one on which the decision was made. It returns what there
 // still is to wait for, and then the decision, which becomes a refusal if the controller refused it.
 func (d Decision) Progress(before, now *v1alpha1.Host) (awaited string, result Decision) {
-	f, recheck := Facts{Host: now}, d.Annotation == guestcluster.RecheckAnnotation
+	f, checks := Facts{Host: now}, d.Annotation == guestcluster.RecheckAnnotation
+	// The controller removes the annotation before it writes the status.
+	unchecked := checks && f.phase() == before.Status.Phase && !checkedSince(before, now)
 	switch {
 	case !f.reconciled():
 		return AwaitingController, d
-	case f.InService() || f.reason() == v1alpha1.ReasonHostPaused:
+	case f.InService() && !unchecked, f.reason() == v1alpha1.ReasonHostPaused:
 		return "", d
-	case f.phase() == v1alpha1.HostChecking, recheck && f.phase() == v1alpha1.HostUnavailable && !checkedSince(before, now):
+	case f.phase() == v1alpha1.HostChecking, unchecked:
 		return "the host is being checked", d
 	case f.phase() == v1alpha1.HostResetting && (f.reason() == v1alpha1.ReasonHostResetting || f.reason() == v1alpha1.ReasonRunBlocked):
 		return f.ready().Message, d
-	case d.Annotation != "" && !recheck && now.Generation == before.Generation: // each of these changes the spec
+	case d.Annotation != "" && !checks && now.Generation == before.Generation: // each of these changes the spec
 		return "", Refuse(fmt.Sprintf("the controller refused %s; the Host's Event AnnotationRefused has the cause", d.Annotation))
 	}
 	return "", d

@@ -64,6 +64,11 @@ func (f Facts) ready() metav1.Condition {
 	return *cmp.Or(meta.FindStatusCondition(f.Host.Status.Conditions, v1alpha1.ConditionReady), &metav1.Condition{})
 }
 
+// limits says which roles the host is not suitable for, and why.
+func (f Facts) limits() string {
+	return cmp.Or(meta.FindStatusCondition(f.Host.Status.Conditions, v1alpha1.ConditionSuitable), &metav1.Condition{}).Message
+}
+
 func (f Facts) reason() v1alpha1.Reason { return v1alpha1.Reason(f.ready().Reason) }
 
 // problem is what the last run reported, if it is the cause of the condition Ready.

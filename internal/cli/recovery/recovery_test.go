@@ -53,6 +53,10 @@ func claimed(f *plan.HostFacts) {
 	f.Host.Spec.Claim = &v1alpha1.HostClaim{ConsumerUID: "p"}
 }
 
+func limited(f *plan.HostFacts) {
+	f.Host.Status.NodeInfo = &v1alpha1.HostNodeInfo{MachineID: "machine", CPUs: 1}
+}
+
 func released(f *plan.HostFacts) { claimed(f); f.Host.RequestReset(v1alpha1.HostResetNormal) }
 func lost(f *plan.HostFacts)     { claimed(f); f.ConsumerGone = true }
 func paused(f *plan.HostFacts)   { f.Inventory.Spec.Paused = true }
@@ -80,6 +84,7 @@ func after(changes ...change) (plan.HostFacts, Facts) {
 	}
 	state := f.State()
 	f.Host.MarkPhase(state.Phase, state.Reason, state.Message)
+	f.Host.MarkLimited(f.Limits())
 	seen := Facts{Host: f.Host, Inventory: inventory}
 	if seen.DifferencesID() != "" {
 		seen.Differences = differences
@@ -94,6 +99,11 @@ func TestDecide(t *testing.T) {
 		want    string
 	}{
 		{nil, accept, "nothing to recover"},
+		{nil, retry, "nothing to recover"},
+		{[]change{limited}, retry, "recheck=now"},
+		{[]change{limited}, all, "nothing to recover"},
+		{[]change{limited}, accept, "nothing to recover"},
+		{[]change{limited, claimed}, retry, "nothing to recover"},
 		{[]change{claimed}, retry, "nothing to recover"},
 		{[]change{claimed}, force, "refused: its cluster is in use"},
 		{[]change{released}, accept, "wait for the result"},
@@ -140,7 +150,7 @@ func TestDecide(t *testing.T) {
 }
 
 func TestTheControllerAppliesEveryDecision(t *testing.T) {
-	changes := []change{claimed, released, lost, paused, restored}
+	changes := []change{claimed, released, lost, paused, restored, limited}
 	for _, p := range []*v1alpha1.HostProblem{nil, differs, oldReport, noBaseline, reinstalled, otherKey, knownHosts, otherClaim, occupied, unreachable} {
 		changes = append(changes, failed(p), reset(v1alpha1.HostResetForce, p))
 		if p == nil || (p.Reason != v1alpha1.ReasonVerificationFailed && p != reinstalled) {
@@ -193,15 +203,18 @@ func TestProgress(t *testing.T) {
 		awaited string
 		refused bool
 	}{
-		"the status is old":     {quarantined, stale, AwaitingController, false},
-		"resetting":             {quarantined, host(failed(differs), released), "the host is being reset", false},
-		"a pod cannot start":    {quarantined, blocked(v1alpha1.ReasonRunBlocked), "blocked", false},
-		"no credentials":        {quarantined, blocked(v1alpha1.ReasonCredentialsMissing), "", false},
-		"failed again":          {quarantined, host(failed(differs), failed(differs)), "", false},
-		"the annotation failed": {quarantined, host(quarantined...), "", true},
-		"the old check":         {unavailable, host(unavailable...), "the host is being checked", false},
-		"a new check":           {unavailable, host(checked(unreachable), checked(unreachable)), "", false},
-		"paused meanwhile":      {unavailable, host(checked(unreachable), paused), "", false},
+		"the status is old":      {quarantined, stale, AwaitingController, false},
+		"resetting":              {quarantined, host(failed(differs), released), "the host is being reset", false},
+		"a pod cannot start":     {quarantined, blocked(v1alpha1.ReasonRunBlocked), "blocked", false},
+		"no credentials":         {quarantined, blocked(v1alpha1.ReasonCredentialsMissing), "", false},
+		"failed again":           {quarantined, host(failed(differs), failed(differs)), "", false},
+		"the annotation failed":  {quarantined, host(quarantined...), "", true},
+		"the old check":          {unavailable, host(unavailable...), "the host is being checked", false},
+		"a new check":            {unavailable, host(checked(unreachable), checked(unreachable)), "", false},
+		"limited, the old check": {[]change{limited}, host(limited), "the host is being checked", false},
+		"limited, a new check":   {[]change{limited}, host(limited, checked(nil)), "", false},
+		"limited, then claimed":  {[]change{limited}, host(limited, claimed), "", false},
+		"paused meanwhile":       {unavailable, host(checked(unreachable), paused), "", false},
 	} {
 		_, f := after(tt.before...)
 		if awaited, result := Decide(f, retry).Progress(f.Host, tt.now); awaited != tt.awaited || result.Refused != tt.refused {
@@ -232,6 +245,14 @@ func FuzzOnlyTheReportedListIsAccepted(f *testing.F) {
 			t.Errorf("differences %q, unread %q: %+v", facts.Differences, facts.Unread, d)
 		}
 	})
+}
+
+func TestTextShowsWhatAnAvailableHostLacks(t *testing.T) {
+	_, f := after(limited)
+	text := Report{Hosts: []Host{Row(f, Decision{})}}.Text("lab")
+	if !strings.Contains(text, "is Available\n  Warning: ") || !strings.Contains(text, "1 of the 2 CPUs") {
+		t.Error(text)
+	}
 }
 
 func TestTextShowsEachDifferenceOnce(t *testing.T) {

@@ -24,6 +24,8 @@ type Host struct {
 	Message     string             `json:"message,omitempty"`
 	Differences []string           `json:"differences,omitempty"`
 	Unread      string             `json:"unread,omitempty"`
+	// Warning is the message of the condition Suitable of an Available host.
+	Warning string `json:"warning,omitempty"`
 	// Confirm is the value for --confirm.
 	Confirm string `json:"confirm,omitempty"`
 	Action  string `json:"action,omitempty"`
@@ -40,6 +42,9 @@ func Row(f Facts, d Decision) Host {
 	// The condition adds a command to the cause, which is noise while that command runs.
 	if p := f.problem(); p.Message != "" && p.Claim == nil && d.Annotation != "" {
 		row.Message = p.Message
+	}
+	if row.Phase == v1alpha1.HostAvailable {
+		row.Warning = f.limits()
 	}
 	if d.Wait {
 		row.Action = d.Text
@@ -93,7 +98,7 @@ func (h Host) write(text *strings.Builder, name string) {
 		state += ": " + string(h.Reason) + ": " + h.Message
 	}
 	fmt.Fprintln(text, plaintext.Line(state))
-	for _, line := range [][2]string{{"Not read", h.Unread}, {"Action", h.Action}, {"Note", h.Note}} {
+	for _, line := range [][2]string{{"Warning", h.Warning}, {"Not read", h.Unread}, {"Action", h.Action}, {"Note", h.Note}} {
 		if line[1] != "" {
 			fmt.Fprintf(text, "  %s: %s\n", line[0], plaintext.Line(line[1]))
 		}
