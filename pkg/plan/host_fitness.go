@@ -18,18 +18,20 @@ var defaultNeeds = kubeadm.HostNeeds(&v1alpha1.HostTemplate{Workers: &v1alpha1.H
 
 // Limits returns a warning if a pool with default settings could not give the host every role, or "".
 func (f HostFacts) Limits() string {
-	var roles, lacks []string
+	var roles []string
+	facts := lastingFacts(f.Host)
 	for _, role := range []v1alpha1.HostRole{v1alpha1.HostRoleControlPlane, v1alpha1.HostRoleWorker} {
-		own := defaultNeeds[role].Lacks(lastingFacts(f.Host))
-		if len(own) > 0 {
+		if len(defaultNeeds[role].Lacks(facts)) > 0 {
 			roles = append(roles, string(role))
 		}
-		lacks = append(lacks, slices.DeleteFunc(own, func(lack string) bool { return slices.Contains(lacks, lack) })...)
 	}
 	if len(roles) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("a pool with workers and default settings cannot use the host as %s: %s", strings.Join(roles, " or "), strings.Join(lacks, "; "))
+	// Apart from its ports, a worker needs nothing that a control plane does not.
+	both := defaultNeeds[v1alpha1.HostRoleControlPlane]
+	both.Ports = slices.Concat(both.Ports, defaultNeeds[v1alpha1.HostRoleWorker].Ports)
+	return fmt.Sprintf("a pool with workers and default settings cannot use the host as %s: %s", strings.Join(roles, " or "), strings.Join(both.Lacks(facts), "; "))
 }
 
 func (n *hostNeed) require(needs hostfit.Needs) { n.needs, n.needsKey = needs, fmt.Sprint(needs) }
@@ -65,7 +67,7 @@ func (r *hostRequest) unsuitable(hosts []*v1alpha1.Host) string {
 		}
 	}
 	if more := len(others) - len(named); more > 0 {
-		named = append(named, fmt.Sprintf("%d more Hosts are unsuitable", more))
+		named = append(named, fmt.Sprintf("other unsuitable Hosts: %d", more))
 	}
 	return strings.Join(named, "; ")
 }

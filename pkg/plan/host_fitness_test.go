@@ -80,8 +80,27 @@ func TestUnsuitableHostsFitIntoAMessage(t *testing.T) {
 		}
 	}
 	_, waiting := HostsOf(i, v, hosts)
-	if len(waiting) > 1024 || !strings.Contains(waiting, hosts[0].Name+" cannot be Worker: its firewall") || !strings.Contains(waiting, "more Hosts are unsuitable") {
+	if len(waiting) > 1024 || !strings.Contains(waiting, hosts[0].Name+" cannot be Worker: its firewall") || !strings.Contains(waiting, "other unsuitable Hosts: ") {
 		t.Error(waiting)
+	}
+}
+
+func TestFirewallIsDescribedOnceAndInFull(t *testing.T) {
+	const tunnel = ", and 8473/udp if the cluster's hosts are in several subnets"
+	for traffic, want := range map[string]string{
+		"6443/tcp 10250/tcp 2379/tcp 8473/udp forward": "ControlPlane or Worker: its firewall (ufw) blocks 6443/tcp, 10250/tcp, the forwarding of pod traffic: allow that" + tunnel,
+		"10250/tcp 8473/udp":                           "Worker: its firewall (ufw) blocks 10250/tcp: allow that" + tunnel,
+		"6443/tcp":                                     "ControlPlane: its firewall (ufw) blocks 6443/tcp: allow that",
+		"8473/udp":                                     "",
+	} {
+		f, network := availableFacts(), &v1alpha1.HostNetwork{Resolvers: []string{"192.0.2.53"}}
+		for one := range strings.FieldsSeq(traffic) {
+			network.Blocked = append(network.Blocked, v1alpha1.BlockedTraffic{Traffic: one, Firewall: "ufw"})
+		}
+		f.Host.Status.NodeInfo.Network = network
+		if _, got, _ := strings.Cut(f.Limits(), "the host as "); got != want {
+			t.Errorf("%s: %q", traffic, got)
+		}
 	}
 }
 

@@ -133,7 +133,7 @@ func result(t *pipelinev1.TaskRun, name string) string {
 func hint(code int32) string {
 	switch code {
 	case ExitUser:
-		return "the pool's template needs a change: "
+		return "the pool's template or environment needs a change: "
 	case ExitInfrastructure:
 		return "the infrastructure failed: "
 	case ExitTimeout:

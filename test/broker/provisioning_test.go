@@ -34,7 +34,7 @@ func TestBadRunsFailTheInstance(t *testing.T) {
 		texts  []string
 	}{
 		{"a step fails", broker.Act{Fail: true, ExitCode: 11, Message: "no host has room"}, v1alpha1.ReasonRunFailed, []string{"the infrastructure failed: no host has room"}},
-		{"the user erred", broker.Act{Fail: true, ExitCode: 10, Message: "no such image"}, v1alpha1.ReasonRunFailed, []string{"the pool's template needs a change: no such image"}},
+		{"the user erred", broker.Act{Fail: true, ExitCode: 10, Message: "no such image"}, v1alpha1.ReasonRunFailed, []string{"the pool's template or environment needs a change: no such image"}},
 		{"a step says a secret", broker.Act{Fail: true, ExitCode: 11, Message: "login with password=hunter2 failed"}, v1alpha1.ReasonRunFailed, []string{"password=[redacted]"}},
 		{"Tekton's timeout", broker.Act{TimeOut: true}, v1alpha1.ReasonProvisioningTimeout, nil},
 		{"deleted each time", broker.Act{Delete: true}, v1alpha1.ReasonRunLost, []string{"was deleted", "the 2 before it"}},

@@ -26,8 +26,13 @@ var Traffic = []string{APIServer, Kubelet, EtcdClient, EtcdPeer, VXLAN, Forward}
 
 func blocked(needed []string, network *v1alpha1.HostNetwork) string {
 	var traffic, firewalls []string
+	remedy := "allow that"
 	for _, b := range network.Blocked {
 		if !slices.Contains(needed, b.Traffic) {
+			// Whether the built-in network needs its tunnel is known only once the hosts are chosen.
+			if b.Traffic == VXLAN && slices.Contains(needed, Forward) {
+				remedy += ", and " + VXLAN + " if the cluster's hosts are in several subnets"
+			}
 			continue
 		}
 		if b.Traffic == Forward {
@@ -39,5 +44,5 @@ func blocked(needed []string, network *v1alpha1.HostNetwork) string {
 		return ""
 	}
 	slices.Sort(firewalls)
-	return fmt.Sprintf("its firewall (%s) blocks %s: allow that", strings.Join(slices.Compact(firewalls), ", "), strings.Join(traffic, ", "))
+	return fmt.Sprintf("its firewall (%s) blocks %s: %s", strings.Join(slices.Compact(firewalls), ", "), strings.Join(traffic, ", "), remedy)
 }
