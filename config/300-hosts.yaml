@@ -186,13 +186,16 @@ spec:
                 description: |-
                   NodeAddress is the IPv4 address of the host's Node, and must be on one of its interfaces.
                   Default is the address that SSH reaches. A change applies once the host is free.
-                maxLength: 15
-                pattern: ^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$
+                maxLength: 253
                 type: string
+                x-kubernetes-validations:
+                - message: must be an IPv4 address without a prefix length, such as
+                    192.0.2.10
+                  rule: self.matches('^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$')
               nodeAddressSource:
                 description: |-
                   NodeAddressSource selects the Node's address if the host has no nodeAddress and is not listed by an
-                  IPv4 address of its own. It is set when the Host is created. A Host without it uses DefaultRoute.
+                  IPv4 address of its own. It is set when the Host is created, or by the inventory's annotation node-address-source. A Host without it uses DefaultRoute.
                 enum:
                 - SSH
                 - DefaultRoute

@@ -46,6 +46,10 @@ func TestHostInventorySpec(t *testing.T) {
 	} {
 		rows = append(rows, row{name: "emptying " + directory, with: "spec: {reset: {emptyDirectories: ['" + directory + "']}}", refused: refused})
 	}
+	const ipv4 = "must be an IPv4 address"
+	for address, refused := range map[string]string{"192.0.2.10": "", "192.0.2.10/24": ipv4, "192.0.2.256": ipv4, "2001:db8::1": ipv4, "node-1.lab.example.com": ipv4} {
+		rows = append(rows, row{name: "the Node address " + address, with: "spec: {hosts: [{address: a.example.com, nodeAddress: '" + address + "'}]}", refused: refused})
+	}
 	rows = append(rows,
 		row{name: "a reset policy", with: "spec: {reset: {reboot: OnDifference, ignoreDifferences: ['new package *', '* file /etc/shadow']}}"},
 		row{name: "an unknown reboot policy", with: "spec: {reset: {reboot: Sometimes}}", refused: "spec.reset.reboot"},

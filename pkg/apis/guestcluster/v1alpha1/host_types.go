@@ -45,7 +45,7 @@ type HostSpec struct {
 	HostSettings `json:",inline"`
 
 	// NodeAddressSource selects the Node's address if the host has no nodeAddress and is not listed by an
-	// IPv4 address of its own. It is set when the Host is created. A Host without it uses DefaultRoute.
+	// IPv4 address of its own. It is set when the Host is created, or by the inventory's annotation node-address-source. A Host without it uses DefaultRoute.
 	// +optional
 	NodeAddressSource NodeAddressSource `json:"nodeAddressSource,omitempty"`
 	// HostKey is the pinned SSH host key, in authorized_keys format.

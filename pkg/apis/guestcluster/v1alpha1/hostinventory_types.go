@@ -191,8 +191,8 @@ type HostSettings struct {
 	// NodeAddress is the IPv4 address of the host's Node, and must be on one of its interfaces.
 	// Default is the address that SSH reaches. A change applies once the host is free.
 	// +optional
-	// +kubebuilder:validation:MaxLength=15
-	// +kubebuilder:validation:Pattern=`^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$`
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:XValidation:rule="self.matches('^((25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])[.]){3}(25[0-5]|(2[0-4]|1[0-9]|[1-9])?[0-9])$')",message="must be an IPv4 address without a prefix length, such as 192.0.2.10"
 	NodeAddress string `json:"nodeAddress,omitempty"`
 	// KubernetesVersion restricts the host to clusters of this version.
 	// +optional
