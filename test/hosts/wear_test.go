@@ -38,8 +38,9 @@ func TestResetHealsWear(t *testing.T) {
 }
 
 func (w *world) wearAndReset(host *wear.Host, peer hosts.Host, actions []wear.Action) {
-	target, _ := w.claim(0, fmt.Sprintf(`journal add_entry pods %[1]s; set_sysctl net.ipv4.ip_forward 1
+	target, connection := w.claim(0, fmt.Sprintf(`journal add_entry pods %[1]s; set_sysctl net.ipv4.ip_forward 1
 for source in %[1]s %[2]s; do firewalld_add trusted source $source; done; firewalld_add '' port 6443/tcp`, hosts.PodCIDR, peer.IPv4()))
+	connection.Close() // the inspection would count its sshd
 	for _, action := range actions {
 		w.must(host.Do(w.ctx, action))
 	}
