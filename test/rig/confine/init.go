@@ -113,12 +113,12 @@ func setUpNetwork() error {
 // setUpCgroups makes the root of the pods' cgroups in every hierarchy. A new
 // cpuset takes no process before it has processors and memory nodes.
 func (s State) setUpCgroups() error {
+	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
+		return delegateControllers("/sys/fs/cgroup", s.CgroupRoot())
+	}
 	hierarchies, err := filepath.Glob("/sys/fs/cgroup/*/cgroup.procs")
 	if err != nil {
 		return err
-	}
-	if _, err := os.Stat("/sys/fs/cgroup/cgroup.procs"); err == nil {
-		hierarchies = []string{"/sys/fs/cgroup/cgroup.procs"}
 	}
 	for _, file := range hierarchies {
 		parent := filepath.Dir(file)

@@ -50,7 +50,7 @@ func (s State) Start(ctx context.Context, executable, listen string) error {
 		return fmt.Errorf("hand over the listener: %w", err)
 	}
 	defer file.Close()
-	if err := s.prepare(); err != nil {
+	if err := errors.Join(s.prepare(), loadBridgeNetfilter(ctx)); err != nil {
 		return err
 	}
 	log, err := os.OpenFile(s.Path("log", "init.log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
@@ -60,6 +60,8 @@ func (s State) Start(ctx context.Context, executable, listen string) error {
 	defer log.Close()
 	cmd := exec.Command(executable, "init", string(s))
 	cmd.Stdout, cmd.Stderr, cmd.Dir = log, log, "/"
+	// The rig's /run is empty, so it lacks the directory of a login. containerd writes its temporary files there.
+	cmd.Env = Environment(os.Environ(), []string{"XDG_RUNTIME_DIR=/run"})
 	cmd.ExtraFiles = []*os.File{file}
 	cmd.SysProcAttr = &syscall.SysProcAttr{
 		Setsid:     true,

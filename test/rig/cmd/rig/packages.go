@@ -21,6 +21,7 @@ var needs = map[string]string{
 	"/usr/sbin/iptables":                 "iptables",
 	"/etc/protocols":                     "netbase",
 	"/usr/sbin/conntrack":                "conntrack",
+	"/usr/sbin/modprobe":                 "kmod",
 	"/usr/sbin/ip":                       "iproute2",
 	"/usr/bin/qemu-img":                  "qemu-utils",
 	"/usr/sbin/debootstrap":              "debootstrap",

@@ -9,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"opdev.io/guestcluster/test/rig/confine"
 )
 
 const cgroupRoot = "/sys/fs/cgroup"
@@ -22,10 +24,10 @@ type hierarchy struct {
 	parent string
 }
 
-func hierarchies() ([]hierarchy, error) {
-	// Only a cgroup without processes, or the root, can delegate v2 controllers.
+func hierarchies(state confine.State) ([]hierarchy, error) {
+	// With v2, the rig's cgroup has all controllers. The root has only those that systemd uses.
 	if exists(cgroupRoot + "/cgroup.controllers") {
-		return []hierarchy{{mountPoint: cgroupRoot, parent: cgroupRoot}}, nil
+		return []hierarchy{{mountPoint: cgroupRoot, parent: cgroupRoot + state.CgroupRoot()}}, nil
 	}
 	text, err := os.ReadFile("/proc/self/cgroup")
 	if err != nil {

@@ -34,7 +34,7 @@ func Init(ctx context.Context, h hosts.Host) error {
 		func() error { return syscall.Unshare(syscall.CLONE_NEWCGROUP) },
 		func() error { return configureNetwork(ctx, h) },
 		func() error { return mountDisk(ctx, h) },
-		func() error { return mountKernelFileSystems(ctx) },
+		func() error { return mountKernelFileSystems(ctx, h) },
 		replaceProcFiles,
 		pivotRoot,
 		func() error { return configureOnFirstBoot(ctx, h, string(userKey)) },
@@ -74,8 +74,8 @@ func mountDisk(ctx context.Context, h hosts.Host) error {
 }
 
 // mountKernelFileSystems gives the host no disk, console or kernel log of the machine.
-func mountKernelFileSystems(ctx context.Context) error {
-	cgroups, err := hierarchies()
+func mountKernelFileSystems(ctx context.Context, h hosts.Host) error {
+	cgroups, err := hierarchies(h.Lab.State)
 	if err != nil {
 		return err
 	}

@@ -25,7 +25,7 @@ func Serve(ctx context.Context, h hosts.Host) error {
 	if !h.Lab.State.Has(h.Service()) {
 		return nil // cut before this process had the lock
 	}
-	cgroups, err := hierarchies()
+	cgroups, err := hierarchies(h.Lab.State)
 	if err != nil {
 		return err
 	}
