@@ -35,6 +35,11 @@ func NewRegistry(dir string) (http.Handler, error) {
 }
 
 func (j journal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	// containerd resumes a pull with a range that has no end, which next refuses.
+	if _, sum, ok := strings.Cut(r.URL.Path, "/blobs/sha256:"); ok && r.Method == http.MethodGet && r.Header.Get("Range") != "" {
+		http.ServeFileFS(w, r, os.DirFS(filepath.Join(j.dir, "..", "blobs", "sha256")), sum)
+		return
+	}
 	if r.Method != http.MethodPut || !strings.Contains(r.URL.Path, "/manifests/") {
 		j.next.ServeHTTP(w, r)
 		return

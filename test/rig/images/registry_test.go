@@ -2,6 +2,8 @@ package images
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"net"
 	"net/http/httptest"
 	"strings"
@@ -38,6 +40,21 @@ func TestRegistryKeepsImagesAcrossRestart(t *testing.T) {
 	}
 	if _, err := remote.Image(start()); err != nil {
 		t.Errorf("pull after restart: %v", err)
+	}
+}
+
+func TestAPullCanResume(t *testing.T) {
+	handler, err := NewRegistry(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	sum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte("first rest")))
+	handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("POST", "/v2/image/blobs/uploads/?digest="+sum, strings.NewReader("first rest")))
+	request, answer := httptest.NewRequest("GET", "/v2/image/blobs/"+sum, nil), httptest.NewRecorder()
+	request.Header.Set("Range", "bytes=6-")
+	handler.ServeHTTP(answer, request)
+	if answer.Code != 206 || answer.Body.String() != "rest" {
+		t.Errorf("got %d %q, want 206 and the rest", answer.Code, answer.Body)
 	}
 }
 
