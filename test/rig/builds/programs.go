@@ -60,6 +60,9 @@ var Runc = Program{
 	Flags: []string{"-tags=seccomp", "-ldflags=-s -w"}, Cgo: true,
 }
 
+// Node is what the rig needs to run a pod.
+var Node = []Program{Pause, Kube, Containerd, Shim, Runc}
+
 // KubeVirtVersion is the version that third_party/kubevirt pins; a test keeps
 // the two equal.
 const KubeVirtVersion = "v1.8.4"

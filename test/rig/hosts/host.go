@@ -59,6 +59,9 @@ func (h Host) Up(ctx context.Context) error {
 	if h.Number < First || h.Number > Last {
 		return fmt.Errorf("host number %d is out of range: use %d to %d", h.Number, First, Last)
 	}
+	if h.isVM() {
+		return h.upVM(ctx)
+	}
 	if err := h.ensureLayers(ctx); err != nil {
 		return err
 	}
@@ -70,16 +73,20 @@ func (h Host) Up(ctx context.Context) error {
 	if err := state.Run(confine.Service{Name: h.Service(), Path: h.Lab.Program(), Args: args}); err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(ctx, bootTimeout)
+	return h.awaitBoot(ctx, bootTimeout, "systemctl is-system-running")
+}
+
+func (h Host) awaitBoot(ctx context.Context, timeout time.Duration, probe string) error {
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	for {
-		out, err := h.Run(ctx, "systemctl is-system-running")
+		out, err := h.Run(ctx, probe)
 		if err == nil || out == "degraded\n" {
 			return nil
 		}
 		select {
 		case <-ctx.Done():
-			return fmt.Errorf("%s did not boot: %w (see %s)", h.Name(), err, state.Path("log", h.Service()+".log"))
+			return fmt.Errorf("%s did not boot: %w (see %s)", h.Name(), err, h.Lab.State.Path("log", h.Service()+".log"))
 		case <-time.After(200 * time.Millisecond):
 		}
 	}
@@ -112,7 +119,7 @@ func (h Host) HostKey(ctx context.Context) (string, error) {
 	return strings.TrimSpace(out), err
 }
 
-// Run runs a bash script as root, without SSH, and returns its standard output.
+// Run runs a bash script as Command does, and returns its standard output.
 func (h Host) Run(ctx context.Context, script string) (string, error) {
 	cmd := h.Command(ctx, "bash", "-c", script)
 	var stderr bytes.Buffer
@@ -124,9 +131,12 @@ func (h Host) Run(ctx context.Context, script string) (string, error) {
 	return string(out), nil
 }
 
-// Command returns a command that runs on the host as root, without SSH. It
-// fails to start if the host is off.
+// Command returns a command that runs on the host as root, without SSH unless
+// the host is a VM. It fails if the host is off.
 func (h Host) Command(ctx context.Context, argv ...string) *exec.Cmd {
+	if h.isVM() {
+		return h.vmCommand(ctx, argv)
+	}
 	proc, err := h.InitProcess()
 	enter := []string{"--mount=" + proc + "/ns/mnt"}
 	for _, namespace := range []string{"uts", "ipc", "net", "pid", "cgroup"} {

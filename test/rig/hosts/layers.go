@@ -20,6 +20,8 @@ var (
 	installFirewalld string
 	//go:embed layers/uutils.sh
 	installUutils string
+	//go:embed layers/vm.sh
+	installVM string
 )
 
 // layer has the packages of a variant, as an overlay on the base system. It is
@@ -30,7 +32,7 @@ type layer struct {
 	script string
 }
 
-var layers = []layer{{Firewalld, installFirewalld}, {Uutils, installUutils}}
+var layers = []layer{{Firewalld, installFirewalld}, {Uutils, installUutils}, {VM, installFirewalld + installVM}}
 
 // LowerDirs returns the read-only layers of the host's root, the uppermost first.
 func (h Host) LowerDirs() []string {

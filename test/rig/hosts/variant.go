@@ -27,10 +27,12 @@ const (
 	SecondSubnet
 	// SourceCheck cannot exchange packets that have pod addresses with other hosts, like a cloud's VM.
 	SourceCheck
+	// VM has a kernel of its own under QEMU, with cgroup v2, swap, modules, AppArmor, firewalld and systemd-networkd.
+	VM
 )
 
 // variantNames is in the order of the bits.
-var variantNames = []string{"uutils", "firewalld", "two-cards", "second-subnet", "source-check"}
+var variantNames = []string{"uutils", "firewalld", "two-cards", "second-subnet", "source-check", "vm"}
 
 // Variants maps the numbers of hosts to their variants.
 type Variants map[int]Variant

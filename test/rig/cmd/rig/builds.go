@@ -34,15 +34,15 @@ func (c *compiled) wait(ctx context.Context) (string, error) {
 	}
 }
 
-// startBuilds compiles everything and then runs after, which compiles too.
-func (r *rig) startBuilds(ctx context.Context, after func(context.Context) error) *compiling {
+// startBuilds compiles programs and then runs after, which compiles too.
+func (r *rig) startBuilds(ctx context.Context, programs []builds.Program, after func(context.Context) error) *compiling {
 	c := &compiling{programs: map[string]*compiled{}, after: &compiled{done: make(chan struct{})}}
-	for _, p := range order {
+	for _, p := range programs {
 		c.programs[p.Name] = &compiled{done: make(chan struct{})}
 	}
 	go func() {
 		defer close(c.after.done)
-		for _, p := range order {
+		for _, p := range programs {
 			result := c.programs[p.Name]
 			result.dir, result.err = r.builder.Ensure(ctx, p)
 			close(result.done)

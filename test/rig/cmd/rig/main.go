@@ -35,9 +35,10 @@ const usage = `usage: rig COMMAND
   bundle VERSION...           make further CRC bundles and put them on the mirror
   hosts prepare               build and serve what test hosts need
   hosts up|cut|wipe N...      boot test hosts (10 to 99), cut their power, delete their disks
-  hosts up N:VARIANT,...      boot a new host with uutils, firewalld, two-cards, second-subnet or source-check
+  hosts up N:VARIANT,...      boot a new host with uutils, firewalld, two-cards, second-subnet or source-check, or as a vm
   hosts exec N... -- COMMAND...  run a command on test hosts as root
   capi prepare|up|down        build Cluster API and clusterctl, also install it, remove it
+  node                        instead of up: only containerd and a kubelet with one pod; test hosts can boot
   controlplane up|down --dir D  an API server alone, on loopback`
 
 func main() {
@@ -102,7 +103,9 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 	case "openshift":
 		return r.switchOpenShift(ctx, strings.Join(args, " "))
 	case "build":
-		return r.startBuilds(ctx, nil).wait(ctx)
+		return r.startBuilds(ctx, order, nil).wait(ctx)
+	case "node":
+		return r.nodeAlone(ctx)
 	case "bundle":
 		return r.bundles(ctx, args)
 	case "hosts":

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -10,6 +11,8 @@ import (
 	"opdev.io/guestcluster/test/rig/mirror"
 	"opdev.io/guestcluster/test/rig/node"
 )
+
+const systemPath = "/usr/sbin:/usr/bin:/sbin:/bin"
 
 func service(binary string, args []string, env ...string) confine.Service {
 	return confine.Service{Name: args[0], Path: binary, Args: args, Env: env}
@@ -39,8 +42,23 @@ func (r *rig) startControlPlane(ctx context.Context, c *compiling) error {
 }
 
 func (r *rig) startNode(ctx context.Context, c *compiling) error {
+	kube, kubeErr := c.program(ctx, builds.Kube)
+	dns, dnsErr := c.program(ctx, builds.CoreDNS)
+	if err := cmp.Or(kubeErr, dnsErr); err != nil {
+		return err
+	}
+	if err := r.startKubelet(ctx, c, "--kubeconfig="+r.config("node.kubeconfig")); err != nil {
+		return err
+	}
+	return r.state.Run(
+		service(kube, []string{"kube-proxy", "--config=" + r.config("proxy.yaml")}, "PATH="+systemPath),
+		service(dns, []string{"coredns", "-conf=" + r.config("Corefile")}, "COREFILE="+sum(r.config("Corefile"))))
+}
+
+// startKubelet writes the node's configuration, and starts containerd and the kubelet.
+func (r *rig) startKubelet(ctx context.Context, c *compiling, flags ...string) error {
 	programs := map[string]string{}
-	for _, p := range []builds.Program{builds.Kube, builds.Containerd, builds.Shim, builds.Runc, builds.CoreDNS} {
+	for _, p := range builds.Node {
 		file, err := c.program(ctx, p)
 		if err != nil {
 			return err
@@ -50,18 +68,14 @@ func (r *rig) startNode(ctx context.Context, c *compiling) error {
 	if err := node.Write(r.values(programs["runc"])); err != nil {
 		return err
 	}
-	kube, dns := programs["kube"], programs["coredns"]
-	path := fmt.Sprintf("PATH=%s:%s:/usr/sbin:/usr/bin:/sbin:/bin",
-		filepath.Dir(programs["containerd-shim-runc-v2"]), filepath.Dir(programs["runc"]))
+	path := fmt.Sprintf("PATH=%s:%s:%s", filepath.Dir(programs["containerd-shim-runc-v2"]), filepath.Dir(programs["runc"]), systemPath)
 	r.log("start the node")
 	return r.state.Run(
 		service(programs["containerd"], []string{"containerd", "--config=" + r.config("containerd.toml")}, path),
-		service(kube, []string{
-			"kubelet", "--config=" + r.config("kubelet.yaml"), "--kubeconfig=" + r.config("node.kubeconfig"),
+		service(programs["kube"], append([]string{
+			"kubelet", "--config=" + r.config("kubelet.yaml"),
 			"--hostname-override=" + confine.NodeName, "--node-ip=" + confine.NodeIP, "--root-dir=/var/lib/kubelet",
-		}, path),
-		service(kube, []string{"kube-proxy", "--config=" + r.config("proxy.yaml")}, path),
-		service(dns, []string{"coredns", "-conf=" + r.config("Corefile")}, "COREFILE="+sum(r.config("Corefile"))))
+		}, flags...), path))
 }
 
 func (r *rig) values(runc string) node.Values {

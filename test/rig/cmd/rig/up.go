@@ -31,7 +31,7 @@ func (r *rig) up(ctx context.Context) error {
 	ctx, cancel := context.WithCancel(ctx)
 	ready := make(chan struct{})
 	var release []byte
-	programs := r.startBuilds(ctx, func(ctx context.Context) (err error) {
+	programs := r.startBuilds(ctx, order, func(ctx context.Context) (err error) {
 		select {
 		case <-ready:
 		case <-ctx.Done():
