@@ -52,6 +52,7 @@ journal add_entry pods $pod_cidr # the reset deletes routes into these
 configure_system
 configure_containerd "$(grep /pause: <<<"$images")"
 configure_kubelet
+mkdir -p /etc/kubernetes/manifests # without it, the kubelet of a worker logs an error every second
 [[ $machine == false ]] || allow_kubelet_overrides
 if [[ $subnet ]]; then
   configure_pod_network "$@"
