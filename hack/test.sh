@@ -9,7 +9,7 @@ source hack/test-env.sh
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults hosts e2e plain upgrade) ;;
-all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts conformance capi e2e plain install upgrade) ;;
+all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm conformance capi e2e plain install upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -71,6 +71,7 @@ stage_hosts() {
   if [ "$tier" = all ]; then hack/need.sh ipset sysctl:procps || return; else packages=(./test/hosts); fi
   only default_hosts -count=1 -p 1 -tags e2e "${packages[@]}"
 }
+stage_vm() { hack/need.sh qemu-system-x86_64:qemu-system-x86 mkfs.ext4:e2fsprogs && hack/rig-deploy.sh && go_test -count=1 -tags e2e ./test/vm; }
 stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e2e ./test/conformance; }
 stage_capi() { hack/rig-deploy.sh && go_test -count=1 -tags e2e ./test/capi; }
 stage_e2e() {

@@ -258,15 +258,6 @@ for dir; do mount --mkdir -ci -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=
 	w.wantOutput("systemctl is-active own shared | xargs", "failed active")
 }
 
-func TestResetRestoresTheSwapPriority(t *testing.T) {
-	w := newWorld(t, 73)
-	w.sh(0, `cd /usr/local/sbin; ln -s /bin/true swapoff
-printf '%s\n' '#!/bin/bash' 'case $1 in --show=NAME) ;; --show=*) printf "/dev/zram0 100\n/dev/sda2 -2\n" ;; *) echo "$@" >>/run/swapon ;; esac' >swapon; chmod +x swapon`)
-	target, _ := w.claim(0, "disable_swap")
-	w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
-	w.wantOutput("cat /run/swapon", "-- /dev/sda2\n--priority=100 -- /dev/zram0")
-}
-
 func TestResetKeepsTheZonesOfInterfaces(t *testing.T) {
 	w := newWorldWith(t, hosts.Variants{72: hosts.Firewalld})
 	target, _ := w.claim(0, "firewalld_add trusted source 10.245.0.0/16; firewalld_add trusted source 10.88.0.73; firewall-cmd --reload")

@@ -99,17 +99,11 @@ func TestProvisionQuotesACrashingAPIServer(t *testing.T) {
 	c.release()
 }
 
-// A misspelled patch ends the step after the installation. The test hosts cannot have swap, so swapoff only records its call.
-func TestKubeletTurnsOffSwapUnlessItToleratesIt(t *testing.T) {
+// A misspelled patch ends the step after the installation.
+func TestInstallationPreparesForAPowerCut(t *testing.T) {
 	c := newCluster(newWorldWith(t, hosts.Variants{87: hosts.Uutils}))
 	c.job.Template.KubeadmPatches += "---\nkind: KubeletConfiguration\nmaxPod: 10"
 	c.wantFailure(step.ExitUser, "maxPod")
-	c.simulate("swapoff", `echo "$@" >>/run/calls`)
-	for _, tt := range []struct{ config, flags, want string }{{"", "", "-a"}, {"failSwapOn: false", "", ""}, {"", "--fail-swap-on=false", ""}} {
-		c.equal("swapoff with "+tt.config+tt.flags, c.sh(0, `mkdir -p /var/lib/kubelet; cd /var/lib/kubelet; : >/run/calls
-			echo '`+tt.config+`' >config.yaml; echo 'KUBELET_KUBEADM_ARGS="`+tt.flags+`"' >kubeadm-flags.env
-			systemctl start kubelet; systemctl stop kubelet; head -n 1 /run/calls`), tt.want)
-	}
 	c.equal("units that want the network", c.sh(0, "systemctl show --value -p Wants kubelet "+podnetwork.Service+" | grep -c network-online.target"), "2")
 	c.equal("containerd", c.sh(0, "containerd config dump 2>/dev/null | grep -E ' sync_fs = true|config_path.*certs.d' | xargs"),
 		"config_path = /etc/containerd/certs.d:/etc/docker/certs.d sync_fs = true")

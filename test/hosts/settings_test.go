@@ -11,27 +11,20 @@ import (
 	"opdev.io/guestcluster/test/rig/hosts"
 )
 
-// simulators replace the tools that would change the kernel, which test hosts
-// share with the machine. Each setting that is on is a file in /root/on.
-const simulators = `mkdir -p /root/on /etc/selinux; cd /root/on; touch swap enforcing
+// simulators replace the tools of SELinux, which no test host has. Enforcing is a file in /root/on.
+const simulators = `mkdir -p /root/on /etc/selinux; touch /root/on/enforcing
 echo SELINUX=enforcing >/etc/selinux/config
 tool() { printf '#!/bin/bash\ncd /root/on\n%s\n' "$2" >/usr/local/sbin/$1; chmod +x /usr/local/sbin/$1; }
-tool swapon 'if [[ $2 == "/swap file" ]]; then touch swap; elif [[ -e swap ]]; then echo "/swap\x20file"; fi'
-tool swapoff 'rm swap'
 tool getenforce '[[ -e enforcing ]] && echo Enforcing || echo Permissive'
-tool setenforce 'if (($1)); then touch enforcing; else rm enforcing; fi'
-tool modprobe 'touch "$2"'
-tool rmmod 'rm "$2"'`
+tool setenforce 'if (($1)); then touch enforcing; else rm enforcing; fi'`
 
 func TestResetUndoesSimulatedSettings(t *testing.T) {
 	w := newWorld(t, 32)
 	w.sh(0, simulators)
 	const settings = "ls /root/on | cat - /etc/selinux/config | xargs"
 	before := w.sh(0, settings)
-	target, _ := w.claim(0, `for attempt in 1 2; do
-  disable_swap; selinux_permissive; load_module absent; load_module overlay
-done`)
-	const changed = "absent SELINUX=permissive"
+	target, _ := w.claim(0, "selinux_permissive; selinux_permissive")
+	const changed = "SELINUX=permissive"
 	if diff := cmp.Diff(changed, w.sh(0, settings)); diff != "" {
 		t.Error(diff)
 	}

@@ -41,7 +41,7 @@ func (p *HostPool) CreateLease(ctx context.Context, name string) (*v1alpha1.Clus
 // WaitBound waits for a lease's cluster. A failed provisioning run is an error, although the pool would retry.
 func (p *HostPool) WaitBound(ctx context.Context, lease *v1alpha1.ClusterLease) (*HostCluster, error) {
 	client := p.rig.Guest.GuestclusterV1alpha1()
-	err := Wait(ctx, "binding of lease "+lease.Name, hostTimeout, func(ctx context.Context) (bool, string, error) {
+	err := Wait(ctx, "binding of lease "+lease.Name, p.Timeout, func(ctx context.Context) (bool, string, error) {
 		pool, err := client.ClusterPools(p.Namespace).Get(ctx, p.Pool.Name, metav1.GetOptions{})
 		if err != nil {
 			return false, "", err

@@ -33,6 +33,8 @@ type HostPool struct {
 	Machines  []hosts.Host
 	Inventory v1alpha1.HostInventory
 	Pool      v1alpha1.ClusterPool
+	// Timeout bounds the waits for a lease and for the Hosts.
+	Timeout time.Duration
 
 	rig *Rig
 	api hostclient.API
@@ -62,7 +64,7 @@ func (r *Rig) examplePool(filePrefix, namespace string, numbers []int) (*HostPoo
 	if err != nil {
 		return nil, err
 	}
-	p := &HostPool{Namespace: namespace, Lab: lab, rig: r, api: hostclient.NewAPI(r.Guest)}
+	p := &HostPool{Namespace: namespace, Lab: lab, Timeout: hostTimeout, rig: r, api: hostclient.NewAPI(r.Guest)}
 	if err := errors.Join(p.decode(filePrefix+"inventory.yaml", &p.Inventory), p.decode(filePrefix+"pool.yaml", &p.Pool)); err != nil {
 		return nil, err
 	}

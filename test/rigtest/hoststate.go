@@ -23,7 +23,7 @@ func (p *HostPool) Hosts(ctx context.Context) ([]v1alpha1.Host, error) {
 
 // WaitHosts waits until all Hosts are in a phase. An unexpected quarantine is an error.
 func (p *HostPool) WaitHosts(ctx context.Context, phase v1alpha1.HostPhase) (all []v1alpha1.Host, err error) {
-	err = Wait(ctx, "hosts in phase "+string(phase), hostTimeout, func(ctx context.Context) (bool, string, error) {
+	err = Wait(ctx, "hosts in phase "+string(phase), p.Timeout, func(ctx context.Context) (bool, string, error) {
 		if all, err = p.Hosts(ctx); err != nil || len(all) != len(p.Machines) {
 			return false, fmt.Sprintf("%d Hosts", len(all)), err
 		}
