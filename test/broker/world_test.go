@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
+	"k8s.io/client-go/util/retry"
 	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -348,12 +349,15 @@ func (w *world) holder(name string) *v1alpha1.HolderReference {
 func (w *world) endHolder(name string, status corev1.ConditionStatus, reason string) {
 	w.t.Helper()
 	runs := shared.Tekton.TektonV1().PipelineRuns(w.namespace)
-	run, err := runs.Get(w.t.Context(), name, metav1.GetOptions{})
+	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
+		run, err := runs.Get(w.t.Context(), name, metav1.GetOptions{})
+		if err == nil {
+			broker.SetRun(run, status, reason, reason)
+			_, err = runs.UpdateStatus(w.t.Context(), run, metav1.UpdateOptions{})
+		}
+		return err
+	})
 	if err != nil {
-		w.t.Fatal(err)
-	}
-	broker.SetRun(run, status, reason, reason)
-	if _, err := runs.UpdateStatus(w.t.Context(), run, metav1.UpdateOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
 }
