@@ -110,6 +110,10 @@ func (w world) deleteCluster() {
 }
 
 func (w world) nodePort() {
+	// The rig's node is also the hosts' switch, so it must return a control plane's packets by the port that they came from.
+	for _, host := range w.c.Pool.Machines {
+		w.exec("ip", "link", "set", host.Name(), "type", "bridge_slave", "hairpin", "on")
+	}
 	w.c.Exposure = v1alpha1.ExposureNodePort
 	defer func() { w.c.Exposure = "" }()
 	noError(w, w.c.Create(w.Context(), "WORKER_MACHINE_COUNT=0"))
