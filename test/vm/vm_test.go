@@ -10,6 +10,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/test/rig/hosts"
 	"opdev.io/guestcluster/test/rigtest"
 )
@@ -70,7 +71,7 @@ func await(t *testing.T, what string, try func(context.Context) (string, error))
 	err := rigtest.Wait(t.Context(), what, patience/3, func(ctx context.Context) (bool, string, error) {
 		_, err := try(ctx)
 		if err != nil {
-			time.Sleep(10 * time.Second)
+			step.Pause(ctx, 10*time.Second)
 		}
 		return true, "", err
 	})
