@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"strings"
 
+	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -20,15 +21,9 @@ type HostAction struct {
 	Refused error
 }
 
-// HostAnnotations returns the annotations by which an administrator acts on a Host, in the order in which they apply.
-func HostAnnotations() []string {
-	return []string{guestcluster.AcceptHostKeyAnnotation, guestcluster.RecheckAnnotation,
-		guestcluster.AcceptStateAnnotation, guestcluster.ForceResetAnnotation, guestcluster.RetryResetAnnotation}
-}
-
 // Action applies the first of an administrator's annotations; nil if the Host has none.
 func (f HostFacts) Action() *HostAction {
-	for _, key := range HostAnnotations() {
+	for _, key := range hostjob.Annotations() {
 		value, ok := f.Host.Annotations[key]
 		if !ok {
 			continue
@@ -53,20 +48,8 @@ func (f HostFacts) Action() *HostAction {
 }
 
 // problem is what the last run reported, if it is the cause of the current state.
-func (f HostFacts) problem() v1alpha1.HostProblem { return ReportedProblem(f.Host, f.State().Reason) }
-
-// ReportedProblem returns the problem of a Host's last run if it has this reason, and else the zero value.
-func ReportedProblem(h *v1alpha1.Host, reason v1alpha1.Reason) v1alpha1.HostProblem {
-	var p *v1alpha1.HostProblem
-	if reset := h.Spec.Reset; reset != nil {
-		p = reset.Failure
-	} else if check := h.Status.LastCheck; check != nil {
-		p = check.Problem
-	}
-	if p == nil || p.Reason != reason {
-		return v1alpha1.HostProblem{}
-	}
-	return *p
+func (f HostFacts) problem() v1alpha1.HostProblem {
+	return hostjob.ReportedProblem(f.Host, f.State().Reason)
 }
 
 func (f HostFacts) acceptKey(h *v1alpha1.Host, fingerprint string) error {

@@ -11,7 +11,6 @@ import (
 
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	"opdev.io/guestcluster/pkg/plan"
 )
 
 // Facts is what was read about a host.
@@ -72,11 +71,11 @@ func (f Facts) limits() string {
 func (f Facts) reason() v1alpha1.Reason { return v1alpha1.Reason(f.ready().Reason) }
 
 // problem is what the last run reported, if it is the cause of the condition Ready.
-func (f Facts) problem() v1alpha1.HostProblem { return plan.ReportedProblem(f.Host, f.reason()) }
+func (f Facts) problem() v1alpha1.HostProblem { return hostjob.ReportedProblem(f.Host, f.reason()) }
 
 // reconciled says whether the status describes the spec, and no annotation is left to apply.
 func (f Facts) reconciled() bool {
-	for _, key := range plan.HostAnnotations() {
+	for _, key := range hostjob.Annotations() {
 		if _, pending := f.Host.Annotations[key]; pending {
 			return false
 		}
