@@ -20,6 +20,7 @@ import (
 // +kubebuilder:printcolumn:name="Memory-MiB",type=integer,JSONPath=`.status.nodeInfo.memoryMiB`
 // +kubebuilder:printcolumn:name="OS",type=string,priority=1,JSONPath=`.status.nodeInfo.operatingSystem`
 // +kubebuilder:printcolumn:name="Machine-ID",type=string,priority=1,JSONPath=`.spec.machineID`
+// +kubebuilder:printcolumn:name="Suitable",type=string,priority=1,JSONPath=`.status.conditions[?(@.type=="Suitable")].status`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type Host struct {
