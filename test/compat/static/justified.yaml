@@ -11,6 +11,20 @@ crds:
     reason: Its replacement accepts the same objects, and also a poolRef with neither uid nor slot.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: (has(self.poolRef) && has(self.poolRef.uid)) == has(self.slot)"
     reason: The release requires poolRef.uid, so for its objects this is the rule that it replaces.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'crc' || !(has(self.template.crcPreset) || has(self.template.vmCPURequest))"
+    reason: It holds for every object without crcPreset and vmCPURequest, which no release has.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: !has(self.template.crcPreset) || self.template.crcPreset != 'okd' || !has(self.template.crcArch) || self.template.crcArch == 'amd64'"
+    reason: It holds for every object without crcPreset, which no release has.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type == 'crc' || !(has(self.template.crcPreset) || has(self.template.vmCPURequest))"
+    reason: It holds for every object without crcPreset and vmCPURequest, which no release has.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: !has(self.template.crcPreset) || self.template.crcPreset != 'okd' || !has(self.template.crcArch) || self.template.crcArch == 'amd64'"
+    reason: It holds for every object without crcPreset, which no release has.
+  - change: "CRCBundle v1alpha1: .: CEL rule removed: self.metadata.name == 'crc-' + self.spec.version + '-' + self.spec.arch"
+    reason: Its replacement is the same rule for every object without preset.
+  - change: "CRCBundle v1alpha1: .: CEL rule added: self.metadata.name == (has(self.spec.preset) && self.spec.preset == 'okd' ? 'crc-okd-' : 'crc-') + self.spec.version + '-' + self.spec.arch"
+    reason: It is the released rule for every object without preset, which no release has.
+  - change: "CRCBundle v1alpha1: .spec: CEL rule added: !has(self.preset) || self.preset != 'okd' || self.arch == 'amd64'"
+    reason: It holds for every object without preset, which no release has.
   - change: "ClusterLease v1alpha1: .: CEL rule added: !has(oldSelf.status) || !has(oldSelf.status.endedTime) || ((!has(oldSelf.spec.ttl) || (has(self.spec.ttl) && (!self.spec.ttl.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.spec.ttl) >= duration(oldSelf.spec.ttl)))) && (!has(oldSelf.spec.release) || !oldSelf.spec.release || (has(self.spec.release) && self.spec.release)))"
     reason: It only adds a message to updates that the released rules for ttl and release refuse.
   - change: "CRCBundle v1alpha1: .spec.version: CEL rule added: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9a-z.-]+)?$')"

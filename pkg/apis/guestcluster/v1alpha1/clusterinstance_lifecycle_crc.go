@@ -1,6 +1,21 @@
 package v1alpha1
 
-import "k8s.io/apimachinery/pkg/types"
+import (
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
+
+// ConditionRootDiskExpanded is False when a crc guest's disk is smaller than template.rootVolumeSize.
+// It does not prevent leases.
+const ConditionRootDiskExpanded = "RootDiskExpanded"
+
+// ReasonDiskNotExpanded is for a disk that KubeVirt did not enlarge to the size of its volume.
+const ReasonDiskNotExpanded Reason = "DiskNotExpanded"
+
+// MarkDiskNotExpanded sets the condition RootDiskExpanded to False.
+func (i *ClusterInstance) MarkDiskNotExpanded(message string) {
+	i.set(ConditionRootDiskExpanded, metav1.ConditionFalse, ReasonDiskNotExpanded, message)
+}
 
 // Bundle is the name of the CRCBundle whose golden volume the instance's disk
 // is cloned from; empty when it is imported, or the topology has no bundles.

@@ -51,6 +51,8 @@ type ClusterInstance struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.template.exposure) || self.template.exposure.type != 'External'",message="template.exposure.type External is for type custom only"
 // +kubebuilder:validation:XValidation:rule="self.type != 'hcp' || !has(self.template.exposure) || self.template.exposure.type == 'Route'",message="type hcp supports only template.exposure.type Route"
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.template.appsRoutes)",message="template.appsRoutes is for type crc only"
+// +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !(has(self.template.crcPreset) || has(self.template.vmCPURequest))",message="template.crcPreset and vmCPURequest are for type crc only"
+// +kubebuilder:validation:XValidation:rule="!has(self.template.crcPreset) || self.template.crcPreset != 'okd' || !has(self.template.crcArch) || self.template.crcArch == 'amd64'",message="OKD bundles exist only for amd64: remove template.crcArch, or use crcPreset openshift"
 type ClusterInstanceSpec struct {
 	// Type is the topology.
 	Type ClusterType `json:"type"`
@@ -158,7 +160,7 @@ type ClusterInstanceStatus struct {
 	// Host is the state of a cluster on SSH hosts.
 	// +optional
 	Host *HostClusterStatus `json:"host,omitempty"`
-	// Conditions: Ready, Provisioned, GuestAPIReachable, VersionMismatch, ProvisioningAllowed, SetupSucceeded, Deprovisioned, Deleting.
+	// Conditions: Ready, Provisioned, GuestAPIReachable, VersionMismatch, RootDiskExpanded, ProvisioningAllowed, SetupSucceeded, Deprovisioned, Deleting.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

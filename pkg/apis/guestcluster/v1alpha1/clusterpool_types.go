@@ -53,6 +53,8 @@ type ClusterPool struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'custom' || !has(self.template.exposure) || self.template.exposure.type != 'External'",message="template.exposure.type External is for type custom only"
 // +kubebuilder:validation:XValidation:rule="self.type != 'hcp' || !has(self.template.exposure) || self.template.exposure.type == 'Route'",message="type hcp supports only template.exposure.type Route"
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.template.appsRoutes)",message="template.appsRoutes is for type crc only"
+// +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !(has(self.template.crcPreset) || has(self.template.vmCPURequest))",message="template.crcPreset and vmCPURequest are for type crc only"
+// +kubebuilder:validation:XValidation:rule="!has(self.template.crcPreset) || self.template.crcPreset != 'okd' || !has(self.template.crcArch) || self.template.crcArch == 'amd64'",message="OKD bundles exist only for amd64: remove template.crcArch, or use crcPreset openshift"
 type ClusterPoolSpec struct {
 	// Type is the topology of the clusters. Immutable.
 	Type ClusterType `json:"type"`

@@ -6,7 +6,7 @@ import (
 )
 
 // CRCBundle is one OpenShift Local bundle, prepared once as a golden volume.
-// It is named crc-<version>-<arch> and never deleted automatically.
+// It is named crc-<version>-<arch>, or crc-okd-<version>-<arch>, and never deleted automatically.
 //
 // +genclient
 // +genclient:nonNamespaced
@@ -22,7 +22,7 @@ import (
 // +kubebuilder:printcolumn:name="Progress",type=string,JSONPath=`.status.progress`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
-// +kubebuilder:validation:XValidation:rule="self.metadata.name == 'crc-' + self.spec.version + '-' + self.spec.arch",message="the name must be crc-<version>-<arch>"
+// +kubebuilder:validation:XValidation:rule="self.metadata.name == (has(self.spec.preset) && self.spec.preset == 'okd' ? 'crc-okd-' : 'crc-') + self.spec.version + '-' + self.spec.arch",message="the name must be crc-<version>-<arch>, or crc-okd-<version>-<arch> for preset okd"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase == 'Pending' || self.spec == oldSelf.spec",message="spec is immutable once the bundle is Preparing: delete the bundle to prepare it again"
 type CRCBundle struct {
 	metav1.TypeMeta   `json:",inline"`
@@ -34,6 +34,7 @@ type CRCBundle struct {
 
 // CRCBundleSpec identifies a bundle and its source.
 // +kubebuilder:validation:XValidation:rule="!has(self.sha256URL) || !has(self.bundleURL) || !self.bundleURL.startsWith('oci://')",message="sha256URL does not apply to an image: set sha256, or the image's digest in bundleURL"
+// +kubebuilder:validation:XValidation:rule="!has(self.preset) || self.preset != 'okd' || self.arch == 'amd64'",message="OKD bundles exist only for amd64"
 type CRCBundleSpec struct {
 	// Version of the bundle, such as 4.22.7.
 	// +kubebuilder:validation:MaxLength=40
@@ -74,7 +75,23 @@ type CRCBundleSpec struct {
 	// Pools and instances that use it also need template.allowExpiredBundle.
 	// +optional
 	AllowExpiredBundle bool `json:"allowExpiredBundle,omitempty"`
+	// Preset is the distribution in the bundle: openshift, the default, or okd.
+	// +optional
+	Preset CRCPreset `json:"preset,omitempty"`
 }
+
+// CRCPreset is a distribution that OpenShift Local bundles contain: openshift or okd.
+// +kubebuilder:validation:MaxLength=16
+// +kubebuilder:validation:XValidation:rule="self != 'microshift'",message="microshift is not supported, because it lacks the operators through which Guestcluster configures a guest: use openshift or okd"
+// +kubebuilder:validation:XValidation:rule="self == 'openshift' || self == 'okd' || self == 'microshift'",message="must be openshift or okd"
+type CRCPreset string
+
+const (
+	// PresetOpenShift is Red Hat OpenShift, which needs a pull secret. An empty preset means the same.
+	PresetOpenShift CRCPreset = "openshift"
+	// PresetOKD is the community distribution of OpenShift.
+	PresetOKD CRCPreset = "okd"
+)
 
 // BundlePhase summarizes a bundle's preparation.
 // +kubebuilder:validation:Enum=Pending;Preparing;Ready;Failed
@@ -128,6 +145,10 @@ type CRCBundleStatus struct {
 	// Run is the prepare-bundle run.
 	// +optional
 	Run *RunStatus `json:"run,omitempty"`
+	// OutOfMemoryRun names the run that was repeated because a step exceeded its memory limit. No second one is.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	OutOfMemoryRun string `json:"outOfMemoryRun,omitempty"`
 	// Failure reports why the bundle is Failed.
 	// +optional
 	Failure *FailureStatus `json:"failure,omitempty"`

@@ -121,13 +121,26 @@ func BundleName(version, arch string) string {
 	return "crc-" + version + "-" + cmp.Or(arch, DefaultArch)
 }
 
+// BundleName is the name of the CRCBundle of a version of this preset, and of its golden volume.
+func (p CRCPreset) BundleName(version, arch string) string {
+	if p == PresetOKD {
+		version = "okd-" + version
+	}
+	return BundleName(version, arch)
+}
+
 // Bundle is the CRCBundle that clusters of a type are cloned from; empty when
 // they need none.
 func (t *ClusterTemplate) Bundle(kind ClusterType) string {
 	if kind != TypeCRC || t.CRCVersion == "" {
 		return ""
 	}
-	return BundleName(t.CRCVersion, t.CRCArch)
+	return t.CRCPreset.BundleName(t.CRCVersion, t.CRCArch)
+}
+
+// NeedsPullSecret is false for OKD, unless the template names a pull secret.
+func (t *ClusterTemplate) NeedsPullSecret() bool {
+	return t.CRCPreset != PresetOKD || t.PullSecretRef != nil
 }
 
 // BootKeySecretName is the name of the Secret with a bundle's boot key.

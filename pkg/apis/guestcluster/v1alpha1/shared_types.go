@@ -85,7 +85,7 @@ type ClusterTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	VMNodeSelector map[string]LabelValue `json:"vmNodeSelector,omitempty"`
-	// PullSecretRef names a Secret with key .dockerconfigjson in the pool's namespace; default pull-secret (crc, hcp).
+	// PullSecretRef names a Secret with key .dockerconfigjson in the pool's namespace; default pull-secret, or none for crcPreset okd (crc, hcp).
 	// +optional
 	PullSecretRef *LocalReference `json:"pullSecretRef,omitempty"`
 	// BundleSSHKeyRef names a Secret with key id_ecdsa in the pool's namespace; ignored if crcVersion is set (crc).
@@ -161,6 +161,14 @@ type ClusterTemplate struct {
 	// AppsRoutes exposes the cluster's own Routes; default none (crc).
 	// +optional
 	AppsRoutes AppsRoutes `json:"appsRoutes,omitempty"`
+	// CRCPreset is the distribution in the bundle or disk: openshift, the default, or okd, which needs no pull secret (crc).
+	// +optional
+	CRCPreset CRCPreset `json:"crcPreset,omitempty"`
+	// VMCPURequest is the CPU that each VM reserves on its node, at most its cores; default is KubeVirt's,
+	// a tenth of the cores (crc).
+	// +optional
+	// +kubebuilder:validation:XValidation:rule="type(self) == string ? (self.size() <= 32 && self.matches('^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$') && isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))) : int(self) > 0",message="must be a positive quantity such as 2 or 1500m"
+	VMCPURequest *resource.Quantity `json:"vmCPURequest,omitempty"`
 }
 
 // LabelValue is the value of a label.
