@@ -20,15 +20,18 @@ type BoundFacts struct {
 
 // PoolNamespace is the namespace of the lease's pool.
 func (l *ClusterLease) PoolNamespace() string {
+	if s := l.Spec.PoolSelector; s != nil && s.Namespace != "" {
+		return s.Namespace
+	}
 	if l.Spec.PoolRef.Namespace != "" {
 		return l.Spec.PoolRef.Namespace
 	}
 	return l.Namespace
 }
 
-// PoolKey is namespace/name of the lease's pool.
+// PoolKey is namespace/name of the lease's pool; see PoolName.
 func (l *ClusterLease) PoolKey() string {
-	return l.PoolNamespace() + "/" + l.Spec.PoolRef.Name
+	return l.PoolNamespace() + "/" + l.PoolName()
 }
 
 // AccessSecretName is the name of the Secret with the lease's kubeconfig.

@@ -13,7 +13,7 @@ import (
 // +kubebuilder:object:root=true
 // +kubebuilder:resource:shortName=clease,categories=guestcluster
 // +kubebuilder:subresource:status
-// +kubebuilder:printcolumn:name="Pool",type=string,JSONPath=`.spec.poolRef.name`
+// +kubebuilder:printcolumn:name="Pool",type=string,JSONPath=`.*.poolRef.name`
 // +kubebuilder:printcolumn:name="Phase",type=string,JSONPath=`.status.phase`
 // +kubebuilder:printcolumn:name="Instance",type=string,JSONPath=`.status.instanceRef.name`
 // +kubebuilder:printcolumn:name="Version",type=string,JSONPath=`.status.ocpVersion`
@@ -35,7 +35,9 @@ type ClusterLease struct {
 
 // ClusterLeaseSpec is immutable except for ttl and holdOnFailure (added or raised), renewTime, and release and holderFailed (set once).
 //
-// +kubebuilder:validation:XValidation:rule="self.poolRef == oldSelf.poolRef",message="poolRef is immutable: create another lease"
+// +kubebuilder:validation:XValidation:rule="has(self.poolRef) != has(self.poolSelector)",message="set either poolRef or poolSelector"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.poolRef) || (has(self.poolRef) && self.poolRef == oldSelf.poolRef)",message="poolRef is immutable: create another lease"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.poolSelector) || (has(self.poolSelector) && self.poolSelector == oldSelf.poolSelector)",message="poolSelector is immutable: create another lease; a client that does not know the field must patch the lease, not update it"
 // +kubebuilder:validation:XValidation:rule="has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy)",message="requestedBy is immutable"
 // +kubebuilder:validation:XValidation:rule="has(self.priority) == has(oldSelf.priority) && (!has(self.priority) || self.priority == oldSelf.priority)",message="priority is immutable"
 // +kubebuilder:validation:XValidation:rule="has(self.acquireTimeout) == has(oldSelf.acquireTimeout) && (!has(self.acquireTimeout) || self.acquireTimeout == oldSelf.acquireTimeout)",message="acquireTimeout is immutable"
@@ -46,8 +48,12 @@ type ClusterLease struct {
 // +kubebuilder:validation:XValidation:rule="has(self.heartbeatTimeout) == has(oldSelf.heartbeatTimeout) && (!has(self.heartbeatTimeout) || self.heartbeatTimeout == oldSelf.heartbeatTimeout)",message="heartbeatTimeout is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.holderFailed) || !oldSelf.holderFailed || (has(self.holderFailed) && self.holderFailed)",message="holderFailed cannot be unset"
 type ClusterLeaseSpec struct {
-	// PoolRef names the pool. Immutable.
-	PoolRef PoolReference `json:"poolRef"`
+	// PoolRef names the pool. Set either this or poolSelector. Immutable.
+	// +optional
+	PoolRef PoolReference `json:"poolRef,omitzero"`
+	// PoolSelector accepts a cluster from any pool that it matches and that allows the lease's namespace. Immutable.
+	// +optional
+	PoolSelector *PoolSelector `json:"poolSelector,omitempty"`
 	// TTL is how long the lease lasts once it is bound.
 	// +optional
 	TTL *Duration `json:"ttl,omitempty"`
@@ -130,6 +136,7 @@ const (
 //
 // +structType=atomic
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.boundTime) || (has(self.boundTime) && self.boundTime == oldSelf.boundTime && has(self.instanceRef) && self.instanceRef == oldSelf.instanceRef)",message="boundTime and instanceRef are immutable once the lease is Bound"
+// +kubebuilder:validation:XValidation:rule="!has(oldSelf.poolRef) || !has(oldSelf.instanceRef) || !has(self.instanceRef) || (has(self.poolRef) && self.poolRef == oldSelf.poolRef)",message="poolRef is immutable while the lease has an instanceRef"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.phase) || !(oldSelf.phase in ['Released', 'Failed']) || (has(self.phase) && self.phase == oldSelf.phase)",message="the phase of an ended lease is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.phase) || oldSelf.phase != 'Releasing' || (has(self.phase) && self.phase in ['Releasing', 'Released', 'Failed'])",message="a lease that is being released cannot be bound again"
 // +kubebuilder:validation:XValidation:rule="!has(self.phase) || self.phase != 'Bound' || (has(self.instanceRef) && has(self.boundTime) && has(self.kubeconfigSecretRef))",message="Bound needs instanceRef, boundTime and kubeconfigSecretRef"
@@ -140,6 +147,9 @@ type ClusterLeaseStatus struct {
 	// Phase of the lease.
 	// +optional
 	Phase LeasePhase `json:"phase,omitempty"`
+	// PoolRef is the pool that serves a lease with a poolSelector. It can change until the lease is Bound.
+	// +optional
+	PoolRef *PoolReference `json:"poolRef,omitempty"`
 	// InstanceRef is the instance; written before the claim, immutable once the lease is Bound.
 	// +optional
 	InstanceRef *ObjectReference `json:"instanceRef,omitempty"`

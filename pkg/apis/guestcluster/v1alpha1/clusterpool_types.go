@@ -212,6 +212,14 @@ type ClusterPoolStatus struct {
 	// ObservedGeneration is the generation that was last reconciled.
 	// +optional
 	ObservedGeneration int64 `json:"observedGeneration,omitempty"`
+	// Version of new clusters, if it is known. A poolSelector matches it as guestcluster.opdev.io/version.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	Version string `json:"version,omitempty"`
+	// Architecture of new clusters, if it is known. A poolSelector matches it as guestcluster.opdev.io/arch.
+	// +optional
+	// +kubebuilder:validation:MaxLength=63
+	Architecture string `json:"architecture,omitempty"`
 	// TotalInstances counts every instance object of the pool.
 	// +optional
 	TotalInstances int32 `json:"totalInstances"`
