@@ -40,6 +40,7 @@ type ClusterPool struct {
 // +kubebuilder:validation:XValidation:rule="self.type == oldSelf.type",message="type is immutable: create another pool"
 // +kubebuilder:validation:XValidation:rule="self.minSize <= self.maxSize",message="minSize may not exceed maxSize"
 // +kubebuilder:validation:XValidation:rule="self.warmSpares <= self.maxSize",message="warmSpares may not exceed maxSize"
+// +kubebuilder:validation:XValidation:rule="!has(self.schedules) || self.schedules.all(s, (!has(s.minSize) || s.minSize <= self.maxSize) && (!has(s.warmSpares) || s.warmSpares <= self.maxSize))",message="a schedule's minSize and warmSpares may not exceed maxSize"
 // +kubebuilder:validation:XValidation:rule="self.type != 'custom' || (has(self.provisioning) && has(self.provisioning.pipeline))",message="type custom needs provisioning.pipeline"
 // +kubebuilder:validation:XValidation:rule="self.type != 'crc' || has(self.template.crcVersion) || (has(self.template.releaseImage) && has(self.template.bundleSSHKeyRef))",message="type crc needs template.crcVersion, or template.releaseImage with template.bundleSSHKeyRef"
 // +kubebuilder:validation:XValidation:rule="self.type != 'hcp' || (has(self.template.releaseImage) && !self.template.releaseImage.contains('://'))",message="type hcp needs template.releaseImage, the image of an OpenShift release such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi"
@@ -70,6 +71,13 @@ type ClusterPoolSpec struct {
 	// +kubebuilder:validation:Minimum=0
 	// +kubebuilder:validation:Maximum=500
 	WarmSpares int32 `json:"warmSpares"`
+	// Schedules override minSize and warmSpares during recurring windows. Where windows overlap, the first
+	// schedule in the list applies.
+	// +optional
+	// +listType=atomic
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:XValidation:rule="self.all(a, self.exists_one(b, a.name == b.name))",message="each schedule needs a name of its own"
+	Schedules []PoolSchedule `json:"schedules,omitempty"`
 	// MaxSize is the maximum number of instances, including failed and terminating ones.
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=500
@@ -274,7 +282,14 @@ type ClusterPoolStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	InputsHash string `json:"inputsHash,omitempty"`
-	// Conditions: Ready, CapacityAvailable, ProvisioningAllowed, ProvisioningHealthy, AllInstancesCurrent.
+	// Schedule has the effective minSize and warmSpares and their next change; unset without spec.schedules.
+	// +optional
+	Schedule *ScheduleStatus `json:"schedule,omitempty"`
+	// SizeInBudget is set while the namespace's budget has no room for a further lease of this pool, even if spares
+	// gave way. It is the number of the pool's leased, spare and coming instances that the budget covers.
+	// +optional
+	SizeInBudget *int32 `json:"sizeInBudget,omitempty"`
+	// Conditions: Ready, CapacityAvailable, ProvisioningAllowed, ProvisioningHealthy, AllInstancesCurrent, SchedulesValid.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
