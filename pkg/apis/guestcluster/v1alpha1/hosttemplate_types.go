@@ -29,6 +29,10 @@ type HostTemplate struct {
 	// VXLAN always tunnels it, on UDP port 8473. None leaves the pod network to manifestsRef.
 	// +optional
 	CNI HostCNI `json:"cni,omitempty"`
+	// Storage selects the cluster's default StorageClass; default None. The volumes of LocalPath are folders on the hosts,
+	// which the reset deletes.
+	// +optional
+	Storage ClusterStorage `json:"storage,omitempty"`
 	// ManifestsRef names a ConfigMap whose values are applied to the cluster, in the order of their keys.
 	// +optional
 	ManifestsRef *LocalReference `json:"manifestsRef,omitempty"`

@@ -116,6 +116,19 @@ func (i *ClusterInstance) ControlPlaneNamespace() string {
 	return i.Namespace + "-" + i.HostedClusterName()
 }
 
+// NodePodNames returns the names of the pods that are the instance's nodes, the
+// control plane first. Only type pod has any.
+func (i *ClusterInstance) NodePodNames() []string {
+	if i.Spec.Template.Pod == nil {
+		return nil
+	}
+	var names []string
+	for n := range i.Spec.Template.Pod.Workers + 1 {
+		names = append(names, fmt.Sprintf("%s-node-%d", i.DerivedName(), n))
+	}
+	return names
+}
+
 // BundleName is the name of the CRCBundle of a version, and of its golden volume.
 func BundleName(version, arch string) string {
 	return "crc-" + version + "-" + cmp.Or(arch, DefaultArch)

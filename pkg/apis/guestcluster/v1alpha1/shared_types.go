@@ -7,7 +7,7 @@ import (
 )
 
 // ClusterType is the topology of a pool's clusters.
-// +kubebuilder:validation:Enum=crc;hcp;host;custom
+// +kubebuilder:validation:Enum=crc;hcp;host;pod;custom
 type ClusterType string
 
 const (
@@ -17,6 +17,8 @@ const (
 	TypeHCP ClusterType = "hcp"
 	// TypeHost is Kubernetes that kubeadm installs on the SSH hosts of a HostInventory.
 	TypeHost ClusterType = "host"
+	// TypePod is Kubernetes that kubeadm installs in privileged pods of the management cluster.
+	TypePod ClusterType = "pod"
 	// TypeCustom is a cluster that the Pipeline in spec.provisioning.pipeline creates.
 	TypeCustom ClusterType = "custom"
 )
@@ -64,11 +66,11 @@ type ClusterTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=63
 	OCPVersion string `json:"ocpVersion,omitempty"`
-	// Memory of the cluster's VM, or of each of its nodes; default 14Gi.
+	// Memory of the cluster's VM, or of each of its nodes; default 14Gi, or 2Gi for type pod.
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="type(self) == string ? (self.size() <= 32 && self.matches('^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$') && isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))) : int(self) > 0",message="must be a positive quantity such as 14Gi"
 	Memory *resource.Quantity `json:"memory,omitempty"`
-	// Cores of the cluster's VM, or of each of its nodes; default 4.
+	// Cores of the cluster's VM, or of each of its nodes; default 4, or 2 for type pod.
 	// +optional
 	// +kubebuilder:validation:Minimum=1
 	// +kubebuilder:validation:Maximum=512
@@ -81,11 +83,12 @@ type ClusterTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	StorageClassName string `json:"storageClassName,omitempty"`
-	// VMNodeSelector is the node selector of the cluster's VMs.
+	// VMNodeSelector is the node selector of the cluster's VMs or node pods.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	VMNodeSelector map[string]LabelValue `json:"vmNodeSelector,omitempty"`
 	// PullSecretRef names a Secret with key .dockerconfigjson in the pool's namespace; default pull-secret, or none for crcPreset okd (crc, hcp).
+	// For type pod it has no default, and is the image pull secret of the node pods.
 	// +optional
 	PullSecretRef *LocalReference `json:"pullSecretRef,omitempty"`
 	// BundleSSHKeyRef names a Secret with key id_ecdsa in the pool's namespace; ignored if crcVersion is set (crc).
@@ -115,6 +118,9 @@ type ClusterTemplate struct {
 	// Host describes the cluster and selects its hosts (host).
 	// +optional
 	Host *HostTemplate `json:"host,omitempty"`
+	// Pod describes the cluster and the image of its nodes (pod).
+	// +optional
+	Pod *PodTemplate `json:"pod,omitempty"`
 	// Proxy is the HTTP proxy through which the cluster reaches other networks.
 	// +optional
 	Proxy *Proxy `json:"proxy,omitempty"`
@@ -135,7 +141,7 @@ type ClusterTemplate struct {
 	// +optional
 	// +kubebuilder:validation:MaxProperties=16
 	Annotations map[string]AnnotationValue `json:"annotations,omitempty"`
-	// VMTolerations allow the cluster's VMs on tainted nodes.
+	// VMTolerations allow the cluster's VMs or node pods on tainted nodes.
 	// +optional
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
