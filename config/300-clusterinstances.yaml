@@ -218,7 +218,7 @@ spec:
                     type: string
                   cores:
                     description: Cores of the cluster's VM, or of each of its nodes;
-                      default 4.
+                      default 4, or 2 for type pod.
                     format: int32
                     maximum: 512
                     minimum: 1
@@ -230,6 +230,18 @@ spec:
                     - amd64
                     - arm64
                     type: string
+                  crcPreset:
+                    description: 'CRCPreset is the distribution in the bundle or disk:
+                      openshift, the default, or okd, which needs no pull secret (crc).'
+                    maxLength: 16
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'microshift is not supported, because it lacks the
+                        operators through which Guestcluster configures a guest: use
+                        openshift or okd'
+                      rule: self != 'microshift'
+                    - message: must be openshift or okd
+                      rule: self == 'openshift' || self == 'okd' || self == 'microshift'
                   crcVersion:
                     description: |-
                       CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). If it is set,
@@ -504,6 +516,14 @@ spec:
                         x-kubernetes-validations:
                         - message: must be an IPv4 CIDR such as 10.96.0.0/12
                           rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
+                      storage:
+                        description: |-
+                          Storage selects the cluster's default StorageClass; default None. The volumes of LocalPath are folders on the hosts,
+                          which the reset deletes.
+                        enum:
+                        - LocalPath
+                        - None
+                        type: string
                       workers:
                         description: Workers selects the worker hosts. Without workers,
                           pods run on the control plane.
@@ -630,7 +650,7 @@ spec:
                     - type: integer
                     - type: string
                     description: Memory of the cluster's VM, or of each of its nodes;
-                      default 14Gi.
+                      default 14Gi, or 2Gi for type pod.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -659,6 +679,85 @@ spec:
                     description: Params are passed to the Pipeline (custom).
                     maxProperties: 32
                     type: object
+                  pod:
+                    description: Pod describes the cluster and the image of its nodes
+                      (pod).
+                    properties:
+                      cni:
+                        description: CNI is the pod network; default Routed, which
+                          does not enforce NetworkPolicies. None leaves the pod network
+                          to manifestsRef.
+                        enum:
+                        - Routed
+                        - None
+                        type: string
+                      image:
+                        description: Image of the nodes, such as docker.io/kindest/node:v1.35.0.
+                          It determines the version of Kubernetes, which must be 1.33
+                          or later.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an image without a scheme, such as docker.io/kindest/node:v1.35.0
+                          rule: self.matches('^[A-Za-z0-9][-A-Za-z0-9._:/]*(@sha(256|512):[0-9a-f]+)?$')
+                            && !self.contains('://')
+                      kubeadmPatches:
+                        description: |-
+                          KubeadmPatches holds YAML documents. Each is a JSON merge patch for the configuration that its field kind names:
+                          InitConfiguration, JoinConfiguration, ClusterConfiguration, KubeletConfiguration or KubeProxyConfiguration.
+                        maxLength: 16384
+                        type: string
+                      manifestsRef:
+                        description: ManifestsRef names a ConfigMap whose values are
+                          applied to the cluster, in the order of their keys.
+                        properties:
+                          name:
+                            description: Name of the object.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      podCIDR:
+                        description: PodCIDR is the pod network; default 198.18.0.0/16.
+                          It must not overlap the networks of the management cluster.
+                        maxLength: 43
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an IPv4 CIDR such as 198.18.0.0/16
+                          rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
+                      runtimeClassName:
+                        description: RuntimeClassName is the RuntimeClass of the node
+                          pods; default is the management cluster's runtime.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                        type: string
+                      serviceCIDR:
+                        description: ServiceCIDR is the Service network; default 198.19.0.0/17.
+                          It must not overlap the networks of the management cluster.
+                        maxLength: 43
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an IPv4 CIDR such as 198.19.0.0/17
+                          rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
+                      storage:
+                        description: Storage selects the cluster's default StorageClass;
+                          default LocalPath, whose volumes are folders on the nodes.
+                        enum:
+                        - LocalPath
+                        - None
+                        type: string
+                      workers:
+                        description: Workers is the number of nodes besides the control
+                          plane; default 0. Pods run on all nodes.
+                        format: int32
+                        maximum: 253
+                        minimum: 0
+                        type: integer
+                    required:
+                    - image
+                    type: object
                   proxy:
                     description: Proxy is the HTTP proxy through which the cluster
                       reaches other networks.
@@ -681,8 +780,9 @@ spec:
                         type: string
                     type: object
                   pullSecretRef:
-                    description: PullSecretRef names a Secret with key .dockerconfigjson
-                      in the pool's namespace; default pull-secret (crc, hcp).
+                    description: |-
+                      PullSecretRef names a Secret with key .dockerconfigjson in the pool's namespace; default pull-secret, or none for crcPreset okd (crc, hcp).
+                      For type pod it has no default, and is the image pull secret of the node pods.
                     properties:
                       name:
                         description: Name of the object.
@@ -816,18 +916,32 @@ spec:
                     required:
                     - name
                     type: object
+                  vmCPURequest:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      VMCPURequest is the CPU that each VM reserves on its node, at most its cores; default is KubeVirt's,
+                      a tenth of the cores (crc).
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must be a positive quantity such as 2 or 1500m
+                      rule: 'type(self) == string ? (self.size() <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
+                        && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
+                        : int(self) > 0'
                   vmNodeSelector:
                     additionalProperties:
                       description: LabelValue is the value of a label.
                       maxLength: 63
                       type: string
                     description: VMNodeSelector is the node selector of the cluster's
-                      VMs.
+                      VMs or node pods.
                     maxProperties: 16
                     type: object
                   vmTolerations:
-                    description: VMTolerations allow the cluster's VMs on tainted
-                      nodes.
+                    description: VMTolerations allow the cluster's VMs or node pods
+                      on tainted nodes.
                     items:
                       description: Toleration has the fields of a pod's toleration,
                         with bounds.
@@ -871,6 +985,7 @@ spec:
                 - crc
                 - hcp
                 - host
+                - pod
                 - custom
                 type: string
             required:
@@ -922,6 +1037,12 @@ spec:
                 || has(self.template.cores) || has(self.template.rootVolumeSize) ||
                 has(self.template.storageClassName) || has(self.template.vmNodeSelector)
                 || has(self.template.pullSecretRef))
+            - message: type pod needs template.pod, which is for that type only
+              rule: (self.type == 'pod') == has(self.template.pod)
+            - message: 'type pod takes no releaseImage, rootVolumeSize or storageClassName:
+                its nodes run template.pod.image and have no volumes'
+              rule: self.type != 'pod' || !(has(self.template.releaseImage) || has(self.template.rootVolumeSize)
+                || has(self.template.storageClassName))
             - message: provisioning.deprovisionPipeline is for type custom only
               rule: self.type == 'custom' || !has(self.provisioning) || !has(self.provisioning.deprovisionPipeline)
             - message: template.exposure.type External is for type custom only
@@ -932,6 +1053,12 @@ spec:
                 == 'Route'
             - message: template.appsRoutes is for type crc only
               rule: self.type == 'crc' || !has(self.template.appsRoutes)
+            - message: template.crcPreset and vmCPURequest are for type crc only
+              rule: self.type == 'crc' || !(has(self.template.crcPreset) || has(self.template.vmCPURequest))
+            - message: 'OKD bundles exist only for amd64: remove template.crcArch,
+                or use crcPreset openshift'
+              rule: '!has(self.template.crcPreset) || self.template.crcPreset != ''okd''
+                || !has(self.template.crcArch) || self.template.crcArch == ''amd64'''
           status:
             description: ClusterInstanceStatus is the observed cluster.
             properties:
@@ -943,7 +1070,8 @@ spec:
                 type: string
               conditions:
                 description: 'Conditions: Ready, Provisioned, GuestAPIReachable, VersionMismatch,
-                  ProvisioningAllowed, SetupSucceeded, Deprovisioned, Deleting.'
+                  RootDiskExpanded, ProvisioningAllowed, SetupSucceeded, Deprovisioned,
+                  Deleting.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

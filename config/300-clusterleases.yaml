@@ -19,7 +19,7 @@ spec:
   scope: Namespaced
   versions:
   - additionalPrinterColumns:
-    - jsonPath: .spec.poolRef.name
+    - jsonPath: .*.poolRef.name
       name: Pool
       type: string
     - jsonPath: .status.phase
@@ -144,7 +144,8 @@ spec:
                 - uid
                 type: object
               poolRef:
-                description: PoolRef names the pool. Immutable.
+                description: PoolRef names the pool. Set either this or poolSelector.
+                  Immutable.
                 properties:
                   name:
                     description: Name of the ClusterPool.
@@ -160,6 +161,63 @@ spec:
                     type: string
                 required:
                 - name
+                type: object
+              poolSelector:
+                description: PoolSelector accepts a cluster from any pool that it
+                  matches and that allows the lease's namespace. Immutable.
+                properties:
+                  matchExpressions:
+                    description: MatchExpressions must all match.
+                    items:
+                      description: NamespaceRequirement is one expression of a NamespaceSelector.
+                      properties:
+                        key:
+                          description: Key of the label.
+                          maxLength: 317
+                          minLength: 1
+                          type: string
+                        operator:
+                          description: Operator relates key and values.
+                          enum:
+                          - In
+                          - NotIn
+                          - Exists
+                          - DoesNotExist
+                          type: string
+                        values:
+                          description: Values for In and NotIn.
+                          items:
+                            description: LabelValue is the value of a label.
+                            maxLength: 63
+                            type: string
+                          maxItems: 32
+                          type: array
+                      required:
+                      - key
+                      - operator
+                      type: object
+                      x-kubernetes-validations:
+                      - message: In and NotIn need values; Exists and DoesNotExist
+                          take none
+                        rule: (self.operator in ['In', 'NotIn']) == (has(self.values)
+                          && size(self.values) > 0)
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-type: atomic
+                  matchLabels:
+                    additionalProperties:
+                      description: LabelValue is the value of a label.
+                      maxLength: 63
+                      type: string
+                    description: MatchLabels must all be present.
+                    maxProperties: 16
+                    type: object
+                  namespace:
+                    description: Namespace of the ClusterPools; default is the lease's
+                      own.
+                    maxLength: 63
+                    pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$
+                    type: string
                 type: object
               priority:
                 default: 0
@@ -191,12 +249,17 @@ spec:
                 - message: must be a positive duration such as 90m or 48h
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
                     && duration(self) > duration('0s')
-            required:
-            - poolRef
             type: object
             x-kubernetes-validations:
+            - message: set either poolRef or poolSelector
+              rule: has(self.poolRef) != has(self.poolSelector)
             - message: 'poolRef is immutable: create another lease'
-              rule: self.poolRef == oldSelf.poolRef
+              rule: '!has(oldSelf.poolRef) || (has(self.poolRef) && self.poolRef ==
+                oldSelf.poolRef)'
+            - message: 'poolSelector is immutable: create another lease; a client
+                that does not know the field must patch the lease, not update it'
+              rule: '!has(oldSelf.poolSelector) || (has(self.poolSelector) && self.poolSelector
+                == oldSelf.poolSelector)'
             - message: requestedBy is immutable
               rule: has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy)
                 || self.requestedBy == oldSelf.requestedBy)
@@ -400,6 +463,25 @@ spec:
                 - Released
                 - Failed
                 type: string
+              poolRef:
+                description: PoolRef is the pool that serves a lease with a poolSelector.
+                  It can change until the lease is Bound.
+                properties:
+                  name:
+                    description: Name of the ClusterPool.
+                    maxLength: 40
+                    minLength: 1
+                    pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                    type: string
+                  namespace:
+                    description: Namespace of the ClusterPool; default is the lease's
+                      own.
+                    maxLength: 63
+                    pattern: ^([a-z0-9]([-a-z0-9]*[a-z0-9])?)?$
+                    type: string
+                required:
+                - name
+                type: object
               queuePosition:
                 description: QueuePosition counts from 1 among the leases that wait
                   for the pool.
@@ -420,6 +502,9 @@ spec:
               rule: '!has(oldSelf.boundTime) || (has(self.boundTime) && self.boundTime
                 == oldSelf.boundTime && has(self.instanceRef) && self.instanceRef
                 == oldSelf.instanceRef)'
+            - message: poolRef is immutable while the lease has an instanceRef
+              rule: '!has(oldSelf.poolRef) || !has(oldSelf.instanceRef) || !has(self.instanceRef)
+                || (has(self.poolRef) && self.poolRef == oldSelf.poolRef)'
             - message: the phase of an ended lease is immutable
               rule: '!has(oldSelf.phase) || !(oldSelf.phase in [''Released'', ''Failed''])
                 || (has(self.phase) && self.phase == oldSelf.phase)'

@@ -257,6 +257,68 @@ spec:
                       rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
                         && duration(self) > duration('0s')
                 type: object
+              schedules:
+                description: |-
+                  Schedules override minSize and warmSpares during recurring windows. Where windows overlap, the first
+                  schedule in the list applies.
+                items:
+                  description: PoolSchedule overrides a pool's minSize and warmSpares
+                    during a recurring window.
+                  properties:
+                    cron:
+                      description: Cron is when each window opens, in the five fields
+                        of a CronJob's schedule, such as "0 8 * * mon-fri".
+                      maxLength: 256
+                      minLength: 1
+                      type: string
+                    duration:
+                      description: Duration is how long each window stays open, in
+                        elapsed time.
+                      maxLength: 32
+                      type: string
+                      x-kubernetes-validations:
+                      - message: must be a positive duration such as 90m or 48h
+                        rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                          && duration(self) > duration('0s')
+                    minSize:
+                      description: MinSize replaces spec.minSize during the window;
+                        default spec.minSize.
+                      format: int32
+                      maximum: 500
+                      minimum: 0
+                      type: integer
+                    name:
+                      description: Name identifies the schedule in the pool's status.
+                      maxLength: 63
+                      minLength: 1
+                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                      type: string
+                    timeZone:
+                      description: TimeZone is the IANA name of the zone in which
+                        cron is read, such as Europe/Berlin; default UTC.
+                      maxLength: 64
+                      type: string
+                    warmSpares:
+                      description: WarmSpares replaces spec.warmSpares during the
+                        window; default spec.warmSpares.
+                      format: int32
+                      maximum: 500
+                      minimum: 0
+                      type: integer
+                  required:
+                  - cron
+                  - duration
+                  - name
+                  type: object
+                  x-kubernetes-validations:
+                  - message: a schedule must set minSize, warmSpares or both
+                    rule: has(self.minSize) || has(self.warmSpares)
+                maxItems: 16
+                type: array
+                x-kubernetes-list-type: atomic
+                x-kubernetes-validations:
+                - message: each schedule needs a name of its own
+                  rule: self.all(a, self.exists_one(b, a.name == b.name))
               spareMaxAge:
                 description: SpareMaxAge is how long after becoming Ready an unclaimed
                   instance is replaced; default 480h for crc, else none.
@@ -320,7 +382,7 @@ spec:
                     type: string
                   cores:
                     description: Cores of the cluster's VM, or of each of its nodes;
-                      default 4.
+                      default 4, or 2 for type pod.
                     format: int32
                     maximum: 512
                     minimum: 1
@@ -332,6 +394,18 @@ spec:
                     - amd64
                     - arm64
                     type: string
+                  crcPreset:
+                    description: 'CRCPreset is the distribution in the bundle or disk:
+                      openshift, the default, or okd, which needs no pull secret (crc).'
+                    maxLength: 16
+                    type: string
+                    x-kubernetes-validations:
+                    - message: 'microshift is not supported, because it lacks the
+                        operators through which Guestcluster configures a guest: use
+                        openshift or okd'
+                      rule: self != 'microshift'
+                    - message: must be openshift or okd
+                      rule: self == 'openshift' || self == 'okd' || self == 'microshift'
                   crcVersion:
                     description: |-
                       CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). If it is set,
@@ -606,6 +680,14 @@ spec:
                         x-kubernetes-validations:
                         - message: must be an IPv4 CIDR such as 10.96.0.0/12
                           rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
+                      storage:
+                        description: |-
+                          Storage selects the cluster's default StorageClass; default None. The volumes of LocalPath are folders on the hosts,
+                          which the reset deletes.
+                        enum:
+                        - LocalPath
+                        - None
+                        type: string
                       workers:
                         description: Workers selects the worker hosts. Without workers,
                           pods run on the control plane.
@@ -732,7 +814,7 @@ spec:
                     - type: integer
                     - type: string
                     description: Memory of the cluster's VM, or of each of its nodes;
-                      default 14Gi.
+                      default 14Gi, or 2Gi for type pod.
                     pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
                     x-kubernetes-int-or-string: true
                     x-kubernetes-validations:
@@ -761,6 +843,85 @@ spec:
                     description: Params are passed to the Pipeline (custom).
                     maxProperties: 32
                     type: object
+                  pod:
+                    description: Pod describes the cluster and the image of its nodes
+                      (pod).
+                    properties:
+                      cni:
+                        description: CNI is the pod network; default Routed, which
+                          does not enforce NetworkPolicies. None leaves the pod network
+                          to manifestsRef.
+                        enum:
+                        - Routed
+                        - None
+                        type: string
+                      image:
+                        description: Image of the nodes, such as docker.io/kindest/node:v1.35.0.
+                          It determines the version of Kubernetes, which must be 1.33
+                          or later.
+                        maxLength: 512
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an image without a scheme, such as docker.io/kindest/node:v1.35.0
+                          rule: self.matches('^[A-Za-z0-9][-A-Za-z0-9._:/]*(@sha(256|512):[0-9a-f]+)?$')
+                            && !self.contains('://')
+                      kubeadmPatches:
+                        description: |-
+                          KubeadmPatches holds YAML documents. Each is a JSON merge patch for the configuration that its field kind names:
+                          InitConfiguration, JoinConfiguration, ClusterConfiguration, KubeletConfiguration or KubeProxyConfiguration.
+                        maxLength: 16384
+                        type: string
+                      manifestsRef:
+                        description: ManifestsRef names a ConfigMap whose values are
+                          applied to the cluster, in the order of their keys.
+                        properties:
+                          name:
+                            description: Name of the object.
+                            maxLength: 253
+                            minLength: 1
+                            type: string
+                        required:
+                        - name
+                        type: object
+                      podCIDR:
+                        description: PodCIDR is the pod network; default 198.18.0.0/16.
+                          It must not overlap the networks of the management cluster.
+                        maxLength: 43
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an IPv4 CIDR such as 198.18.0.0/16
+                          rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
+                      runtimeClassName:
+                        description: RuntimeClassName is the RuntimeClass of the node
+                          pods; default is the management cluster's runtime.
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$
+                        type: string
+                      serviceCIDR:
+                        description: ServiceCIDR is the Service network; default 198.19.0.0/17.
+                          It must not overlap the networks of the management cluster.
+                        maxLength: 43
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an IPv4 CIDR such as 198.19.0.0/17
+                          rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
+                      storage:
+                        description: Storage selects the cluster's default StorageClass;
+                          default LocalPath, whose volumes are folders on the nodes.
+                        enum:
+                        - LocalPath
+                        - None
+                        type: string
+                      workers:
+                        description: Workers is the number of nodes besides the control
+                          plane; default 0. Pods run on all nodes.
+                        format: int32
+                        maximum: 253
+                        minimum: 0
+                        type: integer
+                    required:
+                    - image
+                    type: object
                   proxy:
                     description: Proxy is the HTTP proxy through which the cluster
                       reaches other networks.
@@ -783,8 +944,9 @@ spec:
                         type: string
                     type: object
                   pullSecretRef:
-                    description: PullSecretRef names a Secret with key .dockerconfigjson
-                      in the pool's namespace; default pull-secret (crc, hcp).
+                    description: |-
+                      PullSecretRef names a Secret with key .dockerconfigjson in the pool's namespace; default pull-secret, or none for crcPreset okd (crc, hcp).
+                      For type pod it has no default, and is the image pull secret of the node pods.
                     properties:
                       name:
                         description: Name of the object.
@@ -918,18 +1080,32 @@ spec:
                     required:
                     - name
                     type: object
+                  vmCPURequest:
+                    anyOf:
+                    - type: integer
+                    - type: string
+                    description: |-
+                      VMCPURequest is the CPU that each VM reserves on its node, at most its cores; default is KubeVirt's,
+                      a tenth of the cores (crc).
+                    pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                    x-kubernetes-int-or-string: true
+                    x-kubernetes-validations:
+                    - message: must be a positive quantity such as 2 or 1500m
+                      rule: 'type(self) == string ? (self.size() <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
+                        && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
+                        : int(self) > 0'
                   vmNodeSelector:
                     additionalProperties:
                       description: LabelValue is the value of a label.
                       maxLength: 63
                       type: string
                     description: VMNodeSelector is the node selector of the cluster's
-                      VMs.
+                      VMs or node pods.
                     maxProperties: 16
                     type: object
                   vmTolerations:
-                    description: VMTolerations allow the cluster's VMs on tainted
-                      nodes.
+                    description: VMTolerations allow the cluster's VMs or node pods
+                      on tainted nodes.
                     items:
                       description: Toleration has the fields of a pod's toleration,
                         with bounds.
@@ -973,6 +1149,7 @@ spec:
                 - crc
                 - hcp
                 - host
+                - pod
                 - custom
                 type: string
               updateStrategy:
@@ -1003,6 +1180,10 @@ spec:
               rule: self.minSize <= self.maxSize
             - message: warmSpares may not exceed maxSize
               rule: self.warmSpares <= self.maxSize
+            - message: a schedule's minSize and warmSpares may not exceed maxSize
+              rule: '!has(self.schedules) || self.schedules.all(s, (!has(s.minSize)
+                || s.minSize <= self.maxSize) && (!has(s.warmSpares) || s.warmSpares
+                <= self.maxSize))'
             - message: type custom needs provisioning.pipeline
               rule: self.type != 'custom' || (has(self.provisioning) && has(self.provisioning.pipeline))
             - message: type crc needs template.crcVersion, or template.releaseImage
@@ -1035,6 +1216,12 @@ spec:
                 || has(self.template.cores) || has(self.template.rootVolumeSize) ||
                 has(self.template.storageClassName) || has(self.template.vmNodeSelector)
                 || has(self.template.pullSecretRef))
+            - message: type pod needs template.pod, which is for that type only
+              rule: (self.type == 'pod') == has(self.template.pod)
+            - message: 'type pod takes no releaseImage, rootVolumeSize or storageClassName:
+                its nodes run template.pod.image and have no volumes'
+              rule: self.type != 'pod' || !(has(self.template.releaseImage) || has(self.template.rootVolumeSize)
+                || has(self.template.storageClassName))
             - message: provisioning.deprovisionPipeline is for type custom only
               rule: self.type == 'custom' || !has(self.provisioning) || !has(self.provisioning.deprovisionPipeline)
             - message: template.exposure.type External is for type custom only
@@ -1045,9 +1232,20 @@ spec:
                 == 'Route'
             - message: template.appsRoutes is for type crc only
               rule: self.type == 'crc' || !has(self.template.appsRoutes)
+            - message: template.crcPreset and vmCPURequest are for type crc only
+              rule: self.type == 'crc' || !(has(self.template.crcPreset) || has(self.template.vmCPURequest))
+            - message: 'OKD bundles exist only for amd64: remove template.crcArch,
+                or use crcPreset openshift'
+              rule: '!has(self.template.crcPreset) || self.template.crcPreset != ''okd''
+                || !has(self.template.crcArch) || self.template.crcArch == ''amd64'''
           status:
             description: ClusterPoolStatus is the observed state of a pool.
             properties:
+              architecture:
+                description: Architecture of new clusters, if it is known. A poolSelector
+                  matches it as guestcluster.opdev.io/arch.
+                maxLength: 63
+                type: string
               availableInstances:
                 description: AvailableInstances counts instances that can be bound
                   now.
@@ -1055,7 +1253,7 @@ spec:
                 type: integer
               conditions:
                 description: 'Conditions: Ready, CapacityAvailable, ProvisioningAllowed,
-                  ProvisioningHealthy, AllInstancesCurrent.'
+                  ProvisioningHealthy, AllInstancesCurrent, SchedulesValid.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.
@@ -1246,6 +1444,56 @@ spec:
                   ones.
                 format: int32
                 type: integer
+              schedule:
+                description: Schedule has the effective minSize and warmSpares and
+                  their next change; unset without spec.schedules.
+                properties:
+                  current:
+                    description: Current applies now.
+                    properties:
+                      minSize:
+                        description: MinSize is the effective minSize.
+                        format: int32
+                        type: integer
+                      name:
+                        description: Name is the schedule that applies; empty for
+                          the pool's base values.
+                        maxLength: 63
+                        type: string
+                      warmSpares:
+                        description: WarmSpares is the effective warmSpares.
+                        format: int32
+                        type: integer
+                    type: object
+                  next:
+                    description: Next applies from nextChangeTime.
+                    properties:
+                      minSize:
+                        description: MinSize is the effective minSize.
+                        format: int32
+                        type: integer
+                      name:
+                        description: Name is the schedule that applies; empty for
+                          the pool's base values.
+                        maxLength: 63
+                        type: string
+                      warmSpares:
+                        description: WarmSpares is the effective warmSpares.
+                        format: int32
+                        type: integer
+                    type: object
+                  nextChangeTime:
+                    description: NextChangeTime is when another schedule, or none,
+                      begins to apply; unset if no change is in sight.
+                    format: date-time
+                    type: string
+                type: object
+              sizeInBudget:
+                description: |-
+                  SizeInBudget is set while the namespace's budget has no room for a further lease of this pool, even if spares
+                  gave way. It is the number of the pool's leased, spare and coming instances that the budget covers.
+                format: int32
+                type: integer
               surplusSince:
                 description: SurplusSince is when the pool began to have more spares
                   than it needs.
@@ -1260,6 +1508,11 @@ spec:
                 description: TotalInstances counts every instance object of the pool.
                 format: int32
                 type: integer
+              version:
+                description: Version of new clusters, if it is known. A poolSelector
+                  matches it as guestcluster.opdev.io/version.
+                maxLength: 63
+                type: string
             type: object
             x-kubernetes-map-type: atomic
         required:

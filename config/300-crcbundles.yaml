@@ -45,7 +45,7 @@ spec:
       openAPIV3Schema:
         description: |-
           CRCBundle is one OpenShift Local bundle, prepared once as a golden volume.
-          It is named crc-<version>-<arch> and never deleted automatically.
+          It is named crc-<version>-<arch>, or crc-okd-<version>-<arch>, and never deleted automatically.
         properties:
           apiVersion:
             description: |-
@@ -99,6 +99,18 @@ spec:
                   rule: 'type(self) == string ? (self.size() <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
                     && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
                     : int(self) > 0'
+              preset:
+                description: 'Preset is the distribution in the bundle: openshift,
+                  the default, or okd.'
+                maxLength: 16
+                type: string
+                x-kubernetes-validations:
+                - message: 'microshift is not supported, because it lacks the operators
+                    through which Guestcluster configures a guest: use openshift or
+                    okd'
+                  rule: self != 'microshift'
+                - message: must be openshift or okd
+                  rule: self == 'openshift' || self == 'okd' || self == 'microshift'
               sha256:
                 description: SHA256 is the checksum of the bundle file, in hexadecimal;
                   it takes precedence over sha256URL.
@@ -204,6 +216,8 @@ spec:
             - message: 'sha256URL does not apply to an image: set sha256, or the image''s
                 digest in bundleURL'
               rule: '!has(self.sha256URL) || !has(self.bundleURL) || !self.bundleURL.startsWith(''oci://'')'
+            - message: OKD bundles exist only for amd64
+              rule: '!has(self.preset) || self.preset != ''okd'' || self.arch == ''amd64'''
           status:
             description: CRCBundleStatus is the observed preparation.
             properties:
@@ -348,6 +362,11 @@ spec:
                 description: OCPVersion in the bundle.
                 maxLength: 63
                 type: string
+              outOfMemoryRun:
+                description: OutOfMemoryRun names the run that was repeated because
+                  a step exceeded its memory limit. No second one is.
+                maxLength: 253
+                type: string
               phase:
                 description: Phase of the preparation.
                 enum:
@@ -406,8 +425,10 @@ spec:
         - spec
         type: object
         x-kubernetes-validations:
-        - message: the name must be crc-<version>-<arch>
-          rule: self.metadata.name == 'crc-' + self.spec.version + '-' + self.spec.arch
+        - message: the name must be crc-<version>-<arch>, or crc-okd-<version>-<arch>
+            for preset okd
+          rule: 'self.metadata.name == (has(self.spec.preset) && self.spec.preset
+            == ''okd'' ? ''crc-okd-'' : ''crc-'') + self.spec.version + ''-'' + self.spec.arch'
         - message: 'spec is immutable once the bundle is Preparing: delete the bundle
             to prepare it again'
           rule: '!has(oldSelf.status) || !has(oldSelf.status.phase) || oldSelf.status.phase

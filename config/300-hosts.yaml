@@ -45,6 +45,10 @@ spec:
       name: Machine-ID
       priority: 1
       type: string
+    - jsonPath: .status.conditions[?(@.type=="Suitable")].status
+      name: Suitable
+      priority: 1
+      type: string
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
