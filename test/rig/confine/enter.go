@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -19,8 +20,17 @@ var ErrDown = errors.New("the rig is down: run make rig-up")
 // Dial connects to an address inside the rig from a process of the machine.
 // The address must be numeric.
 func (s State) Dial(ctx context.Context, network, address string) (net.Conn, error) {
+	return inNetwork(s, func() (net.Conn, error) { return new(net.Dialer).DialContext(ctx, network, address) })
+}
+
+// Listen listens on a numeric TCP address inside the rig.
+func (s State) Listen(address string) (net.Listener, error) {
+	return inNetwork(s, func() (net.Listener, error) { return net.Listen("tcp", address) })
+}
+
+func inNetwork[S io.Closer](s State, open func() (S, error)) (S, error) {
 	type result struct {
-		conn net.Conn
+		conn S
 		err  error
 	}
 	results := make(chan result, 1)
@@ -31,7 +41,7 @@ func (s State) Dial(ctx context.Context, network, address string) (net.Conn, err
 			results <- result{err: err}
 			return
 		}
-		conn, err := new(net.Dialer).DialContext(ctx, network, address)
+		conn, err := open()
 		results <- result{conn, err}
 	}()
 	r := <-results

@@ -101,8 +101,12 @@ func build(base v1.Image, config v1.Config, files []file) (v1.Image, error) {
 }
 
 func appendLayer(base v1.Image, config v1.Config, layer []byte) (v1.Image, error) {
+	return withLayer(base, config, static.NewLayer(layer, types.OCIUncompressedLayer))
+}
+
+func withLayer(base v1.Image, config v1.Config, layer v1.Layer) (v1.Image, error) {
 	image, err := mutate.Append(mutate.MediaType(mutate.ConfigMediaType(base, types.OCIConfigJSON), types.OCIManifestSchema1),
-		mutate.Addendum{Layer: static.NewLayer(layer, types.OCIUncompressedLayer)})
+		mutate.Addendum{Layer: layer})
 	if err != nil {
 		return nil, fmt.Errorf("append a layer: %w", err)
 	}

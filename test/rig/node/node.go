@@ -64,6 +64,8 @@ func place(name string) string {
 		return filepath.Join("registry", "_default", name) // for every registry
 	case "pods.conflist":
 		return filepath.Join("cni", name)
+	case "routed.conflist":
+		return filepath.Join("cni-routed", name)
 	}
 	return name
 }

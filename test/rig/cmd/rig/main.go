@@ -37,6 +37,7 @@ const usage = `usage: rig COMMAND
   hosts up|cut|wipe N...      boot test hosts (10 to 99), cut their power, delete their disks
   hosts up N:VARIANT,...      boot a new host with uutils, firewalld, two-cards, second-subnet or source-check, or as a vm
   hosts exec N... -- COMMAND...  run a command on test hosts as root
+  pods build|prepare          build the stand-in for kindest/node, also serve it
   capi prepare|up|down        build Cluster API and clusterctl, also install it, remove it
   node                        instead of up: only containerd and a kubelet with one pod; test hosts can boot
   controlplane up|down --dir D  an API server alone, on loopback`
@@ -110,6 +111,8 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		return r.bundles(ctx, args)
 	case "hosts":
 		return r.hosts(ctx, args)
+	case "pods":
+		return r.pods(ctx, args)
 	case "capi":
 		return r.clusterAPI(ctx, args)
 	case "status":

@@ -71,7 +71,7 @@ func (r *rig) startKubelet(ctx context.Context, c *compiling, flags ...string) e
 	path := fmt.Sprintf("PATH=%s:%s:%s", filepath.Dir(programs["containerd-shim-runc-v2"]), filepath.Dir(programs["runc"]), systemPath)
 	r.log("start the node")
 	return r.state.Run(
-		service(programs["containerd"], []string{"containerd", "--config=" + r.config("containerd.toml")}, path),
+		service(programs["containerd"], []string{"containerd", "--config=" + r.config("containerd.toml")}, path, "CONFIG="+sum(r.config("containerd.toml"))),
 		service(programs["kube"], append([]string{
 			"kubelet", "--config=" + r.config("kubelet.yaml"),
 			"--hostname-override=" + confine.NodeName, "--node-ip=" + confine.NodeIP, "--root-dir=/var/lib/kubelet",

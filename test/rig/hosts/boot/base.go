@@ -19,20 +19,34 @@ const (
 	packages = "systemd,systemd-sysv,libpam-systemd,dbus,openssh-server,sudo,cron,curl,ca-certificates,iproute2,iptables,nftables,procps,kmod"
 )
 
-// Prepare creates what all hosts share: the base system, kept in cache, and the user's SSH key.
-func Prepare(ctx context.Context, lab *hosts.Lab, cache string) error {
+// Base returns the directory of the base system, which it installs into cache the first time.
+func Base(ctx context.Context, cache string) (string, error) {
 	sum := sha256.Sum256([]byte(packages))
 	base := filepath.Join(cache, "hosts", fmt.Sprintf("%s-%x", suite, sum[:6]))
+	unlock, err := builds.Lock(base + ".lock")
+	if err != nil {
+		return "", err
+	}
+	defer unlock()
+	if !exists(base) {
+		if err := bootstrap(ctx, base); err != nil {
+			return "", fmt.Errorf("install Debian for the test hosts: %w", err)
+		}
+	}
+	return base, nil
+}
+
+// Prepare creates what all hosts share: the base system, kept in cache, and the user's SSH key.
+func Prepare(ctx context.Context, lab *hosts.Lab, cache string) error {
+	base, err := Base(ctx, cache)
+	if err != nil {
+		return err
+	}
 	unlock, err := builds.Lock(base + ".lock")
 	if err != nil {
 		return err
 	}
 	defer unlock()
-	if !exists(base) {
-		if err := bootstrap(ctx, base); err != nil {
-			return fmt.Errorf("install Debian for the test hosts: %w", err)
-		}
-	}
 	// A rig keeps its first base: the disks of its hosts are differences from it.
 	if !exists(lab.BaseDir()) {
 		if err := errors.Join(os.MkdirAll(filepath.Dir(lab.BaseDir()), 0o755), os.Symlink(base, lab.BaseDir())); err != nil {

@@ -25,7 +25,7 @@ func PushImages(ctx context.Context, client images.Client, registry string, bina
 	if err != nil {
 		return fmt.Errorf("list kubeadm's images: %w", err)
 	}
-	known := imageSpecs(binaries)
+	known := ImageSpecs(binaries)
 	for _, reference := range append(strings.Fields(string(list)), hosts.WorkloadImage, hosts.ExampleImage) {
 		name, _, _ := strings.Cut(path.Base(reference), ":")
 		spec, ok := known[name]
@@ -43,7 +43,8 @@ func PushImages(ctx context.Context, client images.Client, registry string, bina
 	return nil
 }
 
-func imageSpecs(binaries Binaries) map[string]images.Spec {
+// ImageSpecs describes kubeadm's images and BusyBox, by the last element of their names.
+func ImageSpecs(binaries Binaries) map[string]images.Spec {
 	const bin = "/usr/local/bin/"
 	single := func(name string) images.Spec {
 		return images.Spec{Config: v1.Config{Entrypoint: []string{bin + name}}, Files: map[string]string{bin + name: binaries[name]}}

@@ -1,0 +1,131 @@
+package nodeimage
+
+import (
+	"context"
+	"crypto/sha256"
+	_ "embed"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+
+	"opdev.io/guestcluster/test/rig/builds"
+	"opdev.io/guestcluster/test/rig/confine"
+	"opdev.io/guestcluster/test/rig/hosts/boot"
+	"opdev.io/guestcluster/test/rig/hosts/downloads"
+	"opdev.io/guestcluster/test/rig/images"
+)
+
+const (
+	// Repository is the image's path on Docker Hub and in the rig's registry.
+	Repository = "kindest/node"
+	// Tag is the one that the examples name. Upstream has no image of builds.KubeVersion.
+	Tag = "v1.36.4"
+	// Name is the image as a pool names it.
+	Name = "docker.io/" + Repository + ":" + Tag
+	// Workload is BusyBox in the rig's registry, from which nodes cannot pull.
+	Workload = confine.NodeIP + ":5000/library/busybox:1.37"
+
+	// revision is part of the cache key. Raise it when the Go code changes the image's content.
+	revision = 1
+)
+
+//go:embed build.sh
+var buildScript string
+
+// Ensure returns the image, and builds it if the cache has none from the same inputs.
+func Ensure(ctx context.Context, builder builds.Builder) (v1.Image, error) {
+	in, err := gather(ctx, builder)
+	if err != nil {
+		return nil, err
+	}
+	key := sha256.Sum256(fmt.Append(nil, revision, downloads.ImagesRevision, buildScript, in))
+	dir := filepath.Join(builder.Cache, "node-image", fmt.Sprintf("%x", key[:6]))
+	unlock, err := builds.Lock(dir + ".lock")
+	if err != nil {
+		return nil, err
+	}
+	defer unlock()
+	if _, err := os.Stat(dir); err != nil {
+		if builder.Log != nil {
+			builder.Log("build the node image")
+		}
+		if err := in.build(ctx, dir); err != nil {
+			return nil, fmt.Errorf("build the node image: %w", err)
+		}
+	}
+	digest, err := os.ReadFile(filepath.Join(dir, "digest"))
+	if err != nil {
+		return nil, err
+	}
+	return images.FromTar(filepath.Join(dir, "layer.tar"), string(digest), v1.Config{
+		Entrypoint: []string{"/usr/local/bin/entrypoint", "/sbin/init"},
+		Env:        []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "container=docker", "HTTP_PROXY=", "HTTPS_PROXY=", "NO_PROXY="},
+		StopSignal: "SIGRTMIN+3",
+	})
+}
+
+// inputs are paths that identify their content.
+type inputs struct {
+	debian, kind string
+	binaries     downloads.Binaries
+}
+
+func gather(ctx context.Context, builder builds.Builder) (in inputs, err error) {
+	in.binaries = downloads.Binaries{}
+	for _, p := range append([]builds.Program{builds.Kubectl, builds.PTP, builds.LocalPath}, downloads.Programs...) {
+		dir, err := builder.Ensure(ctx, p)
+		if err != nil {
+			return in, err
+		}
+		in.binaries[p.Name] = filepath.Join(dir, p.Name)
+	}
+	if in.kind, err = builder.ModuleFiles(ctx, builds.LocalPath, builds.KindModule); err != nil {
+		return in, err
+	}
+	in.debian, err = boot.Base(ctx, builder.Cache)
+	return in, err
+}
+
+func (in inputs) build(ctx context.Context, dir string) error {
+	partial := dir + ".partial"
+	if err := errors.Join(os.RemoveAll(partial), os.MkdirAll(partial, 0o755)); err != nil {
+		return err
+	}
+	upstream, err := readUpstream(in.kind)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(in.stage(filepath.Join(partial, "files"), upstream), in.writePreloaded(ctx, filepath.Join(partial, "images.tar"), upstream)); err != nil {
+		return err
+	}
+	// The namespaces remove the build's mounts and processes if it is interrupted.
+	script := exec.CommandContext(ctx, "unshare", "--mount", "--pid", "--kill-child", "--mount-proc", "bash", "-c", buildScript, "build.sh", in.debian, in.kind)
+	script.Dir = partial
+	if out, err := script.CombinedOutput(); err != nil {
+		return fmt.Errorf("%w (it needs Debian's mirror, and so fails inside the rig):\n%s", err, out)
+	}
+	return os.Rename(partial, dir)
+}
+
+// stage writes the image's generated files below dir, and links to its programs.
+func (in inputs) stage(dir string, from upstream) (err error) {
+	for place, names := range map[string][]string{
+		"usr/bin":        {"kubeadm", "kubectl", "kubelet"},
+		"usr/local/bin":  {"containerd", "containerd-shim-runc-v2", "ctr"},
+		"usr/local/sbin": {"runc"},
+		"opt/cni/bin":    {"host-local", "loopback", "portmap", "ptp"},
+	} {
+		err = errors.Join(err, os.MkdirAll(filepath.Join(dir, place), 0o755))
+		for _, name := range names {
+			err = errors.Join(err, os.Symlink(in.binaries[name], filepath.Join(dir, place, name)))
+		}
+	}
+	return errors.Join(err, os.MkdirAll(filepath.Join(dir, "kind/manifests"), 0o755),
+		os.WriteFile(filepath.Join(dir, "kind/version"), []byte(builds.KubeVersion), 0o644),
+		os.WriteFile(filepath.Join(dir, "kind/manifests/default-cni.yaml"), []byte(from.cniManifest), 0o644),
+		os.WriteFile(filepath.Join(dir, "kind/manifests/default-storage.yaml"), []byte(from.storageManifest), 0o644))
+}
