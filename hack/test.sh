@@ -64,7 +64,7 @@ stage_race() {
   hack/need.sh gcc /usr/include/stdlib.h:libc6-dev &&
     CGO_ENABLED=1 GOGC=100 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
 }
-stage_network() { hack/need.sh ip:iproute2 iptables nft:nftables && go_test -count=1 -tags e2e ./test/podnetwork; }
+stage_network() { hack/need.sh ip:iproute2 iptables nft:nftables && go_test -count=1 -tags e2e ./test/podnetwork ./internal/host/podnode; }
 stage_guests() { go_test -count=1 ./test/crc/...; }
 stage_hosts() {
   local packages=(./test/rig/hosts ./test/internal/inspect ./test/hosts ./test/bootstrap)

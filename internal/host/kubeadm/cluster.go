@@ -19,8 +19,8 @@ const (
 	APIPort = 6443
 	// nodeBits is the prefix length of each node's part of the pod network.
 	nodeBits = 24
-	// oldestMinor reads kubeadm.k8s.io/v1beta4 and needs no crictl, conntrack or iptables on the host.
-	oldestMinor = 33
+	// OldestVersion reads kubeadm.k8s.io/v1beta4 and needs no crictl, conntrack or iptables on the host.
+	OldestVersion = "v1.33.0"
 )
 
 // Cluster is a valid template with its defaults filled in.
@@ -36,6 +36,8 @@ type Cluster struct {
 	DNSDomain string
 	// APIServers counts the control planes, including a temporary one.
 	APIServers int
+	// SkipInit and SkipJoin are phases of kubeadm that are skipped besides those of the patches.
+	SkipInit, SkipJoin []string
 
 	endpoint string
 	patches  map[string][][]byte
@@ -64,13 +66,16 @@ func New(t *v1alpha1.HostTemplate) (*Cluster, error) {
 }
 
 func (c *Cluster) checkVersion() error {
-	if c.Version == "" {
-		return nil
-	}
-	if v, err := version.ParseSemantic(c.Version); err != nil || v.Major() != 1 || v.Minor() < oldestMinor {
-		return fmt.Errorf("kubernetesVersion %s is not supported; use Kubernetes v1.%d.0 or a later v1 release", c.Version, oldestMinor)
+	if c.Version != "" && !Supports(c.Version) {
+		return fmt.Errorf("kubernetesVersion %s is not supported; use Kubernetes %s or a later v1 release", c.Version, OldestVersion)
 	}
 	return nil
+}
+
+// Supports reports whether the rendered configuration suits a version of Kubernetes.
+func Supports(release string) bool {
+	v, err := version.ParseSemantic(release)
+	return err == nil && v.Major() == 1 && v.Minor() >= version.MustParseSemantic(OldestVersion).Minor()
 }
 
 func (c *Cluster) checkEndpoint() error {

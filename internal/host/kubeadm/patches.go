@@ -90,6 +90,18 @@ func (c *Cluster) setPatches(text string) error {
 	return nil
 }
 
+// Underlay adds patches that those of the template override.
+func (c *Cluster) Underlay(text string) error {
+	var base Cluster
+	if err := base.setPatches(text); err != nil {
+		return err
+	}
+	for kind, patches := range base.patches {
+		c.patches[kind] = append(patches, c.patches[kind]...)
+	}
+	return nil
+}
+
 // checkReplicable refuses the patches that work only with one control plane.
 func (c *Cluster) checkReplicable(cluster configuration) error {
 	const advice = "cannot be used with several control planes or a temporary one; remove it"

@@ -72,6 +72,11 @@ func (c *Cluster) InitConfig(in Init) ([]byte, error) {
 func (c *Cluster) JoinConfig(name string) ([]byte, error) {
 	node := configuration{NodeRegistration: registration{Name: name, CRISocket: criSocket}}
 	node.Discovery.File.KubeConfigPath = DiscoveryFile
+	patched, err := c.patched(joinKind)
+	if err != nil {
+		return nil, err
+	}
+	node.SkipPhases = slices.Concat(patched.SkipPhases, c.SkipJoin)
 	return c.render(document{kind: joinKind, required: node})
 }
 
@@ -93,10 +98,10 @@ func controlPlaneDefaults(schedulable bool) configuration {
 	return defaults
 }
 
-// SkippedInitPhases returns the skipPhases of the patches, which kubeadm ignores once it gets --skip-phases.
+// SkippedInitPhases returns SkipInit and the skipPhases of the patches, which kubeadm ignores once it gets --skip-phases.
 func (c *Cluster) SkippedInitPhases() ([]string, error) {
 	patched, err := c.patched(initKind)
-	return patched.SkipPhases, err
+	return slices.Concat(patched.SkipPhases, c.SkipInit), err
 }
 
 // clusterConfiguration starts from the patched lists, because a merge patch replaces a list as a whole.

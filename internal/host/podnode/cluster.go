@@ -1,0 +1,87 @@
+package podnode
+
+import (
+	"errors"
+	"fmt"
+	"net/netip"
+
+	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/internal/host/podjob"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// Patches precede those of a template.
+const Patches = `kind: ClusterConfiguration
+# RSA keys take seconds to generate.
+encryptionAlgorithm: ECDSA-P256
+# etcd's data does not outlive the pod.
+etcd: {local: {extraEnvs: [{name: ETCD_UNSAFE_NO_FSYNC, value: "true"}]}}
+---
+kind: KubeletConfiguration
+# The image's units prepare this cgroup.
+cgroupRoot: /kubelet
+# The machine's cgroup version, swap and disk are not the node's to judge.
+failCgroupV1: false
+failSwapOn: false
+imageGCHighThresholdPercent: 100
+evictionHard: {nodefs.available: 0%, nodefs.inodesFree: 0%, imagefs.available: 0%}
+---
+kind: KubeProxyConfiguration
+# The size of the conntrack table is the machine's.
+conntrack: {maxPerCore: 0}
+`
+
+// Validate returns the reason why no cluster can be built from a job, or nil.
+func Validate(job *podjob.Job) error {
+	_, err := Cluster(job, "")
+	return err
+}
+
+// Cluster returns the kubeadm cluster of a job. The version is the image's, or empty while that is unknown.
+func Cluster(job *podjob.Job, version string) (*kubeadm.Cluster, error) {
+	t := &job.Template
+	equivalent := v1alpha1.HostTemplate{
+		Workers: &v1alpha1.HostGroup{Replicas: &t.Workers},
+		PodCIDR: t.PodCIDR, ServiceCIDR: t.ServiceCIDR, KubeadmPatches: t.KubeadmPatches,
+		// Pods need not be neighbours, and their network may drop packets with other addresses.
+		CNI: v1alpha1.HostCNIVXLAN,
+	}
+	if t.CNI == v1alpha1.PodCNINone {
+		equivalent.CNI = v1alpha1.HostCNINone
+	}
+	c, err := kubeadm.New(&equivalent)
+	if err != nil {
+		return nil, err
+	}
+	if !c.Bridge && t.ManifestsRef == nil {
+		return nil, errors.New("cni is None and there is no manifestsRef, so no node can become Ready; install a pod network through manifestsRef")
+	}
+	if version != "" && !kubeadm.Supports(version) {
+		return nil, fmt.Errorf("image %s has Kubernetes %.40q, which is not supported; use an image of %s or later", t.Image, version, kubeadm.OldestVersion)
+	}
+	c.Version = version
+	// The preflight checks judge the machine and pull images. kubelet-finalize restarts the kubelet, for a rotation that is due in a year.
+	c.SkipInit, c.SkipJoin = []string{"preflight", "kubelet-finalize"}, []string{"preflight"}
+	return c, c.Underlay(Patches)
+}
+
+// Outside is an address of the management cluster that nodes must reach.
+type Outside struct {
+	// What names the address's owner.
+	What    string
+	Address netip.Addr
+}
+
+// CheckRanges returns an error if a range of the cluster would hide one of the addresses.
+func CheckRanges(c *kubeadm.Cluster, addresses []Outside) error {
+	const problem = "template.pod.%s %s overlaps the management cluster's network: it contains %s, the address of %s; set another %[1]s"
+	for _, o := range addresses {
+		switch {
+		case c.PodCIDR.Contains(o.Address):
+			return fmt.Errorf(problem, "podCIDR", c.PodCIDR, o.Address, o.What)
+		case c.ServiceCIDR.Contains(o.Address):
+			return fmt.Errorf(problem, "serviceCIDR", c.ServiceCIDR, o.Address, o.What)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,27 @@
+# Prepares the container and becomes the image's init. It follows inotify.sh and confine.sh.
+# Arguments: the cgroups, the volume, KiB of memory for pods, cores, inotify instances.
+set -Eeuo pipefail
+trap 'echo "the node cannot boot: $BASH_COMMAND failed" >&2' ERR
+cgroups=$1 volume=$2 memory=$3 cores=$4 inotify=$5
+
+check_inotify "$inotify" >/dev/termination-log || exit 1
+
+mount --make-rprivate /
+mount -t tmpfs -o mode=755 tmpfs /run
+mount -t tmpfs tmpfs /tmp
+mount_cgroups "$cgroups"
+guard_sysctls
+guard_devices
+
+# Overlays cannot be on the container's overlay. A volume on all of /var would hide the preloaded images.
+for folder in /var/lib/{kubelet,etcd,containerd/io.containerd.snapshotter.v1.overlayfs} /var/local-path-provisioner; do
+  mkdir -p "$folder"
+  cp -a "$folder" "$volume"
+  mount --bind "$volume/${folder##*/}" "$folder"
+done
+
+flags=$(sed -n 's/^KUBELET_EXTRA_ARGS=//p' /etc/default/kubelet | tr -d '"')
+printf '\nKUBELET_EXTRA_ARGS=%s %s\n' "$flags" "$(reservation "$memory" "$cores")" >>/etc/default/kubelet
+
+export container=${container:-other} # tells systemd to leave the hardware alone
+exec setpriv --bounding-set -sys_time,-sys_boot,-sys_rawio,-syslog,-wake_alarm,-audit_control -- /usr/local/bin/entrypoint /sbin/init

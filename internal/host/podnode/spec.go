@@ -1,0 +1,85 @@
+// Package podnode describes a node that is a pod of the management cluster: its
+// spec, its boot script and its kubeadm settings. It does no I/O.
+package podnode
+
+import (
+	_ "embed"
+	"fmt"
+	"regexp"
+	"strconv"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
+
+	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/internal/host/podjob"
+)
+
+const (
+	// InotifyInstances is how many inotify instances a node needs for its own programs and a few pods.
+	InotifyInstances = 24
+	// systemMemory is kept from pods for systemd, containerd and the kubelet.
+	systemMemory = 300 << 20
+	volumePath   = "/var/lib/guestcluster-volume"
+)
+
+var (
+	// InotifyScript defines the shell function check_inotify.
+	//go:embed scripts/inotify.sh
+	InotifyScript string
+	//go:embed scripts/start.sh
+	startScript string
+	//go:embed scripts/confine.sh
+	confineScript string
+	//go:embed scripts/boot.sh
+	bootScript string
+
+	commentLine = regexp.MustCompile(`(?m)^ *(#.*)?\n`)
+)
+
+// Name returns the name of a Node, which is also its hostname. Node 0 is the control plane.
+func Name(node int) string {
+	if node == 0 {
+		return "control-plane"
+	}
+	return "worker-" + strconv.Itoa(node)
+}
+
+// Spec returns the spec of a node's pod, without its placement and its ServiceAccount.
+func Spec(job *podjob.Job, node int) corev1.PodSpec {
+	container := corev1.Container{
+		Name: podjob.Container, Image: job.Template.Image,
+		Command: []string{"/bin/sh", "-c", literal(fmt.Sprintf("not_node_image=%d\n%s", podjob.ExitNotNodeImage, startScript)), "start"},
+		Args: []string{
+			literal(InotifyScript + confineScript + bootScript), volumePath,
+			strconv.FormatInt((job.Memory.Value()-systemMemory)>>10, 10), strconv.Itoa(int(job.Cores)), strconv.Itoa(InotifyInstances),
+		},
+		// systemd reports its progress only to a terminal.
+		TTY:             true,
+		SecurityContext: &corev1.SecurityContext{Privileged: new(true), RunAsUser: new(int64(0))},
+		VolumeMounts:    []corev1.VolumeMount{{Name: "data", MountPath: volumePath}},
+		Resources: corev1.ResourceRequirements{
+			Requests: corev1.ResourceList{corev1.ResourceMemory: job.Memory, corev1.ResourceCPU: resource.MustParse("100m")},
+			Limits:   corev1.ResourceList{corev1.ResourceMemory: job.Memory, corev1.ResourceCPU: *resource.NewQuantity(int64(job.Cores), resource.DecimalSI)},
+		},
+	}
+	if node == 0 {
+		container.Ports = []corev1.ContainerPort{{Name: "api", ContainerPort: kubeadm.APIPort}}
+	}
+	return corev1.PodSpec{
+		Hostname:   Name(node),
+		Containers: []corev1.Container{container},
+		Volumes:    []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}},
+		// A restarted container would have lost the node's files.
+		RestartPolicy:                 corev1.RestartPolicyNever,
+		TerminationGracePeriodSeconds: new(int64(1)),
+		AutomountServiceAccountToken:  new(false),
+		EnableServiceLinks:            new(false),
+	}
+}
+
+// literal drops a script's comment lines, and keeps the kubelet from expanding $(NAME) and $$ in it.
+func literal(script string) string {
+	return strings.ReplaceAll(commentLine.ReplaceAllString(script, ""), "$", "$$")
+}
