@@ -29,7 +29,7 @@ other_operator="the operator github.com/opdev/guestcluster"
 # Users copy Tasks and Pipelines together with their labels, so these are known by name.
 shipped=" acquire-cluster release-cluster smoke-test boot-vm bootstrap-machine check-hosts create-datavolume \
 create-golden-volume create-hosted-cluster create-node-pool fetch-bundle fix-up-guest gather prepare-bundle \
-provision-crc provision-hcp provision-host publish-bundle publish-kubeconfig reset-host "
+provision-crc provision-hcp provision-host provision-pod publish-bundle publish-kubeconfig reset-host "
 
 dry_run='' yes='' clusters_only='' keep_opt_ins='' purge='' context='' timeout=25m
 # Lines of "apiVersion kind namespace name"; the namespace of a cluster-scoped object is "-".

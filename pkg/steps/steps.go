@@ -8,6 +8,7 @@ import (
 
 	"opdev.io/guestcluster/internal/remote/bootstrapmachine"
 	"opdev.io/guestcluster/internal/remote/provisionhost"
+	"opdev.io/guestcluster/internal/remote/provisionpod"
 	"opdev.io/guestcluster/pkg/steps/acquire"
 	"opdev.io/guestcluster/pkg/steps/bootvm"
 	"opdev.io/guestcluster/pkg/steps/checkhosts"
@@ -40,6 +41,7 @@ func Table() []step.Command {
 		fixupguest.Command(),
 		gather.Command(),
 		provisionhost.Command(),
+		provisionpod.Command(),
 		publishbundle.Command(),
 		publishkubeconfig.Command(),
 		release.Command(),

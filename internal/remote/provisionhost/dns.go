@@ -75,7 +75,9 @@ func (p *provisioner) checkPodTraffic(ctx context.Context, n *node, record dnsRe
 		return err
 	}
 	remedy := "if the network checks source and destination addresses, as clouds do, set template.host.cni to VXLAN; otherwise let the hosts' firewalls forward podCIDR"
-	if p.tunnelMTU > 0 {
+	if n.pod != "" {
+		remedy = fmt.Sprintf("let the management cluster's network pass UDP port %d between the node pods", podnetwork.Port)
+	} else if p.tunnelMTU > 0 {
 		remedy = fmt.Sprintf("allow UDP port %d between the hosts for VXLAN, and let their firewalls forward podCIDR", podnetwork.Port)
 	}
 	return fmt.Errorf("%w: the ready DNS pod at %s on host %s does not answer; %s", errDropped, pod.Addr(), other, remedy)
@@ -101,14 +103,15 @@ func remotePod(slices []discoveryv1.EndpointSlice, self string, podCIDR netip.Pr
 	return netip.AddrPort{}, ""
 }
 
+type deployment struct {
+	Spec   struct{ Replicas int }
+	Status struct{ ReadyReplicas int }
+}
+
 // waitForDNSReplicas waits until cluster DNS can lose a node. A template may replace CoreDNS or scale it down.
 func (p *provisioner) waitForDNSReplicas(ctx context.Context) error {
 	if len(p.controlPlanes()) == 1 {
 		return nil
-	}
-	type deployment struct {
-		Spec   struct{ Replicas int }
-		Status struct{ ReadyReplicas int }
 	}
 	return p.withPodProblem(ctx, p.poll(ctx, func(ctx context.Context) error {
 		dns, err := bootstrap.Read[deployment](ctx, p.api.get("/apis/apps/v1/namespaces/kube-system/deployments/coredns"))

@@ -48,7 +48,7 @@ func packQuery(name string, kind dnsmessage.Type) ([]byte, error) {
 }
 
 // ask sends the query from a host for some seconds, and returns the first reply that arrives within wait, in base64.
-func (r dnsRecord) ask(ctx context.Context, host shell, server netip.AddrPort, wait time.Duration) (string, error) {
+func (r dnsRecord) ask(ctx context.Context, host Shell, server netip.AddrPort, wait time.Duration) (string, error) {
 	query, err := r.query()
 	if err != nil {
 		return "", step.UserError("encode a query for %s: %w", r.name, err)

@@ -14,7 +14,7 @@ import (
 var fileScript string
 
 // hostFiles implements bootstrap.Files for text files. It journals nothing, so it suits only folders that a reset purges.
-type hostFiles struct{ shell shell }
+type hostFiles struct{ shell Shell }
 
 func (f hostFiles) Read(ctx context.Context, path string) ([]byte, error) {
 	return f.do(ctx, "read", path, nil)

@@ -25,8 +25,8 @@ import (
 // certificateBackdate is how long before their creation kubeadm's certificates become valid.
 const certificateBackdate = 5 * time.Minute
 
-// shell runs commands on a host. See sshhost.Host.
-type shell interface {
+// Shell runs commands on a node. See sshhost.Host.
+type Shell interface {
 	Run(context.Context, sshconn.Command) (string, error)
 	Change(context.Context, sshconn.Command) (string, error)
 	Unit(context.Context, string, sshconn.Command) (string, error)
@@ -37,11 +37,20 @@ type node struct {
 	role v1alpha1.HostRole
 	// index is the position in the job.
 	index int
-	shell shell
+	shell Shell
 	host  *sshhost.Host
 	facts *sshhost.Facts
 	// ahead is the host's clock minus the step's.
 	ahead time.Duration
+	// pod is set if the node is a pod, and not a host.
+	pod string
+}
+
+func (n *node) title() string {
+	if n.pod != "" {
+		return "node " + n.Name
+	}
+	return "host " + n.Name
 }
 
 func (n *node) layout() kubeadm.Node { return kubeadm.Node{Name: n.Name, Address: n.facts.Prefix} }
@@ -122,11 +131,13 @@ func (p *provisioner) hostError(n *node, err error) error {
 			code, cause = step.ExitUser, "kubeadm refuses the kubeadmPatches: "+manifest.Plain(output[last:])
 		}
 	}
-	kind := "host"
+	title, where := n.title(), n.Address
 	if n.isBootstrap() {
-		kind = "bootstrap host"
+		title = "bootstrap " + title
+	} else if n.pod != "" {
+		where = "pod " + n.pod
 	}
-	return &step.Error{Code: code, Err: fmt.Errorf("%s %s (%s): %s", kind, n.Name, n.Address, redact.Text(cause))}
+	return &step.Error{Code: code, Err: fmt.Errorf("%s (%s): %s", title, where, redact.Text(cause))}
 }
 
 func (p *provisioner) inspect(ctx context.Context, n *node) (err error) {
@@ -192,15 +203,19 @@ func (p *provisioner) peers(n *node) (peers []podnetwork.Node) {
 	return peers
 }
 
-func (p *provisioner) install(ctx context.Context, n *node) error {
+func (p *provisioner) installSpec(n *node) hostinstall.Node {
 	spec := hostinstall.Node{Facts: n.facts, ControlPlane: !n.isWorker(), PodCIDR: p.cluster.PodCIDR, ServiceCIDR: p.cluster.ServiceCIDR, RegistryHosts: p.job.RegistryHosts}
 	spec.Joins, spec.Failover = n.index > 0, p.cluster.APIServers > 1
 	if p.cluster.Bridge {
 		spec.Subnet = p.cluster.NodeCIDR(n.index)
 	}
 	spec.Peers, spec.TunnelMTU = p.peers(n), p.tunnelMTU
+	return spec
+}
+
+func (p *provisioner) install(ctx context.Context, n *node) error {
 	p.report("host " + n.Name + ": installing")
-	if err := p.software.Install(ctx, n.host, spec); err != nil {
+	if err := p.software.Install(ctx, n.host, p.installSpec(n)); err != nil {
 		return err
 	}
 	p.report("host " + n.Name + ": installed")

@@ -87,7 +87,7 @@ func (p *provisioner) join(ctx context.Context, n *node, discovery []byte) error
 	}}
 	err = n.runKubeadm(ctx, "join", command)
 	if exitedWith(err, exitStaleNode) {
-		p.report("host " + n.Name + ": repeating an interrupted join")
+		p.report(n.title() + ": repeating an interrupted join")
 		if err := p.undoJoin(ctx, n); err != nil {
 			return err
 		}
@@ -95,7 +95,7 @@ func (p *provisioner) join(ctx context.Context, n *node, discovery []byte) error
 		err = n.runKubeadm(ctx, "join", command)
 	}
 	if err == nil {
-		p.report("host " + n.Name + ": joined")
+		p.report(n.title() + ": joined")
 	}
 	return err
 }

@@ -32,11 +32,15 @@ const (
 	initWhole  initPart = "init"
 	initRender initPart = "render"
 	initStart  initPart = "start"
+	// Nodes can join after initCore, during initAddons.
+	initCore   initPart = "core"
+	initAddons initPart = "addons"
 )
 
 func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) error {
 	config, err := p.cluster.InitConfig(kubeadm.Init{
-		Node: n.layout(), APIHost: p.apiHost, ImageRepository: p.job.Software.ImageRepository, Schedulable: len(p.workers()) == 0, Temporary: n.isBootstrap(),
+		Node: n.layout(), APIHost: p.apiHost, ImageRepository: p.job.Software.ImageRepository,
+		Schedulable: len(p.workers()) == 0 || n.pod != "", Temporary: n.isBootstrap(),
 	})
 	if err != nil {
 		return err

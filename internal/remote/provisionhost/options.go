@@ -1,6 +1,7 @@
 // Package provisionhost is the step provision-host: it claims SSH hosts, has
 // package hostinstall prepare them, forms a cluster with kubeadm and publishes
 // its kubeconfig. Another attempt resumes where an interrupted one stopped.
+// ImageCommand forms a cluster in the same way from nodes that need no installation.
 package provisionhost
 
 import (
@@ -34,6 +35,8 @@ func Command() step.Command {
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			p := &provisioner{progress: &progressLog{to: progress}, clock: clock.RealClock{}}
 			p.bind(flags)
+			step.Required(flags, &p.credentialsDir, "credentials", "where the SSH credentials are mounted")
+			flags.DurationVar(&p.reconnect, "reconnect", 0, "how long a host may be unreachable")
 			return p
 		},
 	}
@@ -56,11 +59,9 @@ func (o *options) bind(flags *flag.FlagSet) {
 	step.Required(flags, &o.apiHost, "api-host", "external host of the guest API")
 	step.Required(flags, &o.kubeconfigSecret, "kubeconfig-secret", "Secret to fill")
 	step.Required(flags, &o.identityDir, "identity-dir", "where the identity Secret is mounted")
-	step.Required(flags, &o.credentialsDir, "credentials", "where the SSH credentials are mounted")
 	flags.DurationVar(&o.timeout, "timeout", 0, "deadline of the step")
 	flags.DurationVar(&o.readyTimeout, "ready-timeout", 0, "deadline of each wait for the cluster")
-	flags.DurationVar(&o.reconnect, "reconnect", 0, "how long a host may be unreachable")
-	flags.IntVar(&o.parallel, "parallel", 0, "number of hosts that are worked on at once")
+	flags.IntVar(&o.parallel, "parallel", 0, "number of nodes that are worked on at once")
 	flags.StringVar(&o.apiEndpointPath, "api-endpoint-path", "", "result file")
 	flags.StringVar(&o.ocpVersionPath, "ocp-version-path", "", "result file")
 	step.BindFailure(flags)
@@ -68,13 +69,23 @@ func (o *options) bind(flags *flag.FlagSet) {
 
 func (o *options) endpoint() string { return "https://" + o.apiHost + ":443" }
 
+func (o *options) check() error {
+	if len(validation.IsDNS1123Subdomain(o.apiHost)) > 0 {
+		return fmt.Errorf("api-host %q is not a host name", o.apiHost)
+	}
+	if min(o.timeout, o.readyTimeout) <= 0 || o.parallel <= 0 {
+		return errors.New("timeout, ready-timeout and parallel must be positive")
+	}
+	return nil
+}
+
 // load reads and validates all input that needs no host.
 func (p *provisioner) load() (err error) {
-	if len(validation.IsDNS1123Subdomain(p.apiHost)) > 0 {
-		return fmt.Errorf("api-host %q is not a host name", p.apiHost)
+	if err := p.check(); err != nil {
+		return err
 	}
-	if min(p.timeout, p.readyTimeout, p.reconnect) <= 0 || p.parallel <= 0 {
-		return errors.New("timeout, ready-timeout, reconnect and parallel must be positive")
+	if p.reconnect <= 0 {
+		return errors.New("reconnect must be positive")
 	}
 	raw, err := os.ReadFile(filepath.Join(p.identityDir, hostjob.ProvisionKey))
 	if err == nil {
@@ -97,6 +108,9 @@ func (p *provisioner) load() (err error) {
 	}
 	if !p.cluster.Bridge && len(p.manifests) == 0 {
 		return errors.New("cni is None and there are no manifests, so no node can become Ready; install a pod network through manifestsRef")
+	}
+	if err := p.addStorage(); err != nil {
+		return err
 	}
 	if p.job.Template.Pivots() {
 		if p.requiredPods, err = bootstrap.ParseRequiredPods(p.job.Template.Bootstrap.RequiredPods); err != nil {

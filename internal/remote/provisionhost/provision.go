@@ -76,7 +76,7 @@ func (p *provisioner) Run(ctx context.Context) (err error) {
 		p.formCluster(),
 		p.enter(v1alpha1.HostStageWaitingForNodes),
 		p.waitForNodes,
-		together(p.each(permanent, p.verifyNode), p.waitForDNSReplicas, p.deleteTokens),
+		together(p.each(permanent, p.verifyNode), p.waitForDNSReplicas, p.waitForStorage, p.deleteTokens),
 		p.publish,
 	)(ctx)
 }

@@ -17,7 +17,7 @@ import (
 
 // resolvingShell answers with the address of the proxy.
 type resolvingShell struct {
-	shell
+	Shell
 	address string
 }
 

@@ -41,8 +41,7 @@ containerd_environment() {
   environment NO_PROXY "$no_proxy"
 }
 
-# configure_containerd SANDBOX_IMAGE
-configure_containerd() {
+configure_registries() {
   local registry variable n=0
   for registry in $registries; do
     variable=registry_hosts_$((n++))
@@ -50,6 +49,11 @@ configure_containerd() {
   done
   [[ -z $trusted_ca ]] || write /etc/guestcluster/ca/trusted.crt <<<"$trusted_ca"
   write /etc/guestcluster/containerd.env <<<"$(containerd_environment)"
+}
+
+# configure_containerd SANDBOX_IMAGE
+configure_containerd() {
+  configure_registries
   write /etc/guestcluster/containerd.toml <<<"$drop_in"
   write /etc/containerd/config.toml <<EOF
 version = 3
@@ -154,18 +158,23 @@ ExecStart=/usr/local/bin/kubelet --config=/var/lib/kubelet/config.yaml \
 EOF
 }
 
-# configure_pod_network [PATH CONTENT]...
+# configure_pod_network PLUGIN [PATH CONTENT]... takes the CNI plugin bridge or ptp.
 configure_pod_network() {
-  local mtu=$tunnel_mtu
+  local mtu=$tunnel_mtu plugin routes=
   ((mtu != 0)) || mtu=$(<"/sys/class/net/$interface/mtu")
+  case $1 in
+  bridge) plugin='"bridge", "bridge": "cni0", "mtu": '$mtu', "isDefaultGateway": true, "hairpinMode": true' ;;
+  ptp) plugin='"ptp", "mtu": '$mtu routes=', "routes": [{"dst": "0.0.0.0/0"}]' ;;
+  esac
+  shift
   write /etc/cni/net.d/00-guestcluster.conflist <<EOF
 {
   "cniVersion": "1.0.0",
   "name": "guestcluster",
   "plugins": [
     {
-      "type": "bridge", "bridge": "cni0", "mtu": $mtu, "isDefaultGateway": true, "hairpinMode": true,
-      "ipam": {"type": "host-local", "ranges": [[{"subnet": "$subnet"}]]}
+      "type": $plugin,
+      "ipam": {"type": "host-local", "ranges": [[{"subnet": "$subnet"}]]$routes}
     },
     {"type": "portmap", "capabilities": {"portMappings": true}}
   ]

@@ -1,4 +1,4 @@
-# Installs the node. It follows download.sh and configure.sh. The arguments are those of configure_pod_network.
+# Installs the node. It follows download.sh and configure.sh. The arguments are the files for configure_pod_network.
 
 stage=$work_dir/stage
 
@@ -55,7 +55,7 @@ configure_kubelet
 mkdir -p /etc/kubernetes/manifests # without it, the kubelet of a worker logs an error every second
 [[ $machine == false ]] || allow_kubelet_overrides
 if [[ $subnet ]]; then
-  configure_pod_network "$@"
+  configure_pod_network bridge "$@"
   services+=("$pod_network_service")
 fi
 wait_all "${jobs[@]}"

@@ -1,5 +1,5 @@
-# Runs kubeadm init, whole or in two parts. Between the parts the bootstrap engine copies the static pods.
-[[ ! -e $work_dir/kubeadm.finished ]] || exit 0
+# Runs kubeadm init, whole or in two parts. Between render and start the bootstrap engine copies the static pods.
+[[ ! -e $work_dir/kubeadm.finished || $part == addons ]] || exit 0
 
 patch_dns() {
   # CoreDNS often misses its first readiness probe, and by default the next comes 10 seconds later.
@@ -26,6 +26,16 @@ init)
   patch_dns
   init_without "$@"
   finish
+  ;;
+core)
+  begin
+  patch_dns
+  init_without "$@" addon show-join-command
+  finish
+  ;;
+addons) # this phase can be repeated
+  init_without "$@" preflight certs kubeconfig etcd control-plane kubelet-start wait-control-plane upload-config \
+    upload-certs mark-control-plane bootstrap-token kubelet-finalize show-join-command
   ;;
 render)
   [[ ! -e $work_dir/kubeadm.rendered ]] || exit 0

@@ -1,0 +1,17 @@
+package hostinstall
+
+import (
+	_ "embed"
+
+	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/remote/sshconn"
+)
+
+//go:embed scripts/image.sh
+var imageScript string
+
+// ConfigureImage returns the change that replaces Install on a node that has booted from kind's node image.
+func ConfigureImage(node Node, outside egress.Config) sshconn.Command {
+	s := Software{ca: string(outside.TrustedCA), proxy: outside.Proxy}
+	return sshconn.Command{Name: "configure", Script: configureScript + imageScript, Vars: s.variables(node), Args: node.podNetworkFiles()}
+}

@@ -1,0 +1,124 @@
+package provisionhost
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"io"
+	"net"
+	"net/netip"
+
+	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
+
+	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/base/manifest"
+	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/kubeadm"
+	"opdev.io/guestcluster/internal/remote/hostinstall"
+	"opdev.io/guestcluster/internal/remote/sshhost"
+	"opdev.io/guestcluster/pkg/steps/step"
+)
+
+// Attempt is what a step of ImageCommand knows before it has nodes.
+type Attempt struct {
+	Namespace, InstanceUID, IdentityDir string
+	// Config is that of the management cluster.
+	Config *rest.Config
+	// Parallel bounds the nodes that are worked on at once.
+	Parallel int
+	Progress io.Writer
+}
+
+// Booted is a cluster whose nodes have booted from kind's node image.
+type Booted struct {
+	Cluster *kubeadm.Cluster
+	// Nodes lists the control plane, then the workers.
+	Nodes     []BootedNode
+	Manifests []manifest.Object
+	Egress    egress.Config
+	// RegistryHosts maps a registry to containerd's hosts.toml for it.
+	RegistryHosts map[string]string
+}
+
+// BootedNode is a node of Booted.
+type BootedNode struct {
+	Name, Pod string
+	// Address is that of the interface eth0.
+	Address netip.Addr
+	// Shell provides work_dir and put_file to each change, as a host's does.
+	Shell Shell
+}
+
+// ImageCommand returns a step that forms a cluster from the nodes that boot returns, and publishes its kubeconfig.
+func ImageCommand(name, short string, boot func(context.Context, Attempt) (*Booted, error)) step.Command {
+	return step.Command{Name: name, Short: short, New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
+		p := &imageProvisioner{provisioner: provisioner{progress: &progressLog{to: progress}, clock: clock.RealClock{}}, boot: boot}
+		p.bind(flags)
+		return p
+	}}
+}
+
+type imageProvisioner struct {
+	provisioner
+	boot   func(context.Context, Attempt) (*Booted, error)
+	egress egress.Config
+}
+
+// Run provisions the cluster.
+func (p *imageProvisioner) Run(ctx context.Context) (err error) {
+	p.began = p.clock.Now()
+	if err := p.check(); err != nil {
+		return step.UserError("%w", err)
+	}
+	if p.env, err = sshhost.EnvFrom(ctx); err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(ctx, p.timeout)
+	defer cancel()
+	defer p.close()
+	booted, err := p.boot(ctx, Attempt{
+		Namespace: p.namespace, InstanceUID: p.instanceUID, IdentityDir: p.identityDir, Config: p.env.Config, Parallel: p.parallel, Progress: p.progress,
+	})
+	if err != nil {
+		return err
+	}
+	p.adopt(booted)
+	p.report("all nodes have booted with Kubernetes " + p.cluster.Version)
+	first, others := p.nodes[:1], p.nodes[1:]
+	return inOrder(
+		p.planTunnel,
+		together(inOrder(p.each(first, p.configure), p.each(first, p.initPart(initCore))), p.each(others, p.configure)),
+		together(
+			p.each(first, p.initPart(initAddons)),
+			inOrder(p.each(first, p.connectAPI), together(p.joinOthers, func(ctx context.Context) error { return p.withPodProblem(ctx, p.applyManifests(ctx)) })),
+		),
+		p.waitForNodes,
+		together(p.each(p.nodes, p.verifyNode), p.deleteTokens),
+		p.publish,
+	)(ctx)
+}
+
+func (p *imageProvisioner) adopt(b *Booted) {
+	p.cluster, p.manifests, p.egress, p.job.RegistryHosts = b.Cluster, b.Manifests, b.Egress, b.RegistryHosts
+	for i, n := range b.Nodes {
+		facts := &sshhost.Facts{Prefix: netip.PrefixFrom(n.Address, 32)}
+		facts.InternalIP, facts.Interface = n.Address.String(), "eth0"
+		p.nodes = append(p.nodes, &node{Target: hostjob.Target{Name: n.Name}, pod: n.Pod, role: p.roleAt(i), index: i, shell: n.Shell, facts: facts})
+	}
+	// The step does not wait for a router or a load balancer. The controller verifies that path.
+	dial, direct := p.env.Dial, p.nodeEndpoint()
+	p.env.Dial = func(ctx context.Context, network, _ string) (net.Conn, error) { return dial(ctx, network, direct) }
+}
+
+func (p *imageProvisioner) configure(ctx context.Context, n *node) error {
+	_, err := n.shell.Change(ctx, hostinstall.ConfigureImage(p.installSpec(n), p.egress))
+	return err
+}
+
+func (p *imageProvisioner) initPart(part initPart) func(context.Context, *node) error {
+	return func(ctx context.Context, n *node) error {
+		p.report(fmt.Sprintf("%s: kubeadm init (%s) starts", n.title(), part))
+		return p.kubeadmInit(ctx, n, part)
+	}
+}

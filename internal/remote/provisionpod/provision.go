@@ -1,0 +1,91 @@
+// Package provisionpod is the step provision-pod: it waits until an instance's node pods
+// have booted, checks them, and has package provisionhost form the cluster through pods/exec.
+package provisionpod
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"golang.org/x/sync/errgroup"
+
+	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/base/manifest"
+	"opdev.io/guestcluster/internal/bootstrap"
+	"opdev.io/guestcluster/internal/host/podjob"
+	"opdev.io/guestcluster/internal/host/podnode"
+	"opdev.io/guestcluster/internal/remote/provisionhost"
+	"opdev.io/guestcluster/pkg/steps/step"
+)
+
+// Command is the step as a subcommand.
+func Command() step.Command {
+	return provisionhost.ImageCommand("provision-pod", "form a cluster in node pods and publish its kubeconfig", boot)
+}
+
+func boot(ctx context.Context, attempt provisionhost.Attempt) (*provisionhost.Booted, error) {
+	job, booted, err := load(attempt.IdentityDir)
+	if err != nil {
+		return nil, step.UserError("%w", err)
+	}
+	client, err := bootstrap.NewClient(attempt.Config)
+	if err != nil {
+		return nil, fmt.Errorf("create a client: %w", err)
+	}
+	var nodes []*node
+	for i, pod := range job.Pods {
+		nodes = append(nodes, &node{Attempt: attempt, client: client, index: i, pod: pod})
+	}
+	if err := each(ctx, nodes, (*node).waitForBoot); err != nil {
+		return nil, err
+	}
+	if err := each(ctx, nodes, func(n *node, ctx context.Context) error { return n.inspect(ctx, job, nodes) }); err != nil {
+		return nil, err
+	}
+	if err := complete(booted, job, nodes); err != nil {
+		return nil, step.UserError("%w", err)
+	}
+	return booted, nil
+}
+
+// load reads and validates all input that needs no node.
+func load(identityDir string) (*podjob.Job, *provisionhost.Booted, error) {
+	job := &podjob.Job{}
+	raw, err := os.ReadFile(filepath.Join(identityDir, podjob.Key))
+	if err == nil {
+		err = json.Unmarshal(raw, job)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("read the job from the identity Secret: %w", err)
+	}
+	if len(job.Pods) != int(job.Template.Workers)+1 {
+		return nil, nil, errors.New("the job must list one pod for the control plane and one for each worker")
+	}
+	if err := podnode.Validate(job); err != nil {
+		return nil, nil, err
+	}
+	booted := &provisionhost.Booted{RegistryHosts: job.RegistryHosts}
+	if booted.Egress, err = egress.Load(identityDir); err != nil {
+		return nil, nil, err
+	}
+	booted.Manifests, err = manifest.Parse(job.Manifests)
+	return job, booted, err
+}
+
+// each works on a bounded number of nodes at once. The first error cancels the others and names its node.
+func each(ctx context.Context, nodes []*node, work func(*node, context.Context) error) error {
+	group, ctx := errgroup.WithContext(ctx)
+	group.SetLimit(nodes[0].Parallel)
+	for _, n := range nodes {
+		group.Go(func() error {
+			if err := work(n, ctx); err != nil {
+				return fmt.Errorf("node %s (pod %s): %w", podnode.Name(n.index), n.pod, err)
+			}
+			return nil
+		})
+	}
+	return group.Wait()
+}
