@@ -164,7 +164,7 @@ clusterctl-layout: ## write a clusterctl provider repository for VERSION=v0.1.0 
 	@manifests=$$($(if $(RESOLVED),cat "$(RESOLVED)",$(ON) $(KO) resolve $(MANIFESTS))) && \
 		go run ./hack/clusterctl-layout -version "$(VERSION)" -out "$(or $(OUT),bin)" <<<"$$manifests"
 
-tekton-bundle: ## push acquire-cluster and release-cluster as a Tekton bundle to BUNDLE=registry/repo:tag
+tekton-bundle: ## push the Tasks for CI as a Tekton bundle to BUNDLE=registry/repo:tag
 	@test -n "$(BUNDLE)" || { echo "usage: make tekton-bundle BUNDLE=registry/repo:tag"; exit 2; }
 	$(ON) bash -o pipefail -c '$(KO) resolve -f tasks/lessee | go run ./hack/tekton-bundle $(BUNDLE_FLAGS) $(BUNDLE)'
 

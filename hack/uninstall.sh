@@ -27,7 +27,7 @@ kinds="clusterleases clusterpools clusterinstances crcbundles hostinventories ho
 shared_kinds="clusterleases clusterpools clusterinstances crcbundles"
 other_operator="the operator github.com/opdev/guestcluster"
 # Users copy Tasks and Pipelines together with their labels, so these are known by name.
-shipped=" acquire-cluster release-cluster smoke-test boot-vm bootstrap-machine check-hosts create-datavolume \
+shipped=" acquire-cluster load-image release-cluster smoke-test boot-vm bootstrap-machine check-hosts create-datavolume \
 create-golden-volume create-hosted-cluster create-node-pool fetch-bundle fix-up-guest gather prepare-bundle \
 provision-crc provision-hcp provision-host provision-pod publish-bundle publish-kubeconfig reset-host "
 
@@ -238,7 +238,7 @@ plan_installation() {
     # init creates these for custom Pipelines.
     [[ ! $keep_opt_ins || $name != guestcluster-bind-* || $name =~ ^guestcluster-bind-provision-(crc|hcp)$ ]] || continue
     case $kind/$name in
-    ClusterRole* | */guestcluster-* | ServiceAccount/pipeline | Task/acquire-cluster | Task/release-cluster)
+    ClusterRole* | */guestcluster-* | ServiceAccount/pipeline | Task/acquire-cluster | Task/load-image | Task/release-cluster)
       ! ours "$kind" "$namespace" "$name" "$labelled" || doomed+="$version $kind $namespace $name"$'\n'
       ;;
     esac

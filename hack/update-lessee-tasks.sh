@@ -27,7 +27,7 @@ done
 # The quickstart spans two namespaces, so kubectl's -n cannot place its copies.
 exec >examples/quickstart/400-lessee-tasks.yaml
 separator="# Generated from tasks/lessee by hack/update-lessee-tasks.sh. DO NOT EDIT."
-for file in tasks/lessee/*.yaml; do
+for file in tasks/lessee/{acquire,release}-cluster.yaml; do
   echo "$separator"
   awk '{ print } /^  name: / { print "  namespace: guestcluster-quickstart" }' "$file"
   separator=---

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/imageload"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
 )
@@ -26,7 +27,7 @@ Ctrl-C, SIGTERM and SIGHUP reach the command, and the lease is released when it 
 If this process is killed, the controller ends the lease after --heartbeat-timeout.
 
 The exit status is the command's, or:
-  125    no cluster was leased, or the lease ended while the command ran
+  125    no cluster was leased, --load failed, or the lease ended while the command ran
   126    the command cannot be executed
   127    the command was not found
   128+N  signal N ended the command or the wait for a cluster`
@@ -37,6 +38,9 @@ const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace cl
   # Save events and logs, and keep the cluster for two hours if the tests fail
   kubectl guestcluster run --pool clusters/crc-pool --diagnostics artifacts --hold-on-failure 2h -- make e2e
 
+  # Test an image that you have just built
+  kubectl guestcluster run --pool clusters/pod-pool --load app.tar -- make e2e
+
   # Open a shell; leaving it releases the cluster
   kubectl guestcluster run --pool clusters/crc-pool -- bash`
 
@@ -45,8 +49,11 @@ type runner struct {
 	order                                  orderFlags
 	diagnostics                            diagnosticsFlags
 	holdOnFailure, heartbeatTimeout, grace durationFlag
+	load                                   imageload.Sources
 
 	*session
+	// images is nil without --load.
+	images  *imageload.Images
 	child   *child
 	signals <-chan syscall.Signal
 	// dir holds the leased cluster's credentials.
@@ -74,6 +81,13 @@ func newRunCommand(o *options) *cobra.Command {
 			if r.session, err = o.session(); err != nil {
 				return err
 			}
+			if len(r.load.Args) > 0 {
+				r.load.Stdin = piped(o.In)
+				if r.images, err = imageload.Open(command.Context(), r.load, r.reporter()); err != nil {
+					return err
+				}
+				defer r.images.Close()
+			}
 			return r.run(command.Context())
 		},
 	}
@@ -81,6 +95,8 @@ func newRunCommand(o *options) *cobra.Command {
 	r.diagnostics.addFlags(command)
 	flags := command.Flags()
 	flags.SetInterspersed(false)
+	flags.StringArrayVar(&r.load.Args, "load", nil, "Put this `archive or image` on the nodes before the command runs, as load does; may be repeated")
+	flags.BoolVar(&r.load.PlainHTTP, "load-plain-http", false, "Allow registries without TLS for --load")
 	flags.Var(&r.holdOnFailure, "hold-on-failure", "Keep the cluster this long if the command fails, within the pool's limits")
 	flags.Var(&r.heartbeatTimeout, "heartbeat-timeout", "End the lease when this process has not reached the API server for this long")
 	flags.Var(&r.grace, "grace-period", "How long the command may take to exit after a signal, before it is killed")
@@ -136,6 +152,11 @@ func (r *runner) createLease(ctx context.Context) (*v1alpha1.ClusterLease, error
 	if err := r.authorizeSecret(ctx, lease); err != nil {
 		return nil, err
 	}
+	if r.images != nil {
+		if err := r.refuseOpenShiftPool(ctx, lease); err != nil {
+			return nil, err
+		}
+	}
 	if r.diagnostics.dir != "" {
 		if err := os.MkdirAll(r.diagnostics.dir, 0o777); err != nil {
 			return nil, fmt.Errorf("--diagnostics: %w", err)
@@ -154,6 +175,12 @@ func (r *runner) execute(ctx context.Context, lease *v1alpha1.ClusterLease) (int
 	defer stop()
 	detach := context.AfterFunc(ctx, stop)
 	access.kubeconfig = r.forwardIfNeeded(forwarding, lease, access.kubeconfig)
+	if r.images != nil {
+		if err := r.images.Load(ctx, access.kubeconfig, nil, r.reporter()); err != nil {
+			return 0, err
+		}
+		r.images.Close() // frees temporary files
+	}
 	if r.child.Env, err = commandEnvironment(r.dir, lease, access); err != nil {
 		return 0, err
 	}

@@ -19,6 +19,7 @@ import (
 	"opdev.io/guestcluster/pkg/steps/fetchbundle"
 	"opdev.io/guestcluster/pkg/steps/fixupguest"
 	"opdev.io/guestcluster/pkg/steps/gather"
+	"opdev.io/guestcluster/pkg/steps/loadimage"
 	"opdev.io/guestcluster/pkg/steps/publishbundle"
 	"opdev.io/guestcluster/pkg/steps/publishkubeconfig"
 	"opdev.io/guestcluster/pkg/steps/release"
@@ -40,6 +41,7 @@ func Table() []step.Command {
 		fetchbundle.Command(),
 		fixupguest.Command(),
 		gather.Command(),
+		loadimage.Command(),
 		provisionhost.Command(),
 		provisionpod.Command(),
 		publishbundle.Command(),

@@ -86,10 +86,11 @@ var mayImport = map[string][]string{
 	"examples":                 {"pkg/apis", "pkg/steps"},
 	"internal/base":            baseLayer,
 	"internal/bootstrap":       baseLayer,
-	"internal/cli":             slices.Concat(inputsLayer, []string{"internal/cli", "internal/diagnostics", "internal/version", "pkg/client/clientset", "pkg/lessee"}),
+	"internal/cli":             slices.Concat(inputsLayer, []string{"internal/cli", "internal/diagnostics", "internal/imageload", "internal/version", "pkg/client/clientset", "pkg/lessee"}),
 	"internal/controller":      controllerLayer,
 	"internal/diagnostics":     baseLayer,
 	"internal/host":            hostLayer,
+	"internal/imageload":       baseLayer,
 	"internal/inputs":          inputsLayer,
 	"internal/remote":          remoteLayer,
 	"internal/version":         nil,
@@ -100,7 +101,7 @@ var mayImport = map[string][]string{
 	"pkg/reconciler":           controllerLayer,
 	"pkg/redact":               nil,
 	"pkg/runs":                 slices.Concat(hostLayer, []string{"pkg/lessee"}),
-	"pkg/steps":                slices.Concat(remoteLayer, sharedSteps, []string{"internal/diagnostics", "pkg/client", "pkg/lessee"}),
+	"pkg/steps":                slices.Concat(remoteLayer, sharedSteps, []string{"internal/diagnostics", "internal/imageload", "pkg/client", "pkg/lessee"}),
 }
 
 // allowed is the rule of a package's folder, and its own subpackages.

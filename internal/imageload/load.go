@@ -1,0 +1,80 @@
+package imageload
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+	"k8s.io/apimachinery/pkg/util/rand"
+)
+
+// Load puts the images on the named nodes, or on all. After a failure, a second Load sends only what is still missing.
+func (s *Images) Load(ctx context.Context, kubeconfig []byte, nodeNames []string, report Reporter) error {
+	start := time.Now()
+	c, err := connect(kubeconfig)
+	if err != nil {
+		return err
+	}
+	nodes, err := c.nodes(ctx, nodeNames)
+	if err != nil {
+		return err
+	}
+	for _, n := range nodes {
+		for _, im := range s.list {
+			content, err := im.choose(ctx, n)
+			if err != nil {
+				return err
+			}
+			n.contents = append(n.contents, content)
+		}
+	}
+
+	load := rand.String(10)
+	defer c.deleteHelpers(ctx, load, report)
+	surveys, surveying := errgroup.WithContext(ctx)
+	for _, n := range nodes {
+		surveys.Go(func() error { return n.failed(c.survey(surveying, n, load)) })
+	}
+	if err := surveys.Wait(); err != nil {
+		return err
+	}
+	layers := missingLayers(nodes)
+	if err := c.send(ctx, nodes, layers, report); err != nil {
+		return err
+	}
+	s.summarize(report, len(nodes), layers, time.Since(start))
+	return nil
+}
+
+func (n *node) failed(err error) error {
+	if err == nil {
+		return nil
+	}
+	return fmt.Errorf("node %s: %w", n.name, err)
+}
+
+func (s *Images) summarize(report Reporter, nodes int, layers []*transfer, took time.Duration) {
+	where, latest := fmt.Sprintf("%d nodes", nodes), false
+	if nodes == 1 {
+		where = "1 node"
+	}
+	for _, im := range s.list {
+		tags := slices.DeleteFunc(slices.Clone(im.names), pinned)
+		if len(tags) == 0 {
+			tags = im.names
+		}
+		report.Printf("Loaded %s on %s", strings.Join(tags, ", "), where)
+		latest = latest || !slices.ContainsFunc(tags, func(tag string) bool { return !strings.HasSuffix(tag, ":latest") })
+	}
+	if len(layers) == 0 {
+		report.Printf("Sent no layers: the nodes have them")
+	} else {
+		report.Printf("Sent %s in %s", size(totalSize(layers)), took.Round(100*time.Millisecond))
+	}
+	if latest {
+		report.Printf("Warning: a pod pulls the tag latest again, unless it sets imagePullPolicy to IfNotPresent or Never")
+	}
+}

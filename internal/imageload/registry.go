@@ -1,0 +1,165 @@
+package imageload
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"strings"
+	"time"
+
+	"github.com/distribution/reference"
+	"github.com/google/go-containerregistry/pkg/authn"
+	"github.com/google/go-containerregistry/pkg/name"
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
+
+	"opdev.io/guestcluster/pkg/redact"
+)
+
+// registryPatience is how long a registry may send nothing.
+const registryPatience = 2 * time.Minute
+
+var errPlainHTTP = errors.New("plain HTTP is not allowed")
+
+// repository reads one repository of a registry.
+type repository struct {
+	name.Repository
+	puller *remote.Puller
+	source string
+}
+
+func readRegistry(ctx context.Context, sources *Sources, source string) ([]*image, error) {
+	normal, err := normalize(source)
+	if err != nil {
+		return nil, fmt.Errorf("there is no such file, and %w", err)
+	}
+	var options []name.Option
+	if sources.PlainHTTP {
+		options = append(options, name.Insecure)
+	}
+	ref, err := name.ParseReference(normal, options...)
+	if err != nil {
+		return nil, err
+	}
+	trip, err := newTransport(sources)
+	if err != nil {
+		return nil, err
+	}
+	r := repository{Repository: ref.Context(), source: source}
+	if r.puller, err = remote.NewPuller(remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithTransport(trip), remote.WithUserAgent("guestcluster")); err != nil {
+		return nil, err
+	}
+	root, err := r.puller.Get(ctx, ref)
+	if err != nil {
+		return nil, r.explain(err)
+	}
+	im := newImage(r.open)
+	im.documents[root.Digest] = root.Manifest
+	// ko prints NAME:TAG@DIGEST, and pods may use either.
+	if tagged, _, _ := strings.Cut(source, "@"); hasTag(tagged) {
+		normal = tagged
+	}
+	if err := errors.Join(im.addName(normal, root.Digest), im.addVariants(ctx, root.Descriptor)); err != nil {
+		return nil, err
+	}
+	if len(im.variants) == 0 {
+		return nil, errors.New("its index lists no container image")
+	}
+	return []*image{im}, nil
+}
+
+func hasTag(name string) bool {
+	ref, err := reference.ParseNormalizedNamed(name)
+	return err == nil && !reference.IsNameOnly(ref)
+}
+
+func (r repository) open(ctx context.Context, d v1.Descriptor) (io.ReadCloser, error) {
+	ref := r.Digest(d.Digest.String())
+	if d.MediaType.IsIndex() || d.MediaType.IsImage() {
+		manifest, err := r.puller.Get(ctx, ref)
+		if err != nil {
+			return nil, r.explain(err)
+		}
+		return io.NopCloser(bytes.NewReader(manifest.Manifest)), nil
+	}
+	layer, err := r.puller.Layer(ctx, ref)
+	if err != nil {
+		return nil, r.explain(err)
+	}
+	blob, err := layer.Compressed()
+	if err != nil {
+		return nil, r.explain(err)
+	}
+	return download{blob}, nil
+}
+
+// download fails when the registry stops sending.
+type download struct{ io.ReadCloser }
+
+func (d download) Read(p []byte) (int, error) {
+	stalled := time.AfterFunc(registryPatience, func() { _ = d.Close() })
+	n, err := d.ReadCloser.Read(p)
+	switch {
+	case !stalled.Stop():
+		return n, fmt.Errorf("the registry sent nothing for %s: try again", registryPatience)
+	case err != nil && err != io.EOF:
+		return n, fmt.Errorf("the download of a layer failed: %s; try again", redact.URLs(err.Error()))
+	}
+	return n, err
+}
+
+// explain does not wrap, because the library's errors can quote signed URLs.
+func (r repository) explain(err error) error {
+	text, registry := strings.TrimSpace(redact.URLs(err.Error())), r.RegistryStr()
+	local := fmt.Sprintf("If the image is only in your Docker or podman, load the output of docker save %s", r.source)
+	answer, answered := errors.AsType[*transport.Error](err)
+	switch {
+	case answered && (answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusForbidden):
+		return fmt.Errorf("%s denied access, or has no such image: check the name and your login (docker login %[1]s). %s", registry, local)
+	case answered && answer.StatusCode == http.StatusNotFound:
+		return fmt.Errorf("%s has no such image. %s", registry, local)
+	case strings.Contains(text, "x509: "):
+		return fmt.Errorf("%s; trust the registry's CA with SSL_CERT_FILE, or with the Task's workspace registry-ca", text)
+	case strings.Contains(text, http.ErrSchemeMismatch.Error()):
+		return fmt.Errorf("%s does not serve HTTPS: allow HTTP with the option plain-http", registry)
+	case answered:
+		return errors.New(text)
+	}
+	return fmt.Errorf("%s. %s", text, local)
+}
+
+// secureTransport keeps logins off plain connections, which the library would try for private addresses.
+type secureTransport struct{ http.RoundTripper }
+
+func (s secureTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if host := r.URL.Hostname(); r.URL.Scheme != "https" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
+		return nil, errPlainHTTP
+	}
+	return s.RoundTripper.RoundTrip(r)
+}
+
+func newTransport(sources *Sources) (http.RoundTripper, error) {
+	trip := remote.DefaultTransport.(*http.Transport).Clone()
+	trip.ResponseHeaderTimeout = registryPatience
+	if len(sources.RegistryCA) > 0 {
+		roots, err := x509.SystemCertPool()
+		if err != nil {
+			roots = x509.NewCertPool()
+		}
+		if !roots.AppendCertsFromPEM(sources.RegistryCA) {
+			return nil, errors.New("the registry's CA has no PEM certificate")
+		}
+		trip.TLSClientConfig = &tls.Config{RootCAs: roots}
+	}
+	if sources.PlainHTTP {
+		return trip, nil
+	}
+	return secureTransport{trip}, nil
+}

@@ -1,0 +1,134 @@
+package imageload
+
+import (
+	"context"
+	"encoding/base64"
+	"fmt"
+	"io"
+	"log"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"github.com/google/go-containerregistry/pkg/name"
+	"github.com/google/go-containerregistry/pkg/registry"
+	"github.com/google/go-containerregistry/pkg/v1/remote"
+)
+
+// testRegistry serves TLS. Once it has its images, intercept may answer in its place.
+type testRegistry struct {
+	*httptest.Server
+	host      string
+	intercept func(http.ResponseWriter, *http.Request) (answered bool)
+}
+
+func newRegistry(t *testing.T, images map[string]remote.Taggable) *testRegistry {
+	discard := log.New(io.Discard, "", 0)
+	r, store := &testRegistry{}, registry.New(registry.Logger(discard))
+	r.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(out http.ResponseWriter, request *http.Request) {
+		if r.intercept == nil || !r.intercept(out, request) {
+			store.ServeHTTP(out, request)
+		}
+	}))
+	r.Config.ErrorLog = discard
+	r.StartTLS()
+	t.Cleanup(r.Close)
+	r.host = r.Listener.Addr().String()
+	for tag, image := range images {
+		check(remote.Push(must(name.NewTag(r.host+"/"+tag)), image, remote.WithTransport(r.Client().Transport)))
+	}
+	return r
+}
+
+func (r *testRegistry) sources(args ...string) Sources {
+	return Sources{Args: args, RegistryCA: certificateOf(r.Server)}
+}
+
+// setLogins replaces those of whoever runs the test.
+func setLogins(t *testing.T, auths string) {
+	dir := t.TempDir()
+	check(os.WriteFile(filepath.Join(dir, "config.json"), []byte(`{"auths":{`+auths+`}}`), 0o600))
+	t.Setenv("DOCKER_CONFIG", dir)
+}
+
+func TestRegistry(t *testing.T) {
+	index := indexOf(armApp, app)
+	r, w := newRegistry(t, map[string]remote.Taggable{"team/app:1": index, "one:1": app}), newWorld(t, "amd64", "amd64")
+	repository, digest := r.host+"/team/app", "@"+must(index.Digest()).String()
+	var downloads atomic.Int32
+	r.intercept = func(out http.ResponseWriter, request *http.Request) bool {
+		if user, password, _ := request.BasicAuth(); user+":"+password != "ci:secret" {
+			out.Header().Set("WWW-Authenticate", `Basic realm="test"`)
+			out.WriteHeader(http.StatusUnauthorized)
+			return true
+		}
+		if strings.HasSuffix(request.URL.Path, filepath.Base(layerPath(app, 1))) {
+			downloads.Add(1)
+		}
+		return false
+	}
+	setLogins(t, "")
+	wantError(t, w.load(r.sources(repository+":1")), "team/app:1: .*denied access.*docker login "+r.host+".*docker save")
+
+	setLogins(t, fmt.Sprintf(`%q:{"auth":%q}`, r.host, base64.StdEncoding.EncodeToString([]byte("ci:secret"))))
+	wantError(t, w.load(r.sources(repository+":2")), "team/app:2: .*has no such image")
+	wantError(t, w.load(Sources{Args: []string{repository + ":1"}}), "SSL_CERT_FILE")
+	check(w.load(r.sources(repository + digest)))
+	w.wantImage("n1", repository+digest, app)
+	check(w.load(r.sources(repository+":other"+digest, "app:dev="+r.host+"/one:1")))
+	w.wantImage("n1", repository+":other", app)
+	w.wantImage("n1", appName, app)
+	if n := downloads.Load(); n != 1 {
+		t.Errorf("a layer was downloaded %d times for two nodes and three images", n)
+	}
+}
+
+func TestDamagedDownloadGetsNoName(t *testing.T) {
+	setLogins(t, "")
+	r, w := newRegistry(t, map[string]remote.Taggable{"app:1": app}), newWorld(t, "amd64", "amd64")
+	blob := string(must(io.ReadAll(must(must(app.Layers())[1].Compressed()))))
+	for _, served := range []string{flipped(blob), blob[:30]} {
+		r.intercept = func(out http.ResponseWriter, request *http.Request) bool {
+			hit := strings.HasSuffix(request.URL.Path, filepath.Base(layerPath(app, 1)))
+			if hit {
+				out.Header().Set("Content-Length", fmt.Sprint(len(blob)))
+				_, _ = io.WriteString(out, served)
+			}
+			return hit
+		}
+		wantError(t, w.load(r.sources(r.host+"/app:1")), "^"+r.host+"/app:1: (it is damaged|the download of a layer failed)")
+		if names := keys(w.node("n0"), "images"); len(names) > 0 {
+			t.Errorf("the node has %q", names)
+		}
+	}
+}
+
+func TestStalledDownload(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		silent, _ := io.Pipe()
+		_, err := io.ReadAll(download{silent})
+		wantError(t, err, "sent nothing for 2m")
+	})
+}
+
+type recorder struct{ urls []string }
+
+func (r *recorder) RoundTrip(request *http.Request) (*http.Response, error) {
+	r.urls = append(r.urls, request.URL.String())
+	return nil, context.Canceled
+}
+
+func TestOnlyLoopbackMayUseHTTP(t *testing.T) {
+	var sent recorder
+	for _, url := range []string{"http://192.0.2.1", "http://registry.local", "http://localhost:5000", "http://[::1]:5000", "https://registry.example"} {
+		_, _ = secureTransport{&sent}.RoundTrip(must(http.NewRequest(http.MethodGet, url, nil)))
+	}
+	if got, want := strings.Join(sent.urls, " "), "http://localhost:5000 http://[::1]:5000 https://registry.example"; got != want {
+		t.Errorf("sent requests to %s, want %s", got, want)
+	}
+}
