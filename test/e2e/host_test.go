@@ -20,7 +20,7 @@ func TestHostLease(t *testing.T) {
 	ctx := t.Context()
 	w := newHostWorld(t, "host-lease", 13, 14)
 	const run = "test-a-workload-1"
-	ns, cluster := w.startPipeline(t, "workload-pipeline.yaml", run)
+	ns, cluster := w.startPipeline(t, "workload-pipeline.yaml", run, withLoadedImages)
 	secrets := append(canaries(t, ns, cluster.Lease), encodings(w.Lab.PrivateKey)...)
 	for _, key := range []string{"ca.key", "sa.key"} {
 		secrets = append(secrets, encodings([]byte(w.sh(t, "cat /etc/kubernetes/pki/"+key)))...)
@@ -28,6 +28,7 @@ func TestHostLease(t *testing.T) {
 	w.checkNodes(t, cluster)
 	w.checkInstalled(t)
 	w.checkObjects(t, secrets) // the release deletes the run and its results
+	loadWithPlugin(t, cluster)
 
 	waitSucceeded(t, ns, run)
 	_, err := rig.WorkloadNodes(ctx, ns, run)
@@ -79,11 +80,15 @@ func (w *hostWorld) sh(t *testing.T, script string) string {
 }
 
 // startPipeline applies an example in a new CI namespace and waits for its cluster.
-func (w *hostWorld) startPipeline(t *testing.T, file, run string) (string, *rigtest.HostCluster) {
+func (w *hostWorld) startPipeline(t *testing.T, file, run string, changes ...func(*testing.T, string) string) (string, *rigtest.HostCluster) {
 	t.Helper()
 	ns := ciNamespace(t)
 	pool := strings.NewReplacer("value: "+poolName, "value: "+w.Pool.Name, "value: "+poolNamespace, "value: "+w.Namespace)
-	runPipeline(t, ns, run, pool.Replace(example(t, file, ns)))
+	pipeline := pool.Replace(example(t, file, ns))
+	for _, change := range changes {
+		pipeline = change(t, pipeline)
+	}
+	runPipeline(t, ns, run, pipeline)
 	cluster, err := w.WaitBound(t.Context(), waitLease(t, ns, "a lease", func(*v1alpha1.ClusterLease) bool { return true }))
 	noError(t, err)
 	return ns, cluster
