@@ -56,6 +56,8 @@ type LeaseFacts struct {
 	Lease  *v1alpha1.ClusterLease
 	Holder Holder
 	Hold   Hold
+	// InstanceFailure is why the lease's instance failed; nil unless Hold is HoldLost.
+	InstanceFailure *v1alpha1.FailureStatus
 	// Policy is the pool's, nil when the pool is unknown.
 	Policy *v1alpha1.LeasePolicy
 	// PoolTerminating: the pool is being deleted.
@@ -151,10 +153,10 @@ func Lease(f LeaseFacts, now time.Time) LeasePlan {
 	case HoldGone, HoldOther, HoldDeleting:
 		p.Step = LeaseForget
 		if bound {
-			return lost(l)
+			return lost(f)
 		}
 	case HoldLost:
-		return lost(l)
+		return lost(f)
 	case HoldOpen:
 		p.Step = LeaseClaim
 		if pause := ClaimPause(l, now); pause > 0 {
@@ -180,10 +182,14 @@ func ours(f LeaseFacts, ttl *v1alpha1.Duration) LeaseStep {
 	}
 }
 
-func lost(l *v1alpha1.ClusterLease) LeasePlan {
-	return LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonInstanceLost, Message: fmt.Sprintf(
-		"instance %s/%s was deleted or failed while leased: its cluster is lost; create another lease",
-		l.Status.InstanceRef.Namespace, l.Status.InstanceRef.Name)}
+// lost quotes the instance's failure, because the end of the lease deletes the instance.
+func lost(f LeaseFacts) LeasePlan {
+	ref := f.Lease.Status.InstanceRef
+	message := fmt.Sprintf("instance %s/%s was deleted or failed while leased: its cluster is lost; create another lease", ref.Namespace, ref.Name)
+	if f.InstanceFailure != nil {
+		message += ". The cause: " + FailureText(f.InstanceFailure)
+	}
+	return LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonInstanceLost, Message: message}
 }
 
 func afterEnd(l *v1alpha1.ClusterLease, now time.Time) LeasePlan {

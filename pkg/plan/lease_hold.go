@@ -43,7 +43,7 @@ func holdOnFailure(f LeaseFacts, now time.Time) LeasePlan {
 	p := LeasePlan{Step: LeaseKeep, Term: term, LookAgain: term.Until.Sub(now)}
 	switch {
 	case f.Hold != HoldOurs:
-		return lost(l)
+		return lost(f)
 	case !l.Held() && f.ExtensionRefusal != "":
 		return RefuseHold(f.ExtensionRefusal)
 	case !l.Held() && p.LookAgain <= 0 && term.Limit == "maxTTL":

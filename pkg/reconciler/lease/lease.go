@@ -140,6 +140,9 @@ func (r *Reconciler) observe(ctx context.Context, lease *v1alpha1.ClusterLease) 
 	r.observePool(&seen.LeaseFacts)
 	seen.HeartbeatLost = r.heartbeatLost(ctx, lease)
 	seen.Hold, seen.instance, err = r.hold(ctx, lease)
+	if seen.Hold == plan.HoldLost {
+		seen.InstanceFailure = seen.instance.Status.Failure
+	}
 	return seen, err
 }
 
