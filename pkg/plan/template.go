@@ -50,7 +50,7 @@ type PoolInputs struct {
 	// Hosted clusters have no disk to open. NodeSSHKey may log in to their nodes.
 	Hosted     bool
 	NodeSSHKey []byte
-	// Host encodes all inputs of a host pool; the other fields are then unused.
+	// Host encodes all inputs of a kubeadm cluster, on hosts or in pods; the other fields are then unused.
 	Host []byte
 }
 

@@ -21,11 +21,13 @@ type Topology struct {
 	OperatorMissing v1alpha1.Reason
 	// RoutesInAllNamespaces is set when Routes are created outside the instance's namespace.
 	RoutesInAllNamespaces bool
+	// PodRole is the ClusterRole that the controller needs in the namespace if it creates pods for the type.
+	PodRole string
 	// ExternalHostOnly limits the serving certificate to the external hostname.
 	ExternalHostOnly bool
 	// SpareMaxAge is the default of a pool's spec.spareMaxAge; zero is no limit.
 	SpareMaxAge time.Duration
-	// MinimumVM is the smallest VM that a template may ask for; nil if the type creates none.
+	// MinimumVM is the smallest VM or node pod that a template may ask for; nil if the type creates none.
 	MinimumVM *VMSize
 	// StepRules returns additional permissions for an instance's steps. It may be nil.
 	StepRules func(*v1alpha1.ClusterInstance) []rbacv1.PolicyRule
@@ -50,6 +52,11 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 		StepRules: func(i *v1alpha1.ClusterInstance) []rbacv1.PolicyRule {
 			return []rbacv1.PolicyRule{WriteRule("configmaps", i.GatherName())}
 		},
+	},
+	v1alpha1.TypePod: {
+		// An idle control plane and its node's own processes take about 760Mi.
+		MinimumVM: &VMSize{Cores: 1, Memory: 1 << 30},
+		PodRole:   PodNodesRole,
 	},
 	v1alpha1.TypeHCP: {
 		// openshift/hypershift, cmd/nodepool/kubevirt/create.go: the limits for cores and disk.

@@ -38,11 +38,13 @@ type Base struct {
 	// Hosts is nil in a reconciler that was built without injection.
 	Hosts *hostclient.Client
 
-	// Exposure, Tekton, Dynamic, Readyz and Cached are needed only by the methods that take an instance.
+	// Exposure, Tekton, Dynamic, Readyz, Wake and Cached are needed only by the methods that take an instance.
 	Exposure expose.Settings
 	Tekton   tekton.Interface
 	Dynamic  dynamic.Interface
 	Readyz   *readyz.Monitor
+	// Wake enqueues an instance.
+	Wake func(types.NamespacedName)
 	// Cached returns the last watched state of an object of a topology.Kind, or nil.
 	Cached func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured
 }

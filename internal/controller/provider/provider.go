@@ -48,6 +48,7 @@ type Provider interface {
 	// EnsureNetwork creates or repairs the objects that expose the guest API.
 	EnsureNetwork(context.Context, *v1alpha1.ClusterInstance) error
 	// Follow reacts to the progress of a run. A positive duration requeues the instance.
+	// A kit.RefusedError also explains a run that has failed.
 	Follow(context.Context, *v1alpha1.ClusterInstance) (time.Duration, error)
 	// Verify checks the kubeconfig Secret of a finished run. A problem fails the
 	// instance; an InterruptedError starts another attempt.
@@ -76,6 +77,8 @@ type Setup struct {
 	Rules []rbacv1.PolicyRule
 	// Credentials names the Secrets to mount in the run's workspace credentials.
 	Credentials []string
+	// Start creates the machines that the run works on, after all other children. It may be nil.
+	Start func(context.Context) error
 }
 
 // Watch maps the events of an informer to the objects to reconcile.

@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -36,10 +37,8 @@ type Job struct {
 
 // New returns the job of a template of type pod, without pods, registries and manifests.
 func New(t *v1alpha1.ClusterTemplate) *Job {
-	job := &Job{Template: *t.Pod, Memory: resource.MustParse("2Gi"), Cores: cmp.Or(t.Cores, 2)}
-	if t.Memory != nil {
-		job.Memory = t.Memory.DeepCopy()
-	}
+	job := &Job{Template: *t.Pod}
+	job.Cores, job.Memory = topology.PodNodeSize(t)
 	// kubeadm's defaults are often the networks of the management cluster. These are reserved for tests (RFC 2544).
 	job.Template.PodCIDR = cmp.Or(t.Pod.PodCIDR, "198.18.0.0/16")
 	job.Template.ServiceCIDR = cmp.Or(t.Pod.ServiceCIDR, "198.19.0.0/17")

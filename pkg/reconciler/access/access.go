@@ -60,6 +60,9 @@ func New(client authorizationclient.SelfSubjectAccessReviewInterface, clock cloc
 func (c *Checker) Instances(ctx context.Context, namespace string, kind v1alpha1.ClusterType) (command string, ok bool, err error) {
 	command, ok, err = c.check(ctx, key{namespace, InstancesRole},
 		right("", "secrets", "create"), right("rbac.authorization.k8s.io", "rolebindings", "create"))
+	if role := topology.Of(kind).PodRole; err == nil && ok && role != "" {
+		command, ok, err = c.check(ctx, key{namespace, role}, right("", "pods", "create"))
+	}
 	if err != nil || !ok || !topology.Of(kind).RoutesInAllNamespaces {
 		return command, ok, err
 	}

@@ -51,7 +51,10 @@ func (r *Reconciler) makeChildren(ctx context.Context, i *v1alpha1.ClusterInstan
 			return err
 		}
 	}
-	return r.provider(i).EnsureNetwork(ctx, i)
+	if err := r.provider(i).EnsureNetwork(ctx, i); err != nil || setup.Start == nil {
+		return err
+	}
+	return setup.Start(ctx)
 }
 
 func (r *Reconciler) makeSecrets(ctx context.Context, i *v1alpha1.ClusterInstance, setup provider.Setup) error {

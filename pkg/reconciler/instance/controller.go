@@ -58,6 +58,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	var impl *controller.Impl
 	r.useProviders(provider.Base{
 		Hosts: hostclient.From(ctx), Bundles: bundleinformer.Get(ctx).Lister(), Exposure: expose.SettingsFrom(ctx),
+		Wake: func(key types.NamespacedName) { impl.EnqueueKey(key) },
 		Readyz: readyz.New(ctx, config.Dial, func(i metav1.Object) {
 			r.repaired.forget(i.GetUID())
 			impl.EnqueueKey(types.NamespacedName{Namespace: i.GetNamespace(), Name: i.GetName()})

@@ -66,6 +66,9 @@ func (r *Reconciler) provision(ctx context.Context, i *v1alpha1.ClusterInstance)
 			next.Reason, next.Message = v1alpha1.ReasonRunBlocked, cause
 		}
 	}
+	if cause, ok := errors.AsType[*kit.RefusedError](followErr); ok && next.Step == plan.RunFail {
+		next.Reason, next.Failure.Message = cause.Reason, cause.Message+"; "+next.Failure.Message
+	}
 	if err == nil {
 		err = r.recordProvisioning(ctx, i, next)
 	}

@@ -41,6 +41,14 @@ crds:
     reason: The release has neither type host nor template.host, so both sides are false. The template itself is required.
   - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))"
     reason: It restricts only type host, which the release rejects.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: (self.type == 'pod') == has(self.template.pod)"
+    reason: No release has type pod or template.pod, so both sides are false.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type != 'pod' || !(has(self.template.releaseImage) || has(self.template.rootVolumeSize) || has(self.template.storageClassName))"
+    reason: It restricts only type pod, which the releases reject.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: (self.type == 'pod') == has(self.template.pod)"
+    reason: No release has type pod or template.pod, so both sides are false.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type != 'pod' || !(has(self.template.releaseImage) || has(self.template.rootVolumeSize) || has(self.template.storageClassName))"
+    reason: It restricts only type pod, which the releases reject.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type != 'hcp' || !has(self.template.exposure) || self.template.exposure.type == 'Route'"
     reason: It holds for every object without exposure, which the release does not have.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'crc' || !has(self.template.appsRoutes)"

@@ -7,6 +7,7 @@ import (
 	"opdev.io/guestcluster/internal/controller/provider/custom"
 	"opdev.io/guestcluster/internal/controller/provider/hcp"
 	"opdev.io/guestcluster/internal/controller/provider/host"
+	"opdev.io/guestcluster/internal/controller/provider/pod"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -15,6 +16,7 @@ func Providers(base provider.Base) provider.Registry {
 	all := provider.Registry{
 		v1alpha1.TypeCRC:    &crc.Provider{Base: base},
 		v1alpha1.TypeHCP:    &hcp.Provider{Base: base},
+		v1alpha1.TypePod:    &pod.Provider{Base: base},
 		v1alpha1.TypeCustom: &custom.Provider{Base: base},
 	}
 	if base.Hosts != nil {

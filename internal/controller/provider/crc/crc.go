@@ -74,7 +74,7 @@ func (*Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 		{Resource: provider.ConfigMaps, Kind: "ConfigMap", Name: i.GatherName(), Evidence: true},
 	}, provider.CommonChildren(i)...)}
 	teardown.Children = append(teardown.Children, appsChildren(i)...)
-	teardown.Children = append(teardown.Children, provider.Child{Resource: networkPolicies, Kind: "NetworkPolicy", Name: name, Last: true})
+	teardown.Children = append(teardown.Children, provider.PolicyChild(i))
 	if i.Bundle() != "" {
 		teardown.Permissions = []provider.Child{
 			{Resource: provider.RoleBindings, Kind: "RoleBinding", Namespace: guestcluster.BundleNamespace, Name: i.CloneBindingName()},

@@ -77,7 +77,7 @@ func TestUnusableTemplates(t *testing.T) {
 		"InvalidHostTemplate: .*b.yaml.*kind":        func(f *fixture) { f.manifests.Data["b.yaml"] = "a: b" },
 		"InvalidHostTemplate: .*no objects":          func(f *fixture) { f.template.CNI, f.manifests.Data = v1alpha1.HostCNINone, nil },
 		"InvalidHostTemplate: .*lab: spec.trustedCA": func(f *fixture) { f.inventory.Spec.TrustedCA = "ca.pem" },
-		"InvalidHostTemplate: .*shorten":             func(f *fixture) { f.manifests.Data["a.yaml"] += strings.Repeat("\n", maxJobSize/2) },
+		"InvalidHostTemplate: .*shorten":             func(f *fixture) { f.manifests.Data["a.yaml"] += strings.Repeat("\n", provider.MaxJobSize/2) },
 		"InvalidHostTemplate: .*proxy 10.244.0.9 overlaps podCIDR": func(f *fixture) {
 			f.inventory.Spec.Proxy = &v1alpha1.Proxy{HTTPSProxy: "http://10.244.0.9:3128"}
 		},

@@ -7,12 +7,8 @@ import (
 	"fmt"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
@@ -20,18 +16,12 @@ import (
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/host/kubeadm"
-	"opdev.io/guestcluster/internal/inputs/manifests"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/runs"
 )
 
-const (
-	// maxJobSize leaves room for the keys and certificates in the identity Secret.
-	maxJobSize = corev1.MaxSecretSize - 16<<10
-	// invalidTemplateInterval is the requeue delay of a pool that may wait for a ConfigMap, which is not watched.
-	invalidTemplateInterval = 10 * time.Second
-)
+// invalidTemplateInterval is the requeue delay of a pool that may wait for a ConfigMap, which is not watched.
+const invalidTemplateInterval = 10 * time.Second
 
 // CheckPool reports a missing inventory or an invalid template. A shortage of hosts
 // still allows instances, which hold their place in the queue.
@@ -128,12 +118,11 @@ func (p *Provider) resolve(ctx context.Context, namespace string, template *v1al
 			return nil, invalid("%s", problem)
 		}
 	}
-	objects, err := p.addManifests(ctx, job, namespace)
-	if err != nil {
+	var problem string
+	if job.Manifests, problem, err = p.Manifests(ctx, namespace, &job.Template); err != nil {
 		return nil, err
-	}
-	if t.CNI == v1alpha1.HostCNINone && len(objects) == 0 {
-		return nil, invalid("template.host.cni is None and the manifests hold no objects: add a pod network to the ConfigMap of manifestsRef")
+	} else if problem != "" {
+		return nil, invalid("template.host.%s", problem)
 	}
 	if err := checkPivot(t.Bootstrap); err != nil {
 		return nil, err
@@ -169,33 +158,11 @@ func (p *Provider) addEgress(ctx context.Context, job *hostjob.Provision, namesp
 	return nil
 }
 
-// addManifests adds the files of manifestsRef to the job, and returns their objects.
-func (p *Provider) addManifests(ctx context.Context, job *hostjob.Provision, namespace string) (objects []manifest.Object, err error) {
-	if job.Template.ManifestsRef == nil {
-		return nil, nil
-	}
-	name := job.Template.ManifestsRef.Name
-	configMap, err := p.Kube.CoreV1().ConfigMaps(namespace).Get(ctx, name, metav1.GetOptions{})
-	switch {
-	case apierrors.IsNotFound(err):
-		return nil, invalid("template.host.manifestsRef: ConfigMap %[2]s does not exist: kubectl create configmap -n %[1]s %[2]s --from-file=FOLDER", namespace, name)
-	case err != nil:
-		return nil, fmt.Errorf("read ConfigMap %s: %w", name, err)
-	}
-	if job.Manifests, objects, err = manifests.Read(configMap); err == nil {
-		err = manifests.Check(objects, &job.Template)
-	}
-	if err != nil {
-		return nil, invalid("template.host.manifestsRef: %s", runs.Redact(err.Error()))
-	}
-	return objects, nil
-}
-
 func encode(job *hostjob.Provision) ([]byte, error) {
 	encoded, err := json.Marshal(job)
 	// The identity Secret also holds the trusted CA under a key of its own.
-	if size := len(encoded) + len(job.Software.TrustedCA); size > maxJobSize {
-		return nil, invalid("the manifests, settings and host list take %d bytes, and only %d fit in a Secret: shorten the manifests", size, maxJobSize)
+	if size := len(encoded) + len(job.Software.TrustedCA); size > provider.MaxJobSize {
+		return nil, invalid("the manifests, settings and host list take %d bytes, and only %d fit in a Secret: shorten the manifests", size, provider.MaxJobSize)
 	}
 	return encoded, err
 }

@@ -1,0 +1,99 @@
+package pod
+
+import (
+	"cmp"
+	"context"
+	"net/url"
+	"slices"
+	"strconv"
+
+	corev1 "k8s.io/api/core/v1"
+	networkingv1 "k8s.io/api/networking/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
+
+	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
+)
+
+// linkLocal holds the metadata services of clouds.
+const linkLocal = "169.254.0.0/16"
+
+// EnsureNetwork isolates the nodes and exposes the API. It is first called before the pods exist.
+func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+	if err := p.EnsurePolicy(ctx, i, isolation(i)); err != nil {
+		return err
+	}
+	return p.Base.EnsureNetwork(ctx, i)
+}
+
+// isolation keeps others from the nodes' unauthenticated VXLAN, and the guest's
+// pods, which use their node's address, from the management cluster's networks.
+func isolation(i *v1alpha1.ClusterInstance) *networkingv1.NetworkPolicy {
+	nodes := metav1.LabelSelector{
+		MatchLabels:      map[string]string{guestcluster.InstanceUIDLabel: string(i.UID)},
+		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: guestcluster.NodeLabel, Operator: metav1.LabelSelectorOpExists}},
+	}
+	peers := []networkingv1.NetworkPolicyPeer{{PodSelector: &nodes}}
+	egress := []networkingv1.NetworkPolicyEgressRule{
+		{To: peers},
+		// OpenShift's DNS pods listen on 5353.
+		{Ports: slices.Concat(ports(corev1.ProtocolUDP, 53, 5353), ports(corev1.ProtocolTCP, 53, 5353))},
+		{To: []networkingv1.NetworkPolicyPeer{
+			block("0.0.0.0/0", "10.0.0.0/8", "100.64.0.0/10", linkLocal, "172.16.0.0/12", "192.168.0.0/16"),
+			block("2000::/3"),
+		}},
+	}
+	// A policy cannot name a host, so these ports are open on all of them.
+	if numbers := egressPorts(&i.Spec.Template); len(numbers) > 0 {
+		egress = append(egress, networkingv1.NetworkPolicyEgressRule{
+			To:    []networkingv1.NetworkPolicyPeer{block("0.0.0.0/0", linkLocal), {NamespaceSelector: &metav1.LabelSelector{}}},
+			Ports: ports(corev1.ProtocolTCP, numbers...),
+		})
+	}
+	return &networkingv1.NetworkPolicy{
+		ObjectMeta: i.ChildMeta(i.DerivedName()),
+		Spec: networkingv1.NetworkPolicySpec{
+			PodSelector: nodes,
+			PolicyTypes: []networkingv1.PolicyType{networkingv1.PolicyTypeIngress, networkingv1.PolicyTypeEgress},
+			Ingress:     []networkingv1.NetworkPolicyIngressRule{{From: peers}, provider.StepsRule(i), provider.ServiceRule(i, resources.Service(i))},
+			Egress:      egress,
+		},
+	}
+}
+
+// egressPorts returns the ports of a template's proxies and mirrors.
+func egressPorts(t *v1alpha1.ClusterTemplate) (numbers []int32) {
+	var addresses []string
+	if t.Proxy != nil {
+		addresses = append(addresses, t.Proxy.HTTPProxy, t.Proxy.HTTPSProxy)
+	}
+	for _, entry := range t.ImageMirrors {
+		for _, mirror := range entry.Mirrors {
+			addresses = append(addresses, "https://"+string(mirror))
+		}
+	}
+	defaults := map[string]string{"http": "80", "https": "443"}
+	for _, address := range addresses {
+		if u, err := url.Parse(address); err == nil {
+			if n, err := strconv.ParseUint(cmp.Or(u.Port(), defaults[u.Scheme]), 10, 16); err == nil && n > 0 {
+				numbers = append(numbers, int32(n))
+			}
+		}
+	}
+	slices.Sort(numbers)
+	return slices.Compact(numbers)
+}
+
+func block(cidr string, except ...string) networkingv1.NetworkPolicyPeer {
+	return networkingv1.NetworkPolicyPeer{IPBlock: &networkingv1.IPBlock{CIDR: cidr, Except: except}}
+}
+
+func ports(protocol corev1.Protocol, numbers ...int32) (list []networkingv1.NetworkPolicyPort) {
+	for _, n := range numbers {
+		list = append(list, networkingv1.NetworkPolicyPort{Protocol: &protocol, Port: new(intstr.FromInt32(n))})
+	}
+	return list
+}
