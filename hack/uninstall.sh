@@ -20,6 +20,7 @@ Set KUBECTL to use another command, such as oc.'
 group=guestcluster.opdev.io
 capi=infrastructure.cluster.x-k8s.io
 system=guestcluster-system
+pod_security=pod-security.kubernetes.io/enforce
 controller=deployment/guestcluster-controller
 # In the order of deletion.
 kinds="clusterleases clusterpools clusterinstances crcbundles hostinventories hosts"
@@ -169,6 +170,7 @@ objects() {
 ours() {
   case $1/$3 in
   RoleBinding/guestcluster-namespace | RoleBinding/guestcluster-lease-namespace | RoleBinding/guestcluster-bind-*) ;;
+  RoleBinding/guestcluster-pod-nodes | RoleBinding/guestcluster-node-scc) ;;
   RoleBinding/guestcluster-lessee | RoleBinding/guestcluster-lessee-kubeconfig) ;;
   ClusterRole/single-pod-kubernetes-steps | ClusterRole*/guestcluster-bind-single-pod-kubernetes-steps) ;;
   ClusterRoleBinding/guestcluster-hosted-routes) ;;
@@ -256,9 +258,14 @@ plan_installation() {
   done
   # The other operator uses the same label.
   [ -n "$keep_opt_ins$others" ] || enabled=$(k get namespaces -l "$group/enabled" -o name)
+  # Lines of "namespace [level]". A level that was changed after init is kept.
+  [ -n "$keep_opt_ins" ] || pod_nodes=$(k get namespaces -l "$group/pod-nodes" -o go-template='{{range .items}}{{.metadata.name}}
+    {{- if eq (print (index .metadata.labels "'$pod_security'")) "privileged"}}{{range $key, $level := .metadata.annotations}}
+    {{- if eq $key "'$group'/previous-pod-security"}} {{or $level "none"}}{{end}}{{end}}{{end}}{{"\n"}}{{end}}')
   section "CRDs to delete" "$own_crds"
   section "Objects to delete" "$(describe "$doomed")"
   section "Namespaces that lose the label $group/enabled" "$enabled"
+  section "Namespaces that lose the label $group/pod-nodes, with their restored Pod Security level" "$pod_nodes"
   section "Your objects that --purge deletes" "$(describe "$purged")"
   section "Your objects that stay, with their namespaces" "$(describe "$kept")"
 }
@@ -344,6 +351,20 @@ remove_finalizers() {
   done <<<"$found"
 }
 
+disable_pod_nodes() {
+  local namespace level
+  [ -n "$pod_nodes" ] || return 0
+  while read -r namespace level; do
+    case $level in
+    '') ;;
+    none) level=",\"$pod_security\":null" ;;
+    *) level=",\"$pod_security\":\"$level\"" ;;
+    esac
+    k patch namespace "$namespace" --type=merge \
+      -p '{"metadata":{"annotations":{"'$group'/previous-pod-security":null},"labels":{"'$group'/pod-nodes":null'"$level"'}}}'
+  done <<<"$pod_nodes"
+}
+
 remove_installation() {
   say "removing the installation"
   # The controller outlives the CRDs, to finalize leases that CI has created meanwhile.
@@ -351,11 +372,12 @@ remove_installation() {
   k delete $controller -n $system --cascade=foreground --ignore-not-found --timeout="$timeout"
   remove_finalizers
   [ -z "$enabled" ] || k label namespaces -l "$group/enabled" "$group/enabled-"
+  disable_pod_nodes
   delete_listed "$doomed" --timeout="$timeout"
 }
 
 main() {
-  own_crds='' enabled=''
+  own_crds='' enabled='' pod_nodes=''
   parse "$@"
   connect
   find_other_operator
@@ -365,7 +387,7 @@ main() {
   refuse_if_blocked
   [ -n "$clusters_only" ] || plan_installation
   echo
-  [ -n "$listed$own_crds$doomed$enabled" ] || { say "nothing to remove"; return; }
+  [ -n "$listed$own_crds$doomed$enabled$pod_nodes" ] || { say "nothing to remove"; return; }
   [ -z "$dry_run" ] || { say "dry run, nothing was removed"; return; }
   confirm
   destroy_clusters

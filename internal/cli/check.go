@@ -12,7 +12,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-var clusterTypes = []string{string(v1alpha1.TypeCRC), string(v1alpha1.TypeHCP), string(v1alpha1.TypeHost), string(v1alpha1.TypeCustom)}
+var clusterTypes = []string{string(v1alpha1.TypeCRC), string(v1alpha1.TypeHCP), string(v1alpha1.TypeHost), string(v1alpha1.TypePod), string(v1alpha1.TypeCustom)}
 
 type checkOptions struct {
 	*options

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -12,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"opdev.io/guestcluster/internal/cli/optin"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 type initOptions struct {
@@ -31,7 +33,10 @@ func newInitCommand(o *options) *cobra.Command {
 subjects that others added are kept. Repeat --ci after an upgrade to update the Tasks.
 
 The steps of types crc and hcp, and of a Pipeline that names a ClusterRole, get permissions
-that the namespace's editors can use too. --type and --pipeline allow those in the namespace.`,
+that the namespace's editors can use too. --type and --pipeline allow those in the namespace.
+
+--type pod is for trusted jobs only. It lets the namespace run privileged pods, so every
+lessee, and whoever can create pods there, is root on the management cluster's nodes.`,
 		Example: `  kubectl guestcluster init --pools clusters --type crc
   kubectl guestcluster init --pools clusters --pipeline single-pod-kubernetes
   kubectl guestcluster init --ci ci --allow-pool clusters/crc-pool
@@ -43,7 +48,7 @@ that the namespace's editors can use too. --type and --pipeline allow those in t
 		RunE:              s.run,
 	}
 	command.Flags().StringVar(&s.request.Pools, "pools", "", "Let the controller create instances in this `namespace`")
-	command.Flags().StringSliceVar(&s.types, "type", nil, "Allow pools of these types in the namespace of --pools; only crc and hcp need it")
+	command.Flags().StringSliceVar(&s.types, "type", nil, "Allow pools of these types in the namespace of --pools; only crc, hcp and pod need it")
 	command.Flags().StringSliceVar(&s.request.Pipelines, "pipeline", nil, "Allow the step roles of these Pipelines in the namespace of --pools")
 	command.Flags().StringVar(&s.request.CI, "ci", "", "Install the ServiceAccounts, RoleBindings and Tasks for leasing in this `namespace`")
 	command.Flags().StringSliceVar(&s.allow, "allow-pool", nil, "Add the CI namespace to allowedNamespaces of these pools ([NAMESPACE/]NAME)")
@@ -86,8 +91,11 @@ func (s *initOptions) run(command *cobra.Command, _ []string) error {
 	if err = errors.Join(err, s.print(results)); err == nil && s.request.CI != "" && !s.request.DryRun {
 		fmt.Fprintln(s.ErrOut, strings.Join(installer.Advice(command.Context(), s.request.CI), "\n"))
 	}
+	if len(results) > 0 && slices.Contains(s.request.Types, v1alpha1.TypePod) {
+		fmt.Fprintln(s.ErrOut, "Warning: "+optin.PodNodesWarning+".")
+	}
 	if err == nil && s.request.Pools != "" && len(s.types)+len(s.request.Pipelines) == 0 && !s.request.DryRun {
-		fmt.Fprintln(s.ErrOut, "For pools of type crc or hcp, add --type crc or --type hcp. For a Pipeline that names a ClusterRole, add --pipeline NAME.")
+		fmt.Fprintln(s.ErrOut, "For pools of type crc, hcp or pod, add --type TYPE. For a Pipeline that names a ClusterRole, add --pipeline NAME.")
 	}
 	return err
 }

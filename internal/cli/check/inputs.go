@@ -42,6 +42,9 @@ func (c *checker) inputs(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
 	if t.Host != nil {
 		c.configMap(ctx, t.Host.ManifestsRef, "FILE")
 	}
+	if t.Pod != nil {
+		c.configMap(ctx, t.Pod.ManifestsRef, "FILE")
+	}
 }
 
 func (c *checker) sshCredentials(ctx context.Context, inventory v1alpha1.HostInventorySpec) {

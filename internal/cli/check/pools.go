@@ -34,6 +34,8 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 			c.hyperShift(ctx)
 		case v1alpha1.TypeHost:
 			c.inventoryExists(spec.Template.Host, use)
+		case v1alpha1.TypePod:
+			c.podNodes(ctx, use)
 		}
 		c.inputs(ctx, spec)
 	}

@@ -120,6 +120,9 @@ func (d Describer) instance(ctx context.Context, parent *Node, i *v1alpha1.Clust
 	if i.Spec.Template.Host != nil {
 		d.hosts(ctx, n, i.Namespace, guestcluster.ConsumerUIDLabel+"="+string(i.UID), i.UID)
 	}
+	if i.Spec.Template.Pod != nil {
+		d.nodePods(ctx, n, i)
+	}
 	d.recordedRun(ctx, n, "provision", i.Namespace, s.Run)
 	d.recordedRun(ctx, n, "setup", i.Namespace, s.SetupRun)
 	if s.Deprovision != nil {

@@ -26,6 +26,7 @@ var (
 
 	ConfigMaps      = corev1.SchemeGroupVersion.WithResource("configmaps")
 	Namespaces      = corev1.SchemeGroupVersion.WithResource("namespaces")
+	Pods            = corev1.SchemeGroupVersion.WithResource("pods")
 	Secrets         = corev1.SchemeGroupVersion.WithResource("secrets")
 	ServiceAccounts = corev1.SchemeGroupVersion.WithResource("serviceaccounts")
 	RoleBindings    = rbacv1.SchemeGroupVersion.WithResource("rolebindings")

@@ -37,14 +37,21 @@ type change struct {
 
 func keep(*unstructured.Unstructured) error { return nil }
 
-func poolChanges(namespace string) []change {
-	return []change{
+func poolChanges(namespace string, podNodes bool) []change {
+	changes := []change{
 		{kubeapi.Namespaces, "Namespace", "", namespace, func(object *unstructured.Unstructured) error {
 			object.SetLabels(labels.Merge(object.GetLabels(), labels.Set{guestcluster.EnabledLabel: "true"}))
+			if podNodes {
+				enablePodNodes(object)
+			}
 			return nil
 		}},
 		bind(namespace, "guestcluster-namespace", guestcluster.SystemNamespace, Controller),
 	}
+	if podNodes {
+		changes = append(changes, podNodeChanges(namespace)...)
+	}
+	return changes
 }
 
 // ciChanges lets only the external account read Secrets: a Task mounts its kubeconfig.

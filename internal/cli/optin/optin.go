@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"path"
 	"reflect"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -32,7 +33,7 @@ type Installer struct {
 // Request names the namespaces to prepare. Either may be empty.
 type Request struct {
 	Pools, CI string
-	// Types and Pipelines are those whose step roles are allowed in Pools.
+	// Types and Pipelines are those to allow in Pools.
 	Types     []v1alpha1.ClusterType
 	Pipelines []string
 	// Allow lists the pools that must accept leases from CI.
@@ -89,7 +90,7 @@ func (in Installer) changes(ctx context.Context, request Request) (changes []cha
 		if changes, err = in.stepRoleChanges(ctx, request); err != nil {
 			return nil, err
 		}
-		changes = append(poolChanges(request.Pools), changes...)
+		changes = append(poolChanges(request.Pools, slices.Contains(request.Types, v1alpha1.TypePod)), changes...)
 	}
 	if request.CI == "" {
 		return changes, nil

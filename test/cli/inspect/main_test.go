@@ -271,7 +271,7 @@ func TestBadInput(t *testing.T) {
 		"init --ci Team_A":                "is not a namespace name",
 		"init --pools a --allow-pool a/b": "needs --ci",
 		"init --ci a --allow-pool a/b/c":  "is not a name",
-		"check --type kind":               "use crc, hcp, host, custom",
+		"check --type kind":               "use crc, hcp, host, pod, custom",
 		"status --limit=-1":               "negative",
 		"describe":                        "name one lease",
 		"describe pod p":                  "must be lease, pool or instance",

@@ -43,7 +43,7 @@ func TestInitAllowsStepRoles(t *testing.T) {
 	f.run(1, "init --pools $CI --pipeline absent", "guestcluster-system/absent: not found; list them", "not created")
 	f.run(1, "init --pools $NS --pipeline $NS"+f.user("admin", "$NS"), "ask a cluster administrator")
 	f.run(1, "init --ci $CI --type crc", "--type and --pipeline need --pools")
-	f.run(1, "init --pools $NS --type kind", "use crc, hcp, host, custom")
+	f.run(1, "init --pools $NS --type kind", "use crc, hcp, host, pod, custom")
 }
 
 func TestCheckNarrowsOpenGrants(t *testing.T) {

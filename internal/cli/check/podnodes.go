@@ -1,0 +1,50 @@
+package check
+
+import (
+	"context"
+	"slices"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"opdev.io/guestcluster/internal/base/topology"
+	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/optin"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+)
+
+var constraints = schema.GroupVersionResource{Group: "security.openshift.io", Version: "v1", Resource: "securitycontextconstraints"}
+
+// podNodes checks that type pod is enabled in the namespace.
+func (c *checker) podNodes(ctx context.Context, use usage) {
+	const name = "Type pod enabled"
+	if slices.ContainsFunc(c.Checks, func(r Result) bool { return r.Name == name }) {
+		return
+	}
+	fix := "kubectl guestcluster init --pools " + c.Namespace + " --type pod"
+	c.require(name, c.namespace.Labels[guestcluster.PodNodesLabel] == "true", c.namespaceErr,
+		"the label "+guestcluster.PodNodesLabel+"=true is missing; "+optin.PodNodesWarning, fix)
+
+	const security = "Pod Security for node pods"
+	if level, set := c.namespace.Labels[topology.PodSecurityLabel]; set {
+		c.require(security, level == topology.PodSecurityPrivileged, nil, "the namespace enforces level "+level+", which refuses privileged pods", fix)
+	} else {
+		c.recommend(security, false, c.namespaceErr, "the namespace sets no level, and the cluster's default may refuse privileged pods", fix)
+	}
+
+	exec := c.to("create", kubeapi.Pods)
+	exec.Subresource = "exec"
+	allowed, err := c.controllerCan(ctx, c.to("create", kubeapi.Pods), c.to("delete", kubeapi.Pods), exec)
+	c.require("Controller permissions for node pods", allowed, err, "it cannot create and use pods here", fix)
+
+	account := guestcluster.NodeServiceAccount
+	c.require("ServiceAccount "+account, true, c.exists(ctx, kubeapi.ServiceAccounts, c.Namespace, account), "it does not exist", fix)
+	if c.served(ctx, constraints) == nil {
+		privileged := c.to("use", constraints)
+		privileged.Name = "privileged"
+		allowed, err := c.accountCan(ctx, c.Namespace, account, privileged)
+		c.recommend("SCC for node pods", allowed, err, "ServiceAccount "+account+" cannot use the SCC privileged", fix)
+	}
+	if use.forCI {
+		c.add(Warn, "CI apart from node pods", "CI shares this namespace with node pods: whoever can run a Task here is root on the management cluster's nodes, without a lease", "")
+	}
+}
