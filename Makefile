@@ -59,7 +59,7 @@ test-compat: $(TEST_RIG) ## compare the APIs with each release, then upgrade fro
 	STAGES="$(or $(STAGES),compat upgrade)" hack/test.sh all
 
 .PHONY: test-install
-test-install: rig-up ## install from a release and from a clone, run the quickstart, uninstall; deletes all pools on the rig
+test-install: rig-up ## install from a release and from a clone, run both quickstarts, uninstall; deletes all pools on the rig
 	STAGES=install hack/test.sh all
 	@echo "install: passed"
 

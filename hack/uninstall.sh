@@ -12,8 +12,8 @@ Lists what it will destroy, asks, destroys all clusters and removes Guestcluster
   --timeout N[smh]  limit of each wait (default: 25m)
   --clusters-only   leave the installation for OLM or clusterctl to remove
   --keep-opt-ins    leave the labels, RBAC and Tasks that you added, for a reinstall
-  --purge           delete the namespaces guestcluster-system, guestcluster-bundles
-                    and guestcluster-quickstart even if they hold your own objects
+  --purge           delete the namespaces guestcluster-system, -bundles, -pods and
+                    -quickstart even if they hold your own objects
 
 Set KUBECTL to use another command, such as oc.'
 
@@ -177,6 +177,7 @@ ours() {
   ClusterRole*/*) [[ $4 && $3 == guestcluster-* ]] ;;
   Task/boot-kubernetes | Pipeline/single-pod-kubernetes | Lease/*) [ "$2" = $system ] ;;
   PipelineRun/first-run) [ "$2" = guestcluster-quickstart ] ;;
+  PipelineRun/first-run-*) [ "$2" = guestcluster-pods ] ;;
   Task/* | Pipeline/*) [[ $4 && $shipped == *" $3 "* ]] ;;
   *) [ -n "$4" ] ;;
   esac
@@ -228,7 +229,7 @@ plan_namespace() {
 
 plan_installation() {
   local found version kind namespace name labelled rbac=rbac.authorization.k8s.io
-  local namespaces="$system guestcluster-bundles guestcluster-quickstart"
+  local namespaces="$system guestcluster-bundles guestcluster-pods guestcluster-quickstart"
   local scattered=clusterrolebindings.$rbac,clusterroles.$rbac,rolebindings.$rbac,serviceaccounts
   find_resources
   for namespace in $namespaces; do plan_namespace "$namespace"; done

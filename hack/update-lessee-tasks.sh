@@ -24,11 +24,14 @@ for file in tasks/lessee/*.yaml; do
   sed -e "s|$image|STEP_IMAGE|" -e 's/^./    &/' "$file"
 done
 
-# The quickstart spans two namespaces, so kubectl's -n cannot place its copies.
-exec >examples/quickstart/400-lessee-tasks.yaml
-separator="# Generated from tasks/lessee by hack/update-lessee-tasks.sh. DO NOT EDIT."
-for file in tasks/lessee/{acquire,release}-cluster.yaml; do
-  echo "$separator"
-  awk '{ print } /^  name: / { print "  namespace: guestcluster-quickstart" }' "$file"
-  separator=---
-done
+# copy NAMESPACE FILE... writes Tasks for a quickstart, which is applied without kubectl's -n.
+copy() {
+  local file separator="# Generated from tasks/lessee by hack/update-lessee-tasks.sh. DO NOT EDIT."
+  for file in "${@:2}"; do
+    echo "$separator"
+    awk -v namespace="$1" '{ print } /^  name: / { print "  namespace: " namespace }' "$file"
+    separator=---
+  done
+}
+copy guestcluster-pods tasks/lessee/*.yaml >examples/quickstart-pods/400-lessee-tasks.yaml
+copy guestcluster-quickstart tasks/lessee/{acquire,release}-cluster.yaml >examples/quickstart/400-lessee-tasks.yaml

@@ -9,14 +9,21 @@ import (
 // test/install runs the quickstart's commands.
 func TestReadmeQuotesTheQuickstart(t *testing.T) {
 	pages := readFiles(t, ".md", "README.md", "docs/quickstart.md")
-	quickstart := pages["docs/quickstart.md"]
-	first := regexp.MustCompile("(?s)```sh\n.*?```").FindString(quickstart)
-	if first == "" || !strings.Contains(pages["README.md"], first) {
-		t.Errorf("README.md lacks the first commands of docs/quickstart.md:\n%s", first)
+	blocks := regexp.MustCompile("(?s)```sh\n.*?```").FindAllString(pages["README.md"], -1)
+	if len(blocks) == 0 || !strings.Contains(blocks[0], "quickstart-pods") {
+		t.Errorf("README.md does not start with the quickstart: %q", blocks)
 	}
-	for _, line := range regexp.MustCompile(`(?m)^.*(guestcluster-quickstart|guest\.kubeconfig)[^#\n]*`).FindAllString(pages["README.md"], -1) {
-		if !strings.Contains(line, "`") && !strings.Contains(quickstart, strings.TrimSpace(line)+"\n") {
-			t.Errorf("docs/quickstart.md lacks this command of README.md: %s", line)
+	for _, block := range blocks {
+		if strings.Contains(block, "kubectl ") && !strings.Contains(pages["docs/quickstart.md"], block) {
+			t.Errorf("docs/quickstart.md lacks these commands of README.md:\n%s", block)
+		}
+	}
+}
+
+func TestWarningPrecedesTheCommands(t *testing.T) {
+	for name, page := range readFiles(t, ".md", "README.md", "docs/quickstart.md") {
+		if introduction, _, _ := strings.Cut(page, "```"); !strings.Contains(introduction, "Trusted jobs only") {
+			t.Errorf("%s has a command before its warning", name)
 		}
 	}
 }

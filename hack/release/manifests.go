@@ -27,10 +27,14 @@ var manifestSources = map[string][]string{
 	"lessee-tasks.yaml":     {"tasks/lessee/*.yaml"},
 	"monitoring.yaml":       {"config/monitoring/*.yaml"},
 	"quickstart.yaml":       {"examples/quickstart/*.yaml"},
+	"quickstart-pods.yaml":  {"examples/quickstart-pods/*.yaml"},
 }
 
 // topLevelCopies are copied to the top of the release.
-var topLevelCopies = []string{"LICENSE", "hack/uninstall.sh", "examples/quickstart/first/first-lease.yaml", "examples/quickstart/first/first-run.yaml"}
+var topLevelCopies = []string{
+	"LICENSE", "hack/uninstall.sh", "examples/quickstart-pods/first/first-pods-run.yaml",
+	"examples/quickstart/first/first-lease.yaml", "examples/quickstart/first/first-run.yaml",
+}
 
 // exampleFile excludes Go sources and READMEs, which need a checkout, and keys or pull secrets saved beside an example.
 var exampleFile = regexp.MustCompile(`(\.ya?ml|/Dockerfile|/Jenkinsfile)$`)

@@ -95,7 +95,7 @@ func TestNoFileNeedsKo(t *testing.T) {
 		}
 		return err
 	}))
-	for name, program := range map[string]string{"release.yaml": "controller", "lessee-tasks.yaml": "steps", "examples/custom-topology/boot-kubernetes.yaml": "step"} {
+	for name, program := range map[string]string{"release.yaml": "controller", "lessee-tasks.yaml": "steps", "quickstart-pods.yaml": "steps", "examples/custom-topology/boot-kubernetes.yaml": "step"} {
 		if !strings.Contains(string(r.text(t, name)), image(program)) {
 			t.Errorf("%s lacks the image of %s", name, program)
 		}

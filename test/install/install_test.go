@@ -16,6 +16,7 @@ import (
 
 const (
 	guestNamespaces = `NAME.*\ndefault .*\n(guestcluster-probe-.*\n)*kube-node-lease`
+	unprivileged    = "quickstart-unprivileged"
 	boundLease      = `first +Bound`
 )
 
@@ -34,12 +35,16 @@ func TestInstall(t *testing.T) {
 		return inRepository(t, "--unset=KO_DOCKER_REPO", "RIG="+rig.Program(), "DIST="+dist)
 	}
 	const reset = `"$RIG" exec -- hack/uninstall.sh --yes --purge; "$RIG" exec -- kubectl delete namespace ci clusters --ignore-not-found; "$RIG" openshift `
+	maintainer(t).run(`"$RIG" pods prepare`)
 	maintainer(t).run("make release VERSION=v0.1.0 PLATFORMS=linux/amd64")
 	t.Cleanup(func() { maintainer(t).run(reset + "yes") })
 	for _, c := range []struct {
 		name, openShift string
 		scenario        func(user)
 	}{
+		{"pods from a release", "no", func(u user) { u.withOnly(dist).podsFromRelease() }},
+		{"pods on OpenShift", "yes", func(u user) { u.withOnly(dist).podsOnOpenShift() }},
+		{"pods from a clone", "no", user.podsFromClone},
 		{"release", "no", func(u user) { u.withOnly(dist).fromRelease() }},
 		{"clone", "no", user.fromClone},
 		{"OpenShift and kubectl delete", "yes", func(u user) { u.withOnly(dist).recoverOnOpenShift() }},
@@ -84,15 +89,15 @@ func (u user) fromRelease() {
 		kubectl create serviceaccount pipeline -n ci; kubectl create secret generic mine -n clusters --from-literal=a=b`)
 	assertRestored := remember(u.t, u.rig)
 	verify, _, _ := strings.Cut(u.doc("install", "Install a release")[0], "\n")
-	u.run(strings.Replace(verify, "--quiet", "", 1), "release.yaml: OK", "admission-policy.yaml: OK", "quickstart.yaml: OK", "uninstall.sh: OK")
-	u.run(u.doc("quickstart", "Get a kubeconfig")[0])
+	u.run(strings.Replace(verify, "--quiet", "", 1), "release.yaml: OK", "admission-policy.yaml: OK", "quickstart.yaml: OK", "quickstart-pods.yaml: OK", "uninstall.sh: OK")
+	u.run(u.doc(unprivileged, "Get a kubeconfig")[0])
 	u.run("kubectl apply -f admission-policy.yaml")
 	u.run("kubectl logs -n guestcluster-system deployment/guestcluster-controller", `Starting \S+ v0\.1\.0\n`)
 	u.connectThroughPortForward()
 	u.runPipeline(".")
 
 	u.run(u.doc("install", "Install the plugin")[0], `v0\.1\.0`)
-	u.run(u.doc("quickstart", "Use the plugin")[0], guestNamespaces)
+	u.run(u.doc(unprivileged, "Use the plugin")[0], guestNamespaces)
 	u.run(u.doc("install", "Prepare namespaces")[0], "guestcluster-ci created")
 
 	u.run(u.doc("uninstall", "Preview")[0], boundLease, "Task ci/acquire-cluster")
@@ -103,7 +108,7 @@ func (u user) fromRelease() {
 }
 
 func (u user) connectThroughPortForward() {
-	blocks := u.doc("quickstart", "Connect")
+	blocks := u.doc(unprivileged, "Connect")
 	ctx, cancel := context.WithCancel(u.t.Context())
 	defer cancel()
 	forward := u.command(ctx, blocks[1])
@@ -118,7 +123,7 @@ func (u user) connectThroughPortForward() {
 
 // runPipeline is the main job: the test changes the leased cluster only, and the release Task ends the lease.
 func (u user) runPipeline(dir string) {
-	u.run("cd "+dir+"\n"+u.doc("quickstart", "Run a pipeline")[0], "namespace/hello created")
+	u.run("cd "+dir+"\n"+u.doc(unprivileged, "Run a pipeline")[0], "namespace/hello created")
 	u.expect(1, "", "kubectl get namespace hello", "NotFound")
 	u.run(`kubectl wait clusterleases -n guestcluster-quickstart --field-selector metadata.name!=first \
 		--for=jsonpath='{.status.conditions[?(@.type=="Bound")].reason}'=Released`)
@@ -129,6 +134,7 @@ func (u user) fromClone() {
 	assertRestored := remember(u.t, u.rig)
 	u.run("git clone --quiet 'file://" + u.rig.Root + "' .")
 	u.run(strings.Join(u.doc("install", "Install from a checkout"), ""))
+	u.run("kubectl wait -n guestcluster-quickstart pipelinerun/first-run --for=condition=Succeeded --timeout=15m")
 	u.runPipeline("examples/quickstart/first")
 	u.run("kubectl apply -f examples/crc/namespace.yaml -f examples/ci-namespace.yaml; kubectl apply -n ci -f tasks/lessee")
 	u.run("make undeploy ON=", boundLease, `namespace "guestcluster-system" deleted`, `namespace "guestcluster-bundles" deleted`)
@@ -141,15 +147,15 @@ func (u user) fromClone() {
 func (u user) recoverOnOpenShift() {
 	assertRestored := remember(u.t, u.rig)
 	u.run(u.doc("install", "Install a release")[0])
-	u.run(u.doc("quickstart", "Get a kubeconfig")[0])
-	u.run(u.doc("quickstart", "Connect")[0], guestNamespaces)
+	u.run(u.doc(unprivileged, "Get a kubeconfig")[0])
+	u.run(u.doc(unprivileged, "Connect")[0], guestNamespaces)
 	u.runPipeline(".")
-	u.run(u.doc("quickstart", "Clean up")[0])
-	u.run(u.doc("quickstart", "Get a kubeconfig")[0])
+	u.run(u.doc(unprivileged, "Clean up")[0])
+	u.run(u.doc(unprivileged, "Get a kubeconfig")[0])
 
 	u.run("kubectl delete -f release.yaml --ignore-not-found --wait=false")
 	u.expect(1, "", "bash uninstall.sh --yes", "controller is not running")
-	u.run(u.doc("quickstart", "Connect")[0], guestNamespaces)
+	u.run(u.doc(unprivileged, "Connect")[0], guestNamespaces)
 	u.expect(0, "yes\n", strings.Join(u.doc("uninstall", "Recover from kubectl delete"), ""))
 	assertRestored()
 }

@@ -57,8 +57,9 @@ func withoutNodes(t *testing.T) (*server.Server, shell) {
 // installedWithoutNodes returns a shell for an API server on which the controller never runs.
 func installedWithoutNodes(t *testing.T) shell {
 	_, s := withoutNodes(t)
-	s.run(`kubectl apply -f config -f tasks -f pipelines -f examples/quickstart -f examples/crc/namespace.yaml -f examples/host/namespace.yaml -f examples/ci-namespace.yaml
+	s.run(`kubectl apply -f config -f tasks -f pipelines -f examples/quickstart -f examples/quickstart-pods -f examples/crc/namespace.yaml -f examples/host/namespace.yaml -f examples/ci-namespace.yaml
 		kubectl apply -n ci -f tasks/lessee; bash hack/apply-policy.sh`)
+	s.run("kubectl create -f examples/quickstart-pods/first")
 	s.expect(0, usersObjects, "kubectl create -f -")
 	return s
 }

@@ -1,0 +1,17 @@
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterPool
+metadata:
+  name: quickstart
+  namespace: guestcluster-pods
+spec:
+  type: pod
+  warmSpares: 1
+  maxSize: 2
+  lease:
+    defaultTTL: 1h
+    maxTTL: 24h
+  template:
+    memory: 2Gi
+    pod:
+      image: docker.io/kindest/node:v1.36.4
+      workers: 0

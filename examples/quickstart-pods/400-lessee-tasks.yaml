@@ -1,0 +1,295 @@
+# Generated from tasks/lessee by hack/update-lessee-tasks.sh. DO NOT EDIT.
+apiVersion: tekton.dev/v1
+kind: Task
+metadata:
+  name: acquire-cluster
+  namespace: guestcluster-pods
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+  annotations:
+    tekton.dev/displayName: Acquire a cluster
+    tekton.dev/pipelines.minVersion: "1.3.1"
+    tekton.dev/categories: Testing
+    tekton.dev/tags: openshift, cluster, lease
+spec:
+  description: >-
+    Creates a lease on a cluster of a pool and waits until it is bound. The
+    lease is owned by the PipelineRun and ends with it, unless it is held on
+    failure; run release-cluster in finally to release it earlier. A retry of
+    this Task reuses its lease. Set the pipeline task's timeout higher than
+    acquire-timeout.
+  params:
+    - name: pool
+      description: Name of the ClusterPool.
+    - name: pool-namespace
+      description: Namespace of the ClusterPool; empty means the run's own.
+      default: ""
+    - name: ttl
+      description: Maximum duration of the lease, such as 2h or 2d; empty for the pool's default. Required outside a PipelineRun.
+      default: ""
+    - name: acquire-timeout
+      description: How long to wait for a cluster.
+      default: 50m
+    - name: priority
+      description: Leases with a higher priority are bound first. Capped at the pool's maximum.
+      default: "0"
+    - name: requested-by
+      description: Who requests the cluster. Informational only.
+      default: ""
+    - name: slot
+      description: Distinguishes the leases of one run; pass the same value to release-cluster. At most 20 lower case letters, digits and dashes.
+      default: ""
+    - name: labels
+      description: Labels of the lease and its Secret, as key=value, separated by commas or lines.
+      default: ""
+    - name: annotations
+      description: Annotations of the lease and its Secret, one key=value on each line.
+      default: ""
+    - name: hold-on-failure
+      description: How long to keep the cluster if the PipelineRun fails or times out, such as 2h, within the pool's limits; empty for no hold.
+      default: ""
+  workspaces:
+    - name: kubeconfig
+      description: >-
+        Receives the file kubeconfig. The run's ServiceAccount then also needs
+        ClusterRole guestcluster-lessee-kubeconfig. Bind a volumeClaimTemplate,
+        because an emptyDir is not shared between tasks. To avoid a workspace,
+        mount the Secret named in the result kubeconfig-secret.
+      optional: true
+  results:
+    - name: lease
+      description: Name of the ClusterLease.
+    - name: kubeconfig-secret
+      description: Secret in the run's namespace with key kubeconfig. It is deleted with the lease.
+    - name: api-endpoint
+      description: External URL of the cluster's API.
+    - name: ocp-version
+      description: Version of the cluster.
+    - name: topology
+      description: Topology of the cluster, such as crc.
+    - name: expires-at
+      description: When the lease ends at the latest, unless it is held (RFC 3339); empty without a ttl.
+    - name: console-url
+      description: URL of the OpenShift web console; empty if it is not exposed.
+    - name: failure
+      description: Why no cluster was acquired, if the step failed.
+  steps:
+    - name: acquire
+      image: ko://opdev.io/guestcluster/cmd/steps
+      command: ["/ko-app/steps"]
+      args:
+        - acquire
+        - --pool=$(params.pool)
+        - --pool-namespace=$(params.pool-namespace)
+        - --ttl=$(params.ttl)
+        - --acquire-timeout=$(params.acquire-timeout)
+        - --priority=$(params.priority)
+        - --requested-by=$(params.requested-by)
+        - --slot=$(params.slot)
+        - --labels=$(params.labels)
+        - --annotations=$(params.annotations)
+        - --hold-on-failure=$(params.hold-on-failure)
+        - --namespace=$(POD_NAMESPACE)
+        - --pipeline-run=$(PIPELINE_RUN)
+        - --pipeline-run-uid=$(PIPELINE_RUN_UID)
+        - --pipeline-task=$(PIPELINE_TASK)
+        - --task-run=$(TASK_RUN)
+        - --task-run-uid=$(TASK_RUN_UID)
+        - --write-kubeconfig=$(workspaces.kubeconfig.bound)
+        - --kubeconfig-dir=$(workspaces.kubeconfig.path)
+        - --lease-path=$(results.lease.path)
+        - --kubeconfig-secret-path=$(results.kubeconfig-secret.path)
+        - --api-endpoint-path=$(results.api-endpoint.path)
+        - --ocp-version-path=$(results.ocp-version.path)
+        - --topology-path=$(results.topology.path)
+        - --expires-at-path=$(results.expires-at.path)
+        - --console-url-path=$(results.console-url.path)
+        - --failure-path=$(results.failure.path)
+      # A Task has no Tekton variable for the run's UID: it comes from the pod's
+      # labels, and the kubelet puts it into the args.
+      env:
+        - name: POD_NAMESPACE
+          valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+        - name: PIPELINE_RUN
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
+        - name: PIPELINE_RUN_UID
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRunUID']"}}
+        - name: PIPELINE_TASK
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineTask']"}}
+        - name: TASK_RUN
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRun']"}}
+        - name: TASK_RUN_UID
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
+      computeResources:
+        requests: {cpu: 10m, memory: 32Mi}
+        limits: {cpu: 500m, memory: 128Mi}
+      securityContext:
+        runAsNonRoot: true
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: {drop: [ALL]}
+        seccompProfile: {type: RuntimeDefault}
+---
+apiVersion: tekton.dev/v1
+kind: Task
+metadata:
+  name: load-image
+  namespace: guestcluster-pods
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+  annotations:
+    tekton.dev/displayName: Load images into a cluster
+    tekton.dev/pipelines.minVersion: "1.3.1"
+    tekton.dev/categories: Testing
+    tekton.dev/tags: kubernetes, cluster, image
+spec:
+  description: >-
+    Puts images on every node of a leased cluster of type pod or host, from
+    archives or from registries. Layers that a node has are not sent. It needs no
+    RBAC permissions.
+  params:
+    - name: kubeconfig-secret
+      description: The result of acquire-cluster that has this name.
+    - name: images
+      description: >-
+        Registry references, and paths of docker save or OCI archives in the workspace
+        source, separated by white space. NAME=SOURCE sets the name that pods use.
+    - name: plain-http
+      description: With "true", registries without TLS are allowed.
+      default: "false"
+  workspaces:
+    - name: source
+      description: Holds the archives.
+      optional: true
+      readOnly: true
+    - name: dockerconfig
+      description: >-
+        Holds the registries' logins as config.json or .dockerconfigjson. Without it,
+        those of the run's ServiceAccount are used.
+      optional: true
+      readOnly: true
+    - name: registry-ca
+      description: Holds PEM certificates of the registries' CAs.
+      optional: true
+      readOnly: true
+  volumes:
+    - name: cluster
+      secret:
+        secretName: $(params.kubeconfig-secret)
+        optional: true
+        items:
+          - {key: kubeconfig, path: kubeconfig}
+    - name: tmp
+      emptyDir: {}
+  steps:
+    - name: load
+      image: ko://opdev.io/guestcluster/cmd/steps
+      command: ["/ko-app/steps"]
+      args:
+        - load-image
+        - --kubeconfig-file=/var/run/guestcluster/cluster/kubeconfig
+        - --images=$(params.images)
+        - --plain-http=$(params.plain-http)
+        - --source-dir=$(workspaces.source.path)
+        - --dockerconfig-dir=$(workspaces.dockerconfig.path)
+        - --registry-ca-dir=$(workspaces.registry-ca.path)
+      env:
+        # Tekton copies the ServiceAccount's logins there.
+        - name: HOME
+          value: /tmp
+        - name: GOMEMLIMIT
+          value: 200MiB
+      volumeMounts:
+        - name: cluster
+          mountPath: /var/run/guestcluster/cluster
+          readOnly: true
+        - name: tmp
+          mountPath: /tmp
+      # The limit leaves room for an archive of zstd --long.
+      computeResources:
+        requests: {cpu: 50m, memory: 64Mi}
+        limits: {cpu: "2", memory: 384Mi}
+      securityContext:
+        runAsNonRoot: true
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: {drop: [ALL]}
+        seccompProfile: {type: RuntimeDefault}
+---
+apiVersion: tekton.dev/v1
+kind: Task
+metadata:
+  name: release-cluster
+  namespace: guestcluster-pods
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+  annotations:
+    tekton.dev/displayName: Release a cluster
+    tekton.dev/pipelines.minVersion: "1.3.1"
+    tekton.dev/categories: Testing
+    tekton.dev/tags: openshift, cluster, lease
+spec:
+  description: >-
+    Releases this PipelineRun's lease. Use it in finally: it needs no result of
+    acquire-cluster and succeeds if there is nothing to release. Without this
+    Task, the lease is released when the run ends. A bound lease with
+    hold-on-failure is held or released according to the outcome of the run.
+  params:
+    - name: slot
+      description: The slot that was passed to acquire-cluster.
+      default: ""
+    - name: all
+      description: With "true", releases every lease of the PipelineRun, such as those of a matrix.
+      default: "false"
+    - name: diagnostics-run-status
+      description: Pass Tekton's variable tasks.status to skip the diagnostics after a success.
+      default: ""
+    - name: diagnostics-timeout
+      description: Time limit of the diagnostics. Keep it below this task's timeout.
+      default: 2m
+    - name: diagnostics-max-size
+      description: Size limit of the diagnostics.
+      default: 64Mi
+  workspaces:
+    - name: diagnostics
+      description: >-
+        Receives the cluster's nodes, events, pods, logs and cluster operators before
+        the release, in a directory named after the lease. The run's ServiceAccount
+        then also needs ClusterRole guestcluster-lessee-kubeconfig.
+      optional: true
+  steps:
+    - name: release
+      image: ko://opdev.io/guestcluster/cmd/steps
+      command: ["/ko-app/steps"]
+      args:
+        - release
+        - --slot=$(params.slot)
+        - --all=$(params.all)
+        - --diagnostics-dir=$(workspaces.diagnostics.path)
+        - --diagnostics-run-status=$(params.diagnostics-run-status)
+        - --diagnostics-timeout=$(params.diagnostics-timeout)
+        - --diagnostics-max-size=$(params.diagnostics-max-size)
+        - --namespace=$(POD_NAMESPACE)
+        - --pipeline-run=$(PIPELINE_RUN)
+        - --pipeline-run-uid=$(PIPELINE_RUN_UID)
+        - --task-run-uid=$(TASK_RUN_UID)
+      env:
+        - name: GOMEMLIMIT
+          value: 80MiB
+        - name: POD_NAMESPACE
+          valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+        - name: PIPELINE_RUN
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
+        - name: PIPELINE_RUN_UID
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRunUID']"}}
+        - name: TASK_RUN_UID
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
+      computeResources:
+        requests: {cpu: 10m, memory: 32Mi}
+        limits: {cpu: 500m, memory: 128Mi}
+      securityContext:
+        runAsNonRoot: true
+        allowPrivilegeEscalation: false
+        readOnlyRootFilesystem: true
+        capabilities: {drop: [ALL]}
+        seccompProfile: {type: RuntimeDefault}
