@@ -175,6 +175,7 @@ func (r *runner) execute(ctx context.Context, lease *v1alpha1.ClusterLease) (int
 	defer stop()
 	detach := context.AfterFunc(ctx, stop)
 	access.kubeconfig = r.forwardIfNeeded(forwarding, lease, access.kubeconfig)
+	detach()
 	if r.images != nil {
 		if err := r.images.Load(ctx, access.kubeconfig, nil, r.reporter()); err != nil {
 			return 0, err
@@ -185,7 +186,7 @@ func (r *runner) execute(ctx context.Context, lease *v1alpha1.ClusterLease) (int
 		return 0, err
 	}
 	// A command that starts after Ctrl-C would never get it.
-	if !detach() {
+	if ctx.Err() != nil {
 		return 0, ctx.Err()
 	}
 	lost := make(chan error, 1)

@@ -68,7 +68,7 @@ func (im *image) addVariants(ctx context.Context, d v1.Descriptor) error {
 			return err
 		}
 		for _, child := range index.Manifests {
-			if !attached(child) {
+			if !attached(child) && (child.MediaType.IsIndex() || child.MediaType.IsImage()) {
 				if err := im.addVariants(ctx, child); err != nil {
 					return err
 				}
