@@ -2,6 +2,7 @@
 # Runs each fuzz target for TIME, 5s by default.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+hack/need.sh ignition-validate:ignition
 log=$(mktemp)
 trap 'rm -f "$log"' EXIT
 grep -rHo --include='*_test.go' '^func Fuzz[A-Za-z0-9_]*' pkg internal | while IFS=: read -r file func; do

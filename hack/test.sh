@@ -50,7 +50,7 @@ slow_faults=(TestRealController TestMemoryWith1000LargeLeases)
 [ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() default_upgrade=() slow_apiserver=() slow_faults=()
 
 stage_unit() {
-  hack/need.sh qemu-img:qemu-utils ssh:openssh-client &&
+  hack/need.sh qemu-img:qemu-utils ssh:openssh-client ignition-validate:ignition &&
     go_test ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat ./test/demo ./test/hostconformance
 }
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
@@ -61,7 +61,7 @@ stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/...; }
 stage_apiserver() { except slow_apiserver -count=1 -p 2 -parallel 12 ./test/broker/... ./test/cel/... ./test/cli/... ./test/bootstrap ./test/diagnostics; }
 stage_faults() { except slow_faults -count=1 -parallel 8 ./test/faults/...; }
 stage_race() {
-  hack/need.sh gcc /usr/include/stdlib.h:libc6-dev &&
+  hack/need.sh gcc ignition-validate:ignition /usr/include/stdlib.h:libc6-dev &&
     CGO_ENABLED=1 GOGC=100 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
 }
 stage_network() { hack/need.sh ip:iproute2 iptables nft:nftables && go_test -count=1 -tags e2e ./test/podnetwork ./internal/host/podnode; }

@@ -66,9 +66,16 @@ func parseFlags(args []string, help io.Writer) (o options, err error) {
 	return o, err
 }
 
-func checkValues(flags *pflag.FlagSet) error {
+func unexpectedArgument(flags *pflag.FlagSet) error {
 	if flags.NArg() > 0 {
 		return fmt.Errorf("unexpected argument %q; write values as --flag=VALUE", flags.Arg(0))
+	}
+	return nil
+}
+
+func checkValues(flags *pflag.FlagSet) error {
+	if err := unexpectedArgument(flags); err != nil {
+		return err
 	}
 	for _, name := range []string{"asset-dir", "pod-manifest-path", "kubernetes-dir"} {
 		if flags.Lookup(name).Value.String() == "" {

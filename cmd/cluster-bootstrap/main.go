@@ -17,10 +17,11 @@ import (
 
 const usage = `Usage: cluster-bootstrap COMMAND
 
-  start     run a temporary control plane until the permanent one is available
-  version   print the version
+  start                run a temporary control plane until the permanent one is available
+  bootstrap-in-place   write the Ignition config with which a single node continues after its reboot
+  version              print the version
 
-Run "cluster-bootstrap start --help" for the flags.
+Run "cluster-bootstrap COMMAND --help" for the flags.
 `
 
 func main() {
@@ -43,9 +44,9 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (status i
 	case "help", "-h", "--help":
 		fmt.Fprint(stdout, usage)
 	case "bootstrap-in-place":
-		err = errors.New("this program does not render Ignition files; run bootstrap-in-place from OpenShift's cluster-bootstrap image")
+		err = bootstrapInPlace(ctx, args[1:], stdout, stderr)
 	default:
-		err = fmt.Errorf("unknown command %q; use start or version", args[0])
+		err = fmt.Errorf("unknown command %q; use start, bootstrap-in-place or version", args[0])
 	}
 	if err != nil && !errors.Is(err, pflag.ErrHelp) {
 		fmt.Fprintf(stderr, "Error: %v\n", err)
@@ -53,3 +54,5 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) (status i
 	}
 	return 0
 }
+
+func warn(log io.Writer, problem error) { fmt.Fprintf(log, "Warning: %v\n", problem) }

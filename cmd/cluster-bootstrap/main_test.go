@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"os"
-	"path"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -90,10 +89,7 @@ func newNode(t *testing.T, extra files) *node {
 		clusterConfig:                  installConfig("controlPlane: {replicas: 1}"),
 	}
 	maps.Copy(all, extra)
-	for name, text := range all {
-		must(t, os.MkdirAll(filepath.Join(n.assets, path.Dir(name)), 0o755))
-		must(t, os.WriteFile(filepath.Join(n.assets, name), []byte(text), 0o644))
-	}
+	all.write(t, n.assets)
 	return n
 }
 
@@ -224,7 +220,7 @@ func TestExitStatus(t *testing.T) {
 	n.start(1, "required pods: timed out", "--required-pods=a/b", "--required-pods-timeout=10ms")
 	n.start(0, "Warning: the tear-down is incomplete", "--tear-down-termination-timeout=10ms")
 	for args, want := range map[string]string{
-		"version": "0 Version: ", "": "0 Usage", "start --help": "0 Usage", "stop": "1 Error: unknown", "bootstrap-in-place": "1 Error: this program does not",
+		"version": "0 Version: ", "": "0 Usage", "start --help": "0 Usage", "stop": "1 Error: unknown", "bootstrap-in-place": "1 Error: missing required flag",
 	} {
 		var out strings.Builder
 		status := run(t.Context(), strings.Fields(args), &out, &out)
