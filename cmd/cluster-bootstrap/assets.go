@@ -1,9 +1,7 @@
 package main
 
 import (
-	"bytes"
 	"crypto/sha256"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -36,33 +34,53 @@ func (o *options) loadAssets() error {
 	if _, err := os.ReadDir(o.assetDir); err != nil {
 		return errors.Unwrap(err) // the caller names the directory
 	}
-	for _, load := range []func() error{o.loadSecrets, o.loadStaticPods, o.loadManifests, o.loadClients} {
+	for _, load := range []func() error{o.loadSecrets, o.loadStaticPods, o.loadClients} {
 		if err := load(); err != nil {
 			return err
 		}
 	}
+	objects, err := o.loadManifests()
+	if err != nil {
+		return err
+	}
+	// State files hold the ID, so what it covers must not change. Hidden files are no part of it.
+	secrets := maps.Clone(o.Secrets)
+	maps.DeleteFunc(secrets, func(name string, _ []byte) bool { return hidden(name) })
 	hash := sha256.New()
-	fmt.Fprintf(hash, "%x %x", o.Secrets, o.StaticPods) // fmt sorts maps
-	for _, object := range o.Manifests.Pending {
+	fmt.Fprintf(hash, "%x %x", secrets, o.StaticPods) // fmt sorts maps
+	for _, object := range objects {
 		hash.Write(object.JSON)
 	}
 	o.ID = fmt.Sprintf("%x", hash.Sum(nil))
 	return nil
 }
 
-// readFolder returns the files below a folder by relative path, without hidden ones.
+// tolerate handles a mistake that OpenShift's program accepts: it is an error with --strict, and otherwise a warning.
+func (o *options) tolerate(mistake error, consequence string) error {
+	if mistake != nil && !o.Manifests.Strict {
+		warn(o.Log, fmt.Errorf("%w (%s)", mistake, consequence))
+		return nil
+	}
+	return mistake
+}
+
+func hidden(name string) bool { return strings.Contains("/"+name, "/.") }
+
+// readFolder returns the files below a folder by relative path. It omits hidden ones that cannot be read, such as an editor's lock.
 func (o *options) readFolder(folder string) (map[string][]byte, error) {
 	assets, files := os.DirFS(o.assetDir), map[string][]byte{}
 	if info, err := fs.Stat(assets, folder); errors.Is(err, fs.ErrNotExist) || err == nil && !info.IsDir() {
 		return nil, fmt.Errorf("folder %s is missing; set --asset-dir to the installer's rendered assets", folder)
 	}
 	return files, fs.WalkDir(assets, folder, func(name string, entry fs.DirEntry, err error) error {
-		switch hidden := strings.HasPrefix(path.Base(name), "."); {
-		case err != nil:
-		case hidden && entry.IsDir():
-			return fs.SkipDir
-		case !hidden && !entry.IsDir():
-			files[strings.TrimPrefix(name, folder+"/")], err = fs.ReadFile(assets, name)
+		if err == nil && !entry.IsDir() {
+			var data []byte
+			if data, err = fs.ReadFile(assets, name); err == nil {
+				files[strings.TrimPrefix(name, folder+"/")] = data
+			}
+		}
+		if hidden(name) {
+			return nil
 		}
 		return err
 	})
@@ -83,89 +101,45 @@ func (o *options) loadStaticPods() error {
 	o.StaticPods = map[string][]byte{}
 	seen := map[string]manifest.Object{}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		file, text := path.Join(staticPodsFolder, name), savedtext.Normalize(files[name])
-		objects, err := manifest.Parse(map[string]string{file: string(text)})
-		if err != nil {
-			return err
-		} else if len(objects) == 0 {
+		if hidden(name) { // the kubelet ignores it
 			continue
 		}
-		var pod corev1.Pod
-		if err := yaml.Unmarshal(text, &pod); err != nil {
-			return fmt.Errorf("%s: %w", file, err)
+		text := savedtext.Normalize(files[name])
+		pod, err := parseStaticPod(path.Join(staticPodsFolder, name), text)
+		switch first, repeated := seen[pod.Key()]; {
+		case err != nil:
+			o.StaticPods[name], err = files[name], o.tolerate(err, "the file is copied as it is")
+		case pod.Name == "":
+		case strings.Contains(name, "/"): // the kubelet reads no subdirectory, so this replaces no other pod
+			o.StaticPods[name] = text
+		case repeated:
+			err = o.duplicate(first, pod)
+		default:
+			seen[pod.Key()], o.StaticPods[name] = pod, text
 		}
-		if len(objects) > 1 || pod.APIVersion != "v1" || pod.Kind != "Pod" {
-			return fmt.Errorf("%s is not a single v1 Pod; the kubelet reads one Pod from each file", file)
+		if err != nil {
+			return err
 		}
-		if first, ok := seen[objects[0].Key()]; ok {
-			return duplicate(first, objects[0])
-		}
-		seen[objects[0].Key()], o.StaticPods[name] = objects[0], text
 	}
 	if len(o.StaticPods) == 0 {
-		return fmt.Errorf("folder %s has no Pod; add the static pods of the temporary control plane", staticPodsFolder)
+		return o.tolerate(fmt.Errorf("folder %s has no Pod; add the static pods of the temporary control plane", staticPodsFolder),
+			"something else must start the API server")
 	}
 	return nil
 }
 
-func (o *options) loadManifests() error {
-	files, err := o.readFolder(manifestsFolder)
-	if err != nil {
-		return err
+// parseStaticPod returns an object without a name for a file that has only comments.
+func parseStaticPod(file string, text []byte) (manifest.Object, error) {
+	objects, err := manifest.Parse(map[string]string{file: string(text)})
+	if err != nil || len(objects) == 0 {
+		return manifest.Object{}, err
 	}
-	texts := map[string]string{}
-	for name, data := range files {
-		texts[path.Join(manifestsFolder, name)] = string(savedtext.Normalize(data))
+	var pod corev1.Pod
+	if err := yaml.Unmarshal(text, &pod); err != nil {
+		return manifest.Object{}, fmt.Errorf("%s: %s", file, manifest.Plain(err.Error()))
 	}
-	objects, err := manifest.Parse(texts)
-	if err != nil {
-		return err
+	if len(objects) > 1 || pod.APIVersion != "v1" || pod.Kind != "Pod" {
+		return manifest.Object{}, fmt.Errorf("%s is not a single v1 Pod; the kubelet reads one Pod from each file", file)
 	}
-	seen := map[string]manifest.Object{}
-	for _, object := range objects {
-		switch first, ok := seen[object.Key()]; {
-		case !ok:
-			seen[object.Key()], o.Manifests.Pending = object, append(o.Manifests.Pending, object)
-		case o.Manifests.Strict || !identical(first, object):
-			return duplicate(first, object)
-		default: // OpenShift's renderers allow this: library-go, ValidateManifestPredictability
-			fmt.Fprintf(o.Log, "Warning: %s repeats %s %s of %s\n", object.File, object.Kind, object.Name, first.File)
-		}
-	}
-	o.Replicas, err = replicas(objects)
-	return err
-}
-
-func identical(a, b manifest.Object) bool {
-	sortedA, errA := yaml.JSONToYAML(a.JSON)
-	sortedB, errB := yaml.JSONToYAML(b.JSON)
-	return errA == nil && errB == nil && bytes.Equal(sortedA, sortedB)
-}
-
-func duplicate(first, second manifest.Object) error {
-	return fmt.Errorf("%s: duplicate %s %s, which %s defines too; delete one of them",
-		second.File, second.Kind, path.Join(second.Namespace, second.Name), first.File)
-}
-
-// replicas returns the size of the permanent control plane.
-func replicas(objects []manifest.Object) (int, error) {
-	for _, object := range objects {
-		var config corev1.ConfigMap
-		if object.File != clusterConfig || json.Unmarshal(object.JSON, &config) != nil || config.Data["install-config"] == "" {
-			continue
-		}
-		var install struct {
-			ControlPlane struct {
-				Replicas int `json:"replicas"`
-			} `json:"controlPlane"`
-		}
-		if err := yaml.Unmarshal([]byte(config.Data["install-config"]), &install); err != nil {
-			return 0, fmt.Errorf("%s: install-config: %w", clusterConfig, err)
-		}
-		if install.ControlPlane.Replicas < 1 {
-			return 0, fmt.Errorf("%s: install-config needs controlPlane.replicas of at least 1", clusterConfig)
-		}
-		return install.ControlPlane.Replicas, nil
-	}
-	return 0, fmt.Errorf("%s is missing, or has no ConfigMap with the key install-config", clusterConfig)
+	return objects[0], nil
 }

@@ -8,12 +8,16 @@ import (
 	"net"
 	"net/url"
 	"path/filepath"
+	"time"
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
 	"opdev.io/guestcluster/internal/bootstrap"
 )
+
+// requestTimeout exceeds the API server's own limit of 34 seconds for a write, which slow webhooks can use up.
+const requestTimeout = 40 * time.Second
 
 func (o *options) loadClients() error {
 	config, server, err := o.readKubeconfig(loopbackKubeconfig)
@@ -38,7 +42,8 @@ func (o *options) loadClients() error {
 			o.Endpoint, err = bootstrap.NewClient(config)
 		}
 		if err != nil {
-			return fmt.Errorf("%s: %w", file, err)
+			o.Endpoint = nil
+			return o.tolerate(fmt.Errorf("%s: %w", file, err), "the manifests are completed before the tear-down")
 		}
 		break
 	}
@@ -66,6 +71,7 @@ func (o *options) readKubeconfig(file string) (*rest.Config, *url.URL, error) {
 	} else if err != nil {
 		return nil, nil, err
 	}
+	config.Timeout = requestTimeout
 	server, _, err := rest.DefaultServerUrlFor(config)
 	return config, server, err
 }

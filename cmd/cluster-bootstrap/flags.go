@@ -24,7 +24,7 @@ func (o *options) flags() *pflag.FlagSet {
 	f := pflag.NewFlagSet("cluster-bootstrap start", pflag.ContinueOnError)
 	f.StringVar(&o.assetDir, "asset-dir", "", "directory with auth, tls, manifests and bootstrap-manifests (required)")
 	f.StringVar(&o.PodManifestPath, "pod-manifest-path", "/etc/kubernetes/manifests", "the kubelet's static pod directory")
-	f.BoolVar(&o.Manifests.Strict, "strict", false, "fail on the first invalid manifest, and on identical duplicates")
+	f.BoolVar(&o.Manifests.Strict, "strict", false, "fail on the first invalid manifest, and on mistakes that otherwise get a warning")
 	f.StringSliceVar(&o.requiredPods, "required-pods",
 		[]string{"kube-system/pod-checkpointer", "kube-system/kube-apiserver", "kube-system/kube-scheduler", "kube-system/kube-controller-manager"},
 		"pods that must be ready, each as NAMESPACE/PREFIX or DESCRIPTION:NAMESPACE/PREFIX|NAMESPACE/PREFIX")
@@ -42,17 +42,27 @@ func (o *options) flags() *pflag.FlagSet {
 	return f
 }
 
-func parseFlags(args []string, help io.Writer) (o options, err error) {
+func parseFlags(args []string, help, log io.Writer) (o options, err error) {
+	o.Log = log
 	flags := o.flags()
 	flags.SetOutput(help)
 	if err := flags.Parse(args); err != nil {
 		return o, err
 	}
-	if err := checkValues(flags); err != nil {
+	if err := o.checkValues(flags); err != nil {
 		return o, err
 	}
 	if o.RequiredPods, err = bootstrap.ParseRequiredPods(o.requiredPods); err != nil {
-		return o, fmt.Errorf("--required-pods: %w", err)
+		mistake := fmt.Errorf("--required-pods: %w", err)
+		if o.RequiredPods, err = bootstrap.ParseLoosePods(o.requiredPods); err != nil {
+			return o, fmt.Errorf("--required-pods: %w", err)
+		}
+		if err := o.tolerate(mistake, "it is compared with the start of each pod's NAMESPACE/NAME"); err != nil {
+			return o, err
+		}
+	}
+	if !o.Manifests.Strict {
+		o.Patience = time.Minute
 	}
 	if o.TearDownEvent, err = bootstrap.ParseEvent(o.tearDownEvent); err != nil {
 		return o, fmt.Errorf("--tear-down-event: %w", err)
@@ -73,8 +83,8 @@ func unexpectedArgument(flags *pflag.FlagSet) error {
 	return nil
 }
 
-func checkValues(flags *pflag.FlagSet) error {
-	if err := unexpectedArgument(flags); err != nil {
+func (o *options) checkValues(flags *pflag.FlagSet) error {
+	if err := o.tolerate(unexpectedArgument(flags), "it is ignored"); err != nil {
 		return err
 	}
 	for _, name := range []string{"asset-dir", "pod-manifest-path", "kubernetes-dir"} {
@@ -85,8 +95,13 @@ func checkValues(flags *pflag.FlagSet) error {
 	var problems error
 	flags.Visit(func(f *pflag.Flag) {
 		if value, err := flags.GetDuration(f.Name); err == nil && value <= 0 && f.Value.String() != f.DefValue {
-			problems = errors.Join(problems, fmt.Errorf("--%s is %s; use a positive duration", f.Name, value))
+			err = fmt.Errorf("--%s is %s; use a positive duration", f.Name, value)
+			if f.DefValue == "0s" {
+				err = o.tolerate(err, "there is no wait")
+			}
+			problems = errors.Join(problems, err)
 		}
 	})
+	o.TearDownDelay, o.Timeouts.Termination = max(o.TearDownDelay, 0), max(o.Timeouts.Termination, 0)
 	return problems
 }

@@ -44,7 +44,9 @@ func newAPI(t *testing.T) *api {
 		for _, o := range objects {
 			a.created = append(a.created, o.Name)
 		}
-		fmt.Fprint(w, `{"resources":[{"name":"configmaps","kind":"ConfigMap","namespaced":true}]}`)
+		fmt.Fprint(w, `{"resources":[{"name":"configmaps","kind":"ConfigMap","namespaced":true},{"name":"namespaces","kind":"Namespace"},
+			{"name":"things","kind":"Thing"},{"name":"customresourcedefinitions","kind":"CustomResourceDefinition"}],
+			"items":[{"metadata":{"namespace":"kube-system","name":"etcd"},"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}]}`)
 	}))
 	a.Config.ErrorLog = log.New(io.Discard, "", 0)
 	a.StartTLS()
@@ -118,33 +120,23 @@ func TestBadInputIsRefusedBeforeAnyChange(t *testing.T) {
 		files         files
 		remove, flags string
 	}{
-		"no such file or directory":                {remove: "."},
-		"folder tls is missing":                    {remove: "tls"},
-		"folder manifests is missing":              {remove: "manifests"},
-		"folder bootstrap-manifests is missing":    {remove: "bootstrap-manifests"},
-		"bootstrap-manifests has no Pod":           {remove: "bootstrap-manifests/api.yaml"},
-		"kubeconfig-loopback: no such file":        {remove: "auth"},
-		"cluster-config.yaml is missing":           {remove: clusterConfig},
-		"kubeconfig-loopback: no cluster":          {files: files{loopbackKubeconfig: ""}},
-		"auth/kubeconfig: ":                        {files: files{endpointKubeconfig: "a: ["}},
-		"needs controlPlane.replicas":              {files: files{clusterConfig: installConfig("baseDomain: x")}},
-		"cluster-config.yaml: install-config: ":    {files: files{clusterConfig: installConfig("controlPlane: {replicas: many}")}},
-		"manifests/sub/a.yaml: document 2":         {files: files{"manifests/sub/a.yaml": a + "---\na: ["}},
-		"manifests/README: document 1":             {files: files{"manifests/README": "Some words."}},
-		"manifests/b: duplicate ConfigMap a":       {files: files{"manifests/a": a, "manifests/b": a + "data: {k: v}"}},
-		"which manifests/a defines too":            {files: files{"manifests/a": a, "manifests/b": a}, flags: "--strict"},
-		"duplicate ConfigMap default/a":            {files: files{"manifests/a": a + "---\n" + object("ConfigMap", "a, namespace: default")}},
-		"bootstrap-manifests/b: duplicate Pod api": {files: files{"bootstrap-manifests/b": object("Pod", "api")}},
-		"bootstrap-manifests/b is not a single":    {files: files{"bootstrap-manifests/b": a}},
-		"bootstrap-manifests/c is not a single":    {files: files{"bootstrap-manifests/c": object("Pod", "c") + "---\n" + object("Pod", "d")}},
-		`--required-pods: "etcd"`:                  {flags: "--required-pods=a/b,etcd"},
-		`--tear-down-event: "a/b/c"`:               {flags: "--tear-down-event=a/b/c"},
-		"--asset-dir needs":                        {flags: "--asset-dir="},
-		"--pod-manifest-path needs":                {flags: "--pod-manifest-path="},
-		"--tear-down-delay is -1s":                 {flags: "--tear-down-delay=-1s"},
-		"--assets-create-timeout is 0s":            {flags: "--assets-create-timeout=0"},
-		`unexpected argument "false"`:              {flags: "--tear-down-early false"},
-		"unknown flag: --teardown":                 {flags: "--teardown"},
+		"no such file or directory":             {remove: "."},
+		"folder tls is missing":                 {remove: "tls"},
+		"folder manifests is missing":           {remove: "manifests"},
+		"folder bootstrap-manifests is missing": {remove: "bootstrap-manifests"},
+		"kubeconfig-loopback: no such file":     {remove: "auth"},
+		"cluster-config.yaml is missing":        {remove: clusterConfig},
+		"kubeconfig-loopback: no cluster":       {files: files{loopbackKubeconfig: ""}},
+		"needs controlPlane.replicas":           {files: files{clusterConfig: installConfig("baseDomain: x")}},
+		"cluster-config.yaml: install-config: ": {files: files{clusterConfig: installConfig("controlPlane: {replicas: many}")}},
+		"manifests/README: document 1":          {files: files{"manifests/README": "Some words."}},
+		"which manifests/a defines too":         {files: files{"manifests/a": a, "manifests/b": a}, flags: "--strict"},
+		`--required-pods: "a/b|c/d"`:            {flags: "--required-pods=a/b,a/b|c/d"},
+		`--tear-down-event: "a/b/c"`:            {flags: "--tear-down-event=a/b/c"},
+		"--asset-dir needs":                     {flags: "--asset-dir="},
+		"--pod-manifest-path needs":             {flags: "--pod-manifest-path="},
+		"--assets-create-timeout is 0s":         {flags: "--assets-create-timeout=0"},
+		"unknown flag: --teardown":              {flags: "--teardown"},
 	} {
 		t.Run(want, func(t *testing.T) {
 			n := newNode(t, tt.files)

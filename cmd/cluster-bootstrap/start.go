@@ -12,11 +12,11 @@ import (
 )
 
 func start(ctx context.Context, args []string, stdout, stderr io.Writer) error {
-	o, err := parseFlags(args, stdout)
+	o, err := parseFlags(args, stdout, stderr)
 	if err != nil {
 		return err
 	}
-	o.Files, o.Available, o.Log = localFiles{}, bootstrap.OperatorsAvailable, stderr
+	o.Files, o.Available = localFiles{}, bootstrap.OperatorsAvailable
 	o.OnStage = func(stage bootstrap.Stage, began time.Time) {
 		fmt.Fprintln(stdout, began.UTC().Format(time.RFC3339), stage)
 	}

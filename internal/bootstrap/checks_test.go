@@ -52,9 +52,12 @@ func FuzzSelectors(f *testing.F) {
 			t.Errorf("%q became event %s", text, event)
 		}
 		required, _ := ParseRequiredPods([]string{text})
+		if loose, _ := ParseLoosePods([]string{text}); required != nil && fmt.Sprint(loose) != fmt.Sprint(required) {
+			t.Errorf("%q is %v, but %v if read loosely", text, required, loose)
+		}
 		for _, r := range required {
 			for _, prefix := range r.prefixes {
-				if prefix.Namespace == "" || !strings.Contains(text, prefix.String()) {
+				if strings.Index(prefix, "/") < 1 || !strings.Contains(text, prefix) {
 					t.Errorf("%q selects %s", text, prefix)
 				}
 			}

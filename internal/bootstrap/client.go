@@ -1,6 +1,7 @@
 package bootstrap
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,7 +25,7 @@ func NewClient(config *rest.Config) (*rest.RESTClient, error) {
 	metav1.AddToGroupVersion(scheme, schema.GroupVersion{Version: "v1"}) // for Status
 	config = rest.CopyConfig(config)
 	config.NegotiatedSerializer = serializer.NewCodecFactory(scheme).WithoutConversion()
-	config.Timeout, config.QPS, config.WarningHandler = requestTimeout, -1, rest.NoWarnings{}
+	config.Timeout, config.QPS, config.WarningHandler = cmp.Or(config.Timeout, requestTimeout), -1, rest.NoWarnings{}
 	return rest.UnversionedRESTClientFor(config)
 }
 

@@ -88,6 +88,9 @@ type Config struct {
 	TearDownEvent types.NamespacedName
 	TearDownEarly bool
 	Timeouts      Timeouts
+	// Patience, if set, ends two waits with a warning, because OpenShift's program has neither:
+	// for an API server that answers to become ready, and for optional manifests once all others exist.
+	Patience time.Duration
 
 	// Log receives progress lines from several goroutines.
 	Log io.Writer

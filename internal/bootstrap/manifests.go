@@ -29,6 +29,8 @@ type Manifests struct {
 	Apply bool
 	// Strict reports an invalid object as ErrRejected. Without it, that is a failure like any other.
 	Strict bool
+	// Optional, if set, selects the objects to which Config.Patience applies.
+	Optional func(manifest.Object) bool
 
 	problem error // of the last attempt that was not cancelled
 
@@ -65,10 +67,10 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 		_ = group.Wait() // the errors are in results
 		for i, o := range batch {
 			if results[i] != nil {
-				problems, blocked[o.Key()] = append(problems, m.describe(o, results[i])), true
+				problems, blocked[o.Key()] = append(problems, m.describe(o, results[i])), blocked[o.Key()] || !m.yields(o, results[i])
 				stuck = stuck && !cannotHeal(o, results[i]) && m.lacksPrerequisite(o, results[i])
 			}
-			if blocked[o.Key()] {
+			if results[i] != nil || blocked[o.Key()] {
 				failed = append(failed, o)
 			} else if o.RunsCode() {
 				m.running = true
@@ -83,6 +85,23 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 		m.problem = err
 	}
 	return err
+}
+
+// yields reports whether a later definition may create the object, after o failed to.
+func (m *Manifests) yields(o manifest.Object, err error) bool {
+	return !m.Apply && (m.optional(o) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsForbidden(err))
+}
+
+func (m *Manifests) optional(o manifest.Object) bool { return m.Optional != nil && m.Optional(o) }
+
+// requiredExist holds when only optional objects are pending.
+func (m *Manifests) requiredExist(context.Context, rest.Interface) error {
+	for _, o := range m.Pending {
+		if !m.optional(o) {
+			return fmt.Errorf("%s %s is pending", o.Kind, o.Name)
+		}
+	}
+	return nil
 }
 
 // writer returns the function that writes o, which may run concurrently with those of other objects.

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/client-go/rest"
 )
@@ -16,7 +15,7 @@ import (
 // RequiredPod is satisfied by any running and ready pod that matches one of its prefixes.
 type RequiredPod struct {
 	description string
-	prefixes    []types.NamespacedName
+	prefixes    []string // of NAMESPACE/NAME
 }
 
 // ParseRequiredPods reads clauses of the form NAMESPACE/PREFIX or DESCRIPTION:NAMESPACE/PREFIX|NAMESPACE/PREFIX.
@@ -29,35 +28,78 @@ func ParseRequiredPods(clauses []string) ([]RequiredPod, error) {
 		if described {
 			alternatives = strings.Split(list, "|")
 		}
-		at := slices.IndexFunc(required, func(r RequiredPod) bool { return r.description == description })
-		if at < 0 {
-			at, required = len(required), append(required, RequiredPod{description: description})
-		}
 		for _, alternative := range alternatives {
-			namespace, prefix, ok := strings.Cut(strings.TrimSpace(alternative), "/")
-			// A prefix is valid if it can be continued to a pod's name.
-			if !ok || description == "" || len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(prefix+"a")) > 0 {
-				return nil, fmt.Errorf("%q does not select pods; use NAMESPACE/PREFIX or DESCRIPTION:NAMESPACE/PREFIX|NAMESPACE/PREFIX", clause)
+			prefix := strings.TrimSpace(alternative)
+			if description == "" || !strings.Contains(prefix, "/") || !canMatch(prefix) {
+				return nil, selectsNothing(clause)
 			}
-			required[at].prefixes = append(required[at].prefixes, types.NamespacedName{Namespace: namespace, Name: prefix})
+			required = withPrefix(required, description, prefix)
 		}
 	}
 	return required, nil
 }
 
+// ParseLoosePods reads clauses as OpenShift's program does. A prefix may end within the namespace, or be empty,
+// and a second colon ends a clause. Only what no pod can satisfy is refused.
+func ParseLoosePods(clauses []string) ([]RequiredPod, error) {
+	var required []RequiredPod
+	for _, clause := range clauses {
+		parts := strings.Split(strings.TrimSpace(clause), ":")
+		alternatives := parts
+		if len(parts) > 1 {
+			alternatives = strings.Split(parts[1], "|")
+		}
+		for _, alternative := range alternatives {
+			required = withPrefix(required, parts[0], strings.TrimSpace(alternative))
+		}
+	}
+	for i, r := range required {
+		if required[i].prefixes = slices.DeleteFunc(r.prefixes, func(prefix string) bool { return !canMatch(prefix) }); len(required[i].prefixes) == 0 {
+			return nil, selectsNothing(r.description)
+		}
+	}
+	return required, nil
+}
+
+func selectsNothing(clause string) error {
+	return fmt.Errorf("%q does not select pods; use NAMESPACE/PREFIX or DESCRIPTION:NAMESPACE/PREFIX|NAMESPACE/PREFIX", clause)
+}
+
+// canMatch reports whether a prefix can be continued to a pod's NAMESPACE/NAME.
+func canMatch(prefix string) bool {
+	namespace, name, complete := strings.Cut(prefix, "/")
+	if !complete {
+		namespace += "a"
+	}
+	return len(validation.IsDNS1123Label(namespace))+len(validation.IsDNS1123Subdomain(name+"a")) == 0
+}
+
+func withPrefix(required []RequiredPod, description, prefix string) []RequiredPod {
+	at := slices.IndexFunc(required, func(r RequiredPod) bool { return r.description == description })
+	if at < 0 {
+		at, required = len(required), append(required, RequiredPod{description: description})
+	}
+	required[at].prefixes = append(required[at].prefixes, prefix)
+	return required
+}
+
 func podsReady(required []RequiredPod, temporaryNode string) Check {
-	var namespaces []string
+	var collections []string
 	for _, r := range required {
 		for _, prefix := range r.prefixes {
-			if !slices.Contains(namespaces, prefix.Namespace) {
-				namespaces = append(namespaces, prefix.Namespace)
+			collection := "/api/v1/pods"
+			if namespace, _, complete := strings.Cut(prefix, "/"); complete {
+				collection = "/api/v1/namespaces/" + namespace + "/pods"
+			}
+			if !slices.Contains(collections, collection) {
+				collections = append(collections, collection)
 			}
 		}
 	}
 	return func(ctx context.Context, client rest.Interface) error {
 		var pods []corev1.Pod
-		for _, namespace := range namespaces {
-			list, err := get[corev1.PodList](ctx, client, "/api/v1/namespaces", namespace, "pods")
+		for _, collection := range collections {
+			list, err := get[corev1.PodList](ctx, client, collection)
 			if err != nil {
 				return err
 			}
@@ -85,7 +127,7 @@ func (r RequiredPod) problem(pods []corev1.Pod) string {
 	problem := "does not exist"
 	for _, pod := range pods {
 		for _, prefix := range r.prefixes {
-			if pod.Namespace != prefix.Namespace || !strings.HasPrefix(pod.Name, prefix.Name) {
+			if !strings.HasPrefix(pod.Namespace+"/"+pod.Name, prefix) {
 				continue
 			}
 			if podReady(pod) {

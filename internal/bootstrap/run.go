@@ -125,7 +125,7 @@ func (e *engine) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := e.poll(ctx, "the temporary API server", e.Timeouts.API, e.Temporary, ready); err != nil {
+	if err := e.poll(ctx, "the temporary API server", e.Timeouts.API, e.Temporary, e.patient(ready, reachable)); err != nil {
 		return err
 	}
 	// The first round has no limit of its own: each of the following waits can depend on it.

@@ -81,9 +81,31 @@ func (e *engine) stopTasks() {
 }
 
 func (e *engine) startRound(ctx context.Context, client rest.Interface, limit time.Duration) {
+	check := e.Manifests.Try
+	if e.state.Done[StageReportingSuccess] {
+		check = e.patient(check, e.Manifests.requiredExist)
+	}
 	e.round = e.startTask(ctx, func(ctx context.Context) error {
-		return e.poll(ctx, "the manifests", limit, client, e.Manifests.Try)
+		return e.poll(ctx, "the manifests", limit, client, check)
 	})
+}
+
+// patient returns a check that also holds once the lesser one has held for e.Patience.
+func (e *engine) patient(check, lesser Check) Check {
+	var since time.Time
+	return func(ctx context.Context, client rest.Interface) error {
+		err := check(ctx, client)
+		switch {
+		case err == nil || e.Patience == 0 || ctx.Err() != nil || lesser(ctx, client) != nil:
+			since = time.Time{}
+		case since.IsZero():
+			since = time.Now()
+		case time.Since(since) >= e.Patience:
+			fmt.Fprintf(e.Log, "Warning: continuing after %s: %v\n", e.Patience, err)
+			return nil
+		}
+		return err
+	}
 }
 
 func (e *engine) detectOutage(ctx context.Context) error {

@@ -7,6 +7,28 @@ import (
 	"testing"
 )
 
+// OpenShift's program skips a definition whose object exists, but still takes a missing status from it.
+func TestFirstDefinitionIsUsed(t *testing.T) {
+	c := newCluster(t)
+	operator := func(rest string) string {
+		return object("operator.openshift.io/v1", "KubeScheduler", "", "cluster", rest)
+	}
+	output(t, c.start(c.assets(files{
+		"00-ns.yaml":       object("v1", "Namespace", "", "twice", ""),
+		"99-ns.yaml":       object("v1", "Namespace", "ignored", "twice, labels: {from: second}", ""),
+		"00-operator.yaml": operator("spec: {logLevel: Debug}"),
+		"99-operator.yaml": operator("spec: {logLevel: Trace}\nstatus: {version: second}"),
+		"00-invalid.yaml":  object("v1", "ConfigMap", "twice", "a", "data: {'bad key': first}"),
+		"99-valid.yaml":    object("v1", "ConfigMap", "twice", "a", "data: {k: second}"),
+		"crd.yaml":         operatorCRD(t, "kubeschedulers"),
+	})))
+	got := output(t, c.kubectl("get", "-n=twice", "namespace/twice", "kubescheduler/cluster", "configmap/a",
+		"-o=jsonpath=[{.items[0].metadata.labels.from}] {.items[1].spec.logLevel} {.items[1].status.version} {.items[2].data.k}"))
+	if want := "[] Debug second second"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestManifestsConverge(t *testing.T) {
 	c := newCluster(t)
 	manifests := func(value string) files {
