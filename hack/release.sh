@@ -53,13 +53,21 @@ prepare_rig() {
 compile() (
   export GOOS=${1%/*} GOARCH=${1#*/}
   go build -v -ldflags "$ldflags" -o "$work/plugins/${GOOS}_$GOARCH/" ./cmd/kubectl-guestcluster &&
-    if [ "$GOOS" = linux ]; then go build -v $programs; fi
+    if [ "$GOOS" = linux ]; then
+      go build -v $programs && go build -v -ldflags "$ldflags" -o "$work/plugins/${GOOS}_$GOARCH/" ./cmd/cluster-bootstrap
+    fi
 )
 
-push_images() {
+ko_build() {
   "${on[@]}" KO_DOCKER_REPO="$repository" "$ko" build --base-import-paths --tags "$version" --ldflags "$ldflags" \
     --platform "$(paste -sd, - <<<"$image_platforms")" --image-label "org.opencontainers.image.version=$version" \
-    --sbom-dir "$out/sbom" $programs | sort >"$out/images.txt" || return
+    --sbom-dir "$out/sbom" "$@"
+}
+
+push_images() {
+  ko_build $programs | sort >"$out/images.txt" || return
+  # OpenShift's installer names no user, and the program writes to /etc/kubernetes. No installation needs this image.
+  ko_build --image-user 0:0 ./cmd/cluster-bootstrap >"$out/cluster-bootstrap-image.txt" || return
   local platform
   for platform in $image_platforms; do
     compgen -G "$out/sbom/controller-${platform/\//-}*" >/dev/null ||
@@ -113,7 +121,7 @@ stage "push the images to $repository" push_images
 stage "write the manifests and examples" write manifests
 stage "write and validate the OLM bundle" write -platforms "$image_platforms" olm
 stage "write the clusterctl files" write_clusterctl
-stage "write the plugin's archives" write archives
+stage "write the archives" write archives
 stage "push the Tekton bundle" push_tasks
 stage "write the checksums" write checksums
 

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	plugin = "kubectl-guestcluster"
+	plugin    = "kubectl-guestcluster"
+	bootstrap = "cluster-bootstrap"
 	// completion is a script because krew refuses archives with symbolic links.
 	completion = "#!/bin/sh\nexec " + plugin + " __complete \"$@\"\n"
 )
@@ -56,7 +57,10 @@ func (r release) writeArchives() error {
 		Description:      "Leases a cluster from a Guestcluster pool, runs a command against it and\nreleases it. Also shows the state of pools and leases.\n",
 	}
 	for _, directory := range directories {
-		platform, err := r.writeArchive(directory.Name())
+		platform, err := r.writeArchive(plugin, directory.Name())
+		if err == nil && strings.HasPrefix(directory.Name(), "linux_") {
+			_, err = r.writeArchive(bootstrap, directory.Name())
+		}
 		if err != nil {
 			return err
 		}
@@ -69,13 +73,15 @@ func (r release) writeArchives() error {
 	})
 }
 
-// writeArchive writes the archive and the SBOM of a platform such as linux_amd64.
-func (r release) writeArchive(platform string) (krewPlatform, error) {
+// writeArchive writes a program's archive and SBOM for a platform such as linux_amd64.
+func (r release) writeArchive(program, platform string) (krewPlatform, error) {
 	system, architecture, _ := strings.Cut(platform, "_")
-	bin, extension, pack := plugin+".exe", ".zip", packZip
+	bin, extension, pack := program+".exe", ".zip", packZip
 	files := fstest.MapFS{}
 	if system != "windows" {
-		bin, extension, pack = plugin, ".tar.gz", packTar
+		bin, extension, pack = program, ".tar.gz", packTar
+	}
+	if bin == plugin {
 		files["kubectl_complete-guestcluster"] = &fstest.MapFile{Data: []byte(completion), Mode: 0o755, ModTime: archiveTime}
 	}
 	binary, binaryErr := os.ReadFile(filepath.Join(r.plugins, platform, bin))
@@ -86,7 +92,7 @@ func (r release) writeArchive(platform string) (krewPlatform, error) {
 	if err := errors.Join(binaryErr, licenseErr, pack(&archive, files)); err != nil {
 		return krewPlatform{}, err
 	}
-	name := plugin + "_" + r.version + "_" + platform + extension
+	name := program + "_" + r.version + "_" + platform + extension
 	entry := krewPlatform{
 		Selector: metav1.LabelSelector{MatchLabels: map[string]string{"os": system, "arch": architecture}},
 		URI:      name, SHA256: checksum(archive.Bytes()), Bin: bin,

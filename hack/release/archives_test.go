@@ -21,10 +21,25 @@ func newArchives(t *testing.T) release {
 	must(t, err)
 	plugins := release{out: t.TempDir()}
 	must(t, plugins.write("linux_arm64/"+plugin, binary))
+	must(t, plugins.write("linux_arm64/"+bootstrap, binary))
 	must(t, plugins.write("windows_amd64/"+plugin+".exe", binary))
 	r := release{source: os.DirFS("../.."), version: "v1.2.3", out: t.TempDir(), plugins: plugins.out, url: "https://example.com/v1.2.3/"}
 	must(t, r.writeArchives())
 	return r
+}
+
+func TestBootstrapArchiveIsForLinuxOnly(t *testing.T) {
+	r := newArchives(t)
+	const name = "cluster-bootstrap_v1.2.3_linux_arm64.tar.gz"
+	listing, err := exec.Command("tar", "-tvf", filepath.Join(r.out, name)).Output()
+	must(t, err)
+	if !regexp.MustCompile(`^-rw-r--r-- .* LICENSE\n-rwxr-xr-x .* cluster-bootstrap\n$`).Match(listing) {
+		t.Errorf("the archive has:\n%s", listing)
+	}
+	all, _ := filepath.Glob(r.out + "/cluster-bootstrap*")
+	if len(all) != 1 || !bytes.Contains(r.text(t, "sbom/"+name+".cdx.json"), []byte(checksum(r.text(t, name)))) {
+		t.Errorf("the archives are %v, or the SBOM is of another one", all)
+	}
 }
 
 func TestArchives(t *testing.T) {

@@ -24,7 +24,7 @@ func main() {
 	r := release{source: os.DirFS(".")}
 	flag.StringVar(&r.version, "version", "", "version of the release")
 	flag.StringVar(&r.out, "out", "", "output directory, which holds images.txt")
-	flag.StringVar(&r.plugins, "plugins", "", "directory with the plugin's binaries in OS_ARCH subdirectories")
+	flag.StringVar(&r.plugins, "plugins", "", "directory with the binaries for the archives in OS_ARCH subdirectories")
 	flag.StringVar(&r.url, "url", "", "URL at which the output directory will be served")
 	flag.StringVar(&r.platforms, "platforms", "", "platforms of the images, separated by spaces")
 	flag.Parse()

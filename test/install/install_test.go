@@ -38,6 +38,7 @@ func TestInstall(t *testing.T) {
 	maintainer(t).run(`"$RIG" pods prepare`)
 	maintainer(t).run("make release VERSION=v0.1.0 PLATFORMS=linux/amd64")
 	t.Cleanup(func() { maintainer(t).run(reset + "yes") })
+	t.Run("cluster-bootstrap", func(t *testing.T) { maintainer(t).runReleasedBootstrap() })
 	for _, c := range []struct {
 		name, openShift string
 		scenario        func(user)
