@@ -11,6 +11,7 @@ import (
 	"os"
 	"strconv"
 	"time"
+	_ "time/tzdata" // for schedules, in a base image without zone files
 
 	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"

@@ -96,12 +96,14 @@ type PoolPlan struct {
 	// Status has counts, breaker and surplus; conditions are in the verdicts.
 	Status                              v1alpha1.ClusterPoolStatus
 	Capacity, Allowed, Healthy, Current v1alpha1.Verdict
+	// Schedules is empty for a pool that has none.
+	Schedules v1alpha1.Verdict
 	// LookAgain is when time alone changes the plan; zero means never.
 	LookAgain time.Duration
 }
 
 // Pool decides a pool's supply: wanted = max(minSize, claimed + pending +
-// warmSpares), capped by maxSize.
+// warmSpares), capped by maxSize. A schedule may replace minSize and warmSpares.
 //
 //	paused or not allowed        | create nothing
 //	paused                       | delete nothing but Failed objects after an hour
@@ -121,7 +123,9 @@ type PoolPlan struct {
 //	blocked before a run, 30 min | create as if one such instance were not there
 func Pool(f PoolFacts, now time.Time) PoolPlan {
 	p := &poolPlanner{PoolFacts: f, now: now, deleting: map[string]bool{}}
+	schedule := p.applySchedules()
 	p.count()
+	p.plan.Status.Schedule = schedule
 	p.countWaiting()
 	p.breaker()
 	p.removeFailed()

@@ -66,6 +66,9 @@ func (c *checker) poolCondition(pool v1alpha1.ClusterPool) {
 	default:
 		c.add(Pass, name, "", "")
 	}
+	if valid := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionSchedulesValid); valid != nil {
+		c.require("Schedules of "+pool.Name, valid.Status == metav1.ConditionTrue, nil, valid.Message, "kubectl edit clusterpool "+pool.Name+" -n "+c.Namespace)
+	}
 }
 
 // preparesBundle is true for crc unless the template brings its own disk.

@@ -73,6 +73,7 @@ func poolNode(parent *Node, p *v1alpha1.ClusterPool) *Node {
 		n.failure("Last failure", s.LastFailure)
 	}
 	n.time("Next attempt", s.NextAttemptTime)
+	n.detail("Size", plan.ScheduleText(s.Schedule))
 	return n
 }
 

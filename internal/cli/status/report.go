@@ -38,6 +38,8 @@ type Pool struct {
 	Free         int32                `json:"free"`
 	Queued       int32                `json:"queued"`
 	Problem      string               `json:"problem,omitempty"`
+	// Schedule is set if the pool has schedules.
+	Schedule *v1alpha1.ScheduleStatus `json:"schedule,omitempty"`
 }
 
 // Lease is a lease that has not ended.
@@ -117,7 +119,9 @@ func poolRow(p *v1alpha1.ClusterPool) Pool {
 		Leased: s.LeasedInstances, Ready: s.AvailableInstances, Provisioning: s.ProvisioningInstances,
 		Unavailable: max(s.TotalInstances-s.LeasedInstances-s.AvailableInstances-s.ProvisioningInstances, 0),
 		Free:        max(p.Spec.MaxSize-s.TotalInstances, 0),
-		Problem:     cmp.Or(problem(s.Conditions, v1alpha1.ConditionProvisioningAllowed), problem(s.Conditions, v1alpha1.ConditionProvisioningHealthy)),
+		Schedule:    s.Schedule,
+		Problem: cmp.Or(problem(s.Conditions, v1alpha1.ConditionProvisioningAllowed), problem(s.Conditions, v1alpha1.ConditionProvisioningHealthy),
+			problem(s.Conditions, v1alpha1.ConditionSchedulesValid)),
 	}
 }
 

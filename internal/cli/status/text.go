@@ -12,6 +12,7 @@ import (
 
 	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 const (
@@ -91,6 +92,9 @@ func (s Style) pools(pools []Pool) string {
 		return cells
 	})
 	for _, p := range pools {
+		if p.Schedule != nil {
+			text += s.name(p.Name) + ": " + plaintext.Line(plan.ScheduleText(p.Schedule)) + "\n"
+		}
 		if p.Problem != "" {
 			text += "! " + s.name(p.Name) + ": " + p.Problem + "\n"
 		}

@@ -203,9 +203,10 @@ func (r *Reconciler) writeStatus(ctx context.Context, cached, pool *v1alpha1.Clu
 	pool.MarkHealthy(next.Healthy)
 	pool.MarkCapacity(next.Capacity)
 	pool.MarkCurrent(next.Current)
+	pool.MarkSchedules(next.Schedules)
 	pool.MarkReady()
 	written, err := r.write(ctx, cached, pool)
-	for _, condition := range []string{v1alpha1.ConditionProvisioningAllowed, v1alpha1.ConditionProvisioningHealthy, v1alpha1.ConditionCapacityAvailable} {
+	for _, condition := range []string{v1alpha1.ConditionProvisioningAllowed, v1alpha1.ConditionProvisioningHealthy, v1alpha1.ConditionCapacityAvailable, v1alpha1.ConditionSchedulesValid} {
 		if written && len(cached.Status.Conditions) > 0 { // a new pool changes nothing
 			event.Change(ctx, pool, condition, cached.Status.Conditions, pool.Status.Conditions)
 		}
