@@ -481,6 +481,170 @@ data:
               "legendFormat": "{{inventory_namespace}}/{{inventory}} {{phase}}"
             }
           ]
+        },
+        {
+          "id": 13,
+          "title": "Usage",
+          "type": "row",
+          "gridPos": {
+            "h": 1,
+            "w": 24,
+            "x": 0,
+            "y": 49
+          }
+        },
+        {
+          "id": 14,
+          "title": "Leased and idle clusters",
+          "type": "timeseries",
+          "datasource": {
+            "type": "prometheus",
+            "uid": "$datasource"
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 12,
+            "x": 0,
+            "y": 50
+          },
+          "fieldConfig": {
+            "defaults": {
+              "unit": "short",
+              "min": 0,
+              "custom": {
+                "stacking": {
+                  "mode": "normal"
+                },
+                "fillOpacity": 20
+              }
+            },
+            "overrides": []
+          },
+          "targets": [
+            {
+              "refId": "A",
+              "expr": "sum by (pool_namespace, pool) (rate(guestcluster_leased_seconds_total{pool_namespace=~\"$pool_namespace\", pool=~\"$pool\"}[$__rate_interval]))",
+              "legendFormat": "{{pool_namespace}}/{{pool}} leased"
+            },
+            {
+              "refId": "B",
+              "expr": "sum by (pool_namespace, pool) (rate(guestcluster_idle_seconds_total{pool_namespace=~\"$pool_namespace\", pool=~\"$pool\"}[$__rate_interval]))",
+              "legendFormat": "{{pool_namespace}}/{{pool}} idle"
+            }
+          ]
+        },
+        {
+          "id": 15,
+          "title": "Leased clusters by lease namespace",
+          "type": "timeseries",
+          "datasource": {
+            "type": "prometheus",
+            "uid": "$datasource"
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 12,
+            "x": 12,
+            "y": 50
+          },
+          "fieldConfig": {
+            "defaults": {
+              "unit": "short",
+              "min": 0,
+              "custom": {
+                "stacking": {
+                  "mode": "normal"
+                },
+                "fillOpacity": 20
+              }
+            },
+            "overrides": []
+          },
+          "targets": [
+            {
+              "refId": "A",
+              "expr": "sum by (lease_namespace) (rate(guestcluster_leased_seconds_total{pool_namespace=~\"$pool_namespace\", pool=~\"$pool\"}[$__rate_interval]))",
+              "legendFormat": "{{lease_namespace}}"
+            }
+          ]
+        },
+        {
+          "id": 16,
+          "title": "Idle cluster-hours in this time range",
+          "type": "bargauge",
+          "datasource": {
+            "type": "prometheus",
+            "uid": "$datasource"
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 12,
+            "x": 0,
+            "y": 58
+          },
+          "fieldConfig": {
+            "defaults": {
+              "unit": "suffix: h",
+              "min": 0,
+              "decimals": 1
+            },
+            "overrides": []
+          },
+          "targets": [
+            {
+              "refId": "A",
+              "expr": "sum by (pool_namespace, pool) (increase(guestcluster_idle_seconds_total{pool_namespace=~\"$pool_namespace\", pool=~\"$pool\"}[$__range])) / 3600",
+              "legendFormat": "{{pool_namespace}}/{{pool}}",
+              "instant": true
+            }
+          ],
+          "options": {
+            "orientation": "horizontal",
+            "reduceOptions": {
+              "calcs": [
+                "lastNotNull"
+              ]
+            }
+          }
+        },
+        {
+          "id": 17,
+          "title": "Leased cluster-hours in this time range",
+          "type": "bargauge",
+          "datasource": {
+            "type": "prometheus",
+            "uid": "$datasource"
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 12,
+            "x": 12,
+            "y": 58
+          },
+          "fieldConfig": {
+            "defaults": {
+              "unit": "suffix: h",
+              "min": 0,
+              "decimals": 1
+            },
+            "overrides": []
+          },
+          "targets": [
+            {
+              "refId": "A",
+              "expr": "sum by (lease_namespace, pool_namespace, pool) (increase(guestcluster_leased_seconds_total{pool_namespace=~\"$pool_namespace\", pool=~\"$pool\"}[$__range])) / 3600",
+              "legendFormat": "{{lease_namespace}}: {{pool_namespace}}/{{pool}}",
+              "instant": true
+            }
+          ],
+          "options": {
+            "orientation": "horizontal",
+            "reduceOptions": {
+              "calcs": [
+                "lastNotNull"
+              ]
+            }
+          }
         }
       ]
     }

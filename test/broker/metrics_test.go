@@ -153,6 +153,14 @@ func TestMetricsCountTransitionsOnce(t *testing.T) {
 	w.wantValues("guestcluster_provisioning_duration_seconds", map[string]float64{"pool": 2})
 	w.wantValues("guestcluster_pool_breaker", map[string]float64{"pool closed": 1, "pool open": 0, "pool half_open": 0})
 
+	w.eventually("leased and idle time", func(context.Context) string {
+		leased, idle := w.values("guestcluster_leased_seconds_total"), w.values("guestcluster_idle_seconds_total")
+		if len(leased) != 1 || leased[w.namespace+" pool"] == 0 || len(idle) != 1 || idle["pool"] == 0 {
+			return fmt.Sprint(leased, idle)
+		}
+		return ""
+	})
+
 	w.release("cold")
 	w.phase("cold", v1alpha1.LeaseReleased)
 	w.deleteLease("cold") // ended already: it does not count again

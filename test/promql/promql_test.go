@@ -96,7 +96,7 @@ func read(t *testing.T, name string, into any) {
 }
 
 // grafana replaces what Grafana fills in before Prometheus sees it.
-var grafana = strings.NewReplacer("$__rate_interval", "5m", "$pool_namespace", ".*", "$pool", ".*")
+var grafana = strings.NewReplacer("$__rate_interval", "5m", "$__range", "6h", "$pool_namespace", ".*", "$pool", ".*")
 
 // Every metric and label that alerts and dashboard use is served.
 func TestExpressionsUseWhatIsServed(t *testing.T) {

@@ -67,12 +67,18 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	impl = instancereconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.InstanceFinalizer}
 	})
+	kit.Must(ctx, metrics.CountUsage(ctx, impl.Reconciler.(leader).IsLeaderFor))
 	index.ReportDenials(event.NewRecorder(ctx, "guestcluster-instance"), impl, instanceinformer.Get(ctx).Informer().GetStore(), r.reportDenial)
 	index.Persist(impl)
 	r.prober = config.NewProber(ctx, impl.EnqueueKey)
 	watch(ctx, impl, r)
 	watchKinds(ctx, impl, r, config.LookForKinds)
 	return impl
+}
+
+// leader is what a generated reconciler knows of its election.
+type leader interface {
+	IsLeaderFor(types.NamespacedName) bool
 }
 
 func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
