@@ -146,6 +146,9 @@ func WaitFor(pool *v1alpha1.ClusterPool, position, queued int) Wait {
 	case conditionReason(pool, v1alpha1.ConditionCapacityAvailable) == v1alpha1.ReasonWaitingForHosts:
 		w.Reason = v1alpha1.ReasonWaitingForHosts
 		w.Message = quote(conditionMessage(pool, v1alpha1.ConditionCapacityAvailable)) + "; " + numbers
+	case beyondBudget(pool, position):
+		w.Reason = v1alpha1.ReasonWaitingForBudget
+		w.Message = quote(conditionMessage(pool, v1alpha1.ConditionCapacityAvailable)) + "; " + numbers
 	case position > int(s.ProvisioningInstances) && conditionReason(pool, v1alpha1.ConditionCapacityAvailable) == v1alpha1.ReasonAtCapacity:
 		w.Reason = v1alpha1.ReasonAtCapacity
 		w.Message = "every slot of the pool is in use: wait for a release or raise maxSize; " + numbers

@@ -78,6 +78,9 @@ type PoolFacts struct {
 	Pending int
 	// Allowed says whether instances may be made in the namespace.
 	Allowed v1alpha1.Verdict
+	// Budget is the plan of the pool's namespace, and SizeInBudget the pool's entry in its Full.
+	Budget       BudgetPlan
+	SizeInBudget *int32
 }
 
 // Deletion is one unclaimed instance to delete, guarded by UID and resourceVersion.
@@ -121,6 +124,7 @@ type PoolPlan struct {
 //	no hosts for a replacement   | keep the spare until spareMaxAge; likewise in a full pool with two stuck deletions
 //	terminating, 2 min           | delays no deletion; after 30 min the pool is complete without its slot
 //	blocked before a run, 30 min | create as if one such instance were not there
+//	waiting for the budget       | delays no replacement; deleted at once if not wanted or paused
 func Pool(f PoolFacts, now time.Time) PoolPlan {
 	p := &poolPlanner{PoolFacts: f, now: now, deleting: map[string]bool{}}
 	schedule := p.applySchedules()
@@ -129,6 +133,7 @@ func Pool(f PoolFacts, now time.Time) PoolPlan {
 	p.countWaiting()
 	p.breaker()
 	p.removeFailed()
+	p.followBudget()
 	if !f.Spec.Paused {
 		p.replaceStale()
 		p.scaleDown()
@@ -156,6 +161,8 @@ type poolPlanner struct {
 	delay string
 	// waiting and stalled have waited for hosts for hostWaitGrace and hostWaitStalled.
 	waiting, stalled []PoolInstance
+	// unfunded wait for the namespace's budget.
+	unfunded []PoolInstance
 }
 
 func (p *poolPlanner) count() {
@@ -444,6 +451,8 @@ func (p *poolPlanner) verdicts() {
 func (p *poolPlanner) capacity() v1alpha1.Verdict {
 	waiting := p.unserved()
 	switch {
+	case len(p.unfunded) > 0:
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonWaitingForBudget, Message: p.Budget.Waits[p.unfunded[0].UID]}
 	case len(p.waiting) > 0:
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonWaitingForHosts, Message: "instance " + p.waiting[0].Name + ": " + p.waiting[0].WaitingFor}
 	case waiting > p.available && p.lacksHosts() && slices.ContainsFunc(p.Instances, func(i PoolInstance) bool { return i.live() && i.free() && p.withheld(i) }):

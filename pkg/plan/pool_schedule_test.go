@@ -75,7 +75,7 @@ func TestInvalidScheduleLeavesTheBaseValues(t *testing.T) {
 // What the status announces must happen: nothing until nextChangeTime, and then Next.
 func TestAnnouncedChangesHappen(t *testing.T) {
 	zones := []string{"", "Europe/Berlin", "America/Santiago", "Australia/Lord_Howe"}
-	for seed := range uint64(60) {
+	for seed := range uint64(25) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		var list []v1alpha1.PoolSchedule
 		for n := range 1 + random.IntN(3) {

@@ -57,7 +57,7 @@ func (p *poolPlanner) lacksHosts() bool { return p.Allowed.Reason == v1alpha1.Re
 func (p *poolPlanner) replacementDelay() string {
 	short := p.live < min(p.wanted, p.slots)
 	terminating := p.recentDeletion()
-	if terminating == "" && short {
+	if terminating == "" && (short || len(p.unfunded) > 0) {
 		terminating = p.first(func(i PoolInstance) bool { return i.deleting() && !p.lasted(i.DeletionTime, stuckAfter) })
 	}
 	switch {
@@ -69,7 +69,7 @@ func (p *poolPlanner) replacementDelay() string {
 		return "leases are pending"
 	case terminating != "":
 		return terminating + " is terminating"
-	case !short && p.progressing() == 0:
+	case !short && p.progressing() == 0, p.onlyBudgetLacks():
 		return ""
 	}
 	if unready := p.first(func(i PoolInstance) bool { return !i.deleting() && (i.Failed || !i.wasReady()) }); unready != "" {
@@ -85,6 +85,8 @@ func (p *poolPlanner) whyKept(i PoolInstance) string {
 		return "the pool cannot create instances: " + p.Allowed.Message
 	case i.Irreplaceable:
 		return "the hosts that the template selects are in use"
+	case p.Budget.Irreplaceable[i.UID] != "":
+		return p.Budget.Irreplaceable[i.UID]
 	case p.stuckDeletions > 1 && p.slots <= p.wanted: // this spare would probably stay terminating too
 		return p.first(p.stuckDeletion) + " and others stay terminating in the slots that replacements need"
 	}

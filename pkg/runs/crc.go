@@ -9,15 +9,16 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // What a crc template leaves out.
 const (
-	defaultMemory         = "14Gi"
-	defaultCores          = 4
-	defaultRootVolumeSize = "80Gi"
+	defaultMemory         = topology.DefaultVMMemory
+	defaultCores          = topology.DefaultVMCores
+	defaultRootVolumeSize = topology.DefaultCRCDisk
 )
 
 // crcValues are the params of crc. The volume to clone is the one that was

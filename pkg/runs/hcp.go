@@ -4,13 +4,14 @@ import (
 	"cmp"
 	"fmt"
 
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // What an hcp template leaves out, besides memory and cores.
 const (
-	defaultNodeVolumeSize     = "32Gi"
-	defaultReplicas           = 1
+	defaultNodeVolumeSize     = topology.DefaultHCPDisk
+	defaultReplicas           = topology.DefaultHCPNodes
 	defaultAvailabilityPolicy = "SingleReplica"
 )
 

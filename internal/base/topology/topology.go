@@ -29,6 +29,8 @@ type Topology struct {
 	SpareMaxAge time.Duration
 	// MinimumVM is the smallest VM or node pod that a template may ask for; nil if the type creates none.
 	MinimumVM *VMSize
+	// Size returns what an instance counts against a budget; nil if it counts nothing.
+	Size func(*v1alpha1.ClusterTemplate) Size
 	// StepRules returns additional permissions for an instance's steps. It may be nil.
 	StepRules func(*v1alpha1.ClusterInstance) []rbacv1.PolicyRule
 }
@@ -40,9 +42,11 @@ type VMSize struct {
 }
 
 var topologies = map[v1alpha1.ClusterType]Topology{
+	v1alpha1.TypeCustom: {Size: customSize},
 	v1alpha1.TypeCRC: {
 		// crc-org/crc, pkg/crc/validation/validation.go: ValidateCPUs, ValidateMemory, ValidateDiskSize.
 		MinimumVM: &VMSize{Cores: 4, Memory: 10752 << 20, Disk: 31 << 30},
+		Size:      crcSize,
 		Kinds: []Kind{
 			{Resource: VirtualMachines, Label: guestcluster.InstanceUIDLabel},
 			{Resource: VirtualMachineInstances, Label: guestcluster.EndpointLabel, Condition: ConditionPaused},
@@ -56,12 +60,14 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 	v1alpha1.TypePod: {
 		// An idle control plane and its node's own processes take about 760Mi.
 		MinimumVM: &VMSize{Cores: 1, Memory: 1 << 30},
+		Size:      podSize,
 		PodRole:   PodNodesRole,
 	},
 	v1alpha1.TypeHCP: {
 		// openshift/hypershift, cmd/nodepool/kubevirt/create.go: the limits for cores and disk.
 		// It has none for memory; 4Gi is that command's default, below those of its API and guides.
 		MinimumVM: &VMSize{Cores: 1, Memory: 4 << 30, Disk: 16 << 30},
+		Size:      hcpSize,
 		Kinds: []Kind{
 			{Resource: HostedClusters, Label: guestcluster.InstanceUIDLabel, Condition: ConditionAvailable},
 			{Resource: NodePools, Label: guestcluster.InstanceUIDLabel, Condition: ConditionNodesHealthy},

@@ -88,7 +88,9 @@ func (d Describer) supply(ctx context.Context, n *Node, p *v1alpha1.ClusterPool)
 	d.bundle(ctx, n, p.Spec.Template.Bundle(p.Spec.Type))
 	d.inventory(ctx, n, p.Namespace, p.Spec.Template.Host)
 	list, err := kubeapi.List[*v1alpha1.ClusterInstance](ctx, d.Core.RESTClient(), kubeapi.Instances, p.Namespace, "")
-	n.failed(err)
+	if !n.failed(err) {
+		d.budget(ctx, n, p.Namespace, list.Items)
+	}
 	own := slices.DeleteFunc(list.Items, func(i *v1alpha1.ClusterInstance) bool { return i.Spec.PoolRef == nil || i.Spec.PoolRef.UID != p.UID })
 	order := []v1alpha1.InstancePhase{v1alpha1.InstanceFailed, v1alpha1.InstanceProvisioning, "", v1alpha1.InstanceTerminating, v1alpha1.InstanceReady}
 	slices.SortStableFunc(own, func(a, b *v1alpha1.ClusterInstance) int {

@@ -27,6 +27,7 @@ var (
 	ConfigMaps      = corev1.SchemeGroupVersion.WithResource("configmaps")
 	Namespaces      = corev1.SchemeGroupVersion.WithResource("namespaces")
 	Pods            = corev1.SchemeGroupVersion.WithResource("pods")
+	Quotas          = corev1.SchemeGroupVersion.WithResource("resourcequotas")
 	Secrets         = corev1.SchemeGroupVersion.WithResource("secrets")
 	ServiceAccounts = corev1.SchemeGroupVersion.WithResource("serviceaccounts")
 	RoleBindings    = rbacv1.SchemeGroupVersion.WithResource("rolebindings")

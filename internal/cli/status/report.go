@@ -11,6 +11,7 @@ import (
 	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 // phaseUnknown marks a lease that is known only from an instance's claim.
@@ -25,6 +26,8 @@ type Report struct {
 	Released int      `json:"releasedLeases"`
 	Failed   int      `json:"failedLeases"`
 	Unread   []string `json:"unread,omitempty"`
+	// Budgets has the limits of the namespaces that have a budget.
+	Budgets []plan.BudgetUse `json:"budgets,omitempty"`
 }
 
 // Pool counts a pool's slots. Unavailable instances are failed, terminating, unreachable or outdated.
@@ -121,7 +124,7 @@ func poolRow(p *v1alpha1.ClusterPool) Pool {
 		Free:        max(p.Spec.MaxSize-s.TotalInstances, 0),
 		Schedule:    s.Schedule,
 		Problem: cmp.Or(problem(s.Conditions, v1alpha1.ConditionProvisioningAllowed), problem(s.Conditions, v1alpha1.ConditionProvisioningHealthy),
-			problem(s.Conditions, v1alpha1.ConditionSchedulesValid)),
+			problem(s.Conditions, v1alpha1.ConditionSchedulesValid), budgetProblem(s.Conditions)),
 	}
 }
 

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
@@ -71,6 +72,7 @@ type reader struct {
 	instances   feeds[*v1alpha1.ClusterInstance]
 	hosts       feeds[*v1alpha1.Host]
 	inventories feeds[*v1alpha1.HostInventory]
+	quotas      feeds[*corev1.ResourceQuota]
 
 	unread   []string
 	readable bool
@@ -133,6 +135,7 @@ func (r *reader) report(ctx context.Context) *Report {
 		inventories = r.inventories.read(ctx, r, kubeapi.Inventories, r.namespace, "")
 	}
 	report := summarize(pools, leases, hosts, inventories)
+	report.Budgets = r.budgets(ctx, pools)
 	report.Unread = r.unread
 	return report
 }

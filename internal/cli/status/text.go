@@ -35,6 +35,7 @@ type Style struct {
 func (r *Report) Text(s Style) string {
 	sections := []string{
 		s.pools(r.Pools),
+		table("BUDGET\tRESOURCE\tUSED\tHARD", r.Budgets, 0, s.budget),
 		s.leases(r.Leases),
 		table("QUEUED LEASE\tPOOL\tPOSITION\tWAITING\tREASON\tHOLDER", r.Queue, s.Limit, s.queued),
 		table("HOST\tADDRESS\tPHASE\tCONSUMER\tPROBLEM", r.Hosts, s.Limit, s.host),
@@ -50,7 +51,7 @@ func (s Style) empty() string {
 	return "No pools, leases or hosts in namespace " + s.Namespace + ". Try --all-namespaces.\n"
 }
 
-func table[T Pool | Lease | Host](header string, rows []T, limit int, cells func(T) []string) string {
+func table[T Pool | Lease | Host | plan.BudgetUse](header string, rows []T, limit int, cells func(T) []string) string {
 	if len(rows) == 0 {
 		return ""
 	}

@@ -387,7 +387,7 @@ func (r *Reconciler) tell(ctx context.Context, cached *v1alpha1.ClusterLease, wa
 // eventType warns of what a person must act on; waiting for capacity is normal.
 func eventType(reason v1alpha1.Reason) string {
 	switch reason {
-	case v1alpha1.ReasonWaitingForCapacity, v1alpha1.ReasonWaitingForHosts, v1alpha1.ReasonAtCapacity, v1alpha1.ReasonPoolPaused, v1alpha1.ReasonNamespaceAtLimit:
+	case v1alpha1.ReasonWaitingForCapacity, v1alpha1.ReasonWaitingForHosts, v1alpha1.ReasonWaitingForBudget, v1alpha1.ReasonAtCapacity, v1alpha1.ReasonPoolPaused, v1alpha1.ReasonNamespaceAtLimit:
 		return corev1.EventTypeNormal
 	default:
 		return corev1.EventTypeWarning

@@ -16,6 +16,7 @@ import (
 	"knative.dev/pkg/injection/clients/dynamicclient"
 	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/controller/budget"
 	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
@@ -51,7 +52,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		client: client.Get(ctx), kube: kubeclient.Get(ctx), tekton: pipelineclient.Get(ctx), dynamic: dynamicclient.Get(ctx),
 		instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister(),
 		pools: poolinformer.Get(ctx).Lister(), namespaces: namespaceinformer.Get(ctx).Lister(), runs: pipelineruninformer.Get(ctx).Lister(),
-		catalog: config.Catalog, access: config.Access, clock: config.Clock,
+		catalog: config.Catalog, access: config.Access, clock: config.Clock, budget: budget.New(ctx),
 		warnings: follow.NewWarnings(), metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
 		turns: clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
 	}
@@ -83,6 +84,7 @@ type leader interface {
 
 func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
 	kit.Watch(ctx, instanceinformer.Get(ctx).Informer(), func(i *v1alpha1.ClusterInstance) { impl.Enqueue(i) })
+	r.budget.WatchInstances(ctx, impl.EnqueueKey)
 	kit.WatchRuns(ctx, impl, v1alpha1.Kind("ClusterInstance"))
 	kit.Watch(ctx, leaseinformer.Get(ctx).Informer(), func(lease *v1alpha1.ClusterLease) {
 		if ref := lease.Status.InstanceRef; ref != nil {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/utils/clock"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/controller/budget"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -48,6 +49,7 @@ type Reconciler struct {
 
 	catalog  *catalog.Catalog
 	access   *access.Checker
+	budget   *budget.Keeper
 	prober   probe.Prober
 	clock    clock.Clock
 	metrics  *metrics.Recorder

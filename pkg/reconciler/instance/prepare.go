@@ -45,6 +45,9 @@ func (r *Reconciler) assign(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if err != nil {
 		return err
 	}
+	if err := r.budget.Admit(ctx, i); err != nil { // last, so that an instance that is blocked reserves nothing
+		return err
+	}
 	i.MarkAssigned(endpoint, i.KubeconfigSecretName())
 	i.MarkExposure(exposure, endpoint)
 	if exposure == v1alpha1.ExposureClusterIP {

@@ -11,6 +11,7 @@ import (
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/controller/budget"
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -49,6 +50,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		Catalog:    catalog.FromContext(ctx),
 		Clock:      clocks.From(ctx),
 		hosts:      hostclient.From(ctx),
+		budget:     budget.New(ctx),
 	}
 	impl := poolreconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {
 		return controller.Options{SkipStatusUpdates: true, FinalizerName: guestcluster.PoolFinalizer}
@@ -75,6 +77,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	for informer, handle := range handlers {
 		kit.Handle(ctx, informer, index.HandleAll(handle))
 	}
+	r.budget.WatchPools(ctx, soon)
 	kit.WatchNamespaces(ctx, impl, pools.Informer())
 	return impl
 }

@@ -31,7 +31,11 @@ func (r *Reconciler) observe(pool *v1alpha1.ClusterPool, hash string, allowed v1
 	if allowed.OK {
 		r.markIrreplaceable(pool, facts.Instances)
 	}
-	facts.Pending, err = r.pending(pool)
+	if facts.Budget, err = r.budget.Plan(pool.Namespace); err != nil {
+		return facts, err
+	}
+	pending, err := r.demand().Of(pool)
+	facts.Pending, facts.SizeInBudget = len(pending), facts.Budget.Full[pool.UID]
 	return facts, err
 }
 
@@ -81,7 +85,7 @@ func (r *Reconciler) awaited(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInst
 	}
 	leases, err := index.LeasesOfPool(r.Leases, pool.Namespace+"/"+pool.Name)
 	return err == nil && slices.ContainsFunc(leases, func(l *v1alpha1.ClusterLease) bool {
-		return l.Wanted() && l.Status.BoundTime == nil && r.mayDemand(pool, l) && plan.ServesDespiteInputs(pool, i, hash, l)
+		return l.Wanted() && l.Status.BoundTime == nil && r.demand().Counts(pool, l) && plan.ServesDespiteInputs(pool, i, hash, l)
 	})
 }
 
@@ -126,56 +130,8 @@ func slotOf(pool, instance string) (int32, bool) {
 	return int32(slot), true
 }
 
-// pending counts the leases that the pool must have an instance for and that
-// have not claimed one. A lease that may not use the pool makes no demand.
-func (r *Reconciler) pending(pool *v1alpha1.ClusterPool) (int, error) {
-	leases, err := index.LeasesOfPool(r.Leases, pool.Namespace+"/"+pool.Name)
-	if err != nil {
-		return 0, err
-	}
-	claimed, err := r.claimed(pool)
-	if err != nil {
-		return 0, err
-	}
-	n := 0
-	for _, l := range leases {
-		if !l.Wanted() || claimed[string(l.UID)] {
-			continue
-		}
-		if l.Status.Phase == v1alpha1.LeaseBound || !r.mayDemand(pool, l) {
-			continue
-		}
-		n++
-	}
-	return n, nil
-}
-
-func (r *Reconciler) claimed(pool *v1alpha1.ClusterPool) (map[string]bool, error) {
-	instances, err := index.InstancesOfPool(r.Instances, pool.Namespace+"/"+pool.Name)
-	if err != nil {
-		return nil, err
-	}
-	found := map[string]bool{}
-	for _, i := range instances {
-		if i.Spec.ClaimRef != nil {
-			found[string(i.Spec.ClaimRef.LeaseUID)] = true
-		}
-	}
-	return found, nil
-}
-
-func (r *Reconciler) mayDemand(pool *v1alpha1.ClusterPool, l *v1alpha1.ClusterLease) bool {
-	switch l.Status.BoundReason() {
-	case v1alpha1.ReasonAccessMissing, v1alpha1.ReasonNamespaceNotAllowed, v1alpha1.ReasonNamespaceAtLimit, "":
-		return false // not yet, or an instance more would not serve it
-	case v1alpha1.ReasonRequestRefused:
-		return l.Status.InstanceRef != nil // without one, its finalizer was refused
-	}
-	if l.Namespace == pool.Namespace {
-		return true
-	}
-	namespace, err := r.Namespaces.Get(l.Namespace)
-	return err == nil && plan.NamespaceAllowed(pool, l.Namespace, namespace.Labels).OK
+func (r *Reconciler) demand() kit.Demand {
+	return kit.Demand{Instances: r.Instances, Leases: r.Leases, Namespaces: r.Namespaces}
 }
 
 // allowed says whether instances may be made: namespace, RoleBinding, Pipeline,

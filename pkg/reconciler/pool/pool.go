@@ -19,6 +19,7 @@ import (
 	"knative.dev/pkg/reconciler"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/controller/budget"
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -54,6 +55,7 @@ type Reconciler struct {
 
 	unseen   index.Unseen
 	hosts    *hostclient.Client
+	budget   *budget.Keeper
 	register sync.Once
 	registry provider.Registry
 }
