@@ -25,6 +25,8 @@ crds:
     reason: It is the released rule for every object without preset, which no release has.
   - change: "CRCBundle v1alpha1: .spec: CEL rule added: !has(self.preset) || self.preset != 'okd' || self.arch == 'amd64'"
     reason: It holds for every object without preset, which no release has.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: !has(self.schedules) || self.schedules.all(s, (!has(s.minSize) || s.minSize <= self.maxSize) && (!has(s.warmSpares) || s.warmSpares <= self.maxSize))"
+    reason: It holds for every object without schedules, which no release has.
   - change: "ClusterLease v1alpha1: .: CEL rule added: !has(oldSelf.status) || !has(oldSelf.status.endedTime) || ((!has(oldSelf.spec.ttl) || (has(self.spec.ttl) && (!self.spec.ttl.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.spec.ttl) >= duration(oldSelf.spec.ttl)))) && (!has(oldSelf.spec.release) || !oldSelf.spec.release || (has(self.spec.release) && self.spec.release)))"
     reason: It only adds a message to updates that the released rules for ttl and release refuse.
   - change: "CRCBundle v1alpha1: .spec.version: CEL rule added: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9a-z.-]+)?$')"
