@@ -10,6 +10,8 @@ import (
 type kind struct {
 	name     string
 	resource schema.GroupVersionResource
+	// label is present on the objects to look at; empty for all.
+	label string
 }
 
 func of(name, group, version, resource string) kind {
@@ -24,6 +26,8 @@ var kinds = []kind{
 	roleBinding,
 	of("Role", "rbac.authorization.k8s.io", "v1", "roles"),
 	of("PipelineRun", "tekton.dev", "v1", "pipelineruns"),
+	// The pods of runs and VMs carry an instance's labels too, but go with their owners.
+	{name: "Pod", resource: schema.GroupVersionResource{Version: "v1", Resource: "pods"}, label: guestcluster.NodeLabel},
 	of("VirtualMachine", "kubevirt.io", "v1", "virtualmachines"),
 	of("DataVolume", "cdi.kubevirt.io", "v1beta1", "datavolumes"),
 	of("PersistentVolumeClaim", "", "v1", "persistentvolumeclaims"),

@@ -176,7 +176,7 @@ func (s *Sweeper) sweepKind(ctx context.Context, p *pass, namespace string, k ki
 	client := s.Metadata.Resource(k.resource).Namespace(namespace)
 	pages := pager.New(func(ctx context.Context, o metav1.ListOptions) (runtime.Object, error) { return client.List(ctx, o) })
 	var suspects []*metav1.PartialObjectMetadata
-	err := pages.EachListItem(ctx, metav1.ListOptions{}, func(item runtime.Object) error {
+	err := pages.EachListItem(ctx, metav1.ListOptions{LabelSelector: k.label}, func(item runtime.Object) error {
 		object, err := meta.Accessor(item)
 		if err != nil {
 			return err
