@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"math"
 	"net"
 	"net/http"
 	"os"
@@ -39,6 +40,9 @@ func TestAlone(t *testing.T) {
 	b.step.CABundle, b.step.VolumeDir = os.Getenv("ALONE_CA"), os.Getenv("ALONE_DIR")
 	b.step.KeysDir = os.Getenv("ALONE_KEYS")
 	b.step.Timeout, b.step.MaxBundleSize = time.Hour, "100Gi"
+	if os.Getenv("ALONE_UNFLUSHED") != "" {
+		flushSize = math.MaxInt64
+	}
 	if size, err := strconv.Atoi(os.Getenv("ALONE_SIZE")); err == nil {
 		mountSmall(t, b.step.VolumeDir, size)
 	}

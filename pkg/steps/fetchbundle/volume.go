@@ -39,6 +39,7 @@ type disk struct {
 	dir      string
 	progress io.Writer
 	raw      *os.File
+	flusher  flusher
 	// failed is an error of the volume, not of the image.
 	failed error
 }
@@ -80,7 +81,7 @@ func (d *disk) write(ctx context.Context, about bundle.Disk, image io.Reader) er
 	if err != nil {
 		return d.fail("create disk", err)
 	}
-	d.raw = raw
+	d.raw, d.flusher.files = raw, []*os.File{raw}
 	if err := d.fits(about.VirtualSize); err != nil {
 		return err
 	}
@@ -88,7 +89,7 @@ func (d *disk) write(ctx context.Context, about bundle.Disk, image io.Reader) er
 		return d.fail("create disk", err)
 	}
 	if about.QCOW2 == nil {
-		return d.classify(ctx, d.copy(ctx, image))
+		return d.classify(ctx, d.flushed(d.copy(ctx, image)))
 	}
 	return d.convert(ctx, *about.QCOW2, image)
 }
@@ -139,13 +140,23 @@ func (d *disk) convert(ctx context.Context, header qcow2.Header, image io.Reader
 	if err := os.Remove(spool.Name()); err != nil {
 		return d.fail("create spool", err)
 	}
+	d.flusher.files = append(d.flusher.files, spool)
 	conversion := qcow2.Conversion{
 		Header: header, Raw: &target{File: d.raw, disk: d}, Spool: &target{File: spool, disk: d}, Budget: budget,
 		Overflow: func() {
 			fmt.Fprintln(d.progress, "the tables of this disk come after its data: writing it twice, which takes longer")
 		},
 	}
-	return d.classify(ctx, conversion.Run(ctx, image))
+	return d.classify(ctx, d.flushed(conversion.Run(ctx, image)))
+}
+
+// flushed awaits the last flush, before its files are closed, and returns the first error.
+func (d *disk) flushed(err error) error {
+	if failed := d.flusher.wait(); err == nil && failed != nil {
+		d.failed = failed
+		return failed
+	}
+	return err
 }
 
 func (d *disk) classify(ctx context.Context, err error) error {
@@ -171,6 +182,9 @@ type target struct {
 // WriteAt implements io.WriterAt.
 func (t *target) WriteAt(p []byte, offset int64) (int, error) {
 	n, err := t.File.WriteAt(p, offset)
+	if err == nil {
+		err = t.disk.flusher.wrote(offset, n)
+	}
 	if err != nil {
 		t.disk.failed = err
 	}
