@@ -283,8 +283,8 @@ refuse_if_blocked() {
   local deployment
   [[ $listed != *sshclusters.* && $listed != *sshmachines.* ]] ||
     fail "Cluster API clusters exist, so nothing was removed; delete them first: kubectl delete clusters.cluster.x-k8s.io -n NAMESPACE NAME"
-  deployment=$(k get $controller -n $system --ignore-not-found -o 'jsonpath={.spec.replicas} {.metadata.ownerReferences[*].kind}')
-  [[ $deployment != *ClusterServiceVersion* || $clusters_only ]] ||
+  deployment=$(k get $controller -n $system --ignore-not-found -o 'jsonpath={.spec.replicas} {.metadata.ownerReferences[*].kind} {.metadata.labels.olm\.operatorframework\.io/owner-kind}')
+  [[ ($deployment != *ClusterServiceVersion* && $deployment != *ClusterExtension*) || $clusters_only ]] ||
     fail "OLM manages the controller, so nothing was removed; run with --clusters-only, remove the operator, then run again"
   [[ $listed != *$group* || $deployment == [1-9]* ]] ||
     fail "the controller is not running, and only it can destroy the clusters; nothing was removed. Run 'kubectl apply -f release.yaml', then this script again"

@@ -1,12 +1,14 @@
 package main
 
 import (
+	_ "embed"
 	"errors"
 	"fmt"
 	"log"
 	"maps"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/operator-framework/api/pkg/manifests"
 	"github.com/operator-framework/api/pkg/validation"
@@ -17,6 +19,9 @@ const (
 	systemNamespace = "guestcluster-system"
 	csvFile         = "olm/bundle/manifests/guestcluster.clusterserviceversion.yaml"
 )
+
+//go:embed extension.yaml
+var extensionTemplate string
 
 var bundleAnnotations = map[string]string{
 	"operators.operatorframework.io.bundle.mediatype.v1":       "registry+v1",
@@ -54,7 +59,9 @@ func (r release) writeOLM() error {
 			return fmt.Errorf("add %s %s to the bundle: %w", o.GetKind(), o.GetName(), err)
 		}
 	}
-	if err := errors.Join(writeYAML(r, csvFile, csv), writeYAML(r, "olm/resources.yaml", append(rest, marker)...), r.writeBundleMetadata()); err != nil {
+	extension := strings.ReplaceAll(extensionTemplate, "BUNDLE_VERSION", csv.Spec.Version.String())
+	if err := errors.Join(writeYAML(r, csvFile, csv), writeYAML(r, "olm/resources.yaml", append(rest, marker)...),
+		r.write("olm/extension.yaml", []byte(extension)), r.writeBundleMetadata()); err != nil {
 		return err
 	}
 	return validateBundle(filepath.Join(r.out, "olm", "bundle"))

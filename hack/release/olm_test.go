@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -95,5 +96,34 @@ func TestValidatorsRefuseABrokenBundle(t *testing.T) {
 		if err := validateBundle(filepath.Join(r.out, "olm/bundle")); err == nil || !strings.Contains(err.Error(), "Missing") {
 			t.Errorf("without %q: got %v", from, err)
 		}
+	}
+}
+
+// The conditions are those of operator-controller: docs/project/olmv1_limitations.md and internal/operator-controller/applier/provider.go.
+func TestOLMV1CanInstallTheBundle(t *testing.T) {
+	r, bundle := newBundle(t, "v1.2.3-rc.1")
+	csv := bundle.CSV.Spec
+	if !slices.Contains(csv.InstallModes, olm.InstallMode{Type: olm.InstallModeTypeAllNamespaces, Supported: true}) || len(bundle.Dependencies) > 0 ||
+		len(csv.CustomResourceDefinitions.Required)+len(csv.APIServiceDefinitions.Required)+len(csv.APIServiceDefinitions.Owned)+len(csv.WebhookDefinitions) > 0 {
+		t.Error("OLM v1 needs the install mode AllNamespaces, and no dependencies, API services or webhooks")
+	}
+	objects := byName(r.objects(t, "olm/extension.yaml"))
+	extension := take[struct {
+		Spec struct {
+			Namespace      string `json:"namespace"`
+			ServiceAccount struct {
+				Name string `json:"name"`
+			} `json:"serviceAccount"`
+			Source struct {
+				Catalog struct {
+					PackageName string `json:"packageName"`
+					Version     string `json:"version"`
+				} `json:"catalog"`
+			} `json:"source"`
+		} `json:"spec"`
+	}](t, objects, "ClusterExtension//guestcluster").Spec
+	if catalog := extension.Source.Catalog; catalog.Version != "1.2.3-rc.1" || catalog.PackageName != bundleAnnotations["operators.operatorframework.io.bundle.package.v1"] ||
+		objects["ServiceAccount/"+systemNamespace+"/"+extension.ServiceAccount.Name] == nil || extension.Namespace != systemNamespace {
+		t.Errorf("the ClusterExtension does not install this bundle: %+v", extension)
 	}
 }

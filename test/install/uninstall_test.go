@@ -78,7 +78,9 @@ func TestUninstallGuards(t *testing.T) {
 	s.run("kubectl patch" + controller + `-p '{"spec":{"replicas":1},"metadata":{"ownerReferences":[
 		{"apiVersion":"operators.coreos.com/v1alpha1","kind":"ClusterServiceVersion","name":"g","uid":"u"}]}}'`)
 	s.expect(1, "", uninstall+"--yes", "OLM manages")
-	s.run("kubectl patch" + controller + `-p '{"metadata":{"ownerReferences":null}}'`)
+	s.run("kubectl patch" + controller + `-p '{"metadata":{"ownerReferences":null,"labels":{"olm.operatorframework.io/owner-kind":"ClusterExtension"}}}'`)
+	s.expect(1, "", uninstall+"--yes", "OLM manages")
+	s.run("kubectl label" + controller + "olm.operatorframework.io/owner-kind-")
 	s.run(uninstall+"--dry-run --yes", "dry run", "RoleBinding clusters/guestcluster-bind-provision-crc", "ClusterRole guestcluster-bind-mine")
 	s.run(uninstall+"--dry-run --keep-opt-ins", `ClusterRole guestcluster-aggregate-view\n +ClusterRole guestcluster-bind-provision-crc\n`)
 	s.expect(1, "no\n", uninstall, "not confirmed")
