@@ -13,12 +13,14 @@ ON ?=
 KO ?= ko
 # What make demo shows: crc, hcp, host, host-ha, capi or custom.
 TOPOLOGY ?= crc
+# With TOPOLOGY=crc: openshift, or okd, which needs no pull secret.
+PRESET ?=
 MANIFESTS := -f config/ -f tasks/ -f pipelines/
 # A benchmark that prints a table of its own needs none of go test's lines.
 FIGURES := grep --line-buffered -vE '^(goos:|goarch:|pkg:|cpu:|PASS|ok |Benchmark)|ns/op'
 TOOL := go tool -modfile=hack/tools.mod
 
-.PHONY: help build generate fmt lint test unit faults soak fuzz e2e verify bench bench-bind bench-bundle test-qcow2 demo deploy undeploy rig-deploy test-kubevirt tekton-bundle
+.PHONY: help build generate fmt lint test unit faults soak fuzz e2e verify bench bench-bind bench-bundle test-qcow2 test-slow-volume demo deploy undeploy rig-deploy test-kubevirt tekton-bundle
 
 help: ## show this list
 	@grep -hE '^[a-z0-9-]+:.*## ' $(MAKEFILE_LIST) | sed -E 's/:.*## /\t/' | expand -t 18 | sort
@@ -128,12 +130,16 @@ bench-capi: rig-capi-prepare rig-deploy ## benchmark the bootstrap of Cluster AP
 	@hack/need.sh ssh:openssh-client
 	@go run ./test/hostbench -capi -rounds $(or $(ROUNDS),3)
 
+test-slow-volume: ## convert an 8 GiB disk onto a throttled device within fetch-bundle's memory limit; needs root
+	@hack/need.sh zstd qemu-img:qemu-utils mkfs.ext4:e2fsprogs
+	go test -run '^$$' -bench SlowVolume -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle
+
 test-qcow2: ## compare disk conversion with qemu-img for all image variants
 	@hack/need.sh qemu-img:qemu-utils
 	QCOW2=all go test -count=1 -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
 
 demo: ## run a pipeline on a leased cluster; TOPOLOGY=crc, hcp, host, host-ha, capi or custom (the quickest)
-	@hack/demo.sh $(TOPOLOGY)
+	@hack/demo.sh $(TOPOLOGY) $(PRESET)
 
 deploy: ## install on the current cluster
 	@$(ON) bash -c 'command -v $(KO)' >/dev/null || { echo "deploy: ko is missing: go install github.com/google/ko@v0.19.1; for the rig use make rig-deploy"; exit 2; }

@@ -10,6 +10,11 @@ case $topology in
 crc | hcp | host | host-ha | capi | custom) ;;
 *) echo "demo: unknown TOPOLOGY '$topology': use crc, hcp, host, host-ha, capi or custom" >&2; exit 2 ;;
 esac
+preset=${2:-}
+case $topology:$preset in
+*: | crc:openshift | crc:okd) ;;
+*) echo "demo: PRESET '$preset' is not supported: use TOPOLOGY=crc with PRESET=openshift or okd" >&2; exit 2 ;;
+esac
 
 open_log demo
 stage "compile Guestcluster" go build -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
@@ -19,4 +24,4 @@ host | host-ha | capi) stage "prepare the test hosts" make -s -o rig-up rig-host
 esac
 [ "$topology" != capi ] || stage "compile Cluster API and clusterctl" make -s -o rig-hosts rig-capi-prepare
 stage "install Guestcluster" hack/rig-deploy.sh
-exec go run ./test/demo -started "$started" -topology "$topology"
+exec go run ./test/demo -started "$started" -topology "$topology" -preset "$preset"

@@ -17,7 +17,7 @@ spec:
       description: Architecture of the bundle, amd64 or arm64.
       default: "amd64"
     - name: bundle-url
-      description: URL of the bundle, https or oci; empty for the public mirror's.
+      description: URL of the bundle, https or oci; empty for the public mirror's, or quay.io's for preset okd.
       default: ""
     - name: sha256-url
       description: URL of the list of checksums; empty for sha256sum.txt beside the bundle. A signed list, with .sig appended to the name, takes precedence.
@@ -37,6 +37,9 @@ spec:
     - name: allow-expired-bundle
       description: Set to true to prepare a bundle that is not expected to renew its certificates.
       default: "false"
+    - name: preset
+      description: Distribution in the bundle, openshift or okd.
+      default: "openshift"
   results:
     - name: golden-volume
       description: Name of the golden volume, a PersistentVolumeClaim.
@@ -66,6 +69,8 @@ spec:
           value: $(params.version)
         - name: arch
           value: $(params.arch)
+        - name: preset
+          value: $(params.preset)
         - name: bundle-url
           value: $(params.bundle-url)
         - name: sha256
@@ -95,6 +100,8 @@ spec:
           value: $(params.version)
         - name: arch
           value: $(params.arch)
+        - name: preset
+          value: $(params.preset)
         - name: bundle-url
           value: $(params.bundle-url)
         - name: sha256-url
@@ -122,6 +129,8 @@ spec:
           value: $(params.version)
         - name: arch
           value: $(params.arch)
+        - name: preset
+          value: $(params.preset)
         - name: golden-volume
           value: $(tasks.create-golden-volume.results.golden-volume)
         - name: golden-volume-uid

@@ -47,6 +47,9 @@ spec:
       description: Node selector of the VM, as key=value,key=value; may be empty.
     - name: arch
       description: Architecture of the VM, amd64 or arm64.
+    - name: cpu-request
+      description: CPU that the VM reserves on its node; empty for KubeVirt's default.
+      default: ""
     - name: step-deadline
       description: Time or duration after which steps fail and report what they were waiting for; set by the controller.
       default: 54m
@@ -100,6 +103,8 @@ spec:
           value: $(params.memory)
         - name: cores
           value: $(params.cores)
+        - name: cpu-request
+          value: $(params.cpu-request)
         - name: node-selector
           value: $(params.node-selector)
         - name: arch

@@ -33,6 +33,9 @@ spec:
       description: How long the VM may be unschedulable; a cluster that adds nodes on demand needs longer.
     - name: timeout
       description: How long to wait for the address; shorter than the timeout of the pipeline task.
+    - name: cpu-request
+      description: CPU that the VM reserves on its node; empty for KubeVirt's default.
+      default: ""
   results:
     - name: vmi-uid
       description: UID of the running VirtualMachineInstance.
@@ -50,6 +53,7 @@ spec:
         - --name=$(params.name)
         - --memory=$(params.memory)
         - --cores=$(params.cores)
+        - --cpu-request=$(params.cpu-request)
         - --node-selector=$(params.node-selector)
         - --arch=$(params.arch)
         - --schedule-grace=$(params.schedule-grace)

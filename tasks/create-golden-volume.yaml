@@ -38,6 +38,9 @@ spec:
     - name: allow-expired-bundle
       description: Set to true to prepare a bundle that is not expected to renew its certificates.
       default: "false"
+    - name: preset
+      description: Distribution in the bundle, openshift or okd.
+      default: "openshift"
   results:
     - name: golden-volume
       description: Name of the golden volume.
@@ -64,6 +67,7 @@ spec:
         - create-golden-volume
         - --version=$(params.version)
         - --arch=$(params.arch)
+        - --preset=$(params.preset)
         - --bundle-url=$(params.bundle-url)
         - --sha256=$(params.sha256)
         - --namespace=$(context.taskRun.namespace)

@@ -35,6 +35,9 @@ spec:
       description: Download size limit, such as 20Gi.
     - name: timeout
       description: How long the step may take; shorter than the timeout of the pipeline task.
+    - name: preset
+      description: Distribution in the bundle, openshift or okd.
+      default: "openshift"
   results:
     - name: sha256
       description: Checksum of the bundle.
@@ -66,6 +69,7 @@ spec:
         - fetch-bundle
         - --version=$(params.version)
         - --arch=$(params.arch)
+        - --preset=$(params.preset)
         - --bundle-url=$(params.bundle-url)
         - --sha256-url=$(params.sha256-url)
         - --sha256=$(params.sha256)

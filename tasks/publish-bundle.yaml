@@ -26,6 +26,9 @@ spec:
       description: UID of the PipelineRun, $(context.pipelineRun.uid), which locks the golden volume.
     - name: timeout
       description: How long the step may take; shorter than the timeout of the pipeline task.
+    - name: preset
+      description: Distribution in the bundle, openshift or okd.
+      default: "openshift"
   results:
     - name: ssh-key-secret
       description: Name of the Secret with the bundle SSH key.
@@ -43,6 +46,7 @@ spec:
         - publish-bundle
         - --version=$(params.version)
         - --arch=$(params.arch)
+        - --preset=$(params.preset)
         - --namespace=$(context.taskRun.namespace)
         - --golden-volume=$(params.golden-volume)
         - --golden-volume-uid=$(params.golden-volume-uid)

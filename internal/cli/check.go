@@ -8,6 +8,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/internal/cli/check"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -18,6 +19,7 @@ type checkOptions struct {
 	*options
 	output       outputFormat
 	types, pools []string
+	preset       string
 	ci, strict   bool
 }
 
@@ -31,6 +33,9 @@ them. Nothing is changed. The exit status is 1 if a check fails.`,
 		Example: `  # Before creating the first crc pool
   kubectl guestcluster check -n clusters --type crc
 
+  # The same for OKD, which needs no pull secret
+  kubectl guestcluster check -n clusters --type crc --preset okd
+
   # Can this namespace lease from that pool?
   kubectl guestcluster check -n ci --pool clusters/crc-pool`,
 		Args:              noArguments,
@@ -38,10 +43,12 @@ them. Nothing is changed. The exit status is 1 if a check fails.`,
 		RunE:              s.run,
 	}
 	command.Flags().StringSliceVar(&s.types, "type", nil, "Also check for pools of these types: "+strings.Join(clusterTypes, ", "))
+	command.Flags().StringVar(&s.preset, "preset", "", "Also check for a crc pool with this crcPreset: openshift or okd")
 	command.Flags().BoolVar(&s.ci, "ci", false, "Also check the namespace for CI")
 	command.Flags().StringSliceVar(&s.pools, "pool", nil, "Also check that these pools ([NAMESPACE/]NAME) accept the namespace's leases")
 	command.Flags().BoolVar(&s.strict, "strict", false, "Exit with 1 on warn and unknown too")
 	completeFlag(command, "type", cobra.FixedCompletions(clusterTypes, cobra.ShellCompDirectiveNoFileComp))
+	completeFlag(command, "preset", cobra.FixedCompletions([]string{string(v1alpha1.PresetOpenShift), string(v1alpha1.PresetOKD)}, cobra.ShellCompDirectiveNoFileComp))
 	completeFlag(command, "pool", o.completeNames("clusterpools"))
 	s.output.addFlag(command)
 	return command
@@ -55,7 +62,10 @@ func (s *checkOptions) run(command *cobra.Command, _ []string) error {
 	if err := validateNamespace(c.namespace); err != nil {
 		return err
 	}
-	request := check.Request{Namespace: c.namespace, CI: s.ci}
+	request := check.Request{Namespace: c.namespace, CI: s.ci, Preset: v1alpha1.CRCPreset(s.preset)}
+	if problem := crcbundle.PresetProblem(request.Preset, "", ""); problem != "" {
+		return usageError(command, fmt.Errorf("--preset %s", problem))
+	}
 	if request.Types, err = parseTypes(s.types); err != nil {
 		return usageError(command, err)
 	}

@@ -71,3 +71,16 @@ func KeepBundleRun(b *v1alpha1.CRCBundle, now time.Time) (bool, time.Duration) {
 	}
 	return now.Before(until), until.Sub(now)
 }
+
+// BundleRun is Run, but repeats the first run of a bundle that was killed for its memory: nothing
+// replaces a failed bundle, and such a kill may depend on the node. outOfMemory describes the kill, if any.
+func BundleRun(b *v1alpha1.CRCBundle, f RunFacts, outOfMemory string, now time.Time) RunPlan {
+	if f.State == RunFailed && outOfMemory != "" && b.Status.OutOfMemoryRun == "" {
+		lost := f
+		lost.State, lost.Lost = RunInterrupted, "failed because "+outOfMemory
+		if retry := Run(lost, now); retry.Step == RunRetry {
+			return retry
+		}
+	}
+	return Run(f, now)
+}

@@ -13,9 +13,13 @@ import (
 // none, and what to record of it.
 func CloneSource(i *v1alpha1.ClusterInstance, bundle *v1alpha1.CRCBundle) (v1alpha1.BundleIdentity, v1alpha1.Verdict) {
 	if bundle == nil && i.Standalone() {
+		preset := ""
+		if i.Spec.Template.CRCPreset == v1alpha1.PresetOKD {
+			preset = "spec.preset okd, "
+		}
 		return v1alpha1.BundleIdentity{}, v1alpha1.Verdict{Reason: v1alpha1.ReasonBundleNotReady, Message: fmt.Sprintf(
-			"CRCBundle %s does not exist: only pools create bundles; for a standalone instance, ask a cluster administrator to create it with spec.version %s and spec.arch %s",
-			i.Bundle(), i.Spec.Template.CRCVersion, arch(i))}
+			"CRCBundle %s does not exist: only pools create bundles; for a standalone instance, ask a cluster administrator to create it with %sspec.version %s and spec.arch %s",
+			i.Bundle(), preset, i.Spec.Template.CRCVersion, arch(i))}
 	}
 	verdict := BundleUsable(&i.Spec.Template, bundle)
 	if !verdict.OK {

@@ -64,14 +64,28 @@ func crcVersionProblem(template *v1alpha1.ClusterTemplate) string {
 	if problem := crcbundle.VersionProblem(template.CRCVersion); problem != "" {
 		return "template.crcVersion " + problem
 	}
+	if problem := crcbundle.PresetProblem(template.CRCPreset, template.CRCVersion, template.CRCArch); problem != "" {
+		return "template.crcPreset " + problem
+	}
+	return ""
+}
+
+func bundlePresetProblem(spec *v1alpha1.CRCBundleSpec) string {
+	if problem := crcbundle.PresetProblem(spec.Preset, spec.Version, spec.Arch); problem != "" {
+		return "spec.preset " + problem
+	}
 	return ""
 }
 
 // withoutBundleOverride clears allowExpiredBundle beside crcVersion, where it
 // only permits new instances: setting it must not replace the spares that work.
+// Neither must spelling out the default preset.
 func withoutBundleOverride(template v1alpha1.ClusterTemplate) v1alpha1.ClusterTemplate {
 	if template.CRCVersion != "" {
 		template.AllowExpiredBundle = false
+	}
+	if template.CRCPreset == v1alpha1.PresetOpenShift {
+		template.CRCPreset = ""
 	}
 	return template
 }

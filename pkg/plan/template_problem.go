@@ -29,6 +29,7 @@ func TemplateProblem(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) str
 // BundleSpecProblem returns why the preparation of a bundle must not start, or "".
 func BundleSpecProblem(spec *v1alpha1.CRCBundleSpec) string {
 	return cmp.Or(
+		bundlePresetProblem(spec),
 		sizeProblem("spec.goldenVolumeSize", spec.GoldenVolumeSize, topology.Of(v1alpha1.TypeCRC).MinimumVM.Disk),
 		childTemplateProblem(spec.Template),
 	)
@@ -70,6 +71,7 @@ func vmProblem(minimum *topology.VMSize, t *v1alpha1.ClusterTemplate) string {
 		return fmt.Sprintf("template.cores %d is below the minimum: write at least %d", t.Cores, minimum.Cores)
 	}
 	return cmp.Or(
+		cpuRequestProblem(t.VMCPURequest, cmp.Or(t.Cores, topology.DefaultVMCores)),
 		sizeProblem("template.memory", t.Memory, minimum.Memory),
 		sizeProblem("template.rootVolumeSize", t.RootVolumeSize, minimum.Disk),
 		childmeta.SyntaxProblem("template.vmNodeSelector", t.VMNodeSelector),

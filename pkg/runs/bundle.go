@@ -22,7 +22,10 @@ const BundleTimeout = 4 * time.Hour
 // bundleServiceAccount is what a person's run takes when it names none, too.
 const bundleServiceAccount = "default"
 
-const paramAllowExpired = "allow-expired-bundle"
+const (
+	paramAllowExpired = "allow-expired-bundle"
+	paramPreset       = "preset"
+)
 
 const pipelineLabel = "tekton.dev/pipeline"
 
@@ -72,6 +75,9 @@ func BuildBundle(in BundleInput) (*pipelinev1.PipelineRun, error) {
 	if err := ValidateBundle(in.Pipeline, in.Tasks); err != nil {
 		return nil, err
 	}
+	if in.Bundle.Spec.Preset == v1alpha1.PresetOKD && !declares(in.Pipeline.Spec.Params, paramPreset) {
+		return nil, &InvalidError{Pipeline: in.Pipeline.Name, Problem: fmt.Sprintf("it lacks the param %q, which OKD bundles need: apply this release's Pipeline and Tasks", paramPreset)}
+	}
 	limits := newLimits(Input{Timeout: cmp.Or(in.Timeout, BundleTimeout)})
 	meta := in.Bundle.ChildMeta(in.Bundle.RunName(in.Attempt))
 	meta.Labels[guestcluster.AttemptLabel] = fmt.Sprint(in.Attempt)
@@ -103,6 +109,7 @@ func bundleValues(b *v1alpha1.CRCBundle) map[string]string {
 		ParamStorageClass:     b.Spec.StorageClassName,
 		ParamGoldenVolumeSize: size,
 		paramAllowExpired:     strconv.FormatBool(b.Spec.AllowExpiredBundle),
+		paramPreset:           string(b.Spec.Preset),
 		ParamBundleUID:        string(b.UID),
 	}
 }
@@ -125,7 +132,7 @@ func BundleSpec(run *pipelinev1.PipelineRun) (v1alpha1.CRCBundleSpec, bool) {
 	spec := v1alpha1.CRCBundleSpec{
 		Version: given[ParamVersion], Arch: cmp.Or(given[ParamArch], v1alpha1.DefaultArch),
 		BundleURL: given[ParamBundleURL], SHA256URL: given[ParamSHA256URL], SHA256: given[ParamSHA256],
-		StorageClassName: given[ParamStorageClass],
+		StorageClassName: given[ParamStorageClass], Preset: v1alpha1.CRCPreset(given[paramPreset]),
 	}
 	if size, err := resource.ParseQuantity(given[ParamGoldenVolumeSize]); err == nil {
 		spec.GoldenVolumeSize = &size

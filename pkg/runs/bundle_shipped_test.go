@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
@@ -26,6 +27,20 @@ func TestShippedPrepareBundleKeepsTheContract(t *testing.T) {
 	}
 	if _, err := BuildBundle(BundleInput{Bundle: theBundle(), Pipeline: pipeline, Tasks: tasks}); err != nil {
 		t.Error(err)
+	}
+
+	okd := BundleInput{Bundle: theBundle(), Pipeline: pipeline, Tasks: tasks}
+	okd.Bundle.Spec.Preset = "okd"
+	run, err := BuildBundle(okd)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if spec, _ := BundleSpec(run); spec.Preset != "okd" {
+		t.Errorf("the run of an OKD bundle has the preset %q", spec.Preset)
+	}
+	pipeline.Spec.Params = slices.DeleteFunc(pipeline.Spec.Params, func(p pipelinev1.ParamSpec) bool { return p.Name == "preset" })
+	if _, err := BuildBundle(okd); err == nil {
+		t.Error("a Pipeline that would ignore the preset is accepted")
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
 	"opdev.io/guestcluster/internal/base/topology"
@@ -21,6 +22,17 @@ const (
 	defaultRootVolumeSize = topology.DefaultCRCDisk
 )
 
+// paramCPURequest is filled only if the template sets it, so a Pipeline gives it a default.
+const paramCPURequest = "cpu-request"
+
+// cpuRequestProblem refuses a Pipeline that would ignore template.vmCPURequest.
+func cpuRequestProblem(declared pipelinev1.ParamSpecs, t *v1alpha1.ClusterTemplate) string {
+	if t.VMCPURequest == nil || declares(declared, paramCPURequest) {
+		return ""
+	}
+	return fmt.Sprintf("declare the param %q and pass it to Task boot-vm, or remove template.vmCPURequest", paramCPURequest)
+}
+
 // crcValues are the params of crc. The volume to clone is the one that was
 // recorded, never one that the template names.
 func crcValues(i *v1alpha1.ClusterInstance) map[string]string {
@@ -33,6 +45,9 @@ func crcValues(i *v1alpha1.ClusterInstance) map[string]string {
 		ParamCores:          fmt.Sprint(cmp.Or(t.Cores, defaultCores)),
 		ParamNodeSelector:   pairs(t.VMNodeSelector),
 		ParamArch:           cmp.Or(t.CRCArch, v1alpha1.DefaultArch),
+	}
+	if t.VMCPURequest != nil {
+		values[paramCPURequest] = t.VMCPURequest.String()
 	}
 	switch bundle := i.ChosenBundle(); {
 	case i.Bundle() == "":

@@ -74,3 +74,18 @@ func TestParamsOfCRCAreFreeElsewhere(t *testing.T) {
 		t.Error("crc: a template may set what the controller fills")
 	}
 }
+
+func TestCPURequestNeedsItsParam(t *testing.T) {
+	template := v1alpha1.ClusterTemplate{CRCVersion: "4.22.7", VMCPURequest: new(resource.MustParse("1500m"))}
+	if Validate(v1alpha1.TypeCRC, crcPipeline(), goodTasks(), &template) == nil {
+		t.Error("a Pipeline that would ignore the request is accepted")
+	}
+	run := build(t, func(in *Input) {
+		in.Pipeline = crcPipeline()
+		in.Pipeline.Spec.Params = append(in.Pipeline.Spec.Params, pipelinev1.ParamSpec{Name: "cpu-request", Default: pipelinev1.NewStructuredValues("")})
+		in.Instance.Spec.Type, in.Instance.Spec.Template = v1alpha1.TypeCRC, template
+	})
+	if last := run.Spec.Params[len(run.Spec.Params)-1]; last.Name != "cpu-request" || last.Value.StringVal != "1500m" {
+		t.Errorf("the last param is %+v", last)
+	}
+}

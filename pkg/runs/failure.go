@@ -73,6 +73,9 @@ func diagnose(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) v1alp
 	if step := failedStep(failed); step != nil {
 		failure.Step, failure.ExitCode = step.Name, step.Terminated.ExitCode
 	}
+	if killed := outOfMemory(failed); killed != "" {
+		message = killed + ": raise the step's computeResources"
+	}
 	if said := result(failed, ResultFailure); said != "" {
 		message = said
 	}

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"fmt"
 	"regexp"
 	"slices"
@@ -8,6 +9,7 @@ import (
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	"knative.dev/pkg/apis"
 )
 
@@ -88,4 +90,36 @@ func specificReason(c *apis.Condition) pipelinev1.TaskRunReason {
 
 func killed(end *corev1.ContainerStateTerminated) bool {
 	return end.Reason != oomKilled && slices.Contains([]int32{ExitInterrupted, exitKilled, exitTerminated}, end.ExitCode)
+}
+
+// OutOfMemory says which step of a failed run was killed for its memory, and names its limit. It is empty for other failures.
+func OutOfMemory(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) string {
+	failed := firstFailed(causes(run, taskRuns))
+	if failed == nil {
+		return ""
+	}
+	return outOfMemory(failed)
+}
+
+func outOfMemory(t *pipelinev1.TaskRun) string {
+	step, reason := failedStep(t), specificReason(t.Status.GetCondition(apis.ConditionSucceeded))
+	if step == nil || (step.Terminated.Reason != oomKilled && reason != pipelinev1.TaskRunReasonStepOOM) {
+		return ""
+	}
+	if limit := memoryLimit(t.Status.TaskSpec, step.Name); !limit.IsZero() {
+		return fmt.Sprintf("step %s was OOMKilled at its memory limit of %s", step.Name, limit)
+	}
+	return fmt.Sprintf("step %s was OOMKilled by a LimitRange or a full node, as its Task sets no memory limit", step.Name)
+}
+
+func memoryLimit(task *pipelinev1.TaskSpec, step string) *resource.Quantity {
+	if task == nil {
+		return &resource.Quantity{}
+	}
+	for _, s := range task.Steps {
+		if limit := s.ComputeResources.Limits.Memory(); s.Name == step && !limit.IsZero() {
+			return limit
+		}
+	}
+	return cmp.Or(task.StepTemplate, &pipelinev1.StepTemplate{}).ComputeResources.Limits.Memory()
 }

@@ -7,6 +7,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -121,5 +122,29 @@ func TestFailureFindsTheImageThatTektonOmits(t *testing.T) {
 	taskRuns[1].Status.TaskSpec = &pipelinev1.TaskSpec{Steps: []pipelinev1.Step{{Name: "boot", Image: "other"}, {Name: "fix", Image: "registry/x:1"}}}
 	if got := Failure(run, taskRuns).Message; !strings.Contains(got, "image registry/x:1 of step fix") {
 		t.Errorf("got %q", got)
+	}
+}
+
+func TestAKillForMemoryNamesTheLimit(t *testing.T) {
+	limited := corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("320Mi")}}
+	own := &pipelinev1.TaskSpec{Steps: []pipelinev1.Step{{Name: "other"}, {Name: "boot", ComputeResources: limited}}}
+	for name, tt := range map[string]struct {
+		reason     pipelinev1.TaskRunReason
+		terminated string
+		task       *pipelinev1.TaskSpec
+		want       string
+	}{
+		"by the container's reason": {pipelinev1.TaskRunReasonFailed, oomKilled, own, "step boot was OOMKilled at its memory limit of 320Mi"},
+		"by Tekton's reason":        {pipelinev1.TaskRunReasonStepOOM, "Error", own, "limit of 320Mi"},
+		"with a step template":      {pipelinev1.TaskRunReasonStepOOM, oomKilled, &pipelinev1.TaskSpec{StepTemplate: &pipelinev1.StepTemplate{ComputeResources: limited}}, "limit of 320Mi"},
+		"without a limit":           {pipelinev1.TaskRunReasonStepOOM, oomKilled, &pipelinev1.TaskSpec{}, "sets no memory limit"},
+		"another kill":              {pipelinev1.TaskRunReasonStepFailed, "Error", own, ""},
+	} {
+		run, taskRuns := bootRun(tt.reason, "", stepEnded(137, tt.terminated))
+		taskRuns[1].Status.TaskSpec = tt.task
+		got, failure := OutOfMemory(run, taskRuns), Failure(run, taskRuns).Message
+		if (got == "") != (tt.want == "") || !strings.Contains(got, tt.want) || !strings.Contains(failure, tt.want) {
+			t.Errorf("%s: got %q, and the failure %q", name, got, failure)
+		}
 	}
 }

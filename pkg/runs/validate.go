@@ -16,6 +16,7 @@ func findProblem(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, tasks map[st
 	checks := []func() string{
 		func() string { return paramProblem(kind, p.Spec.Params, template.Params) },
 		func() string { return templateProblem(kind, p.Spec.Params, template.Params) },
+		func() string { return cpuRequestProblem(p.Spec.Params, template) },
 		func() string { return resultProblem(p.Spec.Results, requiredResults) },
 		func() string { return workspaceProblem(p.Spec.Workspaces) },
 		func() string { return tasksProblem(slices.Concat(p.Spec.Tasks, p.Spec.Finally), tasks) },
@@ -131,4 +132,8 @@ func specProblem(spec *pipelinev1.TaskSpec) string {
 		}
 	}
 	return ""
+}
+
+func declares(declared pipelinev1.ParamSpecs, name string) bool {
+	return slices.ContainsFunc(declared, func(p pipelinev1.ParamSpec) bool { return p.Name == name })
 }

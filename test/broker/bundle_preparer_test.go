@@ -41,6 +41,8 @@ type prepareAct struct {
 	Fail     bool
 	ExitCode int32
 	Message  string
+	// OutOfMemory: with Fail, the step is killed at its limit of 320Mi.
+	OutOfMemory bool
 	// Cancel, Delete: somebody does that. DeleteSealed: after its work is done.
 	Cancel, Delete, DeleteSealed bool
 	// Seal replaces the checksum that the volume is sealed with.
@@ -204,6 +206,11 @@ func failPreparation(ctx context.Context, run *pipelinev1.PipelineRun, act prepa
 	taskRun.Status.Steps = []pipelinev1.StepState{{Name: "fetch", ContainerState: corev1.ContainerState{
 		Terminated: &corev1.ContainerStateTerminated{ExitCode: act.ExitCode, Reason: "Error", StartedAt: now, FinishedAt: now.Rfc3339Copy()}}}}
 	taskRun.Status.Results = []pipelinev1.TaskRunResult{{Name: runs.ResultFailure, Type: pipelinev1.ResultsTypeString, Value: *pipelinev1.NewStructuredValues(act.Message)}}
+	if act.OutOfMemory {
+		taskRun.Status.Steps[0].Terminated.Reason, taskRun.Status.Results = "OOMKilled", nil
+		taskRun.Status.TaskSpec = &pipelinev1.TaskSpec{Steps: []pipelinev1.Step{{Name: "fetch",
+			ComputeResources: corev1.ResourceRequirements{Limits: corev1.ResourceList{corev1.ResourceMemory: resource.MustParse("320Mi")}}}}}
+	}
 	if _, err := taskRuns.UpdateStatus(ctx, taskRun, metav1.UpdateOptions{}); err != nil {
 		return err
 	}

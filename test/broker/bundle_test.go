@@ -336,3 +336,19 @@ func TestBundleTransitionsHaveOneEventEach(t *testing.T) {
 		t.Error("the condition speaks of no generation")
 	}
 }
+
+func TestAKillForMemoryIsRetriedOnce(t *testing.T) {
+	t.Parallel()
+	killed := prepareAct{Fail: true, ExitCode: 137, OutOfMemory: true}
+	once := newBundleWorld(t, func(attempt string) prepareAct { return map[string]prepareAct{"0": killed}[attempt] })
+	always := newBundleWorld(t, func(string) prepareAct { return killed })
+	for _, w := range []*bundleWorld{once, always} {
+		w.start(nil)
+		w.create(nil)
+	}
+	for _, b := range []*v1alpha1.CRCBundle{once.ready(), always.phase(v1alpha1.BundleFailed, v1alpha1.ReasonBundleFailed, "OOMKilled at its memory limit of 320Mi")} {
+		if b.Status.Run.Attempt != 1 || b.Status.OutOfMemoryRun != b.RunName(0) {
+			t.Errorf("%s: run %+v, outOfMemoryRun %q", b.Status.Phase, b.Status.Run, b.Status.OutOfMemoryRun)
+		}
+	}
+}

@@ -55,6 +55,21 @@ func TestBadInputs(t *testing.T) {
 	}
 }
 
+func TestOKDNeedsNoPullSecret(t *testing.T) {
+	t.Parallel()
+	w := runningCRC(t, nil)
+	w.replaceSecret(guestcluster.DefaultPullSecret, "", "")
+	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+		crcPool(1)(s)
+		s.Template.CRCPreset = v1alpha1.PresetOKD
+	})
+	w.ready("pool-0")
+
+	named := byHand()
+	named.CRCPreset, named.PullSecretRef = v1alpha1.PresetOKD, &v1alpha1.LocalReference{Name: "mine"}
+	w.instanceCondition(w.instance(named).Name, v1alpha1.ConditionReady, v1alpha1.ReasonInvalidPullSecret, "/mine does not exist")
+}
+
 // replaceSecret leaves none when there is no key.
 func (w crcWorld) replaceSecret(name, key, value string) {
 	w.t.Helper()

@@ -97,7 +97,7 @@ func within(want, got any) any {
 
 // What examples/crc has people apply is accepted, in the namespace it makes.
 func TestTheExamplesOfCRCAreAccepted(t *testing.T) {
-	for _, name := range []string{"namespace.yaml", "pool.yaml", "manual-pool.yaml", "apps-pool.yaml"} {
+	for _, name := range []string{"namespace.yaml", "pool.yaml", "okd-pool.yaml", "manual-pool.yaml", "apps-pool.yaml"} {
 		file := filepath.Join(server.Root(), "examples", "crc", name)
 		objects, err := server.ReadFile(file)
 		if err != nil {

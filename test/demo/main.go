@@ -21,9 +21,10 @@ func main() {
 	began := time.Now()
 	started := flag.Int64("started", began.Unix(), "when the whole demo began, setting up included (Unix time)")
 	topology := flag.String("topology", "crc", "crc, hcp, host, host-ha, capi, or custom for the quick one")
+	preset := flag.String("preset", "", "okd for an OKD pool (crc)")
 	flag.Parse()
 	total := func() int64 { return time.Now().Unix() - *started }
-	if err := run(ctx, began, *topology); err != nil {
+	if err := run(ctx, began, *topology, *preset); err != nil {
 		fmt.Fprintf(os.Stderr, "demo: failed after %d s: %v\n", total(), err)
 		os.Exit(1)
 	}
@@ -31,10 +32,13 @@ func main() {
 	fmt.Printf("demo: passed in %d s; make rig-shell opens a shell in the cluster, make rig-down stops it\n", total())
 }
 
-func run(ctx context.Context, began time.Time, topology string) (err error) {
+func run(ctx context.Context, began time.Time, topology, preset string) (err error) {
 	scene, ok := scenes[topology]
 	if !ok {
 		return fmt.Errorf("no topology is named %q: set TOPOLOGY=crc, hcp, host, host-ha, capi or custom", topology)
+	}
+	if topology == "crc" && preset == "okd" {
+		scene = okdScene
 	}
 	rig, err := rigtest.Connect()
 	if err != nil {

@@ -44,6 +44,22 @@ func setUpCRC(ctx context.Context, d *demo) error {
 	return setUpExample(ctx, d, "examples/crc/")
 }
 
+// okdScene replaces the scene of crc for the preset okd.
+var okdScene = scene{pipeline: ciPipeline, pool: "okd-pool", patience: 25 * time.Minute, setUp: setUpOKD}
+
+func setUpOKD(ctx context.Context, d *demo) error {
+	const namespace, pool = "examples/crc/namespace.yaml", "examples/crc/okd-pool.yaml"
+	d.say("publishing the test guest as OKD " + rigtest.OKDVersion + " in the rig's quay.io")
+	if err := d.PublishBundle(ctx, rigtest.OKDVersion); err != nil {
+		return err
+	}
+	d.say("applying " + namespace + " and " + pool + ", but no pull secret")
+	if err := d.Apply(ctx, "", namespace, pool); err != nil || !d.slow {
+		return err
+	}
+	return d.PatchPool(ctx, d.scene.pool, `{"warmSpares":0}`)
+}
+
 func setUpHCP(ctx context.Context, d *demo) error {
 	if err := d.Apply(ctx, "", "examples/hcp/rbac.yaml"); err != nil {
 		return err

@@ -29,6 +29,8 @@ func TestDemoRefusesBeforeCompiling(t *testing.T) {
 		{"Darwin arm64", "0", "crc", `(?s)this is Darwin arm64.*make unit.*quickstart`},
 		{"Linux x86_64", "1000", "crc", `(?s)needs root.*make unit.*quickstart`},
 		{"Linux x86_64", "0", "hosts", `unknown TOPOLOGY 'hosts'`},
+		{"Linux x86_64", "0", "crc microshift", `PRESET 'microshift' is not supported`},
+		{"Linux x86_64", "0", "hcp okd", `use TOPOLOGY=crc with PRESET`},
 	} {
 		out, status := shell(t, "hack/demo.sh "+tt.topology, map[string]string{
 			"uname": "echo " + tt.system, "id": "echo " + tt.user, "apt-get": "exit 9", "go": "exit 9"})

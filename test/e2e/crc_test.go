@@ -73,6 +73,9 @@ func pipelineTestsOnACRCGuest(t *testing.T) {
 	runPipeline(t, ns, "test-on-a-cluster-1", yaml)
 	bound := waitLeaseFor(t, ns, "a bound lease", 15*time.Minute, func(l *v1alpha1.ClusterLease) bool { return l.Status.Phase == v1alpha1.LeaseBound })
 	checkCRCAccess(t, ns, bound)
+	if c := meta.FindStatusCondition(instanceOf(t, *bound.Status.InstanceRef).Status.Conditions, v1alpha1.ConditionRootDiskExpanded); c != nil {
+		t.Errorf("an expanded disk is reported: %s", c.Message)
+	}
 	secrets := append(canaries(t, ns, bound), crcCanaries(t, bound)...)
 	checkProvisioningLogs(t, bound, secrets)
 	if done := waitRun(t, ns, "test-on-a-cluster-1"); !done.IsSuccessful() {

@@ -84,6 +84,19 @@ func (r *Rig) Exec(ctx context.Context, stdin string, command ...string) (string
 	return out.String(), nil
 }
 
+// OKDVersion is the version in examples/crc/okd-pool.yaml.
+const OKDVersion = "4.22.0-okd-scos.6"
+
+// PublishBundle makes the mirror serve the test guest as another version.
+func (r *Rig) PublishBundle(ctx context.Context, version string) error {
+	cmd := exec.CommandContext(ctx, r.program, "bundle", version)
+	cmd.Dir = r.Root
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return fmt.Errorf("publish bundle %s: %w\n%s", version, err, out)
+	}
+	return nil
+}
+
 // Apply resolves and applies manifests, files or folders relative to the
 // repository.
 func (r *Rig) Apply(ctx context.Context, namespace string, paths ...string) error {

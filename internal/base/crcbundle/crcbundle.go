@@ -4,7 +4,10 @@ package crcbundle
 import (
 	"fmt"
 	"regexp"
+	"strings"
 	"time"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // Override is the field that accepts an expired bundle. A step names it only
@@ -21,7 +24,8 @@ const (
 var (
 	// In release-4.19 of openshift/cluster-kube-apiserver-operator, Run in
 	// pkg/cmd/certregenerationcontroller/cmd.go did not start all its informers until
-	// October 2025 (OCPBUGS-56551). crc's last 4.19 bundle, 4.19.13, is from September.
+	// October 2025 (OCPBUGS-56551). crc's last 4.19 bundle, 4.19.13, is from September,
+	// like its last OKD bundle, 4.19.0-okd-scos.19.
 	cannotRenew = regexp.MustCompile(`^4\.19\.([0-9]|1[0-3])([-.+]|$)`)
 	crcRelease  = regexp.MustCompile(`^[12]\.`)
 )
@@ -32,6 +36,25 @@ func VersionProblem(version string) string {
 		return ""
 	}
 	return version + " is a version of crc itself: write the OpenShift version that `crc version` prints, such as 4.22.7"
+}
+
+// PresetProblem says why a preset has no bundle of a version and architecture, or is empty.
+// The text follows the name of the preset's field. An empty version is that of a user's own disk.
+func PresetProblem(preset v1alpha1.CRCPreset, version, arch string) string {
+	okd, okdVersion := preset == v1alpha1.PresetOKD, strings.Contains(version, "okd")
+	switch {
+	case preset == "microshift":
+		return "microshift is not supported, because it lacks the operators through which Guestcluster configures a guest: use openshift or okd"
+	case !okd && preset != "" && preset != v1alpha1.PresetOpenShift:
+		return fmt.Sprintf("%q must be openshift or okd", preset)
+	case okd && arch != "" && arch != v1alpha1.DefaultArch:
+		return "okd has bundles only for amd64, not for " + arch
+	case okd && version != "" && (!okdVersion || strings.Contains(version, "+")):
+		return "okd has no version " + version + ": write the whole OKD version, such as 4.22.0-okd-scos.6"
+	case !okd && okdVersion:
+		return "must be okd for the OKD version " + version
+	}
+	return ""
 }
 
 // Check returns a warning about the bundle's certificates, if any, and whether

@@ -13,3 +13,6 @@ const (
 	// RetriedByAnnotation lists the namespace of each such retry, separated by spaces.
 	RetriedByAnnotation = guestcluster.GroupName + "/retried-by"
 )
+
+// RootSizeKey in an instance's kubeconfig Secret is the size of the guest's root file system, in bytes.
+const RootSizeKey = "rootSize"

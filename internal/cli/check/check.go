@@ -29,7 +29,9 @@ type Request struct {
 	Namespace string
 	// Types are the topologies of pools that do not exist yet.
 	Types []v1alpha1.ClusterType
-	CI    bool
+	// Preset, if set, is that of a crc pool that does not exist yet.
+	Preset v1alpha1.CRCPreset
+	CI     bool
 	// Pools must accept leases from the namespace.
 	Pools []types.NamespacedName
 }
@@ -113,6 +115,11 @@ func (c *checker) usage(ctx context.Context, request Request) usage {
 		if i.Standalone() {
 			use.specs = append(use.specs, v1alpha1.ClusterPoolSpec{Type: i.Spec.Type, Provisioning: i.Spec.Provisioning, Template: i.Spec.Template})
 		}
+	}
+	if request.Preset != "" && !slices.ContainsFunc(use.specs, func(s v1alpha1.ClusterPoolSpec) bool {
+		return s.Type == v1alpha1.TypeCRC && cmp.Or(s.Template.CRCPreset, v1alpha1.PresetOpenShift) == request.Preset
+	}) {
+		use.specs = append(use.specs, v1alpha1.ClusterPoolSpec{Type: v1alpha1.TypeCRC, Template: v1alpha1.ClusterTemplate{CRCPreset: request.Preset}})
 	}
 	for _, kind := range request.Types {
 		if !slices.ContainsFunc(use.specs, func(s v1alpha1.ClusterPoolSpec) bool { return s.Type == kind }) {

@@ -31,6 +31,8 @@ var (
 	customRuns          = schema.GroupVersionResource{Group: "tekton.dev", Version: "v1beta1", Resource: "customruns"}
 )
 
+var tektonNamespaces = []string{"openshift-pipelines", "tekton-pipelines"}
+
 func (c *checker) kubernetes(ctx context.Context) error {
 	info, err := kubeapi.Decode[version.Info](ctx, c.client.Get().AbsPath("/version"), "connect to the cluster")
 	if err == nil {
@@ -63,6 +65,9 @@ func (c *checker) installation(ctx context.Context) {
 		problem, fix = "it is scaled to zero", "kubectl scale deployment "+optin.Controller+" --replicas=1 -n "+guestcluster.SystemNamespace
 	}
 	c.require("Controller", c.controller.Status.AvailableReplicas > 0, c.controllerErr, problem, fix)
+	if c.controller.Labels["olm.operatorframework.io/owner-kind"] == "ClusterExtension" {
+		c.add(Pass, "OLM v1", "deleting the ClusterExtension strands all clusters, so run 'uninstall.sh --clusters-only' before that", "")
+	}
 }
 
 func (c *checker) tekton(ctx context.Context, specs []v1alpha1.ClusterPoolSpec) {
@@ -115,7 +120,7 @@ func (c *checker) restrictedNamespace(specs []v1alpha1.ClusterPoolSpec) string {
 // tektonConfigMap records the check as unknown if it finds no ConfigMap.
 func (c *checker) tektonConfigMap(ctx context.Context, check, name string) (*corev1.ConfigMap, bool) {
 	problem := "no ConfigMap " + name + " in openshift-pipelines or tekton-pipelines"
-	for _, namespace := range []string{"openshift-pipelines", "tekton-pipelines"} {
+	for _, namespace := range tektonNamespaces {
 		found, err := kubeapi.Get[corev1.ConfigMap](ctx, c.client, kubeapi.ConfigMaps, namespace, name)
 		if err == nil {
 			return found, true

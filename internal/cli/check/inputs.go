@@ -29,7 +29,7 @@ func (c *checker) inputs(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
 		})
 	}
 	t := spec.Template
-	if spec.Type == v1alpha1.TypeCRC || spec.Type == v1alpha1.TypeHCP {
+	if (spec.Type == v1alpha1.TypeCRC || spec.Type == v1alpha1.TypeHCP) && t.NeedsPullSecret() {
 		secret(t.PullSecretName(), guestcluster.DockerConfigKey, secrets.PullSecret)
 	}
 	if spec.Type == v1alpha1.TypeCRC && !preparesBundle(spec) && t.BundleSSHKeyRef != nil {

@@ -16,6 +16,8 @@ import (
 	"opdev.io/guestcluster/pkg/plan"
 )
 
+const isDefault = "storageclass.kubernetes.io/is-default-class"
+
 var storageClasses = schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}
 
 func (c *checker) poolNamespace(ctx context.Context, use usage) {
@@ -26,9 +28,11 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 	for _, spec := range use.specs {
 		c.pipelines(ctx, spec)
 		c.exposure(ctx, spec)
+		c.proxy(ctx, spec)
 		switch spec.Type {
 		case v1alpha1.TypeCRC:
 			c.virtualization(ctx, spec)
+			c.crcMachines(ctx, spec)
 		case v1alpha1.TypeHCP:
 			c.virtualization(ctx, spec)
 			c.hyperShift(ctx)
@@ -81,21 +85,25 @@ func (c *checker) virtualization(ctx context.Context, spec v1alpha1.ClusterPoolS
 	err := c.served(ctx, topology.VirtualMachines, topology.VirtualMachineInstances, topology.DataVolumes)
 	c.require("KubeVirt and CDI", true, err, "their APIs are not served; install OpenShift Virtualization, or KubeVirt and CDI", "")
 
-	class := spec.Template.StorageClassName
-	if name := spec.Template.Bundle(spec.Type); class == "" && name != "" {
-		// A clone inherits the class of its bundle. Without a readable bundle, assume the default.
-		bundle, _ := kubeapi.Get[v1alpha1.CRCBundle](ctx, c.client, kubeapi.Bundles, "", name)
-		class = bundle.Spec.StorageClassName
-	}
-	if class != "" {
+	if class := c.diskClass(ctx, spec); class != "" {
 		c.require("StorageClass "+class, true, c.exists(ctx, storageClasses, "", class), "it does not exist; correct storageClassName", "kubectl get storageclasses")
 		return
 	}
-	const isDefault = "storageclass.kubernetes.io/is-default-class"
 	classes, err := kubeapi.List[metav1.PartialObjectMetadata](ctx, c.client, storageClasses, "", "")
 	found := slices.ContainsFunc(classes.Items, func(class metav1.PartialObjectMetadata) bool { return class.Annotations[isDefault] == "true" })
 	c.require("Default StorageClass", found, err, "there is none; set template.storageClassName, or choose a default for the whole cluster",
 		"kubectl annotate --overwrite storageclass CLASS "+isDefault+"=true")
+}
+
+// diskClass is the StorageClass of a pool's disks, or empty for the default.
+func (c *checker) diskClass(ctx context.Context, spec v1alpha1.ClusterPoolSpec) string {
+	name := spec.Template.Bundle(spec.Type)
+	if spec.Template.StorageClassName != "" || name == "" {
+		return spec.Template.StorageClassName
+	}
+	// A clone inherits the class of its bundle. Without a readable bundle, assume the default.
+	bundle, _ := kubeapi.Get[v1alpha1.CRCBundle](ctx, c.client, kubeapi.Bundles, "", name)
+	return bundle.Spec.StorageClassName
 }
 
 func (c *checker) hyperShift(ctx context.Context) {

@@ -70,7 +70,7 @@ func ConditionText(object *unstructured.Unstructured, kind string, status metav1
 // PullSecret reads and validates the pull secret that the template names.
 func (b *Base) PullSecret(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
 	name := i.Spec.Template.PullSecretName()
-	in, err := b.ReadSecret(ctx, i.Namespace, name, secrets.PullSecret)
+	in, err := b.ReadPullSecret(ctx, i.Namespace, &i.Spec.Template)
 	if err != nil || in.Problem == "" {
 		return in.Value, err
 	}
@@ -78,6 +78,18 @@ func (b *Base) PullSecret(ctx context.Context, i *v1alpha1.ClusterInstance) ([]b
 		"Secret %s/%s %s. Download one from console.redhat.com/openshift/install/pull-secret, delete the Secret if it exists, then run: "+
 			"kubectl -n %s create secret generic %s --from-file=%s=./pull-secret.json",
 		i.Namespace, name, in.Problem, i.Namespace, name, guestcluster.DockerConfigKey)}
+}
+
+// placeholderPullSecret names no real registry. OKD's images are public, but its operators need a well-formed
+// pull secret, so crc gives it one too (OkdPullSecret in pkg/crc/constants).
+const placeholderPullSecret = `{"auths":{"fake":{"auth":"bm9uZTpub25l"}}}`
+
+// ReadPullSecret reads the pull secret of a template, or returns a placeholder if it needs none.
+func (b *Base) ReadPullSecret(ctx context.Context, namespace string, t *v1alpha1.ClusterTemplate) (secrets.Input, error) {
+	if !t.NeedsPullSecret() {
+		return secrets.Input{Value: []byte(placeholderPullSecret)}, nil
+	}
+	return b.ReadSecret(ctx, namespace, t.PullSecretName(), secrets.PullSecret)
 }
 
 // ReadSecret reads a Secret with one of the parsers of package secrets.

@@ -20,10 +20,15 @@ import (
 // prepare drives the prepare-bundle run. It retries runs that start no step until
 // the timeout ends, because nothing replaces a failed bundle.
 func (r *Reconciler) prepare(ctx context.Context, b *v1alpha1.CRCBundle) (time.Duration, error) {
-	status := *b.Status.Run
+	status, outOfMemory := *b.Status.Run, ""
 	job := driver.Job{
 		Owner: kit.Owner{Object: b}, Namespace: guestcluster.BundleNamespace, Name: b.RunName,
-		Timeout: runs.BundleTimeout, SharedTimeout: true, Decide: plan.Run, Diagnose: runs.BundleFailure,
+		Timeout: runs.BundleTimeout, SharedTimeout: true,
+		Diagnose: func(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) v1alpha1.FailureStatus {
+			outOfMemory = runs.OutOfMemory(run, taskRuns)
+			return runs.BundleFailure(run, taskRuns)
+		},
+		Decide:   func(f plan.RunFacts, now time.Time) plan.RunPlan { return plan.BundleRun(b, f, outOfMemory, now) },
 		Reported: metav1.Condition{Reason: string(b.ReadyReason()), Message: b.ReadyMessage()},
 		Build:    func(timeout time.Duration) (*pipelinev1.PipelineRun, error) { return r.buildRun(ctx, b, timeout) },
 		Inspect: func(a *driver.Attempt) error {
@@ -51,6 +56,9 @@ func (r *Reconciler) prepare(ctx context.Context, b *v1alpha1.CRCBundle) (time.D
 	case plan.RunRetry:
 		if err := r.ownRemains(ctx, b); err != nil {
 			return 0, err
+		}
+		if outOfMemory != "" {
+			b.Status.OutOfMemoryRun = status.Name
 		}
 	}
 	if next.Status.UID != status.UID {

@@ -110,7 +110,7 @@ func preparingRun(run *pipelinev1.PipelineRun) plan.PreparingRun {
 		Done: outcome.Done(), Succeeded: outcome.Phase == runs.Succeeded,
 	}
 	if spec, ok := runs.BundleSpec(run); ok {
-		p.Bundle = v1alpha1.BundleName(spec.Version, spec.Arch)
+		p.Bundle = spec.Preset.BundleName(spec.Version, spec.Arch)
 	}
 	return p
 }

@@ -85,7 +85,7 @@ func (r *PersonsRuns) Reconcile(ctx context.Context, key string) error {
 func (r *PersonsRuns) makeBundle(ctx context.Context, run *pipelinev1.PipelineRun, spec v1alpha1.CRCBundleSpec) error {
 	bundle := &v1alpha1.CRCBundle{
 		ObjectMeta: metav1.ObjectMeta{
-			Name:   v1alpha1.BundleName(spec.Version, spec.Arch),
+			Name:   spec.Preset.BundleName(spec.Version, spec.Arch),
 			Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
 		},
 		Spec: spec,

@@ -40,7 +40,7 @@ func (r *Reconciler) restart(ctx context.Context, b *v1alpha1.CRCBundle, next pl
 		b.MarkWaiting(v1alpha1.ReasonBundlePreparing, "starting again with other settings, after the deletion of "+strings.Join(left, ", "))
 		return restartPause, nil
 	}
-	b.Status.Phase, b.Status.Run = v1alpha1.BundlePending, nil
+	b.Status.Phase, b.Status.Run, b.Status.OutOfMemoryRun = v1alpha1.BundlePending, nil, ""
 	b.MarkWaiting(v1alpha1.ReasonBundlePreparing, "starting again with other settings")
 	return 0, nil
 }

@@ -62,9 +62,10 @@ func (o *Options) Build() *virtv1.VirtualMachine {
 // features of its first node, and passthrough on arm64, which knows no other.
 func (o *Options) domain() virtv1.DomainSpec {
 	return virtv1.DomainSpec{
-		Machine: &virtv1.Machine{Type: machines[o.Arch]},
-		CPU:     &virtv1.CPU{Cores: uint32(o.Cores)},
-		Memory:  &virtv1.Memory{Guest: ptr.To(resource.MustParse(o.Memory))},
+		Machine:   &virtv1.Machine{Type: machines[o.Arch]},
+		CPU:       &virtv1.CPU{Cores: uint32(o.Cores)},
+		Memory:    &virtv1.Memory{Guest: ptr.To(resource.MustParse(o.Memory))},
+		Resources: o.resources(),
 		Firmware: &virtv1.Firmware{Bootloader: &virtv1.Bootloader{
 			EFI: &virtv1.EFI{SecureBoot: ptr.To(false)},
 		}},
@@ -80,6 +81,13 @@ func (o *Options) domain() virtv1.DomainSpec {
 				InterfaceBindingMethod: virtv1.InterfaceBindingMethod{Masquerade: &virtv1.InterfaceMasquerade{}}}},
 		},
 	}
+}
+
+func (o *Options) resources() virtv1.ResourceRequirements {
+	if o.CPURequest == "" {
+		return virtv1.ResourceRequirements{}
+	}
+	return virtv1.ResourceRequirements{Requests: corev1.ResourceList{corev1.ResourceCPU: resource.MustParse(o.CPURequest)}}
 }
 
 func (o *Options) nodes() map[string]string {

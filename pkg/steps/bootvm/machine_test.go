@@ -15,8 +15,9 @@ var update = flag.Bool("update", false, "write the golden files")
 // Public reports: R142.
 func TestMachines(t *testing.T) {
 	for name, change := range map[string]func(*Options){
-		"amd64": func(o *Options) { o.NodeSelector = "zone=a,disk=fast" },
-		"arm64": func(o *Options) { o.Arch, o.Memory, o.Cores = "arm64", "10752Mi", 6 },
+		"amd64":       func(o *Options) { o.NodeSelector = "zone=a,disk=fast" },
+		"arm64":       func(o *Options) { o.Arch, o.Memory, o.Cores = "arm64", "10752Mi", 6 },
+		"cpu-request": func(o *Options) { o.CPURequest = "1500m" },
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := options()
@@ -42,5 +43,14 @@ func TestMachines(t *testing.T) {
 				t.Error(diff)
 			}
 		})
+	}
+}
+
+func TestInvalidCPURequests(t *testing.T) {
+	for _, request := range []string{"0", "-1", "two"} {
+		o := options()
+		if o.CPURequest = request; o.validate() == nil {
+			t.Errorf("cpu-request %q is accepted", request)
+		}
 	}
 }

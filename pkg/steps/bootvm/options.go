@@ -28,6 +28,8 @@ type Options struct {
 	Timeout time.Duration
 	// VMIUIDPath is a result file.
 	VMIUIDPath string
+	// CPURequest is the CPU to reserve on the node; empty leaves that to KubeVirt.
+	CPURequest string
 }
 
 // Bind declares the flags.
@@ -41,6 +43,10 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.DurationVar(&o.ScheduleGrace, "schedule-grace", 0, "how long the VM may be unschedulable")
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long to wait for the guest's address")
 	flags.StringVar(&o.VMIUIDPath, "vmi-uid-path", "", "result file")
+	step.OptionalFunc(flags, "cpu-request", "CPU that the VM reserves on its node", func(value string) error {
+		o.CPURequest = value
+		return nil
+	})
 	step.BindFailure(flags)
 }
 
@@ -50,6 +56,9 @@ func (o *Options) validate() error {
 	}
 	if o.Cores < 1 || o.Cores > 512 {
 		return step.UserError("cores must be a number from 1 to 512")
+	}
+	if request, err := resource.ParseQuantity(o.CPURequest); o.CPURequest != "" && (err != nil || request.Sign() <= 0) {
+		return step.UserError("cpu-request %q must be a positive quantity such as 2 or 1500m", o.CPURequest)
 	}
 	if machines[o.Arch] == "" {
 		return step.UserError("arch %q must be amd64 or arm64", o.Arch)

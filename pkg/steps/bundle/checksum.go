@@ -81,14 +81,16 @@ func (m *Mirror) chooseList(ctx context.Context) (checksumList, error) {
 // digest leaves the checksum to that of the image, which binds the bundle: its
 // author gave it, or the registry tells it for a tag.
 func (m *Mirror) digest() (Checksum, error) {
-	ref, err := parseImage(m.Source.BundleURL)
+	ref, err := parseImage(m.Source.URL())
 	if err != nil {
 		return Checksum{}, step.UserError("bundle-url: %w", err)
 	}
 	if _, pinned := ref.(name.Digest); pinned {
 		return Checksum{Origin: guestcluster.OriginSpec}, nil
 	}
-	fmt.Fprintf(m.Progress, "tags can be moved: only a trusted signature, sha256, or a digest in place of tag %s, protects against an untrusted registry\n", ref.Identifier())
+	if !m.Source.publicImage() {
+		fmt.Fprintf(m.Progress, "tags can be moved: only a trusted signature, sha256, or a digest in place of tag %s, protects against an untrusted registry\n", ref.Identifier())
+	}
 	return Checksum{Origin: guestcluster.OriginUnsigned}, nil
 }
 

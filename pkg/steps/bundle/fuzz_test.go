@@ -57,7 +57,7 @@ func FuzzSignedList(f *testing.F) {
 	if err != nil {
 		f.Fatal(err)
 	}
-	keys, err := signers("")
+	keys, err := signers("", "")
 	if err != nil {
 		f.Fatal(err)
 	}

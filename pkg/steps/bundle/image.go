@@ -56,7 +56,7 @@ func (o onlyHTTPS) RoundTrip(r *http.Request) (*http.Response, error) {
 // openImage finds the layer and begins its download. The digest says whether
 // it is the right one, so a registry may send the step to any host.
 func (m *Mirror) openImage(ctx context.Context) (Stream, error) {
-	ref, err := parseImage(m.Source.BundleURL)
+	ref, err := parseImage(m.Source.URL())
 	if err != nil {
 		return nil, step.UserError("bundle-url: %w", err)
 	}
@@ -124,7 +124,7 @@ func (m *Mirror) choose(about *remote.Descriptor) (v1.Image, error) {
 		return d.Platform != nil && d.Platform.OS == "linux" && d.Platform.Architecture == m.Source.Arch
 	})
 	if err == nil && len(images) == 0 {
-		err = step.UserError("%s: there is no such image for linux/%s", m.Source.BundleURL, m.Source.Arch)
+		err = step.UserError("%s: there is no such image for linux/%s", m.Source.URL(), m.Source.Arch)
 	}
 	if err != nil {
 		return nil, err
@@ -138,13 +138,16 @@ func (m *Mirror) explainImage(err error) error {
 	if err == nil || !errors.As(err, &answer) || answer.Temporary() {
 		return classify(err)
 	}
+	if m.Source.publicImage() && answer.StatusCode == http.StatusNotFound {
+		return step.UserError("%s: OKD has no bundle of this version: use one that `skopeo list-tags docker://%s` prints", m.Source.URL(), okdRepository)
+	}
 	switch answer.StatusCode {
 	case http.StatusUnauthorized, http.StatusForbidden:
-		return step.UserError("%s: the registry denied access: add its credentials to Secret pull-secret: %w", m.Source.BundleURL, err)
+		return step.UserError("%s: the registry denied access: add its credentials to Secret pull-secret: %w", m.Source.URL(), err)
 	case http.StatusNotFound:
-		return step.UserError("%s: there is no such image for linux/%s: %w", m.Source.BundleURL, m.Source.Arch, err)
+		return step.UserError("%s: there is no such image for linux/%s: %w", m.Source.URL(), m.Source.Arch, err)
 	}
-	return step.UserError("%s: %w", m.Source.BundleURL, err)
+	return step.UserError("%s: %w", m.Source.URL(), err)
 }
 
 // imageStream is the bundle in a layer that is being downloaded.
@@ -236,6 +239,10 @@ func (s *imageStream) Sum() (string, error) {
 	sum := hex.EncodeToString(s.sums[crypto.SHA256].Sum(nil))
 	if s.origin = guestcluster.OriginUnsigned; len(s.sums) > 1 && signature != nil {
 		s.origin, err = s.mirror.signedBy(signature, s.sums)
+	}
+	// crc refuses it too (pkg/crc/image/image.go, PullBundle).
+	if source := &s.mirror.Source; err == nil && s.origin == guestcluster.OriginUnsigned && source.publicImage() && source.SHA256 == "" {
+		err = step.UserError("%s is not signed with crc's key or another trusted one, and was discarded: add the signer's public key to ConfigMap trusted-keys, or set the bundle's sha256", source.URL())
 	}
 	return sum, err
 }

@@ -46,6 +46,11 @@ func (b *bench) registry() {
 // push publishes an image whose layers hold these files, and returns its digest.
 func (b *bench) push(layers ...map[string][]byte) string {
 	b.Helper()
+	return b.pushAs(image, layers...)
+}
+
+func (b *bench) pushAs(image string, layers ...map[string][]byte) string {
+	b.Helper()
 	made, err := mutate.ConfigFile(empty.Image, &v1.ConfigFile{OS: "linux", Architecture: bundletest.Arch})
 	if err != nil {
 		b.Fatal(err)

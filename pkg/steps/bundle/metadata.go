@@ -99,11 +99,15 @@ func checkKind(doc *document, source *Source) error {
 			}
 		}
 	}
+	kind, preset := "snc", "openshift" // crc-org/snc snc.sh, BUNDLE_TYPE
+	if source.okd() {
+		kind, preset = "okd", "okd"
+	}
 	switch {
 	case !schemaPattern.MatchString(doc.Version):
 		return refuse("version", doc.Version, "1.x")
-	case strings.TrimSuffix(doc.Type, "_custom") != "snc":
-		return refuse("type", doc.Type, "snc: only bundles of preset openshift are supported")
+	case strings.TrimSuffix(doc.Type, "_custom") != kind:
+		return refuse("type", doc.Type, kind+": the bundle is not of preset "+preset)
 	case arch != source.Arch:
 		return refuse("arch", arch, source.Arch+" as requested")
 	case doc.DriverInfo.Name != "libvirt":

@@ -69,7 +69,7 @@ func NewMirror(source Source, progress io.Writer, pause wait.Backoff, now func()
 	if err != nil {
 		return nil, err
 	}
-	keys, err := signers(source.KeysDir)
+	keys, err := signers(source.Preset, source.KeysDir)
 	if err != nil {
 		return nil, err
 	}
@@ -210,7 +210,7 @@ var errNoRange = errors.New("the server rejected the range request")
 
 // Refuse says which bundle a complaint is about, and what helps.
 func (m *Mirror) Refuse(err error) error {
-	return step.UserError("%s: %w: use another bundle, such as those at %s, or fix this one", m.Source.URL(), err, mirror)
+	return step.UserError("%s: %w: use another bundle, such as those at %s, or fix this one", m.Source.URL(), err, m.Source.publisher())
 }
 
 func (m *Mirror) judge(url string, response *http.Response) error {

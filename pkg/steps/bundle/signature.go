@@ -23,6 +23,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/savedtext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -32,12 +33,22 @@ import (
 //go:embed redhat-release-key.asc
 var redHat []byte
 
-// signers are Red Hat's key and those in a folder. The
+// crcTeam is the key crc@crc.dev, fingerprint B846 55BF AC1C 8E06 7FD9 CA87 DC7E AC40 0A1B FDFB, valid until
+// June 2032. It is CrcOrgPublicKey in pkg/crc/constants/keys.go of github.com/crc-org/crc.
+//
+//go:embed crc-bundle-key.asc
+var crcTeam []byte
+
+// signers are the key of the preset's publisher and those in a folder. The
 // folder may be missing: ConfigMap trusted-keys is optional.
-func signers(folder string) (openpgp.EntityList, error) {
-	keys, err := openpgp.ReadArmoredKeyRing(bytes.NewReader(redHat))
+func signers(preset v1alpha1.CRCPreset, folder string) (openpgp.EntityList, error) {
+	publisher := redHat
+	if preset == v1alpha1.PresetOKD {
+		publisher = crcTeam
+	}
+	keys, err := openpgp.ReadArmoredKeyRing(bytes.NewReader(publisher))
 	if err != nil {
-		return nil, step.InfraError("read Red Hat's release key: %w", err)
+		return nil, step.InfraError("read the publisher's key: %w", err)
 	}
 	if folder == "" {
 		return keys, nil

@@ -237,6 +237,6 @@ func TestAKeyThatIsNone(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "mine"), []byte("no key"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	_, err := signers(dir)
+	_, err := signers("", dir)
 	wants(t, err, step.ExitUser, "trusted-keys: mine contains no OpenPGP public key")
 }

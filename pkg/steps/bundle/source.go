@@ -21,6 +21,8 @@ const (
 	mirror = "https://mirror.openshift.com/pub/cgw/crc/bundles/openshift/"
 	// formerMirror is where it did until September 2026.
 	formerMirror = "https://mirror.openshift.com/pub/openshift-v4/clients/crc/bundles/openshift/"
+	// okdRepository has an image for each OKD bundle, tagged with its version (crc-org/snc gen-bundle-image.sh).
+	okdRepository = "quay.io/crcont/okd-bundle"
 )
 
 // hosts are those that publish bundles.
@@ -38,6 +40,8 @@ type Source struct {
 	KeysDir string
 	// MaxBundleSize bounds the download, as a quantity.
 	MaxBundleSize string
+	// Preset is the distribution in the bundle; empty for openshift.
+	Preset v1alpha1.CRCPreset
 }
 
 // Bind declares the flags.
@@ -52,6 +56,10 @@ func (s *Source) Bind(flags *flag.FlagSet) {
 func (s *Source) BindName(flags *flag.FlagSet) {
 	flags.StringVar(&s.Version, "version", "", "version of the bundle")
 	flags.StringVar(&s.Arch, "arch", "", "architecture of the bundle")
+	step.OptionalFunc(flags, "preset", "distribution in the bundle, openshift or okd", func(value string) error {
+		s.Preset = v1alpha1.CRCPreset(value)
+		return nil
+	})
 }
 
 // BindChecksum declares the flags that say what the bundle's checksum is.
@@ -77,6 +85,9 @@ func (s *Source) ValidateName() error {
 	if s.Arch != "amd64" && s.Arch != "arm64" {
 		return step.UserError("arch %q is neither amd64 nor arm64", s.Arch)
 	}
+	if problem := crcbundle.PresetProblem(s.Preset, s.Version, s.Arch); problem != "" {
+		return step.UserError("preset %s", problem)
+	}
 	return nil
 }
 
@@ -94,9 +105,6 @@ func (s *Source) Validate() error {
 			if _, err := parseImage(value); err != nil {
 				return step.UserError("bundle-url %q is not an image such as oci://quay.io/crcont/openshift-bundle:4.22.7: %w", value, err)
 			}
-			if s.SHA256URL != "" {
-				return step.UserError("sha256-url does not apply to an image: set sha256, or the image's digest")
-			}
 			continue
 		}
 		switch {
@@ -105,6 +113,9 @@ func (s *Source) Validate() error {
 		case err != nil || u.Scheme != "https" || u.Hostname() == "":
 			return step.UserError("%s %q is not a URL such as https://host/path", name, value)
 		}
+	}
+	if s.SHA256URL != "" && s.image() {
+		return step.UserError("sha256-url does not apply to an image: set sha256, or the image's digest")
 	}
 	if s.SHA256 != "" && !sumPattern.MatchString(s.SHA256) {
 		return step.UserError("sha256 %q is not 64 hexadecimal digits in lower case", s.SHA256)
@@ -122,18 +133,34 @@ func (s *Source) maxBytes() (int64, error) {
 }
 
 // Name is the name of the CRCBundle and of its golden volume.
-func (s *Source) Name() string { return v1alpha1.BundleName(s.Version, s.Arch) }
+func (s *Source) Name() string { return s.Preset.BundleName(s.Version, s.Arch) }
 
 // URL is where the bundle is.
 func (s *Source) URL() string {
 	if s.BundleURL != "" {
 		return s.BundleURL
 	}
+	if s.okd() {
+		return imageScheme + okdRepository + ":" + s.Version
+	}
 	return mirror + fmt.Sprintf("%s/crc_libvirt_%s_%s.crcbundle", s.Version, s.Version, s.Arch)
 }
 
 // image says whether the bundle comes from a registry.
-func (s *Source) image() bool { return strings.HasPrefix(s.BundleURL, imageScheme) }
+func (s *Source) image() bool { return strings.HasPrefix(s.URL(), imageScheme) }
+
+func (s *Source) okd() bool { return s.Preset == v1alpha1.PresetOKD }
+
+// publicImage says whether the bundle is the image that crc's team publishes, which must be signed.
+func (s *Source) publicImage() bool { return s.okd() && s.BundleURL == "" }
+
+// publisher is where the bundles of the preset are.
+func (s *Source) publisher() string {
+	if s.okd() {
+		return okdRepository
+	}
+	return mirror
+}
 
 // listURL is where the list of checksums is.
 func (s *Source) listURL() string {

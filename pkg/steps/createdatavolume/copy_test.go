@@ -30,3 +30,13 @@ func TestAStalledCopyFailsAndSaysWhyItIsACopy(t *testing.T) {
 		newBench(t, copying("41.01%", "41.01%")...).expect(step.ExitInfra, text)
 	}
 }
+
+// On LVMS or without a snapshot class, a copy is the StorageProfile's strategy and has no fallback reason.
+func TestACopyByStrategyIsExplained(t *testing.T) {
+	script := copying("41.01%", "41.01%")
+	script[0].do = func(b *bench) {
+		b.claim("DataVolume", "volume-uid", corev1.ClaimPending)
+		b.api.Merge(claimPath, "{metadata: {annotations: {cdi.kubevirt.io/cloneType: copy}}, spec: {storageClassName: lvms-vg1}}")
+	}
+	newBench(t, script...).expect(step.ExitInfra, "cloneStrategy is copy for StorageProfile lvms-vg1")
+}

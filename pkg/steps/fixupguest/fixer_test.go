@@ -12,6 +12,7 @@ import (
 	"golang.org/x/crypto/bcrypt"
 	corev1 "k8s.io/api/core/v1"
 
+	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/fakeapi"
 	"opdev.io/guestcluster/pkg/steps/guest"
@@ -120,6 +121,9 @@ func TestAParkedDiskBecomesAClusterOfItsOwn(t *testing.T) {
 	b.api.Get(secretPath, &secret)
 	if string(secret.Data[guestcluster.VMIUIDKey]) != "vmi-1" || !strings.HasPrefix(string(secret.Data[guestcluster.SSHHostKeyKey]), "ecdsa-sha2-nistp256 ") {
 		t.Errorf("pinned %q for %q", secret.Data[guestcluster.SSHHostKeyKey], secret.Data[guestcluster.VMIUIDKey])
+	}
+	if size := string(secret.Data[crcbundle.RootSizeKey]); size != "32737570816" {
+		t.Errorf("recorded a root file system of %q bytes", size)
 	}
 	b.guest.RestartNetworkManager()
 	b.converged()

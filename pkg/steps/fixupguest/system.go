@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"io/fs"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/pkg/steps/guest"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -83,7 +85,23 @@ func (f *fixup) growRoot(ctx context.Context) error {
 			return err
 		}
 	}
-	return nil
+	return f.recordRootSize(ctx)
+}
+
+// recordRootSize lets the controller report a disk that KubeVirt has not enlarged. An unknown size fails nothing.
+func (f *fixup) recordRootSize(ctx context.Context) error {
+	df, err := f.link.Try(ctx, guest.Command{Doing: "measure the root file system", Line: "sudo -n df --output=size -B1 /sysroot"})
+	if err != nil {
+		return err
+	}
+	_, text, _ := strings.Cut(string(df.Stdout), "\n")
+	size, err := strconv.ParseInt(strings.TrimSpace(text), 10, 64)
+	if err != nil {
+		fmt.Fprintf(f.out, "the size of the root file system is unknown: df exited with code %d: %.200s\n", df.Code, df.Stderr)
+		return nil
+	}
+	fmt.Fprintf(f.out, "the root file system has %.1f GiB\n", float64(size)/(1<<30))
+	return f.dialer.Pins.Note(ctx, crcbundle.RootSizeKey, strconv.FormatInt(size, 10))
 }
 
 // rootDevice is the one XFS partition, as path, disk and number.

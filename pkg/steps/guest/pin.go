@@ -68,6 +68,15 @@ func (p *Pins) Pin(ctx context.Context, uid string, key ssh.PublicKey) error {
 	}))
 }
 
+// Note stores another fact about the guest in the Secret.
+func (p *Pins) Note(ctx context.Context, key, value string) error {
+	secret, err := p.read(ctx)
+	if err != nil || string(secret.Data[key]) == value {
+		return err
+	}
+	return p.classify("write Secret "+p.Secret, p.Secrets.SetData(ctx, secret, map[string][]byte{key: []byte(value)}))
+}
+
 func (p *Pins) read(ctx context.Context) (*corev1.Secret, error) {
 	secret, err := p.Secrets.Get(ctx, p.Secret)
 	if err != nil {

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	cdiv1 "kubevirt.io/containerized-data-importer-api/pkg/apis/core/v1beta1"
 
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -15,7 +17,9 @@ import (
 const (
 	// fallbackAnnotation is on the claim (CDI pkg/controller/populators/clone-populator.go).
 	fallbackAnnotation = "cdi.kubevirt.io/cloneFallbackReason"
-	stallLimit         = 10 * time.Minute
+	// cloneTypeAnnotation is there too. The strategy copy is no fallback, so CDI gives no reason for it.
+	cloneTypeAnnotation = "cdi.kubevirt.io/cloneType"
+	stallLimit          = 10 * time.Minute
 )
 
 // transfer is the last seen state of a copy or an import.
@@ -36,7 +40,7 @@ func (d *Disks) followTransfer(ctx context.Context, disk *Disk) {
 	}
 	if status.Phase == cdiv1.CloneInProgress && !t.claimRead {
 		if claim, err := d.Claims.Get(ctx, disk.Volume.Name); err == nil { // best effort: it only explains
-			t.claimRead, t.fallback = true, claim.Annotations[fallbackAnnotation]
+			t.claimRead, t.fallback = true, copyReason(claim)
 		}
 	}
 	if t.fallback != "" {
@@ -51,6 +55,13 @@ func (d *Disks) followTransfer(ctx context.Context, disk *Disk) {
 		disk.Trouble = Trouble{Kind: "stalled", Code: step.ExitInfra, Text: fmt.Sprintf(
 			"DataVolume %s has stayed at %s for %s (%s); check the storage and CDI's pods", disk.Volume.Name, t.progress, stallLimit, disk.Said)}
 	}
+}
+
+func copyReason(claim *corev1.PersistentVolumeClaim) string {
+	if reason := claim.Annotations[fallbackAnnotation]; reason != "" || claim.Annotations[cloneTypeAnnotation] != string(cdiv1.CloneStrategyHostAssisted) {
+		return reason
+	}
+	return "CDI's cloneStrategy is copy for StorageProfile " + ptr.Deref(claim.Spec.StorageClassName, "of the default class")
 }
 
 func percentDone(volume *cdiv1.DataVolume) (float64, error) {

@@ -110,6 +110,9 @@ func (r *recipe) describe(dir string) ([]byte, error) {
 		},
 		DriverInfo: driverInfo{Name: "libvirt"},
 	}
+	if isOKD(o.Version) {
+		doc.Type = "okd"
+	}
 	return r.edited(doc)
 }
 

@@ -137,5 +137,8 @@ func (r *recipe) publish(dir, bundle string, signer *openpgp.Entity) error {
 	if err := writeLists(dir, r.Options, signer); err != nil {
 		return err
 	}
+	if isOKD(r.Version) {
+		return signBundle(bundle, signer)
+	}
 	return change(r.published, dir)
 }

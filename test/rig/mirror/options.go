@@ -2,6 +2,7 @@ package mirror
 
 import (
 	"fmt"
+	"strings"
 	"time"
 
 	"opdev.io/guestcluster/test/rig/guest"
@@ -53,7 +54,14 @@ func (o Options) withDefaults() Options {
 
 const ending = ".crcbundle"
 
+// isOKD tells the preset by the version, such as 4.22.0-okd-scos.6.
+func isOKD(version string) bool { return strings.Contains(version, "okd") }
+
+// Upstream: crc-org/snc gen-bundle-image.sh, set_bundle_variables.
 func bundleName(driver, version, arch string) string {
+	if isOKD(version) {
+		driver = "okd_" + driver
+	}
 	return fmt.Sprintf("crc_%s_%s_%s", driver, version, arch)
 }
 

@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -50,6 +51,35 @@ func TestTheProductRefusesWhatItMust(t *testing.T) {
 	}
 }
 
+func TestTheProductFetchesOKDFromTheRegistry(t *testing.T) {
+	const version = "4.22.0-okd-scos.6"
+	made := t.TempDir()
+	address, authority := listen(t, made)
+	dir, err := mirror.Odd{Version: version}.Make(t.Context(), made)
+	if err == nil {
+		err = mirror.Publish(filepath.Join(made, "published"), version, dir)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	keys := trustedKeys(t, made)
+	for _, tt := range []struct{ version, keys, refused string }{
+		{version, keys, ""}, {version, "", "is not signed with crc's key"}, {"4.22.0-okd-scos.7", keys, "no bundle of this version"},
+	} {
+		source := bundle.Source{Preset: "okd", Version: tt.version, Arch: "amd64", CABundle: authority, KeysDir: tt.keys, MaxBundleSize: "1Gi"}
+		client, err := bundle.NewMirror(source, io.Discard, wait.Backoff{Duration: time.Millisecond, Steps: 10}, time.Now,
+			func(ctx context.Context, network, _ string) (net.Conn, error) {
+				return new(net.Dialer).DialContext(ctx, network, address)
+			})
+		if err == nil {
+			err = fetch(t, client)
+		}
+		if (err == nil) != (tt.refused == "") || (err != nil && !strings.Contains(err.Error(), tt.refused)) {
+			t.Errorf("%+v: %v", tt, err)
+		}
+	}
+}
+
 // trustedKeys returns a folder with the public key of the bundles below made.
 func trustedKeys(t *testing.T, made string) string {
 	t.Helper()
@@ -79,7 +109,7 @@ func listen(t *testing.T, made string) (address, authority string) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	server := httptest.NewUnstartedServer(&mirror.Server{Published: t.TempDir(), Made: made})
+	server := httptest.NewUnstartedServer(&mirror.Server{Published: filepath.Join(made, "published"), Made: made})
 	server.TLS, server.EnableHTTP2 = &tls.Config{MinVersion: tls.VersionTLS12, Certificates: []tls.Certificate{pair}}, true
 	server.StartTLS()
 	t.Cleanup(server.Close)
@@ -114,7 +144,7 @@ func fetch(t *testing.T, client *bundle.Mirror) error {
 	if err != nil {
 		return err
 	}
-	if sum != want.SHA256 {
+	if want.SHA256 != "" && sum != want.SHA256 {
 		return bundle.Mismatch(download.URL(), sum, want.SHA256)
 	}
 	return nil

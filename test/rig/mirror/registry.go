@@ -4,7 +4,6 @@ import (
 	"archive/tar"
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -22,6 +21,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
+	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
 // Repository has an image for each odd bundle, as quay.io/crcont has them for
@@ -48,6 +48,12 @@ func (s *Server) serveImage(w http.ResponseWriter, r *http.Request) {
 			return
 		}
 	}
+	if tag, found := strings.CutPrefix(r.URL.Path, "/v2/"+okdRepository+"/manifests/"); found && isOKD(tag) {
+		if err := s.images.makeOKD(r.Context(), s, tag); err != nil {
+			s.fail(w, r, err)
+			return
+		}
+	}
 	s.images.handler.ServeHTTP(w, r)
 }
 
@@ -61,7 +67,7 @@ func (i *images) make(ctx context.Context, s *Server, odd Odd) error {
 	if err != nil {
 		return err
 	}
-	image, err := pack(filepath.Join(dir, odd.options().File()), odd.options().Arch)
+	image, err := pack(v1.Platform{OS: "linux", Architecture: odd.options().Arch}, filepath.Join(dir, odd.options().File()))
 	if err != nil {
 		return fmt.Errorf("make an image of bundle %s: %w", odd.Version, err)
 	}
@@ -76,27 +82,32 @@ func (i *images) make(ctx context.Context, s *Server, odd Odd) error {
 	return nil
 }
 
-// pack makes an image whose one layer holds a file.
-// Upstream: crc-org/crc pkg/crc/image/image.go, PullBundle; the signature beside the file is not simulated.
-func pack(file, arch string) (v1.Image, error) {
-	content, err := os.ReadFile(file)
-	if err != nil {
-		return nil, err
-	}
+// pack makes an image whose one layer holds some files.
+// Upstream: crc-org/crc pkg/crc/image/image.go, PullBundle. Odd bundles have no signature beside them.
+func pack(platform v1.Platform, files ...string) (v1.Image, error) {
 	var layer bytes.Buffer
 	w := tar.NewWriter(&layer)
-	err = w.WriteHeader(&tar.Header{Name: filepath.Base(file), Mode: 0o644, Size: int64(len(content))})
-	if err == nil {
-		_, err = w.Write(content)
+	for _, file := range files {
+		content, err := os.ReadFile(file)
+		if err == nil {
+			err = w.WriteHeader(&tar.Header{Name: filepath.Base(file), Mode: 0o644, Size: int64(len(content))})
+		}
+		if err == nil {
+			_, err = w.Write(content)
+		}
+		if err != nil {
+			return nil, err
+		}
 	}
-	if err = errors.Join(err, w.Close()); err != nil {
+	if err := w.Close(); err != nil {
 		return nil, err
 	}
-	packed, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(layer.Bytes())), nil })
+	packed, err := tarball.LayerFromOpener(func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(layer.Bytes())), nil },
+		tarball.WithMediaType(types.OCILayer), tarball.WithCompressedCaching)
 	if err != nil {
 		return nil, err
 	}
-	base, err := mutate.ConfigFile(empty.Image, &v1.ConfigFile{OS: "linux", Architecture: arch})
+	base, err := mutate.ConfigFile(mutate.ConfigMediaType(mutate.MediaType(empty.Image, types.OCIManifestSchema1), types.OCIConfigJSON), &v1.ConfigFile{OS: platform.OS, Architecture: platform.Architecture})
 	if err != nil {
 		return nil, err
 	}

@@ -15,13 +15,14 @@ import (
 )
 
 // Hosts are the names that the mirror answers to, as the two public hosts of
-// bundles do, and the rig's own name for disks of the manual path.
-var Hosts = []string{publicHost, otherHost, rigHost}
+// bundles and their registry do, and the rig's own name for disks of the manual path.
+var Hosts = []string{publicHost, otherHost, registryHost, rigHost}
 
 const (
-	publicHost = "mirror.openshift.com"
-	otherHost  = "developers.redhat.com"
-	rigHost    = "mirror.rig.test"
+	publicHost   = "mirror.openshift.com"
+	otherHost    = "developers.redhat.com"
+	registryHost = "quay.io"
+	rigHost      = "mirror.rig.test"
 
 	// Bundles are only below /pub/cgw: openshift/release#84884, and the test of
 	// crc-org/crc pkg/crc/gpg, which names a signed list there.
@@ -33,6 +34,9 @@ const (
 // URL is where the public mirror has a bundle's file.
 func URL(o Options) string {
 	o = o.withDefaults()
+	if isOKD(o.Version) {
+		return "oci://" + registryHost + "/" + okdRepository + ":" + o.Version
+	}
 	return "https://" + publicHost + tree + o.Version + "/" + o.File()
 }
 
@@ -75,7 +79,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	rest, found := strings.CutPrefix(path, tree)
 	version, file, deep := strings.Cut(rest, "/")
 	switch {
-	case !found:
+	case !found, isOKD(version):
 		http.NotFound(w, r)
 	case !deep || file == "":
 		s.index(w, version)

@@ -71,7 +71,7 @@ func (p *Provider) passOverride(ctx context.Context, pool *v1alpha1.ClusterPool,
 
 // PoolInputs reads the pull secret and identifies the disk.
 func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
-	pullSecret, err := p.ReadSecret(ctx, pool.Namespace, pool.Spec.Template.PullSecretName(), secrets.PullSecret)
+	pullSecret, err := p.ReadPullSecret(ctx, pool.Namespace, &pool.Spec.Template)
 	if err != nil {
 		return nil, err
 	}

@@ -8,10 +8,12 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 // errRestarted: what the run did may be undone, or a straggler wrote the
@@ -45,5 +47,8 @@ func (p *Provider) Verify(ctx context.Context, i *v1alpha1.ClusterInstance, secr
 	}
 	i.MarkMachine(wrote)
 	i.Status.ConsoleURL = console
+	if shortfall := plan.RootDiskShortfall(&i.Spec.Template, string(secret.Data[crcbundle.RootSizeKey])); shortfall != "" {
+		i.MarkDiskNotExpanded(shortfall)
+	}
 	return "", nil
 }

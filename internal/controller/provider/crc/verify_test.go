@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime"
@@ -66,5 +67,22 @@ func TestMachineIsAccepted(t *testing.T) {
 				t.Errorf("recorded %q", i.VMIUID())
 			}
 		})
+	}
+}
+
+func TestADiskThatKeptItsSizeIsReported(t *testing.T) {
+	for size, want := range map[string]bool{"32737570816": true, "79800000000": false, "": false} {
+		i := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: "ci", Name: "p-0", UID: "i1"}}
+		machine, running := runningVM(i)
+		p := Provider{provider.Base{Dynamic: dynamicfake.NewSimpleDynamicClient(runtime.NewScheme(), machine, running)}}
+		problem, err := p.Verify(t.Context(), i, &corev1.Secret{Data: map[string][]byte{
+			guestcluster.VMIUIDKey: []byte(running.GetUID()), guestcluster.SSHHostKeyKey: []byte("ssh-ed25519 AAAA"), "rootSize": []byte(size)}})
+		c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionRootDiskExpanded)
+		if problem != "" || err != nil || (c != nil) != want {
+			t.Fatalf("size %q: condition %+v, problem %q, error %v", size, c, problem, err)
+		}
+		if want && !(strings.Contains(c.Message, "30.5 GiB, but template.rootVolumeSize is 80.0 GiB") && strings.Contains(c.Message, "ExpandDisks")) {
+			t.Error(c.Message)
+		}
 	}
 }

@@ -26,7 +26,7 @@ func Bundle(pool *v1alpha1.ClusterPool) *v1alpha1.CRCBundle {
 			Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
 		}),
 		Spec: v1alpha1.CRCBundleSpec{
-			Version: template.CRCVersion, Arch: cmp.Or(template.CRCArch, v1alpha1.DefaultArch),
+			Preset: template.CRCPreset, Version: template.CRCVersion, Arch: cmp.Or(template.CRCArch, v1alpha1.DefaultArch),
 			StorageClassName: template.StorageClassName, AllowExpiredBundle: template.AllowExpiredBundle, Template: children,
 		},
 	}

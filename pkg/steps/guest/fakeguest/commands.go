@@ -54,6 +54,7 @@ var commands = []command{
 	}),
 	does(`test -d /etc/sysconfig && .*`, says("")),
 	does(`/usr/sbin/blkid -t TYPE=xfs -o device`, (*Guest).blkid),
+	does(`df --output=size -B1 /sysroot`, says("  1B-blocks\n32737570816\n")), // of a disk that kept the bundle's 31 GiB
 	does(`/usr/bin/growpart /dev/vda 4`, (*Guest).growpart),
 	does(`systemctl status --no-pager ovs-configuration.service`, (*Guest).ovs),
 	does(`systemctl (is-active|is-enabled) (\S+?)(?:\.service)?`, (*Guest).unitState),

@@ -103,7 +103,7 @@ func copyRange(target, source *os.File, offset, length int64) (int64, error) {
 // Upstream: a clone keeps its size (pkg/uploadserver/uploadserver.go,
 // fileToFileCloneProcessor). Growing it here simulates kubevirt/kubevirt,
 // pkg/virt-launcher/virtwrap/manager.go, expandDiskImagesOffline.
-func settleImage(dir string, size int64) error {
+func settleImage(dir string, size int64, expand bool) error {
 	file := filepath.Join(dir, diskName)
 	info, err := os.Stat(file)
 	if err != nil {
@@ -111,6 +111,9 @@ func settleImage(dir string, size int64) error {
 	}
 	if info.Size() > size {
 		return fmt.Errorf("virtual image size %d is larger than the reported available storage %d. A larger PVC is required", info.Size(), size)
+	}
+	if !expand {
+		size = info.Size()
 	}
 	if err := os.Truncate(file, size); err != nil {
 		return fmt.Errorf("resize the image: %w", err)

@@ -73,7 +73,7 @@ func (c *Controller) act(ctx context.Context, f facts, d decision) error {
 	case createClaim:
 		claim := buildClaim(f.volume, f.source, f.populator)
 		if f.volume.clones() {
-			claim.Annotations[annotationFallback] = fallbackReason(f.populator)
+			noteCopy(claim, f.populator)
 		}
 		if f.volume.Spec.Storage != nil {
 			classes, _ := c.classes.List(labels.Everything()) // listing a cache does not fail
@@ -151,7 +151,7 @@ func (c *Controller) start(ctx context.Context, f facts) error {
 		if err := work(ctx, report); err != nil {
 			return err
 		}
-		return settleImage(dir, size)
+		return settleImage(dir, size, !f.volume.clones() || !f.faults.Has(faults.NoExpansion))
 	})
 	return nil
 }

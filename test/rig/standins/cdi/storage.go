@@ -30,14 +30,15 @@ func preferVirtClass(claim *corev1.PersistentVolumeClaim, classes []*storagev1.S
 	}
 }
 
-// fallbackReason says why a clone is a copy, as all are on storage without snapshots.
-// Upstream: pkg/controller/clone/planner.go, computeStrategyForSourcePVC, and
-// pkg/controller/datavolume/clone-controller-base.go, fallbackToHostAssisted.
-func fallbackReason(populator bool) string {
-	if populator {
-		return "No compatible volumesnapshotclass found"
+// noteCopy records that a clone is a copy, as all are on storage without snapshots. For a CSI driver that is the
+// strategy of its StorageProfile, not a fallback, so it has no reason.
+// Upstream: pkg/controller/storageprofile-controller.go, reconcileCloneStrategy; pkg/controller/clone/planner.go,
+// computeStrategyForSourcePVC; pkg/controller/datavolume/clone-controller-base.go, fallbackToHostAssisted.
+func noteCopy(claim *corev1.PersistentVolumeClaim, populator bool) {
+	claim.Annotations[annotationCloneType] = "copy"
+	if !populator {
+		claim.Annotations[annotationFallback] = "In tree storage class does not support snapshot/clone"
 	}
-	return "In tree storage class does not support snapshot/clone"
 }
 
 // slowly lengthens an attempt by a duration, during which progress grows steadily.

@@ -16,6 +16,8 @@ const (
 	FailFinally = prefix + "fail-finally"
 	// NoSpace ends every attempt for lack of space.
 	NoSpace = prefix + "no-space"
+	// NoExpansion leaves a clone at the size of its source, as KubeVirt before 1.9 does without the gate ExpandDisks.
+	NoExpansion = prefix + "no-expansion"
 	// Population is "populator" or "legacy": how volumes that wait for a
 	// consumer are filled, and so which phase tells that they wait.
 	Population = prefix + "population"
