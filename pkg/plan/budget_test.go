@@ -172,9 +172,11 @@ func TestShareBudget(t *testing.T) {
 }
 
 func TestSparesOfAnotherResourceStay(t *testing.T) {
-	w := coreBudget(0).pool("disks", 0, asSpare).pool("cores", 2, asSpare).pool("b", 2, asWaiting).lease(0, 0)
-	w.Budget = BudgetOf([]*corev1.ResourceQuota{budgetQuota("q", "cpu", "2", "storage", "1Gi")})
-	w.Instances[0].Spec.Template.RootVolumeSize, w.Instances[0].CreationTimestamp = new(resource.MustParse("1Gi")), metav1.NewTime(noon)
+	w := coreBudget(0).pool("disks", 0, asLeased, asSpare).pool("large", 0, asWaiting).lease(0, time.Hour).pool("cores", 2, asSpare).pool("b", 2, asWaiting).lease(0, 0)
+	w.Budget = BudgetOf([]*corev1.ResourceQuota{budgetQuota("q", "cpu", "2", "storage", "2Gi")})
+	for n, disk := range []string{"1Gi", "1Gi", "2Gi"} { // deleting disks-1 would not let large-0 start
+		w.Instances[n].Spec.Template.RootVolumeSize = new(resource.MustParse(disk))
+	}
 	if got := uidList(ShareBudget(w.BudgetFacts, noon).Evictions); got != "cores-0" {
 		t.Errorf("evicted %q", got)
 	}

@@ -4,6 +4,7 @@ package window
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,8 @@ func parseCron(expression string) (cron.Schedule, error) {
 		return nil, errors.New("names a time zone: use the field timeZone")
 	case strings.HasPrefix(expression, "@every"):
 		return nil, fmt.Errorf("has no fixed times: %s", form)
+	case slices.ContainsFunc(strings.Fields(expression), func(field string) bool { return strings.Trim(field, ",") == "" }):
+		return nil, fmt.Errorf("has an empty list: %s", form) // the library would try each minute of five years
 	}
 	starts, err := cron.ParseStandard(expression)
 	if err != nil {

@@ -61,6 +61,7 @@ func TestBadInputIsNamed(t *testing.T) {
 		{"*/0 * * * *", "", "positive number"},
 		{" ", "", "is invalid"},
 		{"0 0 30 2 *", "", "matches no date"},
+		{", * * * *", "", "has an empty list"},
 		{"@every 1h", "", "has no fixed times"},
 		{"@reboot", "", "is invalid"},
 		{"TZ=UTC", "", "use the field timeZone"},
