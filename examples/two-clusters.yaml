@@ -1,5 +1,8 @@
 # Two clusters in one run, distinguished by slot. Each acquire has a release
 # with the same slot.
+#
+# A run holds its hub while it waits for its spoke. Concurrent runs cannot
+# deadlock because the two pools differ and every run acquires in this order.
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:
@@ -11,7 +14,7 @@ spec:
     - name: pool
       description: Name of the hub's ClusterPool.
     - name: spoke-pool
-      description: Name of the spoke's ClusterPool.
+      description: Name of the spoke's ClusterPool. Use another than the hub's, or hubs can take all of its clusters.
     - name: pool-namespace
       description: Namespace of both pools.
     - name: image
@@ -33,6 +36,7 @@ spec:
         - name: slot
           value: hub
     - name: acquire-spoke
+      runAfter: [acquire-hub]
       taskRef:
         name: acquire-cluster
       timeout: 25m0s
@@ -153,8 +157,8 @@ spec:
   # Set all three, so that finally also runs after a timeout. Otherwise the
   # cluster is released only when the controller sees that the run has ended.
   timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
+    pipeline: 1h20m0s
+    tasks: 1h10m0s
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline
@@ -162,7 +166,7 @@ spec:
     - name: pool
       value: crc-pool
     - name: spoke-pool
-      value: crc-pool
+      value: hcp-pool
     - name: pool-namespace
       value: clusters
     - name: image

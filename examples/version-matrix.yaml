@@ -1,4 +1,7 @@
 # Runs one test on a cluster of each pool, in parallel.
+#
+# The clusters are acquired one after the other, the oldest version first. With
+# a matrix over the pools, two runs could each hold what the other waits for.
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:
@@ -7,36 +10,55 @@ metadata:
 spec:
   description: Test on one cluster of each pool.
   params:
-    - name: pools
-      type: array
-      description: Names of the ClusterPools, one for each version.
+    - name: old-pool
+      description: Name of the ClusterPool with the older version.
+    - name: new-pool
+      description: Name of the ClusterPool with the newer version.
     - name: pool-namespace
       description: Namespace of the ClusterPools.
     - name: image
       description: Image with kubectl and cp. Outside OpenShift it needs a numeric non-root user.
   tasks:
-    - name: acquire
+    - name: acquire-old
       taskRef:
         name: acquire-cluster
       timeout: 25m0s
-      matrix:
-        params:
-          - name: pool
-            value: $(params.pools[*])
       params:
+        - name: pool
+          value: $(params.old-pool)
         - name: pool-namespace
           value: $(params.pool-namespace)
         - name: acquire-timeout
           value: 20m
         - name: ttl
           value: 1h
+        - name: slot
+          value: old
+    - name: acquire-new
+      runAfter: [acquire-old]
+      taskRef:
+        name: acquire-cluster
+      timeout: 25m0s
+      params:
+        - name: pool
+          value: $(params.new-pool)
+        - name: pool-namespace
+          value: $(params.pool-namespace)
+        - name: acquire-timeout
+          value: 20m
+        - name: ttl
+          value: 1h
+        - name: slot
+          value: new
     - name: test
-      runAfter: [acquire]
+      runAfter: [acquire-new]
       timeout: 20m0s
       matrix:
         params:
           - name: kubeconfig-secret
-            value: $(tasks.acquire.results.kubeconfig-secret[*])
+            value:
+              - $(tasks.acquire-old.results.kubeconfig-secret)
+              - $(tasks.acquire-new.results.kubeconfig-secret)
       params:
         - name: image
           value: $(params.image)
@@ -104,14 +126,16 @@ spec:
   pipelineRef:
     name: version-matrix
   timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
+    pipeline: 1h20m0s
+    tasks: 1h10m0s
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline
   params:
-    - name: pools
-      value: [crc-4-21, crc-4-22]
+    - name: old-pool
+      value: crc-4-21
+    - name: new-pool
+      value: crc-4-22
     - name: pool-namespace
       value: clusters
     - name: image

@@ -100,7 +100,7 @@ func TestFinallyNeedsNoResults(t *testing.T) {
 	}
 }
 
-// Each acquired slot is released in finally.
+// Each acquired slot is released in finally, by name or with the param all.
 func TestEveryAcquireHasItsRelease(t *testing.T) {
 	slots := func(tasks []pipelinev1.PipelineTask, name string, kind pipelinev1.TaskKind) []string {
 		found := []string{}
@@ -113,6 +113,9 @@ func TestEveryAcquireHasItsRelease(t *testing.T) {
 				if p.Name == "slot" {
 					slot = p.Value.StringVal
 				}
+				if p.Name == "all" && p.Value.StringVal == "true" {
+					return nil
+				}
 			}
 			found = append(found, slot)
 		}
@@ -121,7 +124,7 @@ func TestEveryAcquireHasItsRelease(t *testing.T) {
 	}
 	for name, pipeline := range load(t).pipelines {
 		acquired, released := slots(pipeline.Spec.Tasks, "acquire-cluster", "ClusterLease"), slots(pipeline.Spec.Finally, "release-cluster", "ClusterRelease")
-		if !slices.Equal(acquired, released) || len(slices.Compact(slices.Clone(acquired))) != len(acquired) {
+		if all := released == nil; (!all && !slices.Equal(acquired, released)) || len(slices.Compact(slices.Clone(acquired))) != len(acquired) {
 			t.Errorf("Pipeline %s acquires slots %q and releases %q", name, acquired, released)
 		}
 	}

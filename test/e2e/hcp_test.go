@@ -53,10 +53,7 @@ func oneRunLeasesTwoTopologies(t *testing.T) {
 	}
 	t.Cleanup(func() { removePool(t, poolNamespace, crc) })
 	ns := ciNamespace(t)
-	yaml := example(t, "two-clusters.yaml", ns)
-	for _, pool := range []string{crc, hcpPool} {
-		yaml = strings.Replace(yaml, "value: "+poolName, "value: "+pool, 1)
-	}
+	yaml := strings.NewReplacer("value: "+poolName, "value: "+crc, "value: hcp-pool", "value: "+hcpPool).Replace(example(t, "two-clusters.yaml", ns))
 	runPipeline(t, ns, "test-on-two-clusters-1", yaml)
 	if done := waitRun(t, ns, "test-on-two-clusters-1"); !done.IsSuccessful() {
 		t.Fatalf("run failed: %+v; leases: %s", done.Status.Conditions, leaseTexts(t.Context(), ns))

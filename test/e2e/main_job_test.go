@@ -71,7 +71,7 @@ func twoClustersInOneRunBySlots(t *testing.T) {
 	t.Parallel()
 	ns := ciNamespace(t)
 	noError(t, rig.LabelNamespace(t.Context(), ns, rigtest.PodSecurityLabel, "restricted"))
-	run := runPipeline(t, ns, "test-on-two-clusters-1", example(t, "two-clusters.yaml", ns))
+	run := runPipeline(t, ns, "test-on-two-clusters-1", strings.Replace(example(t, "two-clusters.yaml", ns), "value: hcp-pool", "value: "+poolName, 1))
 	if done := waitRun(t, ns, run.Name); !done.IsSuccessful() {
 		t.Fatalf("run failed: %+v", done.Status.Conditions)
 	}
