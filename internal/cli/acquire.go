@@ -19,7 +19,7 @@ type acquirer struct {
 func newAcquireCommand(o *options) *cobra.Command {
 	a := &acquirer{options: o}
 	command := &cobra.Command{
-		Use:   "acquire --pool POOL",
+		Use:   "acquire (--pool POOL | --selector LABELS)",
 		Short: "Lease a cluster and keep it",
 		Long: `Lease a cluster, wait until it is bound, and print the name of the lease.
 

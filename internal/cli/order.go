@@ -15,8 +15,10 @@ import (
 	authorizationv1 "k8s.io/api/authorization/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/base/childmeta"
+	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
@@ -27,16 +29,19 @@ const requestAnnotation = guestcluster.GroupName + "/request-id"
 
 // orderFlags describe the lease that run or acquire creates.
 type orderFlags struct {
-	pool, name, requestedBy string
-	ttl, acquireTimeout     durationFlag
-	priority                int32
-	labels, annotations     map[string]string
+	pool, selector, poolNamespace string
+	name, requestedBy             string
+	ttl, acquireTimeout           durationFlag
+	priority                      int32
+	labels, annotations           map[string]string
 }
 
 func (f *orderFlags) addFlags(o *options, command *cobra.Command) {
 	f.acquireTimeout.Duration = 50 * time.Minute
 	flags := command.Flags()
-	flags.StringVar(&f.pool, lessee.ParamPool, "", "ClusterPool to lease from, as NAME or NAMESPACE/NAME (required)")
+	flags.StringVar(&f.pool, lessee.ParamPool, "", "ClusterPool to lease from, as NAME or NAMESPACE/NAME (required without --selector)")
+	flags.StringVarP(&f.selector, lessee.ParamSelector, "l", "", "Lease from any ClusterPool whose labels match, such as tier=small")
+	flags.StringVar(&f.poolNamespace, lessee.ParamPoolNamespace, "", "Namespace of the pools for --selector or --pool NAME (default: the lease's)")
 	flags.StringVar(&f.name, "name", "", "Name of the lease (default: generated)")
 	flags.Var(&f.ttl, lessee.ParamTTL, "End the lease this long after it is bound, such as 90m or 2d (default: the pool's defaultTTL)")
 	flags.Var(&f.acquireTimeout, lessee.ParamAcquireTimeout, "How long to wait for a cluster")
@@ -48,18 +53,15 @@ func (f *orderFlags) addFlags(o *options, command *cobra.Command) {
 }
 
 func (f *orderFlags) lease(c *clients) (*v1alpha1.ClusterLease, error) {
-	if f.pool == "" {
-		return nil, errors.New("--pool is missing: name a ClusterPool as NAME or NAMESPACE/NAME")
-	}
-	pool, err := c.qualify(f.pool)
+	pool, err := f.target(c)
 	if err != nil {
-		return nil, fmt.Errorf("--pool: %w", err)
+		return nil, err
 	}
 	if problem := childmeta.Problem(f.labels, f.annotations); problem != "" {
 		return nil, errors.New("--" + problem)
 	}
 	order := lessee.Order{
-		Holder: lessee.Holder{Namespace: c.namespace}, Pool: pool.Name, PoolNamespace: pool.Namespace,
+		Holder: lessee.Holder{Namespace: c.namespace}, Pool: pool.Name, Selector: f.selector, PoolNamespace: pool.Namespace,
 		TTL: f.ttl.String(), AcquireTimeout: f.acquireTimeout.Duration,
 		Priority: int(f.priority), RequestedBy: cmp.Or(f.requestedBy, c.config.Impersonate.UserName, localUser()),
 	}
@@ -68,6 +70,28 @@ func (f *orderFlags) lease(c *clients) (*v1alpha1.ClusterLease, error) {
 	lease.Annotations = map[string]string{requestAnnotation: id}
 	maps.Copy(lease.Annotations, f.annotations)
 	return lease, nil
+}
+
+// target returns the pool, which has no name with --selector.
+func (f *orderFlags) target(c *clients) (pool types.NamespacedName, err error) {
+	switch {
+	case f.pool == "" && f.selector == "":
+		return pool, errors.New("--pool is missing: name a ClusterPool as NAME or NAMESPACE/NAME, or select pools with --selector")
+	case f.pool != "" && f.selector != "":
+		return pool, errors.New("--pool and --selector are both set: remove one; --pool-namespace says where to select")
+	case strings.Contains(f.pool, "/") && f.poolNamespace != "":
+		return pool, errors.New("--pool has a namespace: remove it, or remove --pool-namespace")
+	case f.selector != "":
+		if _, err := poolselector.Parse(f.selector); err != nil {
+			return pool, fmt.Errorf("--selector %w", err)
+		}
+	default:
+		if pool, err = c.qualify(f.pool); err != nil {
+			return pool, fmt.Errorf("--pool: %w", err)
+		}
+	}
+	pool.Namespace = cmp.Or(f.poolNamespace, pool.Namespace, c.namespace)
+	return pool, nil
 }
 
 func localUser() string {
@@ -140,6 +164,6 @@ func (s *session) create(ctx context.Context, wanted *v1alpha1.ClusterLease) (le
 		}
 		return nil, fmt.Errorf("lease %s already exists: choose another --name", leaseKey(lease))
 	}
-	s.printf("Created lease %s on pool %s", leaseKey(lease), lease.PoolKey())
+	s.printf("Created lease %s on %s", leaseKey(lease), poolselector.Target(lease))
 	return lease, nil
 }

@@ -63,6 +63,9 @@ func (s *session) awaitBound(ctx context.Context, lease *v1alpha1.ClusterLease) 
 func (s *session) reportBound(lease *v1alpha1.ClusterLease) {
 	status := lease.Status
 	s.printf("Bound to %s/%s (%s)", status.InstanceRef.Namespace, status.InstanceRef.Name, strings.TrimSpace(status.Topology+" "+status.OCPVersion))
+	if lease.Spec.PoolSelector != nil {
+		s.printf("  Pool:     %s", lease.PoolKey())
+	}
 	s.printf("  API:      %s", status.APIEndpoint)
 	s.reportConsole(lease)
 	if status.ExpiresAt != nil {
@@ -127,7 +130,7 @@ func (s *session) nextInstance(ctx context.Context, lease *v1alpha1.ClusterLease
 		return nil, nil
 	}
 	list, err := s.guest.ClusterInstances(lease.PoolNamespace()).List(ctx,
-		metav1.ListOptions{LabelSelector: guestcluster.PoolLabel + "=" + lease.Spec.PoolRef.Name, ResourceVersion: "0"})
+		metav1.ListOptions{LabelSelector: guestcluster.PoolLabel + "=" + lease.PoolName(), ResourceVersion: "0"})
 	if err != nil {
 		return nil, err
 	}

@@ -35,6 +35,9 @@ The exit status is the command's, or:
 const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace clusters
   kubectl guestcluster run --pool clusters/crc-pool -- make e2e
 
+  # Run them on a cluster of any pool in that namespace that has the label tier=small
+  kubectl guestcluster run --selector tier=small --pool-namespace clusters -- make e2e
+
   # Save events and logs, and keep the cluster for two hours if the tests fail
   kubectl guestcluster run --pool clusters/crc-pool --diagnostics artifacts --hold-on-failure 2h -- make e2e
 
@@ -63,7 +66,7 @@ type runner struct {
 func newRunCommand(o *options) *cobra.Command {
 	r := &runner{heartbeatTimeout: durationFlag{defaultHeartbeatTimeout}, grace: durationFlag{10 * time.Second}}
 	command := &cobra.Command{
-		Use:     "run --pool POOL [flags] -- COMMAND [ARG...]",
+		Use:     "run (--pool POOL | --selector LABELS) [flags] -- COMMAND [ARG...]",
 		Short:   "Lease a cluster, run a command against it, and release it",
 		Long:    runHelp,
 		Example: runExamples,

@@ -1,10 +1,11 @@
 package lessee
 
 import (
-	"cmp"
 	"crypto/sha256"
 	"fmt"
+	"strings"
 
+	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -16,12 +17,12 @@ const runAnnotation = guestcluster.GroupName + "/acquired-by"
 // o.Holder so that LeaseName is its name. get returns nil for an absent lease.
 //
 // A run cannot tell that it is part of a matrix. The first to create a lease gets
-// the plain name; runs of the same pipeline task with other pools add a suffix.
+// the plain name; runs of the same pipeline task with other pools or selectors add a suffix.
 func (o *Order) Find(get func(name string) (*v1alpha1.ClusterLease, error)) (*v1alpha1.ClusterLease, error) {
 	o.Holder.PoolSuffix = ""
 	names := o.LeaseNames()
 	plain, err := get(names[0])
-	if err != nil || len(names) == 1 || (plain != nil && plain.PoolKey() == o.poolKey()) {
+	if err != nil || len(names) == 1 || (plain != nil && poolselector.Target(plain) == o.target()) {
 		return plain, err
 	}
 	// Also read if the plain name is free: its lease may have been deleted since the last attempt.
@@ -43,8 +44,8 @@ func (h *Holder) sharing(lease *v1alpha1.ClusterLease) string {
 	if creator == "" || creator == h.RunName || lease.Annotations[guestcluster.PipelineTaskAnnotation] != h.PipelineTask {
 		return ""
 	}
-	return fmt.Sprintf("run %s of this matrix already has lease %s on pool %s: for one cluster each, give runs with the same pool different slots",
-		creator, lease.Name, lease.PoolKey())
+	return fmt.Sprintf("run %s of this matrix already has lease %s on %s: for one cluster each, give runs with the same pool different slots",
+		creator, lease.Name, poolselector.Target(lease))
 }
 
 // BoundMessage is the lease's message, with a warning if runs of a matrix share the cluster.
@@ -59,19 +60,18 @@ func (h *Holder) BoundMessage(lease *v1alpha1.ClusterLease) string {
 func (o *Order) LeaseNames() []string {
 	h := o.Holder
 	h.PoolSuffix = ""
-	if h.Bare() || h.PipelineTask == "" || o.Pool == "" {
+	if h.Bare() || h.PipelineTask == "" || o.Pool+o.Selector == "" {
 		return []string{h.LeaseName()}
 	}
 	return []string{h.LeaseName(), h.LeaseName() + o.poolSuffix()}
 }
 
-func (o *Order) poolKey() string {
-	return cmp.Or(o.PoolNamespace, o.Holder.Namespace) + "/" + o.Pool
-}
+func (o *Order) target() string { return poolselector.Target(o.Lease()) }
 
-// poolSuffix has two dashes because no slot starts with one.
+// poolSuffix has two dashes because no slot starts with one. For a named pool it
+// hashes NAMESPACE/NAME, and must not change: a retry finds its lease by it.
 func (o *Order) poolSuffix() string {
-	sum := sha256.Sum256([]byte(o.poolKey()))
+	sum := sha256.Sum256([]byte(strings.TrimPrefix(o.target(), "pool ")))
 	return fmt.Sprintf("--%x", sum[:5])
 }
 

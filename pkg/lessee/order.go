@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -15,6 +16,7 @@ import (
 // Params of an acquire and a release.
 const (
 	ParamPool           = "pool"
+	ParamSelector       = "selector"
 	ParamPoolNamespace  = "pool-namespace"
 	ParamTTL            = "ttl"
 	ParamAcquireTimeout = "acquire-timeout"
@@ -31,7 +33,7 @@ const (
 // pod there is no Task to declare them; a test holds the Tasks to the same.
 func AcquireParams() map[string]string {
 	return map[string]string{
-		ParamPool: "", ParamPoolNamespace: "", ParamTTL: "", ParamAcquireTimeout: "50m",
+		ParamPool: "", ParamSelector: "", ParamPoolNamespace: "", ParamTTL: "", ParamAcquireTimeout: "50m",
 		ParamPriority: "0", ParamRequestedBy: "", ParamSlot: "", ParamLabels: "", ParamAnnotations: "", ParamHoldOnFailure: "",
 	}
 }
@@ -45,6 +47,8 @@ type Order struct {
 	Holder Holder
 	// Pool and PoolNamespace name the pool; no namespace means the lease's own.
 	Pool, PoolNamespace string
+	// Selector selects among the pools of PoolNamespace by label, in place of Pool.
+	Selector string
 	// TTL of the lease; empty leaves it to the pool.
 	TTL string
 	// AcquireTimeout is how long to wait for a cluster.
@@ -63,7 +67,7 @@ type Order struct {
 func NewOrder(holder Holder, params map[string]string) (Order, *Problem) {
 	holder.Slot = params[ParamSlot]
 	o := Order{
-		Holder: holder, Pool: params[ParamPool], PoolNamespace: params[ParamPoolNamespace],
+		Holder: holder, Pool: params[ParamPool], Selector: params[ParamSelector], PoolNamespace: params[ParamPoolNamespace],
 		TTL: params[ParamTTL], RequestedBy: params[ParamRequestedBy],
 		Labels: params[ParamLabels], Annotations: params[ParamAnnotations], HoldOnFailure: params[ParamHoldOnFailure],
 	}
@@ -89,11 +93,16 @@ func (o *Order) Validate() *Problem {
 		return p
 	}
 	ttl, p := optionalDuration(ParamTTL, o.TTL)
+	_, selectorErr := poolselector.Parse(o.Selector)
 	switch {
 	case p != nil:
 		return p
-	case o.Pool == "":
-		return Invalid("param pool is empty: name a ClusterPool")
+	case o.Pool == "" && o.Selector == "":
+		return Invalid("param pool is empty: name a ClusterPool, or set param selector")
+	case o.Pool != "" && o.Selector != "":
+		return Invalid("params pool and selector are both set: remove one")
+	case o.Selector != "" && selectorErr != nil:
+		return Invalid("selector %v", selectorErr)
 	case o.AcquireTimeout <= 0:
 		return Invalid("acquire-timeout must be a positive duration such as 1h")
 	case o.Holder.Bare() && ttl == nil:
@@ -127,7 +136,6 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 			Labels: labels, Annotations: annotations,
 		},
 		Spec: v1alpha1.ClusterLeaseSpec{
-			PoolRef:        v1alpha1.PoolReference{Name: o.Pool, Namespace: o.PoolNamespace},
 			TTL:            ttl,
 			RequestedBy:    o.RequestedBy,
 			Priority:       int32(o.Priority),
@@ -135,6 +143,11 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 			HolderRef:      o.Holder.Ref(),
 			HoldOnFailure:  hold,
 		},
+	}
+	if selector, err := poolselector.Parse(o.Selector); err == nil {
+		selector.Namespace, lease.Spec.PoolSelector = o.PoolNamespace, selector
+	} else {
+		lease.Spec.PoolRef = v1alpha1.PoolReference{Name: o.Pool, Namespace: o.PoolNamespace}
 	}
 	if o.Holder.PipelineTask != "" {
 		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, guestcluster.PipelineTaskAnnotation, o.Holder.PipelineTask)
@@ -144,13 +157,14 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 }
 
 // Conflict refuses a lease of the same name that is not this holder's, or is
-// on another pool.
+// for another pool or selector.
 func (o *Order) Conflict(lease *v1alpha1.ClusterLease) *Problem {
 	if !o.Holder.Holds(lease) {
 		return conflict("lease %s/%s exists and belongs to another holder", lease.Namespace, lease.Name)
 	}
-	if wanted := o.poolKey(); lease.PoolKey() != wanted {
-		return conflict("this run already has a lease on pool %s: to acquire one on %s too, give each acquire and release its own slot", lease.PoolKey(), wanted)
+	if wanted := o.target(); poolselector.Target(lease) != wanted {
+		return conflict("this run already has a lease on %s: to acquire one on %s too, give each acquire and release its own slot",
+			poolselector.Target(lease), strings.TrimPrefix(wanted, "pool "))
 	}
 	// A matrix with one pool may share its lease, because existing Pipelines can rely on that.
 	if text := o.Holder.sharing(lease); text != "" && o.Holder.PoolSuffix != "" {

@@ -25,6 +25,7 @@ type Verdict struct {
 //	phase      reason                           verdict
 //	Bound      any                              done
 //	Pending    PoolNotFound, NamespaceNot...    fail, remove the lease
+//	Pending    NoMatchingPool                   likewise
 //	Pending    any other                        wait: a cluster, an admin or the pool may come
 //	Released   any                              fail: already released
 //	Failed     AcquireTimeout                   fail as timeout
@@ -47,7 +48,7 @@ func Judge(lease *v1alpha1.ClusterLease, waited string) Verdict {
 	case lease.Spec.Release:
 		return Verdict{Problem: &Problem{User, v1alpha1.ReasonReleased,
 			fmt.Sprintf("already released: lease %s/%s has spec.release set", lease.Namespace, lease.Name)}}
-	case reason == v1alpha1.ReasonPoolNotFound, reason == v1alpha1.ReasonNamespaceNotAllowed:
+	case reason == v1alpha1.ReasonPoolNotFound, reason == v1alpha1.ReasonNoMatchingPool, reason == v1alpha1.ReasonNamespaceNotAllowed:
 		return Verdict{Problem: &Problem{User, reason, why}, Remove: true}
 	}
 	return Verdict{}
@@ -87,6 +88,7 @@ const (
 	ResultTopology         = "topology"
 	ResultExpiresAt        = "expires-at"
 	ResultConsoleURL       = "console-url"
+	ResultPool             = "pool"
 )
 
 // Result is a name or fact of a bound lease; the kubeconfig stays in its Secret.
@@ -111,5 +113,6 @@ func Results(lease *v1alpha1.ClusterLease) []Result {
 		{ResultTopology, s.Topology},
 		{ResultExpiresAt, expires},
 		{ResultConsoleURL, s.ConsoleURL},
+		{ResultPool, lease.PoolName()},
 	}
 }

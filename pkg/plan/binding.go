@@ -35,15 +35,22 @@ type Pairing struct {
 
 // PairLeases gives instances to leases in the order of priority, then age, then
 // name. Current instances go first, then those that are Ready for longest.
+// A lease gets only an instance that it Accepts.
 func PairLeases(waiting []WaitingLease, available []*v1alpha1.ClusterInstance, currentHash string) Pairing {
 	waiting = slices.Clone(waiting)
 	slices.SortFunc(waiting, compareLeases)
 	available = slices.Clone(available)
 	slices.SortFunc(available, func(a, b *v1alpha1.ClusterInstance) int { return compareSpares(a, b, currentHash) })
-	n := min(len(waiting), len(available))
-	result := Pairing{Waiting: waiting[n:]}
-	for i := range n {
-		result.Pairs = append(result.Pairs, Pair{WaitingLease: waiting[i], Instance: available[i]})
+	result := Pairing{Waiting: waiting[:0]}
+	for _, w := range waiting {
+		n := slices.IndexFunc(available, func(i *v1alpha1.ClusterInstance) bool { return Accepts(w.Lease, i, currentHash) })
+		if n < 0 {
+			result.Waiting = append(result.Waiting, w)
+			continue
+		}
+		result.Pairs = append(result.Pairs, Pair{WaitingLease: w, Instance: available[n]})
+		copy(available[1:], available[:n]) // n is nearly always 0
+		available = available[1:]
 	}
 	return result
 }

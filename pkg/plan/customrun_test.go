@@ -51,7 +51,7 @@ func TestCustomRun(t *testing.T) {
 	}
 	inTime := func(p CustomRunPlan) CustomRunPlan { p.LookAgain = 50 * time.Minute; return p }
 	results := []lessee.Result{{Name: "lease", Value: "run-pr"}, {Name: "kubeconfig-secret", Value: "access"}, {Name: "api-endpoint", Value: "https://a"},
-		{Name: "ocp-version", Value: "4.19.3"}, {Name: "topology", Value: "crc"}, {Name: "expires-at"}, {Name: "console-url"}}
+		{Name: "ocp-version", Value: "4.19.3"}, {Name: "topology", Value: "crc"}, {Name: "expires-at"}, {Name: "console-url"}, {Name: "pool", Value: "pool"}}
 	bound := CustomRunPlan{Step: CustomRunSucceed, Reason: "Succeeded", Message: "instance clusters/pool-0; kubeconfig in Secret access", Results: results}
 	timedOut := "the CustomRun did not end within its timeout of 1h0m0s; lease run-pr waited for: AtCapacity: raise maxSize"
 	for name, row := range map[string]struct {

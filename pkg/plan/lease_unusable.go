@@ -18,7 +18,7 @@ const (
 // queue for a reason that only a user can remove, and has no limit of its own.
 func WaitsWithoutPool(l *v1alpha1.ClusterLease, policy *v1alpha1.LeasePolicy) bool {
 	switch l.Status.BoundReason() {
-	case v1alpha1.ReasonPoolNotFound, v1alpha1.ReasonNamespaceNotAllowed, v1alpha1.ReasonAccessMissing:
+	case v1alpha1.ReasonPoolNotFound, v1alpha1.ReasonNoMatchingPool, v1alpha1.ReasonNamespaceNotAllowed, v1alpha1.ReasonAccessMissing:
 		return l.Status.Phase == v1alpha1.LeasePending && l.Status.InstanceRef == nil && l.Status.QueuePosition == 0 && PendingLimit(l, policy) == 0
 	}
 	return false

@@ -41,6 +41,8 @@ type PoolInstance struct {
 	Stale bool
 	// Irreplaceable is set on a stale spare if its deletion would not provide hosts for its replacement.
 	Irreplaceable bool
+	// Rejected is set on a stale spare that a waiting lease does not accept.
+	Rejected bool
 	// ReadyTime is when it first became Ready; Failure says why it never will be.
 	ReadyTime time.Time
 	Failure   *v1alpha1.FailureStatus
@@ -118,6 +120,7 @@ type PoolPlan struct {
 //	no free slot, Failed objects | delete as many of them as slots are wanted
 //	none of those, held spares   | delete one while nothing else provisions or goes
 //	more work than wanted, 2 min | delete free ones: beyond maxSize, not Ready, stale, newest first
+//	stale, rejected by a lease   | delete one, unless the lease gets an instance anyway
 //	stale, never Ready           | delete at once: what it waits for may never come
 //	stale or over-age spares     | Recreate: stale ones at once; else one at a time while nothing waits or is missing
 //	waiting for hosts, 5 min     | delays no replacement or creation; deleted if not wanted
@@ -266,6 +269,8 @@ func (p *poolPlanner) replaceStale() {
 		switch {
 		case p.withheld(i) && (!p.lacksHosts() || overAge):
 			p.remove(i, "its template is stale and updateStrategy is Recreate")
+		case i.Rejected && p.Allowed.OK && !p.lacksHosts() && p.unserved() > p.provisioning && p.live >= p.wanted && len(p.plan.Delete) == 0:
+			p.remove(i, "its template is stale and a lease selects the current version or architecture")
 		case i.Stale && !i.wasReady():
 			p.remove(i, "its template is stale and it was never Ready")
 		case calm && i.Stale && !overAge && p.whyKept(i) != "":

@@ -10,7 +10,7 @@ import (
 // so it never gets inputs that were replaced before it was created. Without this
 // exception, inputs that change during every provisioning would starve the pool.
 func ServesDespiteInputs(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, hash string, l *v1alpha1.ClusterLease) bool {
-	return !l.CreationTimestamp.After(i.CreationTimestamp.Time) && Withheld(pool, i, hash) && sameTemplate(pool, i)
+	return !l.CreationTimestamp.After(i.CreationTimestamp.Time) && Withheld(pool, i, hash) && sameTemplate(pool, i) && Accepts(l, i, hash)
 }
 
 // Withheld reports whether an instance would be Available if it were not stale.

@@ -18,7 +18,11 @@ spec:
     acquire-timeout.
   params:
     - name: pool
-      description: Name of the ClusterPool.
+      description: Name of the ClusterPool. Set either this or selector.
+      default: ""
+    - name: selector
+      description: Label selector, such as tier=small. Any matching ClusterPool in pool-namespace that allows the run's namespace may serve the lease.
+      default: ""
     - name: pool-namespace
       description: Namespace of the ClusterPool; empty means the run's own.
       default: ""
@@ -69,6 +73,8 @@ spec:
       description: When the lease ends at the latest, unless it is held (RFC 3339); empty without a ttl.
     - name: console-url
       description: URL of the OpenShift web console; empty if it is not exposed.
+    - name: pool
+      description: Name of the ClusterPool that serves the lease.
     - name: failure
       description: Why no cluster was acquired, if the step failed.
   steps:
@@ -78,6 +84,7 @@ spec:
       args:
         - acquire
         - --pool=$(params.pool)
+        - --selector=$(params.selector)
         - --pool-namespace=$(params.pool-namespace)
         - --ttl=$(params.ttl)
         - --acquire-timeout=$(params.acquire-timeout)
@@ -102,6 +109,7 @@ spec:
         - --topology-path=$(results.topology.path)
         - --expires-at-path=$(results.expires-at.path)
         - --console-url-path=$(results.console-url.path)
+        - --pool-path=$(results.pool.path)
         - --failure-path=$(results.failure.path)
       # A Task has no Tekton variable for the run's UID: it comes from the pod's
       # labels, and the kubelet puts it into the args.

@@ -51,6 +51,9 @@ type round struct {
 	recovery               time.Duration
 }
 
+// BenchmarkBindBySelector uses the first size.
+func BenchmarkBindBySelector(b *testing.B) { compareSelectors(b, max(sizes(b)[0], matchingPools)) }
+
 // BenchmarkBind prints a table and, last, the figures of merit in one line.
 func BenchmarkBind(b *testing.B) {
 	binary, err := process.Build(b.Context(), b.TempDir())

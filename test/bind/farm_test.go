@@ -115,10 +115,17 @@ func (f *farm) instance(ctx context.Context, i *v1alpha1.ClusterInstance) (*v1al
 	return i, err
 }
 
+// anyPool stands for a selector that matches all pools of a farm.
+const anyPool = ""
+
 // lease is as acquire orders it.
 func (f *farm) lease(name, pool string) *v1alpha1.ClusterLease {
-	return &v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: f.namespace, Finalizers: []string{guestcluster.LeaseFinalizer}},
+	l := &v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: name, Namespace: f.namespace, Finalizers: []string{guestcluster.LeaseFinalizer}},
 		Spec: v1alpha1.ClusterLeaseSpec{PoolRef: v1alpha1.PoolReference{Name: pool}}}
+	if pool == anyPool {
+		l.Spec.PoolSelector = &v1alpha1.PoolSelector{MatchLabels: map[string]v1alpha1.LabelValue{guestcluster.PoolTypeLabel: "custom"}}
+	}
+	return l
 }
 
 // served waits until the controller has made the network of all instances,

@@ -134,7 +134,7 @@ func TestCustomRunAcquiresAndReleases(t *testing.T) {
 	for _, r := range lessee.Results(lease) {
 		want[r.Name] = r.Value
 	}
-	if got := resultsOf(run); fmt.Sprint(got) != fmt.Sprint(want) || len(got) != 7 || got["expires-at"] == "" {
+	if got := resultsOf(run); fmt.Sprint(got) != fmt.Sprint(want) || len(got) != 8 || got["expires-at"] == "" {
 		t.Errorf("results %v, want %v", got, want)
 	}
 	if s := lease.Spec; *s.HolderRef != *owner || s.TTL.Duration.Duration != 2*time.Hour || s.AcquireTimeout.Duration.Duration != 50*time.Minute || s.RequestedBy != "ci" {

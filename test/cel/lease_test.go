@@ -13,7 +13,7 @@ func TestLeaseSpec(t *testing.T) {
 		{name: "the base is accepted"},
 		{name: "a name of 200 characters", with: "metadata: {name: " + strings.Repeat("a", 200) + "}"},
 		{name: "a name of 201 characters", with: "metadata: {name: " + strings.Repeat("a", 201) + "}", refused: "a lease's name may have at most 200 characters"},
-		{name: "no pool", with: "spec: {poolRef: null}", refused: "spec.poolRef: Required value"},
+		{name: "no pool", with: "spec: {poolRef: null}", refused: "set either poolRef or poolSelector"},
 		{name: "a pool without a name", with: "spec: {poolRef: {name: null, namespace: n}}", refused: "spec.poolRef.name: Required value"},
 		{name: "an empty pool name", with: "spec: {poolRef: {name: ''}}", refused: "spec.poolRef.name"},
 		{name: "a pool name of 41 characters", with: "spec: {poolRef: {name: " + strings.Repeat("a", 41) + "}}", refused: "spec.poolRef.name"},

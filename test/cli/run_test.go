@@ -62,6 +62,9 @@ func TestMistakesCreateNoLease(t *testing.T) {
 	}{
 		{"run --pool p", 125, "the command is missing"},
 		{"run -- true", 125, "--pool is missing"},
+		{"run --pool p --selector a=b -- true", 125, "both set"},
+		{"run --selector a:b -- true", 125, "not a label selector"},
+		{"run --pool a/b --pool-namespace c -- true", 125, "--pool has a namespace"},
 		{"run --pol p -- true", 125, "See 'kubectl guestcluster run --help'"},
 		{"run --pool a/b/c -- true", 125, "NAMESPACE/NAME"},
 		{"run --pool p --ttl 2 -- true", 125, "such as 90m"},

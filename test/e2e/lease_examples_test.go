@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
@@ -20,8 +21,21 @@ func TestVersionMatrixExample(t *testing.T) {
 	t.Cleanup(func() {
 		noError(t, api.ClusterPools(poolNamespace).Delete(context.Background(), second, metav1.DeleteOptions{}))
 	})
-	ns := ciNamespace(t)
-	run := runPipeline(t, ns, "version-matrix-1", strings.NewReplacer("crc-4-21", poolName, "crc-4-22", second).Replace(example(t, "version-matrix.yaml", ns)))
+	pools := strings.NewReplacer("crc-4-21", poolName, "crc-4-22", second)
+	const matrix = "../test/e2e/testdata/matrix-acquire.yaml"
+	t.Run("in order", func(t *testing.T) { testsOnTwoPools(t, "version-matrix.yaml", pools) })
+	t.Run("with a matrix over selectors", func(t *testing.T) {
+		for _, pool := range []string{poolName, second} {
+			_, err := api.ClusterPools(poolNamespace).Patch(t.Context(), pool, types.MergePatchType, []byte(`{"metadata":{"labels":{"id":"`+pool+`"}}}`), metav1.PatchOptions{})
+			noError(t, err)
+		}
+		testsOnTwoPools(t, matrix, strings.NewReplacer("- name: pool\n", "- name: selector\n", "crc-4-21", "id="+poolName, "crc-4-22", "id="+second))
+	})
+}
+
+func testsOnTwoPools(t *testing.T, file string, pools *strings.Replacer) {
+	api, ns := rig.Guest.GuestclusterV1alpha1(), ciNamespace(t)
+	run := runPipeline(t, ns, "version-matrix-1", pools.Replace(example(t, file, ns)))
 	if done := waitRun(t, ns, run.Name); !done.IsSuccessful() {
 		t.Fatalf("run failed: %+v", done.Status.Conditions)
 	}

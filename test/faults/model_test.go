@@ -18,7 +18,7 @@ import (
 )
 
 // TestRandomTraces plays random steps of users, runs and faults against one
-// pool and then wants rest, order and an audit without a breach. A failing
+// or two pools and then wants rest, order and an audit without a breach. A failing
 // trace is shrunk; rapid prints its seed and how to repeat it.
 // Public reports: R14.
 func TestRandomTraces(t *testing.T) {
@@ -59,7 +59,7 @@ func trace(t *testing.T) func(*rapid.T) {
 			"lease": m.lease, "release": m.release, "delete": m.deleteLease, "extend": m.extend, "holder ends": m.holderEnds,
 			"edit pool": m.editPool, "resize": m.resize, "pause": m.pause, "runs": m.changeRuns, "vanish": m.vanish,
 			"restart": m.restart, "second controller": m.second, "call fails": m.callFails, "wait": m.wait, "time passes": m.timePasses,
-			"holder fails": m.holderFails, "renew": m.renew,
+			"holder fails": m.holderFails, "renew": m.renew, "second pool": m.changeSecond,
 		})
 		m.rest()
 	}
@@ -84,7 +84,9 @@ type model struct {
 	w *world
 	// size is the largest maxSize that the pool has had.
 	size int32
-	next int
+	// secondSize is 1 once there has been a second pool.
+	secondSize int32
+	next       int
 	// held are the leases that nobody gave back, each with its holder or none.
 	held  map[string]string
 	sets  []*broker.Set
@@ -119,6 +121,9 @@ func (m *model) lease(r *rapid.T) {
 		}
 		if rapid.Bool().Draw(r, "has a heartbeat") {
 			withHeartbeat(s)
+		}
+		if rapid.Bool().Draw(r, "has a selector") {
+			bySelector(s)
 		}
 		if holder != "" {
 			s.HolderRef = m.w.holder(holder)
@@ -247,6 +252,7 @@ func (m *model) rest() {
 	w.script(nil)
 	// Runs get the server's times and time is skipped below: none may be out of it.
 	w.patchPool(`{"spec":{"paused":false,"provisioning":{"timeout":"1000h"}}}`)
+	w.patchSecond(`{"spec":{"paused":false}}`)
 	m.restart(nil)
 	w.eventually("rest", func(ctx context.Context) string {
 		lacks := w.settled(ctx)
@@ -261,7 +267,7 @@ func (m *model) rest() {
 	if _, err := w.recorder.Until(context.Background()); err != nil {
 		w.t.Fatal(err)
 	}
-	if text := linearizable(w.recorder.History(), int(m.size)); text != "" {
+	if text := linearizable(w.recorder.History(), int(m.size+m.secondSize)); text != "" {
 		w.t.Errorf("invariant broken: %s", text)
 	}
 	w.end(briefly)

@@ -179,4 +179,5 @@ var scenarios = []scenario{
 	holdGranted, holdExpiry, heartbeatLost,
 	deprovisionRetry, externalFailure,
 	machineCreation, machineDeletion,
+	selectorSpare, selectorDemand, selectorMove,
 }

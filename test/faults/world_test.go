@@ -290,33 +290,34 @@ func (w *world) settled(ctx context.Context) string {
 	if err != nil {
 		return err.Error()
 	}
-	bound, waiting := 0, 0
+	boundIn, waitingIn := map[string]int{}, map[string]int{}
 	for _, l := range leases.Items {
 		switch {
 		case l.DeletionTimestamp != nil || l.Status.Phase == v1alpha1.LeaseReleasing || (l.Spec.Release && !l.Ended()):
 			return fmt.Sprintf("lease %s does not end: %s", l.Name, l.Status.BoundMessage())
 		case l.Ended():
 		case l.Status.Phase == v1alpha1.LeaseBound:
-			bound++
+			boundIn[l.PoolName()]++
 		default:
-			waiting++
+			waitingIn[l.PoolName()]++
 		}
 	}
-	ready, unallocated := 0, 0
+	readyIn, unallocatedIn := map[string]int{}, map[string]int{}
 	for _, i := range instances.Items {
 		if i.Status.ReadyReason() == v1alpha1.ReasonWaitingForHosts {
-			unallocated++ // the scenario says how many hosts must be in use
+			unallocatedIn[i.Labels[guestcluster.PoolLabel]]++ // the scenario says how many hosts must be in use
 			continue
 		}
 		if i.DeletionTimestamp != nil || !i.IsReady() {
 			return fmt.Sprintf("instance %s is not at rest: %s", i.Name, i.Status.Phase)
 		}
-		ready++
+		readyIn[i.Labels[guestcluster.PoolLabel]]++
 	}
 	for _, p := range pools.Items {
 		if p.DeletionTimestamp != nil {
 			continue
 		}
+		bound, waiting, ready, unallocated := boundIn[p.Name], waitingIn[p.Name], readyIn[p.Name], unallocatedIn[p.Name]
 		wanted := min(max(int(p.Spec.MinSize), bound+waiting+int(p.Spec.WarmSpares)), int(p.Spec.MaxSize))
 		if ready+unallocated < wanted && !p.Spec.Paused {
 			return fmt.Sprintf("pool %s has %d instances, wants %d", p.Name, ready, wanted)
@@ -329,12 +330,12 @@ func (w *world) settled(ctx context.Context) string {
 				p.Name, s.LeasedInstances, s.ReadyInstances, s.PendingLeases, bound, ready, waiting)
 		}
 	}
-	return ""
+	return lacksPlacement(pools.Items, leases.Items)
 }
 
 func (w *world) pool(maxSize, spares int32) {
 	w.t.Helper()
-	_, err := w.pools.Create(w.t.Context(), &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: poolName}, Spec: v1alpha1.ClusterPoolSpec{
+	_, err := w.pools.Create(w.t.Context(), &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: poolName, Labels: small()}, Spec: v1alpha1.ClusterPoolSpec{
 		Type: v1alpha1.TypeCustom, MaxSize: maxSize, WarmSpares: spares, MaxConcurrent: maxSize,
 		Provisioning: &v1alpha1.Provisioning{Pipeline: broker.Pipeline, RetryLimit: 10},
 	}}, metav1.CreateOptions{})

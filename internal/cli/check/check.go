@@ -127,8 +127,8 @@ func (c *checker) usage(ctx context.Context, request Request) usage {
 		}
 	}
 	for _, l := range leases.Items {
-		pool := types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.Spec.PoolRef.Name}
-		if l.Wanted() && !slices.Contains(use.leasedPools, pool) {
+		pool := types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.PoolName()}
+		if l.Wanted() && pool.Name != "" && !slices.Contains(use.leasedPools, pool) {
 			use.leasedPools = append(use.leasedPools, pool)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -43,7 +44,14 @@ func (d Describer) lease(ctx context.Context, parent *Node, l *v1alpha1.ClusterL
 		n.time("Expires", l.Status.ExpiresAt)
 		n.time("Held until", l.Status.HeldUntil)
 	}
-	pool, err := kubeapi.Get[v1alpha1.ClusterPool](ctx, d.Core.RESTClient(), kubeapi.Pools, l.PoolNamespace(), l.Spec.PoolRef.Name)
+	if selector := l.Spec.PoolSelector; selector != nil {
+		n.detail("Selector", poolselector.String(selector)+" in namespace "+l.PoolNamespace())
+		if l.PoolName() == "" {
+			return
+		}
+		n.detail("Pool", l.PoolKey())
+	}
+	pool, err := kubeapi.Get[v1alpha1.ClusterPool](ctx, d.Core.RESTClient(), kubeapi.Pools, l.PoolNamespace(), l.PoolName())
 	if !n.failed(err) {
 		n = poolNode(n, pool)
 	}
@@ -69,6 +77,7 @@ func poolNode(parent *Node, p *v1alpha1.ClusterPool) *Node {
 	n := parent.child("ClusterPool", p.Namespace, p.Name, fmt.Sprintf("%s, %d of %d slots used, %d leased, %d ready, %d queued",
 		p.Spec.Type, s.TotalInstances, p.Spec.MaxSize, s.LeasedInstances, s.AvailableInstances, s.PendingLeases))
 	n.conditions(s.Conditions)
+	n.detail("Labels", plan.PoolLabels(p).String())
 	if s.ConsecutiveFailures > 0 {
 		n.failure("Last failure", s.LastFailure)
 	}

@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -59,6 +60,8 @@ type Lease struct {
 	HeldUntil *metav1.Time        `json:"heldUntil,omitempty"`
 	// NotExtendable says why the lease gets no extension and no hold.
 	NotExtendable string `json:"notExtendable,omitempty"`
+	// Selector is the lease's poolSelector. Pool is empty while such a lease has none.
+	Selector string `json:"selector,omitempty"`
 }
 
 // Host is a host of an inventory.
@@ -135,6 +138,12 @@ func leaseRow(l *v1alpha1.ClusterLease) Lease {
 		Reason: string(s.BoundReason()), Holder: plaintext.Line(l.Spec.RequestedBy), Position: s.QueuePosition,
 		Created: l.CreationTimestamp, ExpiresAt: s.ExpiresAt, HeldUntil: s.HeldUntil,
 		NotExtendable: problem(s.Conditions, v1alpha1.ConditionExtendable),
+	}
+	if selector := l.Spec.PoolSelector; selector != nil {
+		row.Selector = poolselector.String(selector)
+		if l.PoolName() == "" {
+			row.Pool = ""
+		}
 	}
 	if holder := l.Spec.HolderRef; holder != nil {
 		row.Holder = plaintext.Line(holder.Kind + "/" + holder.Name)

@@ -164,14 +164,15 @@ func (r *reader) foreignLeases(ctx context.Context) []*v1alpha1.ClusterLease {
 func (r *reader) namedPools(ctx context.Context, leases []*v1alpha1.ClusterLease) (pools []*v1alpha1.ClusterPool) {
 	active := map[v1alpha1.PoolReference]int{}
 	for _, l := range leases {
-		if l.PoolNamespace() == r.namespace {
+		ref := v1alpha1.PoolReference{Namespace: l.PoolNamespace(), Name: l.PoolName()}
+		if ref.Namespace == r.namespace || ref.Name == "" {
 			continue
 		}
-		count := active[l.Spec.PoolRef]
+		count := active[ref]
 		if !l.Ended() {
 			count++
 		}
-		active[l.Spec.PoolRef] = count
+		active[ref] = count
 	}
 	refs := slices.SortedFunc(maps.Keys(active), func(a, b v1alpha1.PoolReference) int {
 		return cmp.Or(active[b]-active[a], cmp.Compare(a.Namespace, b.Namespace), cmp.Compare(a.Name, b.Name))

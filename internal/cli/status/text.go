@@ -147,7 +147,14 @@ func (s Style) lease(l Lease) []string {
 			expires = "in " + duration.HumanDuration(end.Sub(s.Now))
 		}
 	}
-	return []string{s.name(l.Name), s.name(l.Pool), l.Instance, state, expires, plaintext.Shorten(l.Holder, cellWidth)}
+	return []string{s.name(l.Name), s.pool(l), l.Instance, state, expires, plaintext.Shorten(l.Holder, cellWidth)}
+}
+
+func (s Style) pool(l Lease) string {
+	if l.Selector == "" {
+		return s.name(l.Pool)
+	}
+	return cmp.Or(s.name(l.Pool), "-") + " (" + plaintext.Shorten(l.Selector, cellWidth) + ")"
 }
 
 func (s Style) queued(l Lease) []string {
@@ -156,7 +163,7 @@ func (s Style) queued(l Lease) []string {
 		position = fmt.Sprint(l.Position)
 	}
 	waiting := duration.HumanDuration(max(s.Now.Sub(l.Created.Time), 0))
-	return []string{s.name(l.Name), s.name(l.Pool), position, waiting, l.Reason, plaintext.Shorten(l.Holder, cellWidth)}
+	return []string{s.name(l.Name), s.pool(l), position, waiting, l.Reason, plaintext.Shorten(l.Holder, cellWidth)}
 }
 
 func (s Style) host(h Host) []string {

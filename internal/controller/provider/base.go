@@ -70,6 +70,11 @@ func (*Base) PoolInputs(context.Context, *v1alpha1.ClusterPool) (*plan.PoolInput
 	return nil, nil
 }
 
+// Platform returns what the template says.
+func (*Base) Platform(pool *v1alpha1.ClusterPool) plan.Platform {
+	return plan.TemplatePlatform(pool.Spec.Type, &pool.Spec.Template)
+}
+
 // Replaceable returns all spares.
 func (*Base) Replaceable(_ *v1alpha1.ClusterPool, outdated []types.UID) []types.UID { return outdated }
 

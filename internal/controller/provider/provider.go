@@ -38,6 +38,8 @@ type Provider interface {
 	PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, allowed *v1alpha1.Verdict) (time.Duration, error)
 	// PoolInputs reads what goes into status.inputsHash; nil for nothing.
 	PoolInputs(context.Context, *v1alpha1.ClusterPool) (*plan.PoolInputs, error)
+	// Platform is the version and architecture of a pool's new clusters. It reads only caches.
+	Platform(*v1alpha1.ClusterPool) plan.Platform
 	// Replaceable returns those outdated spares whose replacement can get its resources.
 	Replaceable(pool *v1alpha1.ClusterPool, outdated []types.UID) []types.UID
 

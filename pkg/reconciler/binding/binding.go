@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -47,7 +48,7 @@ const (
 	renewalDelay = 200 * time.Millisecond
 )
 
-// Reconciler pairs the leases and instances of one pool.
+// Reconciler pairs the leases and instances of one pool, and finds a pool for the leases that have a selector.
 type Reconciler struct {
 	reconciler.LeaderAwareFuncs
 
@@ -67,6 +68,13 @@ type Reconciler struct {
 	// claimed are leases and instances of the last passes' pairs, told are leases
 	// whose wait was written: the cache does not show it yet.
 	claimed, told index.Unseen
+	// selecting has, for each namespace of pools, how many leases with a selector waited at the last placement.
+	selecting sync.Map
+	// paired has the UIDs of the leases that passes are serving now. pairing guards a pass's choice among the others.
+	paired  sync.Map
+	pairing sync.Mutex
+	// reservedIn has the pool's name for each claimed lease with a selector, until the cache shows it.
+	reservedIn sync.Map
 }
 
 var (
@@ -74,13 +82,16 @@ var (
 	_ reconciler.LeaderAware = (*Reconciler)(nil)
 )
 
-// Reconcile makes one pass over the pool namespace/name.
+// Reconcile makes one pass over the pool namespace/name, or for a placementKey over the leases with a selector.
 func (r *Reconciler) Reconcile(ctx context.Context, key string) error {
 	id, err := kit.LedKey(&r.LeaderAwareFuncs, key)
 	if err != nil {
 		return err
 	}
 	namespace, name := id.Namespace, id.Name
+	if name == "" {
+		return r.place(ctx, namespace)
+	}
 	pool, err := r.Pools.ClusterPools(namespace).Get(name)
 	if apierrors.IsNotFound(err) || (err == nil && pool.DeletionTimestamp != nil) {
 		switch comes, err := r.comes(ctx, id); {
@@ -117,7 +128,7 @@ func (r *Reconciler) comes(ctx context.Context, id types.NamespacedName) (bool, 
 
 func (r *Reconciler) pass(ctx context.Context, pool *v1alpha1.ClusterPool) error {
 	waiting, waitErr := r.waiting(ctx, pool)
-	if len(waiting) == 0 {
+	if _, selecting := r.selecting.Load(pool.Namespace); len(waiting) == 0 && !selecting {
 		return waitErr
 	}
 	hash, err := plan.TemplateHash(pool)
@@ -128,13 +139,23 @@ func (r *Reconciler) pass(ctx context.Context, pool *v1alpha1.ClusterPool) error
 	if err != nil {
 		return err
 	}
-	within, over, err := r.withinLimit(pool, waiting)
+	var visitors []plan.WaitingLease
+	var visitorsErr error
+	if len(available) > 0 {
+		visitors, visitorsErr = r.visitors(ctx, pool, available, hash)
+	}
+	within, over, err := r.withinLimit(pool, append(waiting, visitors...))
 	if err != nil {
 		return err
 	}
-	queue, err := r.serve(ctx, within, available, hash)
+	queue, serveErr := r.serve(ctx, within, available, hash)
+	if len(visitors) > 0 {
+		if queue, over, err = r.withoutVisitors(pool, queue, over); err != nil {
+			return err
+		}
+	}
 	queue, withheldErr := r.serveWithheld(ctx, pool, queue, hash)
-	errs := []error{waitErr, err, withheldErr, r.tellQueue(ctx, pool, queue)}
+	errs := []error{waitErr, visitorsErr, serveErr, withheldErr, r.tellQueue(ctx, pool, queue)}
 	for _, w := range over {
 		errs = append(errs, r.tell(ctx, w.Lease, plan.WaitForNamespace(pool, w)))
 	}
@@ -147,13 +168,15 @@ func (r *Reconciler) serve(ctx context.Context, waiting []plan.WaitingLease, ava
 	var errs []error
 	var unread []plan.WaitingLease
 	for len(available) > 0 {
-		pairing := plan.PairLeases(waiting, available, hash)
+		pairing, done := r.pair(waiting, available, hash)
 		if valid := r.withoutInvalid(ctx, available, pairing.Pairs); len(valid) < len(available) {
+			done()
 			available = valid
 			continue
 		}
 		waiting = pairing.Waiting
 		free, err := r.commit(ctx, pairing.Pairs)
+		done()
 		available, errs = free, append(errs, err)
 		if err != nil { // Tekton may not answer: do not ask it for each lease in turn
 			waiting = slices.DeleteFunc(waiting, func(w plan.WaitingLease) bool {
@@ -174,18 +197,34 @@ func (r *Reconciler) withinLimit(pool *v1alpha1.ClusterPool, waiting []plan.Wait
 	if pool.Spec.Lease == nil || pool.Spec.Lease.MaxPerNamespace == 0 {
 		return waiting, nil, nil
 	}
-	leases, err := index.LeasesOfPool(r.Leases, pool.Namespace+"/"+pool.Name)
+	held, err := r.held(pool)
 	if err != nil {
 		return nil, nil, err
 	}
-	held := map[string]int{}
-	for _, l := range leases {
-		if plan.Holds(l) || r.claimed.Has(l) {
-			held[l.Namespace]++
-		}
-	}
 	within, over = plan.WithinNamespaceLimit(pool.Spec.Lease.MaxPerNamespace, held, waiting)
 	return within, over, nil
+}
+
+// held counts the leases of each namespace that have an instance of the pool, or that a pass has just given one.
+func (r *Reconciler) held(pool *v1alpha1.ClusterPool) (map[string]int, error) {
+	namespaces := map[types.UID]string{}
+	selecting, selectingErr := index.LeasesSelecting(r.Leases, pool.Namespace)
+	for _, l := range selecting {
+		if name, _ := r.reservedIn.Load(l.UID); name == pool.Name && r.claimed.Has(l) {
+			namespaces[l.UID] = l.Namespace
+		}
+	}
+	leases, err := index.LeasesOfPool(r.Leases, pool.Namespace+"/"+pool.Name)
+	for _, l := range leases {
+		if plan.Holds(l) || (l.Spec.PoolSelector == nil && r.claimed.Has(l)) {
+			namespaces[l.UID] = l.Namespace
+		}
+	}
+	held := map[string]int{}
+	for _, namespace := range namespaces {
+		held[namespace]++
+	}
+	return held, errors.Join(selectingErr, err)
 }
 
 // waits says whether the binding may write to a lease: the lease reconciler
@@ -212,6 +251,8 @@ func (r *Reconciler) waiting(ctx context.Context, pool *v1alpha1.ClusterPool) ([
 		switch {
 		case err != nil:
 			errs = append(errs, err)
+		case l.Spec.PoolSelector != nil && !(verdict.OK && plan.Selects(l, plan.PoolLabels(pool))):
+			r.placeSoon(pool.Namespace)
 		case !verdict.OK:
 			errs = append(errs, r.tell(ctx, l, plan.Wait{Reason: verdict.Reason, Message: verdict.Message}))
 		default:
@@ -269,6 +310,7 @@ func (r *Reconciler) commit(ctx context.Context, pairs []plan.Pair) (free []*v1a
 	refused := make([]error, len(pairs))
 	for n, pair := range pairs {
 		if r.told.Has(pair.Lease) {
+			r.retryVisitor(pair)
 			continue // a write would conflict; the event brings both back, in the same order
 		}
 		group.Go(func() error {
@@ -306,9 +348,17 @@ func (r *Reconciler) mayTake(ctx context.Context, l *v1alpha1.ClusterLease) erro
 // repeats the second write if this process dies between the two.
 func (r *Reconciler) commitPair(ctx context.Context, pair plan.Pair) error {
 	lease := pair.Lease.DeepCopy()
+	if lease.Spec.PoolSelector != nil {
+		lease.MarkPool(pair.Instance.Spec.PoolRef.Name)
+		r.markLimits(lease)
+		r.reservedIn.Store(lease.UID, lease.PoolName())
+	}
 	lease.Status.EffectivePriority = &pair.Priority
 	lease.MarkClaiming(pair.Instance.Reference(), metav1.NewTime(r.Clock.Now()))
 	if err := claim.WriteStatus(ctx, r.Client, pair.Lease, lease); err != nil {
+		if dropConflict(err) == nil {
+			r.retryVisitor(pair)
+		}
 		return r.dropLeaseConflict(lease, err)
 	}
 	r.claimed.Add(pair.Lease, lease.ResourceVersion)
@@ -348,7 +398,7 @@ func (r *Reconciler) tellAll(ctx context.Context, key string, reason v1alpha1.Re
 	}
 	var errs []error
 	for _, l := range leases {
-		if waits(l) {
+		if waits(l) && l.Spec.PoolSelector == nil { // place finds another pool for the others
 			errs = append(errs, r.tell(ctx, l, plan.Wait{Reason: reason, Message: message}))
 		}
 	}
@@ -357,18 +407,22 @@ func (r *Reconciler) tellAll(ctx context.Context, key string, reason v1alpha1.Re
 
 // tell writes why a lease waits, at once for a new reason, else at most every 30 s.
 func (r *Reconciler) tell(ctx context.Context, cached *v1alpha1.ClusterLease, wait plan.Wait) error {
+	return r.tellIn(ctx, cached, cached.PoolName(), wait)
+}
+
+// tellIn also moves a lease with a selector to a pool, or to none.
+func (r *Reconciler) tellIn(ctx context.Context, cached *v1alpha1.ClusterLease, poolName string, wait plan.Wait) error {
 	if r.told.Has(cached) {
 		return nil
 	}
 	now := r.Clock.Now()
 	lease := cached.DeepCopy()
-	if pool, err := r.Pools.ClusterPools(lease.PoolNamespace()).Get(lease.Spec.PoolRef.Name); err == nil {
-		lease.MarkLimits(plan.EffectiveTTL(lease, pool.Spec.Lease), plan.PendingLimit(lease, pool.Spec.Lease), plan.EffectivePriority(lease, pool))
-	}
+	lease.MarkPool(poolName)
+	r.markLimits(lease)
 	tell, later := plan.TellWait(cached, wait, now)
 	tell = tell || !equality.Semantic.DeepEqual(cached.Status, lease.Status)
 	if later > 0 {
-		r.EnqueueAfter(types.NamespacedName{Namespace: cached.PoolNamespace(), Name: cached.Spec.PoolRef.Name}, later)
+		r.EnqueueAfter(types.NamespacedName{Namespace: cached.PoolNamespace(), Name: poolName}, later)
 	}
 	if !tell {
 		return nil
@@ -384,6 +438,14 @@ func (r *Reconciler) tell(ctx context.Context, cached *v1alpha1.ClusterLease, wa
 	return nil
 }
 
+func (r *Reconciler) markLimits(l *v1alpha1.ClusterLease) {
+	if pool, err := r.Pools.ClusterPools(l.PoolNamespace()).Get(l.PoolName()); err == nil {
+		l.MarkLimits(plan.EffectiveTTL(l, pool.Spec.Lease), plan.PendingLimit(l, pool.Spec.Lease), plan.EffectivePriority(l, pool))
+	} else if l.Spec.PoolSelector != nil {
+		l.Status.EffectiveTTL, l.Status.EffectiveAcquireTimeout, l.Status.EffectivePriority = nil, nil, nil
+	}
+}
+
 // eventType warns of what a person must act on; waiting for capacity is normal.
 func eventType(reason v1alpha1.Reason) string {
 	switch reason {
@@ -397,7 +459,8 @@ func eventType(reason v1alpha1.Reason) string {
 // dropLeaseConflict requeues the pool if the other write may have been a renewal, which enqueues nothing.
 func (r *Reconciler) dropLeaseConflict(l *v1alpha1.ClusterLease, err error) error {
 	if apierrors.IsConflict(err) && l.Spec.HeartbeatTimeout != nil {
-		r.EnqueueAfter(types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.Spec.PoolRef.Name}, renewalDelay)
+		r.EnqueueAfter(types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.PoolName()}, renewalDelay)
+		r.placeSoon(l.PoolNamespace())
 	}
 	return dropConflict(err)
 }

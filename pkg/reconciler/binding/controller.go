@@ -51,6 +51,9 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		ofLease := index.EnqueuePoolOfLease(func(key types.NamespacedName) { keys = append(keys, key) })
 		for _, lease := range r.Leases.List() { // its pool may not exist
 			ofLease(lease)
+			if l := lease.(*v1alpha1.ClusterLease); l.Spec.PoolSelector != nil && waits(l) {
+				keys = append(keys, placementKey(l.PoolNamespace()))
+			}
 		}
 		return keys
 	})
@@ -64,6 +67,9 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	}
 	for informer, handle := range handlers {
 		kit.Handle(ctx, informer, index.HandleAll(handle))
+	}
+	for informer := range handlers {
+		kit.Handle(ctx, informer, index.HandleAll(r.placeAfter))
 	}
 	kit.Must(ctx, r.claimed.Forget(leases.Informer(), instances.Informer()), r.told.Forget(leases.Informer()))
 	return impl

@@ -29,11 +29,11 @@ func EnqueuePoolOfInstance(enqueue func(types.NamespacedName)) func(any) {
 	}
 }
 
-// EnqueuePoolOfLease is an event handler that wakes the pool that a lease names.
+// EnqueuePoolOfLease is an event handler that wakes the pool of a lease, if it has one.
 func EnqueuePoolOfLease(enqueue func(types.NamespacedName)) func(any) {
 	return func(obj any) {
-		if l, ok := FinalState(obj).(*v1alpha1.ClusterLease); ok {
-			enqueue(types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.Spec.PoolRef.Name})
+		if l, ok := FinalState(obj).(*v1alpha1.ClusterLease); ok && l.PoolName() != "" {
+			enqueue(types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.PoolName()})
 		}
 	}
 }
@@ -49,10 +49,10 @@ func FinalState(obj any) any {
 // HandleAll calls handle with the object of each event. An object that took the
 // place of another while no watch was open is one change to client-go: handle
 // is called with the lost one too, for others may wait for its UID's end.
-// Lease renewals are skipped.
+// So it is with a lease as it was before it left a pool. Lease renewals are skipped.
 func HandleAll(handle func(any)) cache.ResourceEventHandler {
 	return cache.ResourceEventHandlerFuncs{AddFunc: handle, DeleteFunc: handle, UpdateFunc: func(before, after any) {
-		if replaced(before, after) {
+		if replaced(before, after) || leftPool(before, after) {
 			handle(before)
 		}
 		if !onlyRenewed(before, after) {
@@ -77,6 +77,12 @@ func replaced(before, after any) bool {
 	was, wasErr := meta.Accessor(before)
 	is, isErr := meta.Accessor(after)
 	return wasErr == nil && isErr == nil && was.GetUID() != is.GetUID()
+}
+
+func leftPool(before, after any) bool {
+	was, wasLease := before.(*v1alpha1.ClusterLease)
+	is, isLease := after.(*v1alpha1.ClusterLease)
+	return wasLease && isLease && was.PoolName() != "" && was.PoolName() != is.PoolName()
 }
 
 // FilterFinalState lets a filter of an event handler see the last known state of objects

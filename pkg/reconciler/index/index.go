@@ -15,6 +15,7 @@ const (
 	leasesByPool     = "guestcluster/leases-by-pool"
 	leasesByHolder   = "guestcluster/leases-by-holder"
 	leasesByInstance = "guestcluster/leases-by-instance"
+	leasesSelecting  = "guestcluster/leases-selecting"
 	instancesByPool  = "guestcluster/instances-by-pool"
 	instancesBySlots = "guestcluster/instances-by-slots"
 )
@@ -26,6 +27,7 @@ func Leases(informer cache.SharedIndexInformer) error {
 		leasesByPool:     leaseKeys(func(l *v1alpha1.ClusterLease) string { return l.PoolKey() }),
 		leasesByHolder:   leaseKeys(holderUID),
 		leasesByInstance: leaseKeys(instanceUID),
+		leasesSelecting:  leaseKeys(selectedNamespace),
 	})
 }
 
@@ -61,9 +63,14 @@ func instanceKeys(pool func(*v1alpha1.ClusterInstance) string) cache.IndexFunc {
 	}
 }
 
-// LeasesOfPool are the leases that name the pool namespace/name.
+// LeasesOfPool are the leases that name the pool namespace/name, or that have it in their status.
 func LeasesOfPool(indexer cache.Indexer, pool string) ([]*v1alpha1.ClusterLease, error) {
 	return byIndex[*v1alpha1.ClusterLease](indexer, leasesByPool, pool)
+}
+
+// LeasesSelecting are the leases that select among the pools of a namespace, have no instance and have not ended.
+func LeasesSelecting(indexer cache.Indexer, namespace string) ([]*v1alpha1.ClusterLease, error) {
+	return byIndex[*v1alpha1.ClusterLease](indexer, leasesSelecting, namespace)
 }
 
 // LeasesOfHolder are the leases held by the PipelineRun of a UID.
@@ -98,6 +105,13 @@ func leaseKeys(key func(*v1alpha1.ClusterLease) string) cache.IndexFunc {
 		}
 		return nil, nil
 	}
+}
+
+func selectedNamespace(l *v1alpha1.ClusterLease) string {
+	if l.Spec.PoolSelector == nil || l.Status.InstanceRef != nil || l.Ended() {
+		return ""
+	}
+	return l.PoolNamespace()
 }
 
 func holderUID(l *v1alpha1.ClusterLease) string {

@@ -16,7 +16,7 @@ import (
 // observePool adds what the caches know of the lease's pool. Nothing here fails, so a lease can always end.
 func (r *Reconciler) observePool(f *plan.LeaseFacts) {
 	l := f.Lease
-	pool, err := r.Pools.ClusterPools(l.PoolNamespace()).Get(l.Spec.PoolRef.Name)
+	pool, err := r.Pools.ClusterPools(l.PoolNamespace()).Get(l.PoolName())
 	if err == nil {
 		f.Policy = cmp.Or(pool.Spec.Lease, &v1alpha1.LeasePolicy{}) // nil would leave the last known limits
 		f.PoolTerminating = pool.DeletionTimestamp != nil
@@ -39,7 +39,7 @@ func (r *Reconciler) decide(ctx context.Context, f *plan.LeaseFacts) (plan.Lease
 	if !depends || l.Ending() || l.Namespace == l.PoolNamespace() {
 		return next, nil
 	}
-	pool, err := r.Client.GuestclusterV1alpha1().ClusterPools(l.PoolNamespace()).Get(ctx, l.Spec.PoolRef.Name, metav1.GetOptions{})
+	pool, err := r.Client.GuestclusterV1alpha1().ClusterPools(l.PoolNamespace()).Get(ctx, l.PoolName(), metav1.GetOptions{})
 	if catalog.ObjectNotFound(err) {
 		pool, err = nil, nil
 	}

@@ -33,6 +33,6 @@ func (r *Reconciler) countDeleted(ctx context.Context) func(any) {
 }
 
 func (r *Reconciler) countReleased(ctx context.Context, lease *v1alpha1.ClusterLease, reason string) {
-	_, err := r.Pools.ClusterPools(lease.PoolNamespace()).Get(lease.Spec.PoolRef.Name)
+	_, err := r.Pools.ClusterPools(lease.PoolNamespace()).Get(lease.PoolName())
 	r.Metrics.Released(ctx, lease, err == nil, reason)
 }

@@ -59,7 +59,7 @@ func (r *Reconciler) writeHold(ctx context.Context, lease *v1alpha1.ClusterLease
 // resourceVersion orders concurrent requests.
 func (r *Reconciler) grant(ctx context.Context, lease *v1alpha1.ClusterLease) (refused string, err error) {
 	pools := r.Client.GuestclusterV1alpha1().ClusterPools(lease.PoolNamespace())
-	pool, err := pools.Get(ctx, lease.Spec.PoolRef.Name, metav1.GetOptions{})
+	pool, err := pools.Get(ctx, lease.PoolName(), metav1.GetOptions{})
 	switch {
 	case catalog.ObjectNotFound(err):
 		return "pool " + lease.PoolKey() + " no longer exists", nil

@@ -135,7 +135,7 @@ func (g *gauges) observeLeases(o metric.Observer, pools []*v1alpha1.ClusterPool)
 		return fmt.Errorf("list leases: %w", err)
 	}
 	for _, l := range list {
-		at := series{l.PoolNamespace(), l.Spec.PoolRef.Name, string(l.Status.Phase)}
+		at := series{l.PoolNamespace(), l.PoolName(), string(l.Status.Phase)}
 		if !known[l.PoolKey()] {
 			at.namespace, at.pool = unknown, unknown
 		}

@@ -89,13 +89,13 @@ func (r *Recorder) Bound(ctx context.Context, lease *v1alpha1.ClusterLease, i *v
 		start = "warm"
 	}
 	waited := max(0, lease.Status.BoundTime.Sub(lease.CreationTimestamp.Time))
-	r.wait.Record(ctx, waited.Seconds(), metric.WithAttributeSet(set(lease.PoolNamespace(), lease.Spec.PoolRef.Name, attribute.String(startLabel, start))))
+	r.wait.Record(ctx, waited.Seconds(), metric.WithAttributeSet(set(lease.PoolNamespace(), lease.PoolName(), attribute.String(startLabel, start))))
 }
 
 // Released counts the end of a lease. A pool that does not exist has no label
 // of its own: whoever makes leases could name any number of them.
 func (r *Recorder) Released(ctx context.Context, lease *v1alpha1.ClusterLease, poolExists bool, reason string) {
-	namespace, pool := lease.PoolNamespace(), lease.Spec.PoolRef.Name
+	namespace, pool := lease.PoolNamespace(), lease.PoolName()
 	if !poolExists && lease.Status.InstanceRef == nil {
 		namespace, pool = unknown, unknown
 	}

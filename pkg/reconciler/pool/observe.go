@@ -72,6 +72,7 @@ func (r *Reconciler) instances(pool *v1alpha1.ClusterPool, hash string) ([]plan.
 		}
 		facts := instanceFacts(pool, i, slot, hash, len(named) > 0)
 		facts.Stale = facts.Stale && !r.awaited(pool, i, hash)
+		facts.Rejected = facts.Stale && facts.Ready && !facts.Claimed && r.rejected(pool, i, hash)
 		facts.Blocked = plan.InstanceBlockage(i, named)
 		found = append(found, facts)
 	}

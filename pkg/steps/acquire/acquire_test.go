@@ -64,7 +64,7 @@ func newBench(t *testing.T) *bench {
 				Holder: lessee.Holder{Namespace: "ci", PipelineRun: "build-1", PipelineRunUID: runUID, RunUID: "task-uid"},
 				Pool:   "crc-pool", TTL: "2h", AcquireTimeout: time.Minute,
 			},
-			Paths: ResultPaths{file("lease"), file("kubeconfig-secret"), file("api-endpoint"), file("ocp-version"), file("topology"), file("expires-at"), ""},
+			Paths: ResultPaths{file("lease"), file("kubeconfig-secret"), file("api-endpoint"), file("ocp-version"), file("topology"), file("expires-at"), "", ""},
 		},
 		Leases: leases, Secrets: secrets, Progress: b.out, Grace: time.Minute, HintAfter: time.Minute,
 		Pause: wait.Backoff{Duration: 5 * time.Millisecond, Factor: 1, Steps: 1},

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
+	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
 	"opdev.io/guestcluster/pkg/steps/kube"
@@ -70,7 +71,7 @@ func (a *Acquirer) create(ctx context.Context) (*v1alpha1.ClusterLease, error) {
 	if err != nil {
 		return nil, a.classify("create lease", err)
 	}
-	a.say("created lease %s/%s on pool %s", lease.Namespace, lease.Name, lease.PoolKey())
+	a.say("created lease %s/%s on %s", lease.Namespace, lease.Name, poolselector.Target(lease))
 	return lease, nil
 }
 

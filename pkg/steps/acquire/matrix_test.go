@@ -14,7 +14,8 @@ func TestSecondPoolOfAMatrixWithAHold(t *testing.T) {
 	options, flags := b.step.Options, flag.NewFlagSet("acquire", flag.ContinueOnError)
 	b.step.Bind(flags)
 	b.step.Options = options
-	args := []string{"--pipeline-task=acquire", "--hold-on-failure=2d", "--acquire-timeout=1d", "--console-url-path=" + filepath.Join(b.dir, "console-url")}
+	args := []string{"--pipeline-task=acquire", "--hold-on-failure=2d", "--acquire-timeout=1d", "--console-url-path=" + filepath.Join(b.dir, "console-url"),
+		"--selector=", "--pool-path=" + filepath.Join(b.dir, "pool")}
 	if err := flags.Parse(args); err != nil {
 		t.Fatal(err)
 	}
@@ -29,7 +30,7 @@ func TestSecondPoolOfAMatrixWithAHold(t *testing.T) {
 	b.ends(0, "")
 	b.prints("held for 48h")
 	b.prints("kubectl delete clusterlease -n ci " + own.Name)
-	if b.result("lease") != own.Name || b.result("console-url") != own.Status.ConsoleURL {
+	if b.result("lease") != own.Name || b.result("console-url") != own.Status.ConsoleURL || b.result("pool") != own.PoolName() {
 		t.Errorf("results: lease %q, console-url %q", b.result("lease"), b.result("console-url"))
 	}
 }

@@ -20,7 +20,7 @@ type Options struct {
 
 // ResultPaths says where the results go.
 type ResultPaths struct {
-	Lease, KubeconfigSecret, APIEndpoint, OCPVersion, Topology, ExpiresAt, ConsoleURL string
+	Lease, KubeconfigSecret, APIEndpoint, OCPVersion, Topology, ExpiresAt, ConsoleURL, Pool string
 }
 
 // Bind declares the flags.
@@ -28,6 +28,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	step.BindHolder(flags, &o.Holder)
 	step.BindFailure(flags)
 	flags.StringVar(&o.Pool, "pool", "", "name of the ClusterPool")
+	step.OptionalFunc(flags, "selector", "labels of the ClusterPools, in place of --pool", func(value string) error { o.Selector = value; return nil })
 	flags.StringVar(&o.PoolNamespace, "pool-namespace", "", "namespace of the ClusterPool")
 	flags.StringVar(&o.TTL, "ttl", "", "maximum duration of the lease")
 	flags.Func("acquire-timeout", "how long to wait for a cluster", func(value string) (err error) {
@@ -53,6 +54,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.Paths.Topology, "topology-path", "", "result file")
 	flags.StringVar(&o.Paths.ExpiresAt, "expires-at-path", "", "result file")
 	step.OptionalFunc(flags, "console-url-path", "result file", func(value string) error { o.Paths.ConsoleURL = value; return nil })
+	step.OptionalFunc(flags, "pool-path", "result file", func(value string) error { o.Paths.Pool = value; return nil })
 }
 
 // validate says what the user got wrong before anything is made.
@@ -71,6 +73,6 @@ func (p *ResultPaths) path(result string) string {
 	return map[string]string{
 		lessee.ResultLease: p.Lease, lessee.ResultKubeconfigSecret: p.KubeconfigSecret, lessee.ResultAPIEndpoint: p.APIEndpoint,
 		lessee.ResultOCPVersion: p.OCPVersion, lessee.ResultTopology: p.Topology, lessee.ResultExpiresAt: p.ExpiresAt,
-		lessee.ResultConsoleURL: p.ConsoleURL,
+		lessee.ResultConsoleURL: p.ConsoleURL, lessee.ResultPool: p.Pool,
 	}[result]
 }

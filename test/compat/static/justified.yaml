@@ -75,6 +75,16 @@ crds:
     reason: It holds for every object without exposure, which the release does not have.
   - change: "SSHCluster v1alpha1: .: CEL rule added: !has(oldSelf.status) || !has(oldSelf.status.exposure) || (has(oldSelf.spec.exposure) ? has(self.spec.exposure) && self.spec.exposure == oldSelf.spec.exposure : !has(self.spec.exposure) || (self.spec.exposure.type == oldSelf.status.exposure && !has(self.spec.exposure.address)))"
     reason: It holds for every object without status.exposure, and for every update that does not set spec.exposure. No release has either field.
+  - change: "ClusterLease v1alpha1: .spec: CEL rule removed: self.poolRef == oldSelf.poolRef"
+    reason: Its replacement is the same for a lease that has poolRef, which the release requires.
+  - change: "ClusterLease v1alpha1: .spec: CEL rule added: !has(oldSelf.poolRef) || (has(self.poolRef) && self.poolRef == oldSelf.poolRef)"
+    reason: The release requires poolRef, so for its objects this is the rule that it replaces.
+  - change: "ClusterLease v1alpha1: .spec: CEL rule added: has(self.poolRef) != has(self.poolSelector)"
+    reason: The release requires poolRef and has no poolSelector.
+  - change: "ClusterLease v1alpha1: .spec: CEL rule added: !has(oldSelf.poolSelector) || (has(self.poolSelector) && self.poolSelector == oldSelf.poolSelector)"
+    reason: It holds for every object without poolSelector, which the release does not have.
+  - change: "ClusterLease v1alpha1: .status: CEL rule added: !has(oldSelf.poolRef) || !has(oldSelf.instanceRef) || !has(self.instanceRef) || (has(self.poolRef) && self.poolRef == oldSelf.poolRef)"
+    reason: It holds for every object without status.poolRef, which the release does not have.
 go:
   - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: Dir: value changed from \"/pub/openshift-v4/clients/crc/bundles/openshift/4.19.3/\" to \"/pub/cgw/crc/bundles/openshift/4.22.7/\""
     reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.

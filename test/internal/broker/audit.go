@@ -11,11 +11,13 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 // Canary is part of every credential that a stand-in makes.
@@ -39,6 +41,7 @@ type Audit struct {
 	number    uint64
 	pools     map[types.UID]*v1alpha1.ClusterPool
 	limits    map[types.UID]int32
+	labels    map[string][]labels.Set
 	instances map[types.UID]*v1alpha1.ClusterInstance
 	leases    map[types.UID]*v1alpha1.ClusterLease
 	secrets   map[string]*corev1.Secret
@@ -68,8 +71,8 @@ const BystanderLabel = "test/bystander"
 // NewAudit knows nothing yet.
 func NewAudit() *Audit {
 	return &Audit{
-		external: map[types.UID]externalCluster{},
-		Persons:  map[types.UID]bool{}, pools: map[types.UID]*v1alpha1.ClusterPool{}, limits: map[types.UID]int32{},
+		external: map[types.UID]externalCluster{}, labels: map[string][]labels.Set{},
+		Persons: map[types.UID]bool{}, pools: map[types.UID]*v1alpha1.ClusterPool{}, limits: map[types.UID]int32{},
 		instances: map[types.UID]*v1alpha1.ClusterInstance{}, leases: map[types.UID]*v1alpha1.ClusterLease{},
 		secrets: map[string]*corev1.Secret{}, children: map[types.UID]map[types.UID]string{}, bystander: map[types.UID]string{},
 		volumes: map[types.UID]*corev1.PersistentVolumeClaim{}, runs: map[string]run{}, claims: map[types.UID]v1alpha1.ClaimReference{},
@@ -142,6 +145,8 @@ func (a *Audit) seePool(p *v1alpha1.ClusterPool, gone bool) {
 	if !gone {
 		a.pools[p.UID] = p
 		a.limits[p.UID] = max(a.limits[p.UID], p.Spec.MaxSize)
+		key := p.Namespace + "/" + p.Name
+		a.labels[key] = append(a.labels[key], plan.PoolLabels(p))
 		return
 	}
 	delete(a.pools, p.UID)
@@ -266,6 +271,7 @@ func (a *Audit) seeLease(l *v1alpha1.ClusterLease, gone bool) {
 		return
 	}
 	a.seeHold(a.leases[l.UID], l)
+	a.seeSelector(l)
 	a.leases[l.UID] = l
 	if served, ok := a.served[l.UID]; ok && l.Status.InstanceRef != nil && l.Status.InstanceRef.UID != served {
 		a.breach("2: lease %s names instance %s after it claimed %s", l.Name, l.Status.InstanceRef.UID, served)

@@ -42,6 +42,16 @@ func (p *Provider) CheckPool(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	return provider.Allowed(), err
 }
 
+// Platform adds the inventory's version and the architecture of its hosts.
+func (p *Provider) Platform(pool *v1alpha1.ClusterPool) plan.Platform {
+	t := pool.Spec.Template.Host
+	inventory := p.Hosts.Inventory(pool.Namespace, t.InventoryRef.Name)
+	if inventory == nil {
+		return p.Base.Platform(pool)
+	}
+	return plan.HostPlatform(t, inventory, p.Hosts.HostsOf(pool.Namespace, inventory.Name))
+}
+
 // Replaceable keeps the spares whose replacement would wait for the hosts of other consumers.
 func (p *Provider) Replaceable(pool *v1alpha1.ClusterPool, outdated []types.UID) []types.UID {
 	inventory, err := p.inventory(pool.Namespace, pool.Spec.Template.Host)

@@ -1,0 +1,93 @@
+package plan
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+func TestPoolLabels(t *testing.T) {
+	type template = v1alpha1.ClusterTemplate
+	image := func(name string) template { return template{Pod: &v1alpha1.PodTemplate{Image: name}} }
+	onARM := image("kindest/node:v1.35.0@sha256:ab")
+	onARM.VMNodeSelector = map[string]v1alpha1.LabelValue{"kubernetes.io/arch": "arm64"}
+	for _, tt := range []struct {
+		kind     v1alpha1.ClusterType
+		template template
+		status   Platform
+		own      map[string]string
+		want     string
+	}{
+		{kind: "crc", template: template{CRCVersion: "4.22.7"}, status: Platform{"4.21.0", "arm64"}, want: "arch=amd64,minor-version=4.22,type=crc,version=4.22.7"},
+		{kind: "crc", template: template{ReleaseImage: "https://disks/a:1.2", CRCArch: "arm64"}, want: "arch=arm64,type=crc"},
+		{kind: "hcp", template: template{ReleaseImage: "quay.io/ocp-release:4.20.0-rc.1-multi"}, want: "arch=amd64,minor-version=4.20,type=hcp,version=4.20.0-rc.1"},
+		{kind: "hcp", template: template{ReleaseImage: "mirror:5000/release@sha256:12", OCPVersion: "4.20.5"}, want: "arch=amd64,minor-version=4.20,type=hcp,version=4.20.5"},
+		{kind: "pod", template: onARM, want: "arch=arm64,minor-version=1.35,type=pod,version=1.35.0"},
+		{kind: "pod", template: image("10.0.0.1:5000/node"), want: "type=pod"},
+		{kind: "pod", template: image("node:latest"), want: "type=pod"},
+		{kind: "host", template: template{Host: &v1alpha1.HostTemplate{KubernetesVersion: "v1.36.3"}}, want: "minor-version=1.36,type=host,version=1.36.3"},
+		{kind: "host", template: template{Host: &v1alpha1.HostTemplate{}}, status: Platform{"1.35.1", "arm64"}, want: "arch=arm64,minor-version=1.35,type=host,version=1.35.1"},
+		{kind: "custom", template: template{OCPVersion: "nightly"}, own: map[string]string{"tier": "small", guestcluster.PoolVersionLabel: "5"}, want: "type=custom,version=5,tier=small"},
+	} {
+		pool := &v1alpha1.ClusterPool{
+			ObjectMeta: metav1.ObjectMeta{Labels: tt.own}, Spec: v1alpha1.ClusterPoolSpec{Type: tt.kind, Template: tt.template},
+			Status: v1alpha1.ClusterPoolStatus{Version: tt.status.Version, Architecture: tt.status.Architecture},
+		}
+		if got := strings.ReplaceAll(PoolLabels(pool).String(), guestcluster.GroupName+"/", ""); got != tt.want {
+			t.Errorf("got %s, want %s", got, tt.want)
+		}
+	}
+}
+
+func TestHostPlatform(t *testing.T) {
+	inventory := &v1alpha1.HostInventory{Spec: v1alpha1.HostInventorySpec{KubernetesVersion: "v1.36.3"}}
+	hosts := []*v1alpha1.Host{{}}
+	for _, arch := range []string{"arm64", "amd64", "arm64"} {
+		hosts = append(hosts, &v1alpha1.Host{
+			ObjectMeta: metav1.ObjectMeta{Labels: map[string]string{"rack": arch}}, Status: v1alpha1.HostStatus{NodeInfo: &v1alpha1.HostNodeInfo{Architecture: arch}},
+		})
+	}
+	template := &v1alpha1.HostTemplate{}
+	if got := HostPlatform(template, inventory, hosts); got != (Platform{Version: "1.36.3"}) {
+		t.Errorf("mixed hosts give %+v", got)
+	}
+	template.ControlPlane = &v1alpha1.HostGroup{HostSelector: &v1alpha1.HostSelector{MatchLabels: map[string]v1alpha1.LabelValue{"rack": "arm64"}}}
+	if got := HostPlatform(template, inventory, hosts); got != (Platform{"1.36.3", "arm64"}) {
+		t.Errorf("one rack gives %+v", got)
+	}
+}
+
+func TestAStaleSpareMustHaveTheSelectedVersion(t *testing.T) {
+	old := spare("old", "earlier", time.Hour)
+	old.Spec.Type, old.Spec.Template.CRCVersion = v1alpha1.TypeCRC, "4.21.3"
+	exact, anyVersion := selectorLease("exact", guestcluster.PoolMinorVersionLabel+"=4.22", time.Hour), selectorLease("any", "tier=small,"+guestcluster.PoolArchLabel+"=amd64", 0)
+	got := PairLeases([]WaitingLease{{Lease: exact}, {Lease: anyVersion}}, []*v1alpha1.ClusterInstance{old}, currentHash)
+	if len(got.Pairs) != 1 || got.Pairs[0].Lease != anyVersion || len(got.Waiting) != 1 || got.Waiting[0].Lease != exact {
+		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAPoolReplacesOneRejectedSpare(t *testing.T) {
+	rejected := func(i *PoolInstance) { ready(i); i.Stale, i.Rejected = true, true }
+	for name, tt := range map[string]struct {
+		maxSize   int32
+		instances []PoolInstance
+		want      int
+	}{
+		"no slot is free":             {2, []PoolInstance{inSlot(0, rejected), inSlot(1, rejected)}, 1},
+		"one is being deleted":        {2, []PoolInstance{inSlot(0, rejected), inSlot(1, rejected, deleting)}, 0},
+		"its replacement is underway": {2, []PoolInstance{inSlot(0, rejected), inSlot(1)}, 0},
+		"a slot is free":              {3, []PoolInstance{inSlot(0, rejected), inSlot(1, rejected)}, 0},
+	} {
+		f := supply(func(s *v1alpha1.ClusterPoolSpec) { s.MaxSize, s.WarmSpares = tt.maxSize, 2 }, tt.instances...)
+		f.Pending = 1
+		if got := Pool(f, noon).Delete; len(got) != tt.want {
+			t.Errorf("%s: deletes %v, want %d", name, got, tt.want)
+		}
+	}
+}

@@ -1,0 +1,25 @@
+package pool
+
+import (
+	"slices"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/index"
+)
+
+// rejected reports whether a lease that waits for the pool selects another version or architecture than a stale spare has.
+func (r *Reconciler) rejected(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, hash string) bool {
+	leases, _ := index.LeasesSelecting(r.Leases, pool.Namespace) // NewController has added the index
+	return slices.ContainsFunc(leases, func(l *v1alpha1.ClusterLease) bool {
+		return l.PoolName() == pool.Name && l.Wanted() && r.demand().Counts(pool, l) && plan.Selects(l, plan.PoolLabels(pool)) && !plan.Accepts(l, i, hash)
+	})
+}
+
+// setPlatform publishes the version and architecture that selectors match.
+func (r *Reconciler) setPlatform(pool *v1alpha1.ClusterPool) {
+	if p, ok := r.providers()[pool.Spec.Type]; ok {
+		platform := p.Platform(pool)
+		pool.Status.Version, pool.Status.Architecture = platform.Version, platform.Architecture
+	}
+}

@@ -1,0 +1,118 @@
+# Acquires with a matrix over pools, which is safe only for one run at a time.
+apiVersion: tekton.dev/v1
+kind: Pipeline
+metadata:
+  name: version-matrix
+  namespace: ci
+spec:
+  description: Test on one cluster of each pool.
+  params:
+    - name: pools
+      type: array
+      description: Names of the ClusterPools, one for each version.
+    - name: pool-namespace
+      description: Namespace of the ClusterPools.
+    - name: image
+      description: Image with kubectl and cp. Outside OpenShift it needs a numeric non-root user.
+  tasks:
+    - name: acquire
+      taskRef:
+        name: acquire-cluster
+      timeout: 25m0s
+      matrix:
+        params:
+          - name: pool
+            value: $(params.pools[*])
+      params:
+        - name: pool-namespace
+          value: $(params.pool-namespace)
+        - name: acquire-timeout
+          value: 20m
+        - name: ttl
+          value: 1h
+    - name: test
+      runAfter: [acquire]
+      timeout: 20m0s
+      matrix:
+        params:
+          - name: kubeconfig-secret
+            value: $(tasks.acquire.results.kubeconfig-secret[*])
+      params:
+        - name: image
+          value: $(params.image)
+      taskSpec:
+        params:
+          - name: kubeconfig-secret
+            description: Secret with the cluster's kubeconfig.
+          - name: image
+            description: Image with kubectl and cp.
+        volumes:
+          - name: cluster
+            secret:
+              secretName: $(params.kubeconfig-secret)
+          - name: tmp
+            emptyDir: {}
+        stepTemplate:
+          env:
+            - {name: KUBECONFIG, value: /tmp/kubeconfig}
+            - {name: HOME, value: /tmp}
+          volumeMounts:
+            - {name: cluster, mountPath: /cluster, readOnly: true}
+            - {name: tmp, mountPath: /tmp}
+        steps:
+          # kubectl config, oc login and oc project write to the kubeconfig, and a Secret volume is read-only.
+          - name: copy-kubeconfig
+            image: $(params.image)
+            command: [cp]
+            args: [/cluster/kubeconfig, /tmp/kubeconfig]
+            computeResources: &resources
+              requests: {cpu: 20m, memory: 64Mi}
+              limits: {cpu: 500m, memory: 256Mi}
+            securityContext: &restricted
+              runAsNonRoot: true
+              allowPrivilegeEscalation: false
+              readOnlyRootFilesystem: true
+              capabilities: {drop: [ALL]}
+              seccompProfile: {type: RuntimeDefault}
+          - name: create-namespace
+            image: $(params.image)
+            command: [kubectl]
+            args: [create, namespace, demo]
+            computeResources: *resources
+            securityContext: *restricted
+          - name: print-version
+            image: $(params.image)
+            command: [kubectl]
+            args: [version]
+            computeResources: *resources
+            securityContext: *restricted
+  finally:
+    - name: release
+      taskRef:
+        name: release-cluster
+      timeout: 5m0s
+      params:
+        - name: all
+          value: "true"
+---
+apiVersion: tekton.dev/v1
+kind: PipelineRun
+metadata:
+  name: version-matrix-1
+  namespace: ci
+spec:
+  pipelineRef:
+    name: version-matrix
+  timeouts:
+    pipeline: 1h0m0s
+    tasks: 50m0s
+    finally: 10m0s
+  taskRunTemplate:
+    serviceAccountName: pipeline
+  params:
+    - name: pools
+      value: [crc-4-21, crc-4-22]
+    - name: pool-namespace
+      value: clusters
+    - name: image
+      value: ghcr.io/fluxcd/flux-cli:v2.7.2
