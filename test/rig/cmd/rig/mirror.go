@@ -18,7 +18,7 @@ import (
 const (
 	// bundleVersion is what the pristine disk's guest reports.
 	bundleVersion     = cluster.DefaultVersion
-	mirrorCertificate = "mirror"
+	mirrorCertificate = "mirror-and-registry"
 )
 
 func serveMirror(ctx context.Context, state confine.State) error {
