@@ -64,6 +64,21 @@ func installedWithoutNodes(t *testing.T) shell {
 	return s
 }
 
+func TestUninstallRestoresPodSecurity(t *testing.T) {
+	_, s := withoutNodes(t)
+	const enabled = "guestcluster.opdev.io/pod-nodes=true pod-security.kubernetes.io/enforce="
+	s.run(`kubectl apply -f config/211-pod-nodes-rbac.yaml -f examples/pod/namespace.yaml
+		for name in raised changed unrecorded; do kubectl create namespace $name; done
+		kubectl label namespace raised unrecorded ` + enabled + `privileged; kubectl label namespace changed ` + enabled + `restricted
+		kubectl annotate namespace raised changed guestcluster.opdev.io/previous-pod-security=baseline`)
+	s.run(uninstall+"--dry-run", `clusters none\n +raised baseline\n +unrecorded\n`)
+	s.run(uninstall + "--yes")
+	s.run(`kubectl get namespaces clusters raised changed unrecorded -o jsonpath='{range .items[*]}{.metadata.labels.pod-security\.kubernetes\.io/enforce},{end}'`,
+		"^,baseline,restricted,privileged,$")
+	s.run("kubectl get rolebindings,serviceaccounts -n clusters --field-selector=metadata.name!=default", "^No resources found")
+	s.run(uninstall, "nothing to remove")
+}
+
 func TestUninstallGuards(t *testing.T) {
 	s := installedWithoutNodes(t)
 	const controller = " -n guestcluster-system deployment/guestcluster-controller "

@@ -54,6 +54,7 @@ spec:
 	HookPipeline(guestcluster.SystemNamespace, DeprovisionPipeline),
 	crcPipeline, hcpPipeline,
 	hostPipeline("provision-host", "instance", "api-host", "kubeconfig-secret", "identity-secret"),
+	hostPipeline("provision-pod", "instance", "api-host", "kubeconfig-secret", "identity-secret"),
 	hostPipeline("check-hosts", "job"), hostPipeline("reset-host", "job"), hostPipeline("bootstrap-machine", "job"),
 }
 
