@@ -95,7 +95,7 @@ func (s *initOptions) run(command *cobra.Command, _ []string) error {
 		fmt.Fprintln(s.ErrOut, "Warning: "+optin.PodNodesWarning+".")
 	}
 	if err == nil && s.request.Pools != "" && len(s.types)+len(s.request.Pipelines) == 0 && !s.request.DryRun {
-		fmt.Fprintln(s.ErrOut, "For pools of type crc, hcp or pod, add --type TYPE. For a Pipeline that names a ClusterRole, add --pipeline NAME.")
+		fmt.Fprintln(s.ErrOut, "For pools of type crc, hcp or pod, add --type crc, --type hcp or --type pod. For a Pipeline that names a ClusterRole, add --pipeline NAME.")
 	}
 	return err
 }

@@ -25,14 +25,15 @@ func TestInitEnablesPodNodes(t *testing.T) {
 	f := newFixture(t)
 	f.run(0, "init --pools $NS", "crc, hcp or pod", "not guestcluster-node")
 	f.shell("kubectl label namespace $NS pod-security.kubernetes.io/enforce=baseline", "")
-	f.run(1, "init --pools $NS --type pod"+f.user("admin", "$NS"), "Namespace $NS: .*ask a cluster administrator", "RoleBinding $NS/guestcluster-pod-nodes: ")
-	for _, name := range podChecks[:3] {
+	for _, name := range podChecks {
 		if result := f.result("-n $NS --type pod", name); result.Status != check.Fail || result.Fix != f.expand("kubectl guestcluster init --pools $NS --type pod") {
 			t.Errorf("%s: got %+v, want a failure that init fixes", name, result)
 		}
 	}
+	// A namespace's admin can hand on its permissions on pods, but cannot label the namespace or grant an SCC.
+	f.run(1, "init --pools $NS --type pod"+f.user("admin", "$NS"), "Namespace $NS: .*ask a cluster administrator", "RoleBinding $NS/guestcluster-node-scc: ")
 
-	f.run(0, "init --pools $NS --type pod", "namespace/$NS configured", "rolebinding/guestcluster-pod-nodes created", "Warning: .*trusted jobs only")
+	f.run(0, "init --pools $NS --type pod", "namespace/$NS configured", "rolebinding/guestcluster-node-scc created", "Warning: .*trusted jobs only")
 	f.run(0, "init --pools $NS --type pod", "not created|configured")
 	f.run(0, "init --pools $NS", "not created|configured")
 	f.podChecksPass()
