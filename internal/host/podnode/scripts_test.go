@@ -34,6 +34,18 @@ func TestInotifyInstancesOfOtherProcessesCount(t *testing.T) {
 	}
 }
 
+func TestCgroupV2NeedsMoreInotifyInstances(t *testing.T) {
+	if got := inside(t, `mount -t tmpfs tmpfs /sys/fs/cgroup; inotify_need 48; touch /sys/fs/cgroup/cgroup.controllers; inotify_need 48`); got != "24\n48" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestAUserNamespaceIsNamed(t *testing.T) {
+	if got := inside(t, "! check_root"); !strings.Contains(got, "rootless kind") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestOnlySysctlsOfTheNetworkStayWritable(t *testing.T) {
 	got := inside(t, `mount -t tmpfs tmpfs /run
 		guard_sysctls

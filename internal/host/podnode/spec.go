@@ -17,15 +17,13 @@ import (
 )
 
 const (
-	// InotifyInstances is how many inotify instances a node needs for its own programs and a few pods.
-	InotifyInstances = 24
 	// systemMemory is kept from pods for systemd, containerd and the kubelet.
 	systemMemory = 300 << 20
 	volumePath   = "/var/lib/guestcluster-volume"
 )
 
 var (
-	// InotifyScript defines the shell function check_inotify.
+	// InotifyScript defines the shell functions inotify_need and check_inotify.
 	//go:embed scripts/inotify.sh
 	InotifyScript string
 	//go:embed scripts/start.sh
@@ -46,6 +44,14 @@ func Name(node int) string {
 	return "worker-" + strconv.Itoa(node)
 }
 
+// InotifyInstances returns how many inotify instances a node needs with cgroup v2, for its own programs and a few pods.
+func InotifyInstances(node int) int {
+	if node == 0 {
+		return 48
+	}
+	return 24
+}
+
 // Spec returns the spec of a node's pod, without its placement and its ServiceAccount.
 func Spec(job *podjob.Job, node int) corev1.PodSpec {
 	container := corev1.Container{
@@ -53,7 +59,7 @@ func Spec(job *podjob.Job, node int) corev1.PodSpec {
 		Command: []string{"/bin/sh", "-c", literal(fmt.Sprintf("not_node_image=%d\n%s", podjob.ExitNotNodeImage, startScript)), "start"},
 		Args: []string{
 			literal(InotifyScript + confineScript + bootScript), volumePath,
-			strconv.FormatInt((job.Memory.Value()-systemMemory)>>10, 10), strconv.Itoa(int(job.Cores)), strconv.Itoa(InotifyInstances),
+			strconv.FormatInt((job.Memory.Value()-systemMemory)>>10, 10), strconv.Itoa(int(job.Cores)), strconv.Itoa(InotifyInstances(node)),
 		},
 		// systemd reports its progress only to a terminal.
 		TTY:             true,

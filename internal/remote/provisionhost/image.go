@@ -8,6 +8,8 @@ import (
 	"net"
 	"net/netip"
 
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
@@ -94,7 +96,7 @@ func (p *imageProvisioner) Run(ctx context.Context) (err error) {
 			inOrder(p.each(first, p.connectAPI), together(p.joinOthers, func(ctx context.Context) error { return p.withPodProblem(ctx, p.applyManifests(ctx)) })),
 		),
 		p.waitForNodes,
-		together(p.each(p.nodes, p.verifyNode), p.deleteTokens),
+		together(p.each(p.nodes, p.verifyNode), p.polled(p.allowLoadBalancers), p.deleteTokens),
 		p.publish,
 	)(ctx)
 }
@@ -114,6 +116,12 @@ func (p *imageProvisioner) adopt(b *Booted) {
 func (p *imageProvisioner) configure(ctx context.Context, n *node) error {
 	_, err := n.shell.Change(ctx, hostinstall.ConfigureImage(p.installSpec(n), p.egress))
 	return err
+}
+
+// allowLoadBalancers removes a label of kubeadm's from the control plane, which runs pods and may be the only node.
+func (p *imageProvisioner) allowLoadBalancers(ctx context.Context) error {
+	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:null}}}`, corev1.LabelNodeExcludeBalancers)
+	return p.api.Patch(types.MergePatchType).AbsPath(nodesPath, p.nodes[0].Name).Body(patch).Do(ctx).Error()
 }
 
 func (p *imageProvisioner) initPart(part initPart) func(context.Context, *node) error {

@@ -13,6 +13,7 @@ import (
 	"os"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -35,6 +36,7 @@ type imageLab struct {
 	joining   chan struct{}
 	joinError error
 	commands  sync.Map
+	balanced  atomic.Bool
 }
 
 func (l *imageLab) shell(name string) Shell {
@@ -62,6 +64,9 @@ func (l *imageLab) shell(name string) Shell {
 }
 
 func (l *imageLab) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if body, _ := io.ReadAll(r.Body); strings.Contains(string(body), `exclude-from-external-load-balancers":null`) {
+		l.balanced.Store(r.URL.Path == nodesPath+"/a")
+	}
 	response, _ := l.RoundTrip(r)
 	w.Header().Set("Content-Type", response.Header.Get("Content-Type"))
 	if n, _ := io.Copy(w, response.Body); n == 0 {
@@ -108,6 +113,9 @@ func TestBootedNodesFormACluster(t *testing.T) {
 	var l imageLab
 	if kubeconfig, err := l.provision(t); err != nil || !strings.Contains(kubeconfig, "server: https://example.com:443") {
 		t.Fatalf("%v\n%s", err, kubeconfig)
+	}
+	if !l.balanced.Load() {
+		t.Error("load balancers exclude the control plane")
 	}
 	for _, want := range []struct{ command, variable, text string }{
 		{"a kubeadm init core", "config", "taints: []"},

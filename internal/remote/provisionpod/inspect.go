@@ -67,7 +67,7 @@ func (n *node) inotifyNeed(all []*node) (need int) {
 		if other.index < n.index {
 			return 0
 		}
-		need += podnode.InotifyInstances - bootInotify
+		need += podnode.InotifyInstances(other.index) - bootInotify
 	}
 	return need
 }

@@ -70,7 +70,7 @@ func (n *node) read(ctx context.Context) (corev1.Pod, error) {
 	return pod, lost(&pod)
 }
 
-// lost returns why a pod will not be a node, or nil.
+// lost returns why a pod will not be a node, or nil. The controller adds the diagnosis.
 func lost(pod *corev1.Pod) error {
 	ended := state(pod).Terminated
 	switch {
@@ -80,12 +80,8 @@ func lost(pod *corev1.Pod) error {
 		return step.InfraError("the pod has failed: %s: %s", pod.Status.Reason, pod.Status.Message)
 	case ended == nil:
 		return nil
-	case ended.Reason == "OOMKilled":
-		return step.UserError("the node ran out of memory; raise template.memory")
-	case ended.ExitCode == podjob.ExitNotNodeImage, ended.Reason == "StartError":
-		return step.UserError("the image is not a node image: %s; use docker.io/kindest/node", excerpt(ended.Message))
 	}
-	return step.InfraError("the node has exited with code %d: %s", ended.ExitCode, excerpt(ended.Message))
+	return step.InfraError("the node has ended (%s, code %d): %s", ended.Reason, ended.ExitCode, excerpt(ended.Message))
 }
 
 func state(pod *corev1.Pod) corev1.ContainerState {

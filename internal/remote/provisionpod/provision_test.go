@@ -143,7 +143,7 @@ func TestBootedNodes(t *testing.T) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if !strings.Contains(m.inputs["a"], "inotify 2\n32") || !strings.Contains(m.inputs["b"], "inotify 1\n0") {
+	if !strings.Contains(m.inputs["a"], "inotify 2\n56") || !strings.Contains(m.inputs["b"], "inotify 1\n0") {
 		t.Error("the first node of a machine must check inotify for all of them")
 	}
 }
@@ -155,11 +155,9 @@ func TestFailuresAreNamed(t *testing.T) {
 	}{
 		"one pod for the control plane": {step.ExitUser, func(m *management) { m.job.Pods = nil }},
 		"manifest own.yaml":             {step.ExitUser, func(m *management) { m.job.Manifests["own.yaml"] = "x" }},
-		"node worker-1 (pod b): the image is not a node image: it has no /sbin/init": {step.ExitUser, func(m *management) { m.end("Error", 78, "it has no /sbin/init\n") }},
-		"not a node image: no /bin/sh": {step.ExitUser, func(m *management) { m.end("StartError", 128, "no /bin/sh") }},
-		"raise template.memory":        {step.ExitUser, func(m *management) { m.end("OOMKilled", 137, "") }},
-		"code 255: Freezing":           {step.ExitInfra, func(m *management) { m.end("Error", 255, "\x1b[0;1;31mFreezing\x1b[0m\r\n") }},
-		"the pod was deleted":          {step.ExitInfra, func(m *management) { delete(m.pods, "b") }},
+		"node worker-1 (pod b): the node has ended (Error, code 78): it has no /sbin/init": {step.ExitInfra, func(m *management) { m.end("Error", 78, "it has no /sbin/init\n") }},
+		"code 255): Freezing": {step.ExitInfra, func(m *management) { m.end("Error", 255, "\x1b[0;1;31mFreezing\x1b[0m\r\n") }},
+		"the pod was deleted": {step.ExitInfra, func(m *management) { delete(m.pods, "b") }},
 		"Evicted: low on disk": {step.ExitInfra, func(m *management) {
 			m.pods["b"].Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: "low on disk"}
 		}},
@@ -183,7 +181,7 @@ func TestFailuresAreNamed(t *testing.T) {
 		"): too few inotify instances": {step.ExitUser, func(m *management) {
 			m.exec = func(string, string) (string, int) { return "too few inotify instances", exitUnsuitable }
 		}},
-		"inspect: the node ran out of memory": {step.ExitUser, func(m *management) {
+		"inspect: the node has ended (OOMKilled": {step.ExitInfra, func(m *management) {
 			works := m.exec
 			m.exec = func(pod, input string) (string, int) {
 				if pod == "a" {

@@ -4,7 +4,7 @@ set -Eeuo pipefail
 trap 'echo "the node cannot boot: $BASH_COMMAND failed" >&2' ERR
 cgroups=$1 volume=$2 memory=$3 cores=$4 inotify=$5
 
-check_inotify "$inotify" >/dev/termination-log || exit 1
+{ check_root && check_inotify "$(inotify_need "$inotify")"; } >/dev/termination-log || exit 1
 
 mount --make-rprivate /
 mount -t tmpfs -o mode=755 tmpfs /run
@@ -20,8 +20,13 @@ for folder in /var/lib/{kubelet,etcd,containerd/io.containerd.snapshotter.v1.ove
   mount --bind "$volume/${folder##*/}" "$folder"
 done
 
+# The journal is in /run and counts as the node's memory. Its default size follows the machine's.
+mkdir -p /etc/systemd/journald.conf.d
+printf '[Journal]\nRuntimeMaxUse=32M\n' >/etc/systemd/journald.conf.d/guestcluster.conf
+
 flags=$(sed -n 's/^KUBELET_EXTRA_ARGS=//p' /etc/default/kubelet | tr -d '"')
 printf '\nKUBELET_EXTRA_ARGS=%s %s\n' "$flags" "$(reservation "$memory" "$cores")" >>/etc/default/kubelet
 
 export container=${container:-other} # tells systemd to leave the hardware alone
-exec setpriv --bounding-set -sys_time,-sys_boot,-sys_rawio,-syslog,-wake_alarm,-audit_control -- /usr/local/bin/entrypoint /sbin/init
+# CRI-O makes all capabilities inheritable, which would override the bounding set.
+exec setpriv --inh-caps=-all --bounding-set -sys_time,-sys_boot,-sys_rawio,-syslog,-wake_alarm,-audit_control -- /usr/local/bin/entrypoint /sbin/init

@@ -1,5 +1,12 @@
 # Functions that keep a node from changing its machine. They prevent accidents only: root can undo them.
 
+# check_root prints the problem and fails in a user namespace.
+check_root() {
+  grep -Eqx ' *0 +0 +4294967295' /proc/self/uid_map && return
+  echo "the management node runs in a user namespace, as with rootless kind; type pod needs a node whose root is the machine's"
+  return 1
+}
+
 # mount_cgroups MEMBERSHIP replaces the machine's cgroup tree with the container's.
 # MEMBERSHIP is /proc/self/cgroup as it was outside the cgroup namespace.
 mount_cgroups() {

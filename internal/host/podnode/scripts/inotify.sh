@@ -12,6 +12,11 @@ free_inotify() {
   [[ ${call-} ]] && perl -e '$n = 0; $n++ while $n < $ARGV[1] && syscall($ARGV[0] + 0, 0) >= 0; print $n' "$call" "$limit" 2>/dev/null || echo "$limit"
 }
 
+# inotify_need COUNT takes the need with cgroup v2, where containerd opens an instance for each container.
+inotify_need() {
+  if [[ -f /sys/fs/cgroup/cgroup.controllers ]]; then echo "$1"; else echo $(($1 / 2)); fi
+}
+
 # check_inotify COUNT prints the problem and fails if fewer are free. Another node may be trying at the same moment.
 check_inotify() {
   local free pause

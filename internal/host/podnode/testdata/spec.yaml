@@ -5,7 +5,7 @@ containers:
   - /var/lib/guestcluster-volume
   - "1789952"
   - "2"
-  - "24"
+  - "48"
   command:
   - /bin/sh
   - -c
