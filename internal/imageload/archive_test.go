@@ -93,7 +93,12 @@ func TestSources(t *testing.T) {
 	}
 }
 
-func flipped(content string) string { return content[:20] + string(content[20]^1) + content[21:] }
+// flipped changes one bit, and keeps the length.
+func flipped(content string) string {
+	changed := []byte(content)
+	changed[20] ^= 1
+	return string(changed)
+}
 
 func TestRefusedArchives(t *testing.T) {
 	docker, oci := dockerSave(app, "app:dev"), ociFiles(t, entry(app, containerdName, appName))

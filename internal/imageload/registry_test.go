@@ -92,7 +92,7 @@ func TestDamagedDownloadGetsNoName(t *testing.T) {
 	setLogins(t, "")
 	r, w := newRegistry(t, map[string]remote.Taggable{"app:1": app}), newWorld(t, "amd64", "amd64")
 	blob := string(must(io.ReadAll(must(must(app.Layers())[1].Compressed()))))
-	for _, served := range []string{flipped(blob), blob[:30]} {
+	for served, want := range map[string]string{flipped(blob): "error verifying sha256 checksum", blob[:30]: "unexpected EOF"} {
 		r.intercept = func(out http.ResponseWriter, request *http.Request) bool {
 			hit := strings.HasSuffix(request.URL.Path, filepath.Base(layerPath(app, 1)))
 			if hit {
@@ -101,7 +101,7 @@ func TestDamagedDownloadGetsNoName(t *testing.T) {
 			}
 			return hit
 		}
-		wantError(t, w.load(r.sources(r.host+"/app:1")), "^"+r.host+"/app:1: (it is damaged|the download of a layer failed)")
+		wantError(t, w.load(r.sources(r.host+"/app:1")), "^"+r.host+"/app:1: the download of a layer failed: "+want)
 		if names := keys(w.node("n0"), "images"); len(names) > 0 {
 			t.Errorf("the node has %q", names)
 		}
