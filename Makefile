@@ -11,8 +11,8 @@ include test/rig/rig.mk
 # What installs: the current cluster by default, the rig with ON="$(RIG) exec --".
 ON ?=
 KO ?= ko
-# What make demo shows: crc, hcp, host, host-ha, capi or custom.
-TOPOLOGY ?= crc
+# What make demo shows: pod (its default), crc, hcp, host, host-ha, capi or custom. make conformance takes host (its default) or pod.
+TOPOLOGY ?=
 # With TOPOLOGY=crc: openshift, or okd, which needs no pull secret.
 PRESET ?=
 MANIFESTS := -f config/ -f tasks/ -f pipelines/
@@ -138,8 +138,8 @@ test-qcow2: ## compare disk conversion with qemu-img for all image variants
 	@hack/need.sh qemu-img:qemu-utils
 	QCOW2=all go test -count=1 -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
 
-demo: ## run a pipeline on a leased cluster; TOPOLOGY=crc, hcp, host, host-ha, capi or custom (the quickest)
-	@hack/demo.sh $(TOPOLOGY) $(PRESET)
+demo: ## run a pipeline on a leased cluster; TOPOLOGY=pod (the default), crc, hcp, host, host-ha, capi or custom
+	@hack/demo.sh "$(TOPOLOGY)" $(PRESET)
 
 deploy: ## install on the current cluster
 	@$(ON) bash -c 'command -v $(KO)' >/dev/null || { echo "deploy: ko is missing: go install github.com/google/ko@v0.19.1; for the rig use make rig-deploy"; exit 2; }

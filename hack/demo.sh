@@ -4,11 +4,11 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 source hack/progress.sh
 
-topology=${1:-crc} started=$(date +%s)
+topology=${1:-pod} started=$(date +%s)
 hack/preflight.sh
 case $topology in
-crc | hcp | host | host-ha | capi | custom) ;;
-*) echo "demo: unknown TOPOLOGY '$topology': use crc, hcp, host, host-ha, capi or custom" >&2; exit 2 ;;
+pod | crc | hcp | host | host-ha | capi | custom) ;;
+*) echo "demo: unknown TOPOLOGY '$topology': use pod, crc, hcp, host, host-ha, capi or custom" >&2; exit 2 ;;
 esac
 preset=${2:-}
 case $topology:$preset in
@@ -20,6 +20,7 @@ open_log demo
 stage "compile Guestcluster" go build -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
 stage "start Kubernetes and Tekton" make -s rig-up
 case $topology in
+pod) stage "build the node image" make -s -o rig-up rig-pods ;;
 host | host-ha | capi) stage "prepare the test hosts" make -s -o rig-up rig-hosts ;;
 esac
 [ "$topology" != capi ] || stage "compile Cluster API and clusterctl" make -s -o rig-hosts rig-capi-prepare

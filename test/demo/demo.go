@@ -91,7 +91,8 @@ func (d *demo) runPipeline(ctx context.Context) error {
 	if err := rigtest.Wait(ctx, "the run of an earlier demo to be deleted", time.Minute, d.earlierRunGone); err != nil {
 		return err
 	}
-	if err := d.ApplyText(ctx, "", strings.ReplaceAll(string(text), "value: "+examplePool, "value: "+d.scene.pool)); err != nil {
+	site := strings.NewReplacer("value: "+examplePool, "value: "+d.scene.pool, rigtest.ExampleApp, rigtest.RigApp)
+	if err := d.ApplyText(ctx, "", site.Replace(string(text))); err != nil {
 		return err
 	}
 	d.mark("PipelineRun created")

@@ -20,7 +20,7 @@ func main() {
 	defer stop()
 	began := time.Now()
 	started := flag.Int64("started", began.Unix(), "when the whole demo began, setting up included (Unix time)")
-	topology := flag.String("topology", "crc", "crc, hcp, host, host-ha, capi, or custom for the quick one")
+	topology := flag.String("topology", "pod", "pod, crc, hcp, host, host-ha, capi or custom")
 	preset := flag.String("preset", "", "okd for an OKD pool (crc)")
 	flag.Parse()
 	total := func() int64 { return time.Now().Unix() - *started }
@@ -35,7 +35,7 @@ func main() {
 func run(ctx context.Context, began time.Time, topology, preset string) (err error) {
 	scene, ok := scenes[topology]
 	if !ok {
-		return fmt.Errorf("no topology is named %q: set TOPOLOGY=crc, hcp, host, host-ha, capi or custom", topology)
+		return fmt.Errorf("no topology is named %q: set TOPOLOGY=pod, crc, hcp, host, host-ha, capi or custom", topology)
 	}
 	if topology == "crc" && preset == "okd" {
 		scene = okdScene

@@ -24,9 +24,11 @@ type pipeline struct{ file, run string }
 var (
 	ciPipeline       = pipeline{"examples/ci-pipeline.yaml", "test-on-a-cluster-1"}
 	workloadPipeline = pipeline{"examples/workload-pipeline.yaml", "test-a-workload-1"}
+	imagePipeline    = pipeline{"examples/image-pipeline.yaml", "test-an-image-1"}
 )
 
 var scenes = map[string]scene{
+	"pod":     {pipeline: imagePipeline, pool: "pod-pool", patience: 10 * time.Minute, setUp: setUpPods, test: podStages},
 	"crc":     {pipeline: ciPipeline, pool: examplePool, patience: 25 * time.Minute, setUp: setUpCRC},
 	"hcp":     {pipeline: ciPipeline, pool: "hcp-pool", patience: 10 * time.Minute, setUp: setUpHCP},
 	"custom":  {pipeline: ciPipeline, pool: "demo-pool", patience: 10 * time.Minute, setUp: setUpCustom},

@@ -14,7 +14,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// HostCluster is a leased cluster on test hosts.
+// HostCluster is a leased cluster on test hosts or in pods.
 type HostCluster struct {
 	Lease *v1alpha1.ClusterLease
 	// Kubeconfig works inside the rig; Kube also works outside.
@@ -23,7 +23,7 @@ type HostCluster struct {
 }
 
 // Acquire creates a lease and waits until it is bound.
-func (p *HostPool) Acquire(ctx context.Context, name string) (*HostCluster, error) {
+func (p *ExamplePool) Acquire(ctx context.Context, name string) (*HostCluster, error) {
 	lease, err := p.CreateLease(ctx, name)
 	if err != nil {
 		return nil, err
@@ -32,14 +32,14 @@ func (p *HostPool) Acquire(ctx context.Context, name string) (*HostCluster, erro
 }
 
 // CreateLease creates a lease in the pool's namespace.
-func (p *HostPool) CreateLease(ctx context.Context, name string) (*v1alpha1.ClusterLease, error) {
+func (p *ExamplePool) CreateLease(ctx context.Context, name string) (*v1alpha1.ClusterLease, error) {
 	lease := &v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: name}}
 	lease.Spec.PoolRef.Namespace, lease.Spec.PoolRef.Name = p.Namespace, p.Pool.Name
 	return p.rig.Guest.GuestclusterV1alpha1().ClusterLeases(p.Namespace).Create(ctx, lease, metav1.CreateOptions{})
 }
 
 // WaitBound waits for a lease's cluster. A failed provisioning run is an error, although the pool would retry.
-func (p *HostPool) WaitBound(ctx context.Context, lease *v1alpha1.ClusterLease) (*HostCluster, error) {
+func (p *ExamplePool) WaitBound(ctx context.Context, lease *v1alpha1.ClusterLease) (*HostCluster, error) {
 	client := p.rig.Guest.GuestclusterV1alpha1()
 	err := Wait(ctx, "binding of lease "+lease.Name, p.Timeout, func(ctx context.Context) (bool, string, error) {
 		pool, err := client.ClusterPools(p.Namespace).Get(ctx, p.Pool.Name, metav1.GetOptions{})
@@ -62,7 +62,7 @@ func (p *HostPool) WaitBound(ctx context.Context, lease *v1alpha1.ClusterLease) 
 	return p.connect(ctx, lease)
 }
 
-func (p *HostPool) connect(ctx context.Context, lease *v1alpha1.ClusterLease) (*HostCluster, error) {
+func (p *ExamplePool) connect(ctx context.Context, lease *v1alpha1.ClusterLease) (*HostCluster, error) {
 	secret, err := p.rig.Kube.CoreV1().Secrets(lease.Namespace).Get(ctx, lease.AccessSecretName(), metav1.GetOptions{})
 	if err != nil {
 		return nil, err
@@ -73,7 +73,7 @@ func (p *HostPool) connect(ctx context.Context, lease *v1alpha1.ClusterLease) (*
 }
 
 // Client reaches a cluster from outside the rig. It has its own connections and no rate limit.
-func (p *HostPool) Client(kubeconfig []byte) (kubernetes.Interface, error) {
+func (p *ExamplePool) Client(kubeconfig []byte) (kubernetes.Interface, error) {
 	config, err := clientcmd.RESTConfigFromKubeConfig(kubeconfig)
 	if err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func (p *HostPool) Client(kubeconfig []byte) (kubernetes.Interface, error) {
 }
 
 // Release releases a lease and does not wait for the reset.
-func (p *HostPool) Release(ctx context.Context, lease *v1alpha1.ClusterLease) error {
+func (p *ExamplePool) Release(ctx context.Context, lease *v1alpha1.ClusterLease) error {
 	_, err := p.rig.Guest.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Patch(ctx, lease.Name,
 		types.MergePatchType, []byte(`{"spec":{"release":true}}`), metav1.PatchOptions{})
 	return err

@@ -4,14 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"sigs.k8s.io/yaml"
 
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -27,16 +24,11 @@ const (
 
 // HostPool is examples/host on test hosts. Callers may edit Inventory and Pool before they are created.
 type HostPool struct {
-	Namespace string
-	Lab       *hosts.Lab
+	ExamplePool
 	// Machines has the control plane first.
 	Machines  []hosts.Host
 	Inventory v1alpha1.HostInventory
-	Pool      v1alpha1.ClusterPool
-	// Timeout bounds the waits for a lease and for the Hosts.
-	Timeout time.Duration
 
-	rig *Rig
 	api hostclient.API
 }
 
@@ -64,7 +56,7 @@ func (r *Rig) examplePool(filePrefix, namespace string, numbers []int) (*HostPoo
 	if err != nil {
 		return nil, err
 	}
-	p := &HostPool{Namespace: namespace, Lab: lab, Timeout: hostTimeout, rig: r, api: hostclient.NewAPI(r.Guest)}
+	p := &HostPool{ExamplePool: ExamplePool{Namespace: namespace, Lab: lab, Timeout: hostTimeout, rig: r, folder: "host"}, api: hostclient.NewAPI(r.Guest)}
 	if err := errors.Join(p.decode(filePrefix+"inventory.yaml", &p.Inventory), p.decode(filePrefix+"pool.yaml", &p.Pool)); err != nil {
 		return nil, err
 	}
@@ -85,19 +77,6 @@ func (r *Rig) examplePool(filePrefix, namespace string, numbers []int) (*HostPoo
 	template := p.Pool.Spec.Template.Host
 	template.KubeadmPatches = strings.Join(hosts.KubeadmPatches, "---\n")
 	return p, nil
-}
-
-func (p *HostPool) example(file string) (string, error) {
-	text, err := os.ReadFile(filepath.Join(p.rig.Root, "examples", "host", file))
-	return strings.ReplaceAll(string(text), ": "+exampleNamespace+"\n", ": "+p.Namespace+"\n"), err
-}
-
-func (p *HostPool) decode(file string, into metav1.Object) error {
-	text, err := p.example(file)
-	if err != nil {
-		return err
-	}
-	return yaml.UnmarshalStrict([]byte(text), into)
 }
 
 // Start deletes what an earlier run left, boots new hosts, waits until they are
@@ -149,34 +128,6 @@ func (p *HostPool) CreateInventory(ctx context.Context) error {
 	}
 	_, err = p.api.Inventories(p.Namespace).Create(ctx, &p.Inventory, metav1.CreateOptions{})
 	return err
-}
-
-// CreatePool creates the pool.
-func (p *HostPool) CreatePool(ctx context.Context) error {
-	_, err := p.rig.Guest.GuestclusterV1alpha1().ClusterPools(p.Namespace).Create(ctx, &p.Pool, metav1.CreateOptions{})
-	return err
-}
-
-// DeletePool deletes the pool and its leases, and waits until they are gone.
-func (p *HostPool) DeletePool(ctx context.Context) error {
-	client := p.rig.Guest.GuestclusterV1alpha1()
-	pools := client.ClusterPools(p.Namespace)
-	// The pool is first, so that it replaces no released cluster.
-	if err := ignoreNotFound(pools.Delete(ctx, p.Pool.Name, metav1.DeleteOptions{})); err != nil {
-		return err
-	}
-	leases, err := client.ClusterLeases(metav1.NamespaceAll).List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return err
-	}
-	for _, lease := range leases.Items {
-		if ref := lease.Spec.PoolRef; ref.Namespace == p.Namespace && ref.Name == p.Pool.Name {
-			if err := deleteAndWait(ctx, client.ClusterLeases(lease.Namespace), lease.Name); err != nil {
-				return err
-			}
-		}
-	}
-	return waitDeleted(ctx, pools, p.Pool.Name)
 }
 
 // Stop deletes all that Start created, except the examples' shared namespace,
