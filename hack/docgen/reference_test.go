@@ -15,7 +15,7 @@ func TestReferenceRows(t *testing.T) {
 			"`spec.template.\\*` .* As `spec.template` of .ClusterPool",
 			"## SSHMachine\n",
 		},
-		"tasks.md":    {"`pool` . required", "### release-cluster"},
+		"tasks.md":    {"`images` . required", "### release-cluster"},
 		"commands.md": {"## run\n", "--hold-on-failure"},
 	} {
 		var page strings.Builder
