@@ -61,7 +61,7 @@ func (d *demo) setUp(ctx context.Context) error {
 func (d *demo) waitForSpare(ctx context.Context) error {
 	last := ""
 	return rigtest.Wait(ctx, "a Ready cluster in pool "+d.scene.pool, d.scene.patience, func(ctx context.Context) (bool, string, error) {
-		pool, err := d.Guest.GuestclusterV1alpha1().ClusterPools(poolNamespace).Get(ctx, d.scene.pool, metav1.GetOptions{})
+		pool, err := d.Guest.GuestclusterV1alpha1().ClusterPools(d.scene.poolNamespace()).Get(ctx, d.scene.pool, metav1.GetOptions{})
 		if err != nil {
 			return false, "", err
 		}

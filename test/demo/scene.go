@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -11,12 +12,16 @@ import (
 // scene is a topology to show the main job on.
 type scene struct {
 	pipeline
-	pool     string
-	patience time.Duration
-	setUp    func(context.Context, *demo) error
+	pool string
+	// namespace is the pool's, if it is not poolNamespace.
+	namespace string
+	patience  time.Duration
+	setUp     func(context.Context, *demo) error
 	// test replaces the stages that run the pipeline and check the replacement; without setUp, all stages.
 	test func(*demo) []stage
 }
+
+func (s scene) poolNamespace() string { return cmp.Or(s.namespace, poolNamespace) }
 
 // pipeline is an example and the name of its PipelineRun.
 type pipeline struct{ file, run string }
@@ -28,7 +33,7 @@ var (
 )
 
 var scenes = map[string]scene{
-	"pod":     {pipeline: imagePipeline, pool: "pod-pool", patience: 10 * time.Minute, setUp: setUpPods, test: podStages},
+	"pod":     {pipeline: imagePipeline, pool: "pod-pool", namespace: rigtest.PodExampleNamespace, patience: 10 * time.Minute, setUp: setUpPods, test: podStages},
 	"crc":     {pipeline: ciPipeline, pool: examplePool, patience: 25 * time.Minute, setUp: setUpCRC},
 	"hcp":     {pipeline: ciPipeline, pool: "hcp-pool", patience: 10 * time.Minute, setUp: setUpHCP},
 	"custom":  {pipeline: ciPipeline, pool: "demo-pool", patience: 10 * time.Minute, setUp: setUpCustom},

@@ -32,7 +32,7 @@ func (d *demo) noteTimes(ctx context.Context, ready bool) error {
 		if i.Status.Run == nil || i.Status.ReadyTime == nil {
 			continue
 		}
-		tasks, err := d.Tekton.TektonV1().TaskRuns(poolNamespace).List(ctx, metav1.ListOptions{LabelSelector: "tekton.dev/pipelineRun=" + i.Status.Run.Name})
+		tasks, err := d.Tekton.TektonV1().TaskRuns(d.scene.poolNamespace()).List(ctx, metav1.ListOptions{LabelSelector: "tekton.dev/pipelineRun=" + i.Status.Run.Name})
 		if err != nil {
 			return err
 		}
@@ -45,7 +45,7 @@ func (d *demo) noteTimes(ctx context.Context, ready bool) error {
 
 // instances are those of the demo's pool.
 func (d *demo) instances(ctx context.Context) (*v1alpha1.ClusterInstanceList, error) {
-	return d.Guest.GuestclusterV1alpha1().ClusterInstances(poolNamespace).List(ctx, metav1.ListOptions{
+	return d.Guest.GuestclusterV1alpha1().ClusterInstances(d.scene.poolNamespace()).List(ctx, metav1.ListOptions{
 		LabelSelector: guestcluster.PoolLabel + "=" + d.scene.pool})
 }
 

@@ -22,13 +22,14 @@ type ExamplePool struct {
 	// Timeout bounds the waits for a lease and for the Hosts.
 	Timeout time.Duration
 
-	rig    *Rig
-	folder string
+	rig *Rig
+	// folder is below examples/, and its files name the namespace original.
+	folder, original string
 }
 
 func (p *ExamplePool) example(file string) (string, error) {
 	text, err := os.ReadFile(filepath.Join(p.rig.Root, "examples", p.folder, file))
-	return strings.ReplaceAll(string(text), ": "+exampleNamespace+"\n", ": "+p.Namespace+"\n"), err
+	return strings.ReplaceAll(string(text), ": "+p.original+"\n", ": "+p.Namespace+"\n"), err
 }
 
 func (p *ExamplePool) decode(file string, into metav1.Object) error {

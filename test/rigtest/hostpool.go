@@ -56,7 +56,7 @@ func (r *Rig) examplePool(filePrefix, namespace string, numbers []int) (*HostPoo
 	if err != nil {
 		return nil, err
 	}
-	p := &HostPool{ExamplePool: ExamplePool{Namespace: namespace, Lab: lab, Timeout: hostTimeout, rig: r, folder: "host"}, api: hostclient.NewAPI(r.Guest)}
+	p := &HostPool{ExamplePool: ExamplePool{Namespace: namespace, Lab: lab, Timeout: hostTimeout, rig: r, folder: "host", original: exampleNamespace}, api: hostclient.NewAPI(r.Guest)}
 	if err := errors.Join(p.decode(filePrefix+"inventory.yaml", &p.Inventory), p.decode(filePrefix+"pool.yaml", &p.Pool)); err != nil {
 		return nil, err
 	}

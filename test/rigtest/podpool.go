@@ -18,6 +18,9 @@ import (
 	"opdev.io/guestcluster/test/rig/nodeimage"
 )
 
+// PodExampleNamespace is the namespace of examples/pod.
+const PodExampleNamespace = "clusters"
+
 // ExampleApp is the line of examples/image-pipeline.yaml that names the user's image. RigApp replaces it.
 const (
 	ExampleApp = "value: docker.io/library/busybox:1.37"
@@ -29,7 +32,7 @@ type PodPool struct{ ExamplePool }
 
 // PodPool reads the example and substitutes the namespace and the number of workers. It creates nothing.
 func (r *Rig) PodPool(namespace string, workers int32) (*PodPool, error) {
-	p := &PodPool{ExamplePool{Namespace: namespace, Lab: &hosts.Lab{State: confine.State(r.state)}, Timeout: 5 * time.Minute, rig: r, folder: "pod"}}
+	p := &PodPool{ExamplePool{Namespace: namespace, Lab: &hosts.Lab{State: confine.State(r.state)}, Timeout: 5 * time.Minute, rig: r, folder: "pod", original: PodExampleNamespace}}
 	if err := p.decode("pool.yaml", &p.Pool); err != nil {
 		return nil, err
 	}
