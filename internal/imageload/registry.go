@@ -57,6 +57,10 @@ func readRegistry(ctx context.Context, sources *Sources, source string) ([]*imag
 		return nil, err
 	}
 	root, err := r.puller.Get(ctx, ref)
+	if err != nil && !hasTag(source) {
+		// It may be a mistyped path.
+		return nil, fmt.Errorf("no archive or OCI directory has this name, so it was read as the image %s: %w", normal, r.explain(err))
+	}
 	if err != nil {
 		return nil, r.explain(err)
 	}

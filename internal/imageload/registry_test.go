@@ -76,7 +76,8 @@ func TestRegistry(t *testing.T) {
 	wantError(t, w.load(r.sources(repository+":1")), "team/app:1: .*denied access.*docker login "+r.host+".*docker save")
 
 	setLogins(t, fmt.Sprintf(`%q:{"auth":%q}`, r.host, base64.StdEncoding.EncodeToString([]byte("ci:secret"))))
-	wantError(t, w.load(r.sources(repository+":2")), "team/app:2: .*has no such image")
+	wantError(t, w.load(r.sources(repository+":2")), "team/app:2: "+r.host+" has no such image")
+	wantError(t, w.load(r.sources(repository+".tra")), "app.tra: no archive or OCI directory has this name, so it was read as the image "+repository+".tra:latest: .*has no such image")
 	wantError(t, w.load(Sources{Args: []string{repository + ":1"}}), "SSL_CERT_FILE")
 	check(w.load(r.sources(repository + digest)))
 	w.wantImage("n1", repository+digest, app)

@@ -109,11 +109,32 @@ func (s *Images) read(ctx context.Context, sources *Sources, source string, repo
 	case err == nil && exists(filepath.Join(path, layoutFile)):
 		return readFiles(ctx, func(name string) (io.ReadSeekCloser, error) { return os.Open(filepath.Join(path, clean(name))) })
 	case !looksLikePath.MatchString(source):
+		if err := sources.refuseTransport(source); err != nil {
+			return nil, err
+		}
 		return readRegistry(ctx, sources, source)
 	case err == nil:
 		return nil, errors.New("the directory is not an OCI layout, because it has no file oci-layout: name an archive")
 	}
 	return nil, withoutPath(err)
+}
+
+// refuseTransport explains the prefixes of skopeo and buildah, some of which would pass for an image of Docker Hub.
+func (s *Sources) refuseTransport(source string) error {
+	prefix, rest, found := strings.Cut(source, ":")
+	switch {
+	case !found:
+		return nil
+	case prefix == "docker-archive", prefix == "oci-archive", prefix == "oci" && exists(s.path(rest)):
+		return fmt.Errorf("give the path without the prefix %q", prefix+":")
+	case prefix == "docker" && strings.HasPrefix(rest, "//"):
+		return errors.New(`give the image without the prefix "docker://"`)
+	case prefix == "docker-daemon":
+		return fmt.Errorf("images are not read from Docker: load the output of docker save %s", rest)
+	case prefix == "containers-storage":
+		return fmt.Errorf("images are not read from podman: load the output of podman save %s", rest)
+	}
+	return nil
 }
 
 func (s *Sources) path(source string) string {
