@@ -56,9 +56,15 @@ func (o *options) loadManifests() (visible []manifest.Object, err error) {
 	}
 	// A later definition stays: it can supply the status, or take the place of one that is rejected.
 	o.Manifests.Pending = distinct(objects)
-	o.Manifests.Optional = func(object manifest.Object) bool {
+	later := func(object manifest.Object) bool {
 		at, ok := leading[object.File]
 		return ok && objects[at].Key() != object.Key()
+	}
+	o.Manifests.Optional = func(object manifest.Object) bool {
+		// It stands for its identical copies too.
+		return later(object) && !slices.ContainsFunc(objects, func(other manifest.Object) bool {
+			return other.Key() == object.Key() && !later(other) && identical(other, object)
+		})
 	}
 	visible = slices.DeleteFunc(slices.Clone(objects), func(object manifest.Object) bool { return hidden(object.File) })
 	return distinct(visible), o.loadReplicas(objects)
@@ -123,12 +129,16 @@ func (o *options) reportDuplicates(objects []manifest.Object) error {
 	seen := map[string]manifest.Object{}
 	for _, object := range objects {
 		first, ok := seen[object.Key()]
-		if !ok {
+		switch same := ok && identical(first, object); {
+		case !ok, same && hidden(first.File):
 			seen[object.Key()] = object
-		} else if !o.Manifests.Strict && identical(first, object) {
+		case same && hidden(object.File): // a hidden copy is no mistake: a mounted ConfigMap has one of each file
+		case same && !o.Manifests.Strict:
 			fmt.Fprintf(o.Log, "Warning: %s repeats %s %s of %s\n", object.File, object.Kind, object.Name, first.File)
-		} else if err := o.duplicate(first, object); err != nil {
-			return err
+		default:
+			if err := o.duplicate(first, object); err != nil {
+				return err
+			}
 		}
 	}
 	return nil

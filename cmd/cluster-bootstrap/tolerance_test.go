@@ -6,6 +6,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
+
+	"k8s.io/client-go/rest"
 )
 
 // Each case ends with status 0 in openshift/cluster-bootstrap: see its pkg/start, and pkg/assets/create in library-go.
@@ -98,5 +101,30 @@ func TestWhatIsCopiedAndCreated(t *testing.T) {
 	}
 	if want := ".hidden:hidden a:a a:second? b:a cluster-config.yaml:cluster-config-v1 list:x list:z"; strings.Join(got, " ") != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+// Giving up a later document must not lose the same object of a file that OpenShift's program reads.
+func TestARepeatedLaterDocumentIsRequired(t *testing.T) {
+	b := object("ConfigMap", "b")
+	o := loaded(t, files{"manifests/a": object("ConfigMap", "a") + "---\n" + b, "manifests/b": b})
+	if at := slices.IndexFunc(o.Manifests.Pending, o.Manifests.Optional); at >= 0 {
+		t.Errorf("%s can be given up", o.Manifests.Pending[at].Name)
+	}
+}
+
+// A mounted ConfigMap has a second, hidden path to each file.
+func TestStrictAcceptsHiddenCopies(t *testing.T) {
+	a := object("ConfigMap", "a")
+	copies := files{"manifests/..2026_01_02/a": a, "manifests/a": a, "manifests/sub/.a": a}
+	newNode(t, copies).start(0, "", "--strict")
+	copies["manifests/b"] = a
+	newNode(t, copies).start(1, "manifests/b: duplicate ConfigMap a, which manifests/a defines too", "--strict")
+	newNode(t, files{"manifests/.a": a + "data: {k: v}", "manifests/a": a}).start(1, "manifests/.a defines differently", "--strict")
+}
+
+func TestRequestsOutlastSlowWebhooks(t *testing.T) {
+	if timeout := loaded(t, nil).Temporary.(*rest.RESTClient).Client.Timeout; timeout <= 34*time.Second {
+		t.Errorf("requests time out after %s", timeout)
 	}
 }
