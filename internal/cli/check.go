@@ -81,7 +81,7 @@ func (s *checkOptions) run(command *cobra.Command, _ []string) error {
 	} else {
 		_, err = io.WriteString(s.Out, report.Text())
 	}
-	if report.Count(check.Fail) > 0 || (s.strict && report.Count(check.Pass) < len(report.Checks)) {
+	if report.Failed(s.strict) {
 		return &exitError{code: 1, err: err}
 	}
 	return err

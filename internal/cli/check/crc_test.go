@@ -21,6 +21,7 @@ const (
 	proxyPath      = "/apis/config.openshift.io/v1/proxies/cluster"
 	defaultsPath   = "/api/v1/namespaces/tekton-pipelines/configmaps/config-defaults"
 	poolsPath      = "/apis/guestcluster.opdev.io/v1alpha1/namespaces/clusters/clusterpools"
+	forbidden      = "forbidden"
 	controllerPath = "/apis/apps/v1/namespaces/guestcluster-system/deployments/guestcluster-controller"
 )
 
@@ -62,37 +63,41 @@ func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 		// want matches the report, and absent must not.
 		want, absent string
 	}{
-		"no gates":            {objects: virt("v1.8.4", ""), want: `warn +Disk expansion: .*ExpandDisks.*\n.*patch kubevirt kubevirt -n virt --type=merge`},
-		"other gates stay":    {objects: virt("v1.7.0", "featureGates: [Snapshot]"), want: `warn +Disk expansion: .*\n.*--type=json .*featureGates/-`},
+		"no gates":            {objects: virt("v1.8.4", ""), want: `note +Disk expansion: .*ExpandDisks.*\n.*patch kubevirt kubevirt -n virt --type=merge`},
+		"other gates stay":    {objects: virt("v1.7.0", "featureGates: [Snapshot]"), want: `note +Disk expansion: .*\n.*--type=json .*featureGates/-`},
 		"the gate":            {objects: virt("v1.8.4", "featureGates: [ExpandDisks]"), want: "pass +Disk expansion"},
 		"KubeVirt 1.9":        {objects: virt("v1.9.0-rc.0", ""), want: "pass +Disk expansion"},
 		"no KubeVirt":         {absent: "Disk expansion"},
 		"an imported disk":    {objects: objects{kubeVirtPath: "items: [{}]", poolsPath: crcPool("releaseImage: 'https://x/y'")}, absent: "Disk expansion|Clone strategy"},
-		"a class that copies": {want: "warn +Clone strategy: StorageProfile lvms has the cloneStrategy copy", absent: "snapshot"},
+		"a class that copies": {want: "note +Clone strategy: StorageProfile lvms has the cloneStrategy copy", absent: "snapshot"},
 		"the pool's class":    {objects: objects{poolsPath: crcPool("crcVersion: 4.22.7, storageClassName: rbd")}, want: "pass +Clone strategy: csi-clone"},
 		"an override": {objects: objects{poolsPath: crcPool("crcVersion: 4.22.7, storageClassName: rbd"),
-			"/apis/cdi.kubevirt.io/v1beta1/cdis": "items: [{spec: {cloneStrategyOverride: copy}}]"}, want: "warn +Clone strategy: the cloneStrategyOverride"},
+			"/apis/cdi.kubevirt.io/v1beta1/cdis": "items: [{spec: {cloneStrategyOverride: copy}}]"}, want: "note +Clone strategy: the cloneStrategyOverride"},
 
-		"no CPU request": {want: "warn +CPU request: a VM reserves only 1/10 .*vmCPURequest"},
-		"another ratio":  {objects: virt("v1.9.0", "cpuAllocationRatio: 4"), want: "warn +CPU request: a VM reserves only 1/4 "},
+		"no CPU request": {want: "note +CPU request: a VM reserves only 1/10 .*vmCPURequest"},
+		"another ratio":  {objects: virt("v1.9.0", "cpuAllocationRatio: 4"), want: "note +CPU request: a VM reserves only 1/4 "},
 		"no overcommit":  {objects: virt("v1.9.0", "cpuAllocationRatio: 1"), want: "pass +CPU request"},
 		"a CPU request":  {objects: objects{poolsPath: crcPool("vmCPURequest: 2")}, want: "pass +CPU request"},
 
+		"no access": {objects: objects{kubeVirtPath: forbidden, profilePath + "lvms": forbidden, proxyPath: forbidden},
+			want: "(?s)note +Proxy.*note +Disk expansion.*note +Clone strategy.*, 4 note\n$"},
+		"two pools": {objects: objects{poolsPath: "items: [{spec: {type: crc}}, {spec: {type: crc}}]"}, want: "CPU request", absent: "(?s)CPU request.*CPU request"},
+
 		"no proxy":              {absent: "Proxy"},
-		"the cluster's proxy":   {objects: objects{proxyPath: fmt.Sprintf(proxied, "")}, want: `warn +Proxy: .*\n.*"noProxy":"corp.test,.apps.example.com"`, absent: "hunter2"},
+		"the cluster's proxy":   {objects: objects{proxyPath: fmt.Sprintf(proxied, "")}, want: `note +Proxy: .*\n.*"noProxy":"corp.test,.apps.example.com"`, absent: "hunter2"},
 		"an exempt parent":      {objects: objects{proxyPath: fmt.Sprintf(proxied, ",example.com")}, want: "pass +Proxy"},
-		"a similar domain":      {objects: objects{proxyPath: fmt.Sprintf(proxied, ",ps.example.com")}, want: "warn +Proxy"},
-		"the pod template's":    {objects: objects{defaultsPath: podTemplate(".svc")}, want: "warn +Proxy: .*add .apps.example.com to NO_PROXY in default-pod-template", absent: "hunter2"},
-		"the pod template wins": {objects: objects{proxyPath: fmt.Sprintf(proxied, ",*"), defaultsPath: podTemplate(".svc")}, want: "warn +Proxy: .*default-pod-template"},
-		"Services":              {objects: objects{"/apis/route.openshift.io/v1": "", defaultsPath: podTemplate("localhost")}, want: "warn +Proxy: .*add .svc to"},
+		"a similar domain":      {objects: objects{proxyPath: fmt.Sprintf(proxied, ",ps.example.com")}, want: "note +Proxy"},
+		"the pod template's":    {objects: objects{defaultsPath: podTemplate(".svc")}, want: "note +Proxy: .*add .apps.example.com to NO_PROXY in default-pod-template", absent: "hunter2"},
+		"the pod template wins": {objects: objects{proxyPath: fmt.Sprintf(proxied, ",*"), defaultsPath: podTemplate(".svc")}, want: "note +Proxy: .*default-pod-template"},
+		"Services":              {objects: objects{"/apis/route.openshift.io/v1": "", defaultsPath: podTemplate("localhost")}, want: "note +Proxy: .*add .svc to"},
 		"the controller's domain": {objects: objects{proxyPath: fmt.Sprintf(proxied, ",example.com"),
-			controllerPath: "spec: {template: {spec: {containers: [{args: [--ingress-domain, ci.test]}]}}}"}, want: "warn +Proxy: .*add .ci.test to"},
+			controllerPath: "spec: {template: {spec: {containers: [{args: [--ingress-domain, ci.test]}]}}}"}, want: "note +Proxy: .*add .ci.test to"},
 
 		"OpenShift":               {want: "fail +Secret pull-secret"},
 		"OKD":                     {preset: "okd", want: "KubeVirt and CDI", absent: "pull-secret"},
 		"OpenShift beside OKD":    {objects: objects{poolsPath: crcPool("crcPreset: okd")}, preset: "openshift", want: "fail +Secret pull-secret"},
 		"OKD that names a Secret": {objects: objects{poolsPath: crcPool("crcPreset: okd, pullSecretRef: {name: mine}")}, want: "fail +Secret mine"},
-		"OLM v1":                  {objects: objects{controllerPath: "metadata: {labels: {olm.operatorframework.io/owner-kind: ClusterExtension}}"}, want: "OLM v1: .*--clusters-only"},
+		"OLM v1":                  {objects: objects{controllerPath: "metadata: {labels: {olm.operatorframework.io/owner-kind: ClusterExtension}}"}, want: "note +OLM v1: .*--clusters-only"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			all := maps.Clone(openShift)
@@ -101,6 +106,10 @@ func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 				body, err := yaml.YAMLToJSON([]byte(all[r.URL.Path]))
 				if err != nil {
 					t.Error(err)
+				}
+				if all[r.URL.Path] == forbidden {
+					http.Error(w, forbidden, http.StatusForbidden)
+					return
 				}
 				if all[r.URL.Path] == "" {
 					http.NotFound(w, r)
@@ -119,5 +128,14 @@ func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 				t.Errorf("want %q and not %q in:\n%s", tt.want, tt.absent, text)
 			}
 		})
+	}
+}
+
+func TestStrictIgnoresOnlyNotes(t *testing.T) {
+	for status, want := range map[Status][2]bool{Pass: {}, Note: {}, Warn: {false, true}, Unknown: {false, true}, Fail: {true, true}} {
+		report := Report{Checks: []Result{{Status: Pass}, {Status: status}}}
+		if got := [2]bool{report.Failed(false), report.Failed(true)}; got != want {
+			t.Errorf("%s fails without and with --strict: %v", status, got)
+		}
 	}
 }

@@ -28,11 +28,11 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 	for _, spec := range use.specs {
 		c.pipelines(ctx, spec)
 		c.exposure(ctx, spec)
-		c.proxy(ctx, spec)
+		c.asNotes(func() { c.proxy(ctx, spec) })
 		switch spec.Type {
 		case v1alpha1.TypeCRC:
 			c.virtualization(ctx, spec)
-			c.crcMachines(ctx, spec)
+			c.asNotes(func() { c.crcMachines(ctx, spec) })
 		case v1alpha1.TypeHCP:
 			c.virtualization(ctx, spec)
 			c.hyperShift(ctx)

@@ -13,9 +13,10 @@ import (
 // Status is the outcome of one check.
 type Status string
 
-// Unknown means that the check could not read what it needs.
+// Unknown means that the check could not read what it needs. Note is advice, which --strict ignores.
 const (
 	Pass    Status = "pass"
+	Note    Status = "note"
 	Warn    Status = "warn"
 	Fail    Status = "fail"
 	Unknown Status = "unknown"
@@ -54,8 +55,31 @@ func (r *Report) Text() string {
 			fmt.Fprintf(&text, "%-8s $ %s\n", "", result.Fix)
 		}
 	}
-	fmt.Fprintf(&text, "\nNamespace %s: %d pass, %d warn, %d fail, %d unknown\n", r.Namespace, r.Count(Pass), r.Count(Warn), r.Count(Fail), r.Count(Unknown))
-	return text.String()
+	fmt.Fprintf(&text, "\nNamespace %s: %d pass, %d warn, %d fail, %d unknown", r.Namespace, r.Count(Pass), r.Count(Warn), r.Count(Fail), r.Count(Unknown))
+	if notes := r.Count(Note); notes > 0 {
+		fmt.Fprintf(&text, ", %d note", notes)
+	}
+	return text.String() + "\n"
+}
+
+// Failed reports whether the exit status is 1.
+func (r *Report) Failed(strict bool) bool {
+	return r.Count(Fail) > 0 || strict && r.Count(Warn)+r.Count(Unknown) > 0
+}
+
+// asNotes runs checks that must not fail --strict for a setup that has passed it before.
+func (r *Report) asNotes(checks func()) {
+	before := r.Checks
+	r.Checks = nil
+	checks()
+	found := r.Checks
+	r.Checks = before
+	for _, result := range found {
+		if result.Status == Warn || result.Status == Unknown {
+			result.Status = Note
+		}
+		r.add(result.Status, result.Name, result.Message, result.Fix)
+	}
 }
 
 // add skips repeated results, because pools share prerequisites.

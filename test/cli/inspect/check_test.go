@@ -113,11 +113,11 @@ func TestCheckFixesVirtualTopologies(t *testing.T) {
 	f.run(1, "check -n $NS", "has no pull secret", "not hunter2")
 	f.repair("-n $NS", "Secret pull-secret", check.Fail, "FILE", file)
 
-	f.repair("-n $NS", "CPU request", check.Warn, "POOL", "crc", "CORES", "2")
+	f.repair("-n $NS", "CPU request", check.Note, "POOL", "crc", "CORES", "2")
 	f.serve("kubevirt.io", "v1", "KubeVirt", "Namespaced")
 	for _, developer := range []string{"{}", "{featureGates: [Snapshot]}"} {
 		f.apply("apiVersion: kubevirt.io/v1, kind: KubeVirt, metadata: {namespace: $NS, name: virt}, spec: {configuration: {developerConfiguration: "+developer+"}}", "")
-		f.repair("-n $NS", "Disk expansion", check.Warn)
+		f.repair("-n $NS", "Disk expansion", check.Note)
 	}
 
 	f.serve("route.openshift.io", "v1", "Route", "Namespaced")
