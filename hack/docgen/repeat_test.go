@@ -9,11 +9,11 @@ import (
 
 var (
 	namedRun = regexp.MustCompile(`(?m)^kind: (Pipeline|Task)Run\nmetadata:\s*\{?name:`)
-	creation = regexp.MustCompile("kubectl (apply|replace) [^`|\n]*")
+	creation = regexp.MustCompile("(kubectl|oc|ko) (apply|create|replace) [^`|\n]*")
 	filePath = regexp.MustCompile(`[\w/.-]+(\.yaml|/)`)
 )
 
-// Applying a finished run again starts nothing. And Tekton Results keeps deleted TaskRuns, which a
+// Applying or creating a finished run again starts nothing. And Tekton Results keeps deleted TaskRuns, which a
 // recreated run of the same name takes for its own, unless the deletion waited for them.
 func TestNoCommandShowsAnEarlierVerdict(t *testing.T) {
 	examples := readFiles(t, ".yaml", "examples")
@@ -41,6 +41,17 @@ func TestNoCommandShowsAnEarlierVerdict(t *testing.T) {
 					}
 				}
 			}
+		}
+	}
+}
+
+// The command that repeats a run deletes all objects of its file.
+func TestRepeatingARunWarnsOfItsVolume(t *testing.T) {
+	_, section, _ := strings.Cut(readFiles(t, ".md", "docs")["docs/leases.md"], "### Repeat a run")
+	section, _, _ = strings.Cut(section, "\n#")
+	for name, text := range readFiles(t, ".yaml", "examples") {
+		if namedRun.MatchString(text) && strings.Contains(text, "\nkind: PersistentVolumeClaim\n") && !strings.Contains(section, name) {
+			t.Errorf("docs/leases.md does not say how to repeat the run of %s and keep its volume", name)
 		}
 	}
 }
