@@ -39,9 +39,10 @@ func TestInitEnablesPodNodes(t *testing.T) {
 	f.podChecksPass()
 	f.match(f.shell("kubectl get namespace $NS -o yaml", ""), "previous-pod-security: baseline", "enforce: privileged")
 
-	const shares = "CI apart from node pods"
-	if apart, together := f.result("-n $NS --type pod", shares), f.result("-n $NS --type pod --ci", shares); apart.Name != "" || together.Status != check.Warn {
-		t.Errorf("got %+v without CI and %+v with it, want a warning only with it", apart, together)
+	for flag, name := range map[string]string{"--ci": "CI apart from node pods", "--type host": "Other pools apart from node pods"} {
+		if apart, together := f.result("-n $NS --type pod", name), f.result("-n $NS --type pod "+flag, name); apart.Name != "" || together.Status != check.Warn {
+			t.Errorf("got %+v without %s and %+v with it, want a warning only with it", apart, flag, together)
+		}
 	}
 }
 

@@ -21,6 +21,8 @@ import (
 
 const (
 	maxQuote = 500
+	// exitKilled is the exit code after SIGKILL.
+	exitKilled = 137
 	// sandboxGrace allows for a pull, because a kubelet may report the sandbox only afterwards.
 	sandboxGrace = 3 * time.Minute
 )
@@ -60,8 +62,6 @@ func ended(t *v1alpha1.ClusterTemplate, pod *corev1.Pod) problem {
 	over := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded
 	_, memory := topology.PodNodeSize(t)
 	switch {
-	case end != nil && end.Reason == "OOMKilled":
-		return lost(v1alpha1.ReasonNodeOutOfMemory, "was killed for lack of memory: raise template.memory, which is %s", &memory)
 	case pod.Status.Reason == "OutOfmemory":
 		return lost(v1alpha1.ReasonNodeOutOfMemory, "does not fit on node %s: %s; free memory there, or lower template.memory, which is %s", pod.Spec.NodeName, quote(pod.Status.Message), &memory)
 	case over && pod.Status.Reason != "":
@@ -70,6 +70,9 @@ func ended(t *v1alpha1.ClusterTemplate, pod *corev1.Pod) problem {
 		return lost(v1alpha1.ReasonNodeLost, "was evicted from node %s: %s: %s", pod.Spec.NodeName, quote(disruption.Reason), quote(disruption.Message))
 	case pod.DeletionTimestamp != nil:
 		return lost(v1alpha1.ReasonNodeLost, "was deleted")
+	case end != nil && end.Reason == "OOMKilled" && end.ExitCode == exitKilled:
+		// containerd also gives this reason if only one of the guest's pods was killed, however long ago.
+		return lost(v1alpha1.ReasonNodeOutOfMemory, "was killed for lack of memory: raise template.memory, which is %s", &memory)
 	case state.Waiting != nil && (state.Waiting.Reason == "InvalidImageName" || cannotExecute.MatchString(state.Waiting.Message)):
 		return notNodeImage(quote(state.Waiting.Message))
 	case end != nil && (slices.Contains([]int32{podjob.ExitNotNodeImage, 126, 127}, end.ExitCode) || cannotExecute.MatchString(lastLines(end.Message))):

@@ -74,6 +74,9 @@ var diagnoses = []struct {
 	{status: "conditions: [{type: DisruptionTarget, status: 'True', reason: EvictionByEvictionAPI}]"},
 	{status: "conditions: [{type: DisruptionTarget, status: 'True', reason: PreemptionByScheduler}]", deleted: true, want: "lost NodeLost: .*evicted from node metal: PreemptionByScheduler"},
 	{status: container("terminated: {exitCode: 137}"), deleted: true, want: "lost NodeLost: node pod n was deleted$"},
+	{status: container("terminated: {exitCode: 137, reason: OOMKilled}"), deleted: true, want: "lost NodeLost: node pod n was deleted$"},
+	{status: "phase: Failed, reason: Evicted, " + container("terminated: {exitCode: 137, reason: OOMKilled}"), want: "lost NodeLost: .*Evicted"},
+	{status: container("terminated: {exitCode: 130, reason: OOMKilled}"), want: "lost NodeLost: .*code 130"},
 	{status: "phase: Failed", want: "lost NodeLost: .*phase Failed"},
 }
 
