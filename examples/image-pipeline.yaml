@@ -203,7 +203,7 @@ spec:
     - name: pool
       value: pod-pool
     - name: pool-namespace
-      value: clusters
+      value: pod-clusters
     - name: app
       value: docker.io/library/busybox:1.37
     - name: image

@@ -4,7 +4,7 @@ apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
   name: nodes-to-registries
-  namespace: clusters
+  namespace: pod-clusters
 spec:
   podSelector:
     matchExpressions:

@@ -1,10 +1,10 @@
-# A namespace for pools of type pod, as made by: kubectl guestcluster init --pools clusters --type pod
+# A namespace for pools of type pod, as made by: kubectl guestcluster init --pools pod-clusters --type pod
 # For trusted jobs only: every lessee, and whoever can create pods in this
 # namespace, is root on the management cluster's nodes.
 apiVersion: v1
 kind: Namespace
 metadata:
-  name: clusters
+  name: pod-clusters
   labels:
     guestcluster.opdev.io/enabled: "true"
     guestcluster.opdev.io/pod-nodes: "true"
@@ -17,7 +17,7 @@ apiVersion: v1
 kind: ServiceAccount
 metadata:
   name: guestcluster-node
-  namespace: clusters
+  namespace: pod-clusters
   labels:
     app.kubernetes.io/part-of: guestcluster
 ---
@@ -25,7 +25,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: guestcluster-namespace
-  namespace: clusters
+  namespace: pod-clusters
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -40,7 +40,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: guestcluster-pod-nodes
-  namespace: clusters
+  namespace: pod-clusters
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -55,7 +55,7 @@ apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
 metadata:
   name: guestcluster-node-scc
-  namespace: clusters
+  namespace: pod-clusters
 roleRef:
   apiGroup: rbac.authorization.k8s.io
   kind: ClusterRole
@@ -63,4 +63,4 @@ roleRef:
 subjects:
   - kind: ServiceAccount
     name: guestcluster-node
-    namespace: clusters
+    namespace: pod-clusters

@@ -3,7 +3,7 @@ apiVersion: guestcluster.opdev.io/v1alpha1
 kind: ClusterPool
 metadata:
   name: pod-pool
-  namespace: clusters
+  namespace: pod-clusters
 spec:
   type: pod
   warmSpares: 1

@@ -42,7 +42,7 @@ const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace cl
   kubectl guestcluster run --pool clusters/crc-pool --diagnostics artifacts --hold-on-failure 2h -- make e2e
 
   # Test an image that you have just built
-  kubectl guestcluster run --pool clusters/pod-pool --load app.tar -- make e2e
+  kubectl guestcluster run --pool pod-clusters/pod-pool --load app.tar -- make e2e
 
   # Open a shell; leaving it releases the cluster
   kubectl guestcluster run --pool clusters/crc-pool -- bash`

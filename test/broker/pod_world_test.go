@@ -44,7 +44,7 @@ func (w podWorld) enable() {
 	w.t.Helper()
 	text, err := os.ReadFile(filepath.Join(server.Root(), "examples", "pod", "namespace.yaml"))
 	w.succeeds(err)
-	for document := range strings.SplitSeq(strings.ReplaceAll(string(text), ": clusters\n", ": "+w.namespace+"\n"), "\n---\n") {
+	for document := range strings.SplitSeq(strings.ReplaceAll(string(text), ": pod-clusters\n", ": "+w.namespace+"\n"), "\n---\n") {
 		w.applyManifest(document)
 	}
 }

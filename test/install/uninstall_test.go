@@ -71,11 +71,11 @@ func TestUninstallRestoresPodSecurity(t *testing.T) {
 		for name in raised changed unrecorded; do kubectl create namespace $name; done
 		kubectl label namespace raised unrecorded ` + enabled + `privileged; kubectl label namespace changed ` + enabled + `restricted
 		kubectl annotate namespace raised changed guestcluster.opdev.io/previous-pod-security=baseline`)
-	s.run(uninstall+"--dry-run", `clusters none\n +raised baseline\n +unrecorded\n`)
+	s.run(uninstall+"--dry-run", `pod-clusters none\n +raised baseline\n +unrecorded\n`)
 	s.run(uninstall + "--yes")
-	s.run(`kubectl get namespaces clusters raised changed unrecorded -o jsonpath='{range .items[*]}{.metadata.labels.pod-security\.kubernetes\.io/enforce},{end}'`,
+	s.run(`kubectl get namespaces pod-clusters raised changed unrecorded -o jsonpath='{range .items[*]}{.metadata.labels.pod-security\.kubernetes\.io/enforce},{end}'`,
 		"^,baseline,restricted,privileged,$")
-	s.run("kubectl get rolebindings,serviceaccounts -n clusters --field-selector=metadata.name!=default", "^No resources found")
+	s.run("kubectl get rolebindings,serviceaccounts -n pod-clusters --field-selector=metadata.name!=default", "^No resources found")
 	s.run(uninstall, "nothing to remove")
 }
 

@@ -19,7 +19,7 @@ import (
 )
 
 // PodExampleNamespace is the namespace of examples/pod.
-const PodExampleNamespace = "clusters"
+const PodExampleNamespace = "pod-clusters"
 
 // ExampleApp is the line of examples/image-pipeline.yaml that names the user's image. RigApp replaces it.
 const (

@@ -50,7 +50,7 @@ func TestPodExampleEqualsInit(t *testing.T) {
 	f := newFixture(t)
 	text, err := os.ReadFile(filepath.Join(server.Root(), "examples", "pod", "namespace.yaml"))
 	f.must(err)
-	f.shell("kubectl apply -f -", strings.ReplaceAll(string(text), ": clusters\n", ": $NS\n"))
+	f.shell("kubectl apply -f -", strings.ReplaceAll(string(text), ": pod-clusters\n", ": $NS\n"))
 	f.run(0, "init --pools $NS --type pod", "not created|configured")
 	f.podChecksPass()
 }
