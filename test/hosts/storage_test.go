@@ -38,7 +38,7 @@ func TestResetEmptiesTheDefaultStorageClass(t *testing.T) {
 	c.job.Template.Storage, c.job.Manifests = v1alpha1.StorageLocalPath, map[string]string{"writer.yaml": volumeUser}
 	c.must(<-c.start(c.ctx))
 
-	const written = "find /var /opt -xdev -name of-a-lessee -exec cat {} + 2>/dev/null | sort -u || true"
+	const written = "find /var /var/lib /opt -xdev -name of-a-lessee -exec cat {} + 2>/dev/null | sort -u || true"
 	c.eventually(func(ctx context.Context) error {
 		if c.sh(0, written) != "secret" {
 			return fmt.Errorf("the pod has written nothing; warnings:\n%s", c.warnings(ctx))
