@@ -18,6 +18,7 @@ default_e2e=(
   'TestCRC/a_pipeline_tests_on_a_leased_guest,_and_nothing_is_left'
   TestHostedClusters/a_leased_hosted_cluster_tells_what_ails_it
   TestHostLease
+  TestPodLease
   TestLeases/a_pipeline_tests_on_a_leased_cluster
   TestLeases/every_way_a_run_ends_frees_the_lease/Cancelled
   TestEveryImageIsPinnedByDigest
@@ -68,7 +69,7 @@ stage_network() { hack/need.sh ip:iproute2 iptables nft:nftables && go_test -cou
 stage_guests() { go_test -count=1 ./test/crc/...; }
 stage_hosts() {
   local packages=(./test/rig/hosts ./test/internal/inspect ./test/hosts ./test/bootstrap)
-  if [ "$tier" = all ]; then hack/need.sh ipset sysctl:procps || return; else packages=(./test/hosts); fi
+  if [ "$tier" = all ]; then hack/need.sh ipset sysctl:procps && make -s -o rig-up rig-pods || return; else packages=(./test/hosts); fi
   only default_hosts -count=1 -p 1 -tags e2e "${packages[@]}"
 }
 stage_vm() { hack/need.sh qemu-system-x86_64:qemu-system-x86 mkfs.ext4:e2fsprogs && hack/rig-deploy.sh && go_test -count=1 -tags e2e ./test/vm; }
@@ -77,7 +78,7 @@ stage_capi() { hack/rig-deploy.sh && go_test -count=1 -tags e2e ./test/capi; }
 stage_e2e() {
   local overlap=true
   [ "$tier" = default ] || overlap=false
-  hack/rig-deploy.sh && only default_e2e -count=1 -parallel 6 -tags e2e ./test/e2e -overlap=$overlap
+  make -s -o rig-up rig-pods && hack/rig-deploy.sh && only default_e2e -count=1 -parallel 6 -tags e2e ./test/e2e -overlap=$overlap
 }
 stage_plain() { hack/rig-deploy.sh && only default_plain -count=1 -parallel 3 -tags e2e ./test/plain; }
 stage_install() { hack/need.sh git && go_test -count=1 -tags e2e ./test/install; }

@@ -10,12 +10,18 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-func pluginRunsACommand(t *testing.T) {
-	t.Parallel()
-	ns, bin := ciNamespace(t), t.TempDir()
+// buildPlugin returns the directory of a new kubectl-guestcluster.
+func buildPlugin(t *testing.T) string {
+	bin := t.TempDir()
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", rig.Root, "-o", bin, "./cmd/kubectl-guestcluster").CombinedOutput(); err != nil {
 		t.Fatalf("build the plugin: %v\n%s", err, out)
 	}
+	return bin
+}
+
+func pluginRunsACommand(t *testing.T) {
+	t.Parallel()
+	ns, bin := ciNamespace(t), buildPlugin(t)
 	const script = `PATH=$1:$PATH
 kubectl create rolebinding kubeconfig -n $2 --clusterrole=guestcluster-lessee-kubeconfig --serviceaccount=$2:pipeline
 kubectl guestcluster run -n $2 --as system:serviceaccount:$2:pipeline --acquire-timeout 10m --pool $3 -- sh -c 'kubectl get ns; exit 7' 2>&1

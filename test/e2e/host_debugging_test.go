@@ -15,11 +15,18 @@ import (
 	"opdev.io/guestcluster/test/rigtest"
 )
 
+func TestHostSetupHoldAndDiagnostics(t *testing.T) {
+	pool := readyMadePool(t)
+	cluster := holdReadyMadeCluster(t, &pool.ExamplePool, ciNamespace(t))
+	noError(t, pool.Release(t.Context(), cluster.Lease))
+	noError(t, pool.WaitClean(t.Context()))
+}
+
 // A test fails on a ready-made cluster. Its diagnostics have the log of the
 // workload that setup installed, and the workload still answers during the hold.
-func TestHostSetupHoldAndDiagnostics(t *testing.T) {
+func holdReadyMadeCluster(t *testing.T, pool *rigtest.ExamplePool, ns string) *rigtest.HostCluster {
 	const run, greeting = "diagnostics-1", "installed by setup"
-	ctx, pool, ns := t.Context(), readyMadePool(t), ciNamespace(t)
+	ctx := t.Context()
 	runPipeline(t, ns, run, strings.NewReplacer("value: "+poolName, "value: "+pool.Pool.Name, "value: "+poolNamespace, "value: "+pool.Namespace,
 		"- name: ttl\n", "- name: hold-on-failure\n").Replace(example(t, "diagnostics.yaml", ns)))
 	cluster, err := pool.WaitBound(ctx, waitLease(t, ns, "a lease", func(*v1alpha1.ClusterLease) bool { return true }))
@@ -48,26 +55,31 @@ func TestHostSetupHoldAndDiagnostics(t *testing.T) {
 		noError(t, err)
 		checkHostText(t, pattern, string(text), secrets, want)
 	}
-	noError(t, pool.Release(ctx, lease))
-	noError(t, pool.WaitClean(ctx))
+	return cluster
 }
 
 func readyMadePool(t *testing.T) *rigtest.HostPool {
 	pool, err := rig.HostPool("host-debugging", 16)
 	noError(t, err)
-	text := strings.ReplaceAll(example(t, "host/ready-made.yaml", "ci"), "namespace: clusters\n", "namespace: "+pool.Namespace+"\n")
-	last := strings.LastIndex(text, "---\n")
+	setup, readyMade := readyMadeExample(t, pool.Namespace)
 	patches := pool.Pool.Spec.Template.Host.KubeadmPatches // the test hosts need them
-	pool.Pool = v1alpha1.ClusterPool{}
-	noError(t, yaml.UnmarshalStrict([]byte(text[last:]), &pool.Pool))
+	pool.Pool = readyMade
 	pool.Pool.Spec.Template.Host.KubeadmPatches = patches
 	pool.Pool.Spec.MinSize, pool.Pool.Spec.MaxConcurrent = 0, 1
 	pool.Pool.Spec.AllowedNamespaces.MatchLabels = map[string]v1alpha1.LabelValue{ciLabel: "true"}
 	t.Cleanup(func() { noError(t, pool.Stop(t.Context())) })
 	noError(t, pool.StartInventory(t.Context()))
-	noError(t, rig.ApplyText(t.Context(), "", text[:last]))
+	noError(t, rig.ApplyText(t.Context(), "", setup))
 	noError(t, pool.CreatePool(t.Context()))
 	return pool
+}
+
+// readyMadeExample returns the manifests of the setup Pipeline, and the pool.
+func readyMadeExample(t *testing.T, namespace string) (setup string, pool v1alpha1.ClusterPool) {
+	text := strings.ReplaceAll(example(t, "host/ready-made.yaml", "ci"), "namespace: clusters\n", "namespace: "+namespace+"\n")
+	last := strings.LastIndex(text, "---\n")
+	noError(t, yaml.UnmarshalStrict([]byte(text[last:]), &pool))
+	return text[:last], pool
 }
 
 // volumePath is the directory of a claim's local volume.

@@ -61,8 +61,8 @@ func setUp(ctx context.Context) error {
 		return err
 	}
 	// The demo's pools would only take CPU from the tests.
-	for _, name := range []string{"demo-pool", "crc-pool"} {
-		err := rig.Guest.GuestclusterV1alpha1().ClusterPools(poolNamespace).Delete(ctx, name, metav1.DeleteOptions{})
+	for name, namespace := range map[string]string{"demo-pool": poolNamespace, "crc-pool": poolNamespace, "pod-pool": rigtest.PodExampleNamespace} {
+		err := rig.Guest.GuestclusterV1alpha1().ClusterPools(namespace).Delete(ctx, name, metav1.DeleteOptions{})
 		if err != nil && !apierrors.IsNotFound(err) {
 			return err
 		}
