@@ -4,6 +4,7 @@ package vm_test
 
 import (
 	"context"
+	"maps"
 	"strings"
 	"testing"
 	"time"
@@ -18,7 +19,7 @@ import (
 // patience bounds one wait. The processor is emulated, and may share its core.
 const patience = 30 * time.Minute
 
-// Both parts use one VM, because a boot takes minutes. The lease is first: the rig loads modules that it should find missing.
+// All parts use one VM, because a boot takes minutes. The lease is first: the rig loads modules that it should find missing.
 func TestVM(t *testing.T) {
 	rig, err := rigtest.Connect()
 	noError(t, err)
@@ -28,11 +29,14 @@ func TestVM(t *testing.T) {
 	noError(t, pool.Stop(t.Context()))
 	t.Cleanup(func() { noError(t, pool.Stop(t.Context())) })
 	vm := pool.Machines[1]
-	noError(t, vm.CreateVM(t.Context(), rigFiles(t, rig, pool.Lab)))
+	files := rigFiles(t, rig, pool.Lab)
+	maps.Copy(files, podFiles(t))
+	noError(t, vm.CreateVM(t.Context(), files))
 	stage(t, "boot", func() { noError(t, vm.Up(t.Context())) })
 
 	t.Run("lease", func(t *testing.T) { testLease(t, pool) })
 	t.Run("rig", func(t *testing.T) { testRig(t, vm) })
+	t.Run("pod", func(t *testing.T) { testPodNode(t, vm) })
 }
 
 func noError(t *testing.T, err error) {
