@@ -77,7 +77,7 @@ soak: ## run random fault traces for SOAK, 10m by default
 fuzz: ## run each fuzz target for TIME, 10m by default
 	TIME=$(or $(TIME),10m) hack/fuzz.sh
 
-e2e: rig-hosts rig-deploy ## run the end-to-end tests on the rig
+e2e: rig-hosts rig-pods rig-deploy ## run the end-to-end tests on the rig
 	$(TOOL) gotestsum --format-hide-empty-pkg -- -count=1 -p 1 -parallel 6 -tags e2e -timeout 90m ./test/conformance ./test/e2e/...
 
 bench: ## benchmark pkg/plan and pkg/runs
@@ -110,9 +110,9 @@ bench-fixup: ## benchmark the crc fix-up against a serial one; CASE=plain or egr
 	@set -o pipefail; go test -run '^$$' -bench 'FixUp/$(CASE)' -benchtime 1x -timeout 60m ./pkg/steps/fixupguest | $(FIGURES)
 
 .PHONY: conformance
-conformance: rig-hosts rig-deploy ## run Kubernetes conformance tests on a leased host cluster; FOCUS=REGEXP selects tests
+conformance: rig-hosts $(if $(filter pod,$(TOPOLOGY)),rig-pods) rig-deploy ## run Kubernetes conformance tests on a leased cluster; TOPOLOGY=host (the default) or pod, FOCUS=REGEXP selects tests
 	@hack/need.sh curl dig:bind9-dnsutils nc.openbsd:netcat-openbsd
-	@go run ./test/hostconformance -focus "$$FOCUS"
+	@go run ./test/hostconformance -topology "$(or $(TOPOLOGY),host)" -focus "$$FOCUS"
 
 .PHONY: soak-hosts
 soak-hosts: rig-hosts rig-deploy ## lease the same two hosts LEASES=50 times and inspect them; LEASES=3 is a quick run, SEED=N repeats one
@@ -124,6 +124,10 @@ bench-host: rig-hosts rig-deploy ## benchmark host provisioning and reset agains
 	@hack/need.sh ssh:openssh-client
 	@go test -run '^$$' -bench AllocateHosts ./pkg/plan
 	@go run ./test/hostbench -rounds $(or $(ROUNDS),3)
+
+.PHONY: bench-pod
+bench-pod: rig-pods rig-deploy kubectl-guestcluster ## benchmark pools of type pod against kind's commands in the same pods; ROUNDS=1 is a quick run
+	@go run ./test/podbench -rounds $(or $(ROUNDS),3)
 
 .PHONY: bench-capi
 bench-capi: rig-capi-prepare rig-deploy ## benchmark the bootstrap of Cluster API Machines against plain ssh; ROUNDS=1 is a quick run

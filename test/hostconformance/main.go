@@ -17,10 +17,11 @@ var progress = log.New(os.Stdout, "", log.Ltime)
 
 func main() {
 	focus := flag.String("focus", "", "run only the listed tests that match this regular expression")
+	topology := flag.String("topology", "host", "the type of the pool: host or pod")
 	parallel := flag.Int("parallel", 10, "number of tests that run at the same time")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
-	r, err := run(ctx, *focus, *parallel)
+	r, err := run(ctx, *topology, *focus, *parallel)
 	stop()
 	if r.passed+len(r.failures) > 0 {
 		fmt.Println(r)
@@ -33,9 +34,13 @@ func main() {
 	}
 }
 
-func run(ctx context.Context, focus string, parallel int) (r result, err error) {
+func run(ctx context.Context, topology, focus string, parallel int) (r result, err error) {
 	if parallel < 1 {
 		return r, errors.New("-parallel must be 1 or more")
+	}
+	withLeasedCluster, ok := topologies[topology]
+	if !ok {
+		return r, fmt.Errorf("TOPOLOGY is %q: use host or pod", topology)
 	}
 	tests, err := selectTests(testList, focus)
 	if err != nil {

@@ -1,0 +1,115 @@
+package main
+
+import (
+	"context"
+	_ "embed"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	corev1 "k8s.io/api/core/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/host/podjob"
+	"opdev.io/guestcluster/internal/host/podnode"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/steps/step"
+	"opdev.io/guestcluster/test/rigtest"
+)
+
+const (
+	workers = 2
+	app     = "app:dev"
+	// awaitDNS resolves a Service's name on a node, through the address of the cluster's DNS Service.
+	awaitDNS = `printf 'nameserver 198.19.0.10\noptions timeout:1 attempts:1\n' >/run/probe.conf
+		timeout 120 unshare --mount sh -ec 'mount --bind /run/probe.conf /etc/resolv.conf
+			until getent ahostsv4 kubernetes.default.svc.cluster.local.; do sleep 0.1; done'`
+	runPod = "kubectl run app --image=" + app + " --image-pull-policy=Never -- sleep 1000 && kubectl wait pod/app --for=condition=Ready --timeout=2m"
+	// settle is the time for which a pool is left alone before it counts as warm.
+	settle = 5 * time.Second
+)
+
+//go:embed baseline.sh
+var baselineScript string
+
+type bench struct {
+	rig     *rigtest.Rig
+	pool    *rigtest.PodPool
+	archive string
+}
+
+func (b *bench) baseline(ctx context.Context) (dns, pod float64, err error) {
+	var manifests strings.Builder
+	for n := range workers + 1 {
+		node := corev1.Pod{
+			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
+			ObjectMeta: metav1.ObjectMeta{Name: "node-" + strconv.Itoa(n)},
+			Spec:       podnode.Spec(podjob.New(&b.pool.Pool.Spec.Template), n),
+		}
+		node.Spec.ServiceAccountName = guestcluster.NodeServiceAccount
+		if err := json.NewEncoder(&manifests).Encode(node); err != nil {
+			return 0, 0, err
+		}
+	}
+	script := func(stdin string, args ...string) error {
+		_, err := b.rig.Exec(ctx, stdin, append([]string{"bash", "-c", baselineScript, "baseline.sh", b.pool.Namespace}, args...)...)
+		return err
+	}
+	start := time.Now()
+	if err := script(manifests.String(), "create"); err != nil {
+		return 0, 0, err
+	}
+	if _, err := b.pool.OnNode(ctx, "node-"+strconv.Itoa(workers), awaitDNS); err != nil {
+		return 0, 0, err
+	}
+	dns = time.Since(start).Seconds()
+	err = script("", "run", b.archive, runPod)
+	return dns, time.Since(start).Seconds(), errors.Join(err, b.deletePods(ctx))
+}
+
+func (b *bench) product(ctx context.Context) (dns, pod float64, err error) {
+	spec := &b.pool.Pool.Spec
+	spec.WarmSpares, spec.MaxSize, spec.AllowedNamespaces = 1, 1, nil
+	start := time.Now()
+	if err := b.pool.CreatePool(ctx); err != nil {
+		return 0, 0, err
+	}
+	if err := rigtest.Wait(ctx, "a Ready cluster", b.pool.Timeout, b.available); err != nil {
+		return 0, 0, err
+	}
+	nodes, err := b.pool.NodePods(ctx)
+	if err != nil {
+		return 0, 0, err
+	}
+	if _, err := b.pool.OnNode(ctx, nodes[workers].Name, awaitDNS); err != nil {
+		return 0, 0, err
+	}
+	dns = time.Since(start).Seconds()
+
+	step.Pause(ctx, settle)
+	start = time.Now()
+	_, err = b.rig.Exec(ctx, "", filepath.Join(b.rig.Root, "bin", "kubectl-guestcluster"), "run",
+		"--namespace", b.pool.Namespace, "--pool", b.pool.Pool.Name, "--load", b.archive, "--", "sh", "-c", runPod)
+	return dns, time.Since(start).Seconds(), errors.Join(err, b.pool.DeletePool(ctx), b.deletePods(ctx))
+}
+
+func (b *bench) available(ctx context.Context) (bool, string, error) {
+	pool, err := b.rig.Guest.GuestclusterV1alpha1().ClusterPools(b.pool.Namespace).Get(ctx, b.pool.Pool.Name, metav1.GetOptions{})
+	if err != nil {
+		return false, "", err
+	}
+	if failure := pool.Status.LastFailure; failure != nil {
+		return false, "", fmt.Errorf("provisioning %w: %s", rigtest.ErrFailed, failure.Message)
+	}
+	return pool.Status.AvailableInstances > 0, fmt.Sprint(pool.Status.Conditions), nil
+}
+
+// deletePods waits until the pods of one side no longer compete with the other.
+func (b *bench) deletePods(ctx context.Context) error {
+	_, err := b.rig.Exec(ctx, "", "kubectl", "delete", "pods", "--all", "--namespace", b.pool.Namespace, "--timeout=2m")
+	return err
+}
