@@ -132,7 +132,7 @@ func (r repository) explain(err error) error {
 	case strings.Contains(text, "x509: "):
 		return fmt.Errorf("%s; trust the registry's CA with SSL_CERT_FILE, or with the Task's workspace registry-ca", text)
 	case strings.Contains(text, http.ErrSchemeMismatch.Error()):
-		return fmt.Errorf("%s does not serve HTTPS: allow HTTP with the option plain-http", registry)
+		return fmt.Errorf("%s does not serve HTTPS: allow HTTP with load --plain-http, run --load-plain-http, or the Task's param plain-http", registry)
 	case answered:
 		return errors.New(text)
 	}

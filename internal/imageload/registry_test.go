@@ -109,6 +109,11 @@ func TestDamagedDownloadGetsNoName(t *testing.T) {
 	}
 }
 
+func TestPlainHTTPAdviceNamesTheFlags(t *testing.T) {
+	r := repository{Repository: must(name.NewRepository("registry.example/app"))}
+	wantError(t, r.explain(http.ErrSchemeMismatch), "load --plain-http, run --load-plain-http, or the Task's param plain-http")
+}
+
 func TestStalledDownload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		silent, _ := io.Pipe()
