@@ -17,6 +17,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/metadata"
 	"k8s.io/utils/clock"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
@@ -52,8 +53,18 @@ func main() {
 	routes.Bind(flag.CommandLine)
 	threads := flag.Int("threads-per-controller", 32, "number of concurrent reconciles per controller")
 	dryRun := flag.Bool("sweep-dry-run", false, "report orphaned objects of deleted instances without deleting them")
+	var pullSecrets catalog.PullSecrets
+	flag.Var(&pullSecrets, "step-pull-secret", "name of an image pull secret for the pods of all runs, in each run's namespace; can be repeated")
+	uninstall := flag.Bool("check-uninstall", false, "start no controller, and exit with status 1 if clusters exist")
 	flag.BoolFunc("version", "print the version and exit", printVersion)
 	cfg := injection.ParseAndGetRESTConfigOrDie()
+	if *uninstall {
+		cfg.Timeout = time.Minute
+		if err := checkUninstall(context.Background(), metadata.NewForConfigOrDie(cfg)); err != nil {
+			log.Fatalf("Guestcluster cannot be uninstalled: %v", err)
+		}
+		return
+	}
 	log.Printf("Starting %s %s", component, version.String())
 	if cfg.QPS == 0 {
 		cfg.QPS = -1 // the API server's own priority and fairness is the limit
@@ -72,6 +83,7 @@ func main() {
 	kube := kubernetes.NewForConfigOrDie(cfg)
 	ready := answerProbes()
 	pipelines := catalog.New(ctx, tekton.NewForConfigOrDie(cfg))
+	pipelines.PullSecrets = pullSecrets
 	if err := pipelines.Start(ctx.Done()); err != nil {
 		log.Fatalf("read Pipelines and Tasks: %v", err)
 	}

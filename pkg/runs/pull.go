@@ -9,6 +9,9 @@ import (
 	"knative.dev/pkg/apis"
 )
 
+// PullAdvice says what to do about an image that a node cannot pull.
+const PullAdvice = "check its registry and login (docs/install.md#use-a-registry-that-needs-a-login)"
+
 // pullFailed is Tekton's text on an image that cannot be had: kind of
 // container, its name, the image, and what the node says.
 var pullFailed = regexp.MustCompile(`^the ([a-z ]+) "([^"]*)" in TaskRun "[^"]*" failed to pull the image "([^"]*)"\. (.*)`)
@@ -26,7 +29,7 @@ func pullProblem(t *pipelinev1.TaskRun) (container, text string) {
 		return "", c.Message
 	}
 	said[3] = cmp.Or(said[3], stepImage(t, said[2]))
-	return said[2], fmt.Sprintf("the node cannot pull image %s of %s %s: correct the image in the Task, or check its registry: %s", said[3], said[1], said[2], said[4])
+	return said[2], fmt.Sprintf("the node cannot pull image %s of %s %s: correct the image in the Task, or %s: %s", said[3], said[1], said[2], PullAdvice, said[4])
 }
 
 // stepImage is for Tekton's messages that leave the image empty.

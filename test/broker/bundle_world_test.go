@@ -83,6 +83,8 @@ func installBundles(t testing.TB) {
 // bundleWorld is one bundle, a version that no other test has, and the
 // stand-in for its runs.
 type bundleWorld struct {
+	pullSecrets []string
+
 	t       testing.TB
 	version string
 	name    string
@@ -114,7 +116,7 @@ func (w *bundleWorld) start(wrap func(http.RoundTripper) http.RoundTripper) *bro
 		return onlyBundle{name: w.name, next: next}
 	}
 	set := broker.StartSet(w.t, shared.Config, broker.SetOptions{
-		Namespace: guestcluster.BundleNamespace, Controllers: broker.Bundles(), Wrap: only, Clock: w.clock})
+		Namespace: guestcluster.BundleNamespace, Controllers: broker.Bundles(), Wrap: only, Clock: w.clock, PullSecrets: w.pullSecrets})
 	w.t.Cleanup(w.giveBack)
 	return set
 }

@@ -22,6 +22,9 @@ const (
 	noPod = `, "podName": ""`
 )
 
+// registryLogin is the pull secret that the controllers name in every run.
+const registryLogin = "registry-login"
+
 // runKind is a row of TestEveryRunMeetsEveryFault.
 type runKind struct {
 	start func(*testing.T, *runWorld)
@@ -81,7 +84,7 @@ var runKinds = map[string]runKind{
 	"bundle": {
 		start: func(t *testing.T, w *runWorld) {
 			b := newBundleWorld(t, func(string) prepareAct { return prepareAct{Intercept: w.intercept("")} })
-			w.world, b.clock = &world{t: t}, w.clock
+			w.world, b.clock, b.pullSecrets = &world{t: t}, w.clock, []string{registryLogin}
 			b.start(w.hideTekton)
 			b.create(nil)
 			w.watch(v1alpha1.SchemeGroupVersion.WithResource("crcbundles"), "", b.name)
@@ -167,6 +170,13 @@ func (k runKind) podNeverStarts(w *runWorld, reason, message, more, cause string
 	k.unstarted(w, func(run heldRun) {
 		run.setTask("False", "Failed", reason, message, more)
 		w.reports(k.refused, cause)
+		if reason != "TaskRunImagePullFailed" {
+			return
+		}
+		w.reports(k.refused, "#use-a-registry-that-needs-a-login")
+		if got := run.Spec.TaskRunTemplate.PodTemplate.ImagePullSecrets; len(got) != 1 || got[0].Name != registryLogin {
+			w.t.Errorf("%s has the pull secrets %v", run.Name, got)
+		}
 	}, func(run heldRun) {
 		w.hold.Store(false)
 		if k.refused == v1alpha1.ReasonRunBlocked {

@@ -113,7 +113,7 @@ func (w *runWorld) hideTekton(next http.RoundTripper) http.RoundTripper {
 
 // run starts the controllers of a world, and holds the runs that have verb in their name.
 func (w *runWorld) run(world *world, verb string) {
-	w.world, world.clock = world, w.clock
+	w.world, world.clock, world.pullSecrets = world, w.clock, []string{registryLogin}
 	world.tekton.Intercept(w.intercept(verb))
 	world.start(w.hideTekton)
 }

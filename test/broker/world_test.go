@@ -42,6 +42,8 @@ type world struct {
 	config    *rest.Config
 	clock     clock.Clock
 	tekton    *broker.Provisioner
+	// pullSecrets are given to the controllers.
+	pullSecrets []string
 	// set is what clocked has started.
 	set *broker.Set
 
@@ -74,7 +76,7 @@ func running(t testing.TB, acts script) *world {
 
 func (w *world) start(wrap func(http.RoundTripper) http.RoundTripper) *broker.Set {
 	w.t.Helper()
-	return broker.StartSet(w.t, w.config, broker.SetOptions{Namespace: w.namespace, Wrap: wrap, Guests: w.guests, Clock: w.clock})
+	return broker.StartSet(w.t, w.config, broker.SetOptions{Namespace: w.namespace, Wrap: wrap, Guests: w.guests, Clock: w.clock, PullSecrets: w.pullSecrets})
 }
 
 // giveBack deletes what the test made and proves that no child is left.

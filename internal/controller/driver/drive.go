@@ -97,6 +97,7 @@ func (d *drive) start(ctx context.Context) error {
 	if want == nil || err != nil {
 		return err
 	}
+	d.Catalog.PullSecrets.AddTo(want)
 	run, err := kit.EnsureOwned(ctx, d.Tekton.TektonV1().PipelineRuns(d.job.Namespace), d.job.Owner, "PipelineRun", want)
 	if err != nil {
 		return tektonError(err)

@@ -79,7 +79,10 @@ func refusal(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) string
 	}
 	for _, t := range taskRuns {
 		c := t.Status.GetCondition(apis.ConditionSucceeded)
-		if c.IsFalse() && (c.Reason == pipelinev1.TaskRunReasonImagePullFailed.String() || (t.Status.PodName == "" && denial.Quoted(c.Message))) {
+		if c.IsFalse() && c.Reason == pipelinev1.TaskRunReasonImagePullFailed.String() {
+			return describe(run, t, c.Message+"; "+runs.PullAdvice)
+		}
+		if c.IsFalse() && t.Status.PodName == "" && denial.Quoted(c.Message) {
 			return describe(run, t, c.Message)
 		}
 	}

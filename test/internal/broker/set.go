@@ -59,6 +59,8 @@ type SetOptions struct {
 	LookForKinds time.Duration
 	// SweepDryRun makes the sweep only report.
 	SweepDryRun bool
+	// PullSecrets are the values of --step-pull-secret.
+	PullSecrets []string
 	// Log replaces the log that is printed when the test fails.
 	Log *zap.SugaredLogger
 	// Controllers of the set; nil is all that work in Namespace.
@@ -120,6 +122,7 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 		return nil, err
 	}
 	shelf := catalog.New(ctx, tekton.NewForConfigOrDie(config))
+	shelf.PullSecrets = o.PullSecrets
 	if err := shelf.Start(ctx.Done()); err != nil {
 		close(set.done)
 		return nil, err
