@@ -120,6 +120,7 @@ done
 stage "push the images to $repository" push_images
 stage "write the manifests and examples" write manifests
 stage "write and validate the OLM bundle" write -platforms "$image_platforms" olm
+stage "write the Helm chart" write chart
 stage "write the clusterctl files" write_clusterctl
 stage "write the archives" write archives
 stage "push the Tekton bundle" push_tasks

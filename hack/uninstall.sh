@@ -10,7 +10,7 @@ Lists what it will destroy, asks, destroys all clusters and removes Guestcluster
   --yes             do not ask
   --context NAME    kubeconfig context (default: the current one)
   --timeout N[smh]  limit of each wait (default: 25m)
-  --clusters-only   leave the installation for OLM or clusterctl to remove
+  --clusters-only   leave the installation for Helm, OLM or clusterctl to remove
   --keep-opt-ins    leave the labels, RBAC and Tasks that you added, for a reinstall
   --purge           delete the namespaces guestcluster-system, -bundles, -pods and
                     -quickstart even if they hold your own objects
@@ -283,9 +283,11 @@ refuse_if_blocked() {
   local deployment
   [[ $listed != *sshclusters.* && $listed != *sshmachines.* ]] ||
     fail "Cluster API clusters exist, so nothing was removed; delete them first: kubectl delete clusters.cluster.x-k8s.io -n NAMESPACE NAME"
-  deployment=$(k get $controller -n $system --ignore-not-found -o 'jsonpath={.spec.replicas} {.metadata.ownerReferences[*].kind} {.metadata.labels.olm\.operatorframework\.io/owner-kind}')
+  deployment=$(k get $controller -n $system --ignore-not-found -o 'jsonpath={.spec.replicas} {.metadata.ownerReferences[*].kind} {.metadata.labels.olm\.operatorframework\.io/owner-kind} helm={.metadata.annotations.meta\.helm\.sh/release-name}')
   [[ ($deployment != *ClusterServiceVersion* && $deployment != *ClusterExtension*) || $clusters_only ]] ||
     fail "OLM manages the controller, so nothing was removed; run with --clusters-only, remove the operator, then run again"
+  [[ $deployment != *helm=?* || $clusters_only$purge ]] ||
+    fail "Helm manages the controller, so nothing was removed; run with --clusters-only, then 'helm uninstall', then run again"
   [[ $listed != *$group* || $deployment == [1-9]* ]] ||
     fail "the controller is not running, and only it can destroy the clusters; nothing was removed. Run 'kubectl apply -f release.yaml', then this script again"
 }

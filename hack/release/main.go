@@ -29,10 +29,10 @@ func main() {
 	flag.StringVar(&r.platforms, "platforms", "", "platforms of the images, separated by spaces")
 	flag.Parse()
 	write := map[string]func() error{
-		"manifests": r.writeManifests, "olm": r.writeOLM, "archives": r.writeArchives, "checksums": r.writeChecksums,
+		"manifests": r.writeManifests, "olm": r.writeOLM, "chart": r.writeChart, "archives": r.writeArchives, "checksums": r.writeChecksums,
 	}[flag.Arg(0)]
 	if write == nil || r.version == "" || r.out == "" {
-		log.Fatal("usage: release -version VERSION -out DIRECTORY manifests|olm|archives|checksums")
+		log.Fatal("usage: release -version VERSION -out DIRECTORY manifests|olm|chart|archives|checksums")
 	}
 	if err := write(); err != nil {
 		log.Fatal(err)

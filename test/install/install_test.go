@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"opdev.io/guestcluster/test/internal/server"
 	"opdev.io/guestcluster/test/rigtest"
 )
 
@@ -48,6 +49,8 @@ func TestInstall(t *testing.T) {
 		{"pods from a clone", "no", user.podsFromClone},
 		{"release", "no", func(u user) { u.withOnly(dist).fromRelease() }},
 		{"clone", "no", user.fromClone},
+		{"helm", "yes", func(u user) { u.withOnly(dist).withHelm() }},
+		{"login registry", "no", func(u user) { u.withOnly(dist).fromPrivateRegistry() }},
 		{"OpenShift and kubectl delete", "yes", func(u user) { u.withOnly(dist).recoverOnOpenShift() }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
@@ -69,17 +72,22 @@ func (u user) withOnly(dist string) user {
 }
 
 // doc returns the sh blocks of a section of the manual.
-func (u user) doc(page, heading string) (blocks []string) {
+func (u user) doc(page, heading string) []string {
 	u.t.Helper()
-	text, err := os.ReadFile(filepath.Join(u.rig.Root, "docs", page+".md"))
-	must(u.t, err)
+	return docBlocks(u.t, page, heading)
+}
+
+func docBlocks(t *testing.T, page, heading string) (blocks []string) {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join(server.Root(), "docs", page+".md"))
+	must(t, err)
 	_, section, _ := strings.Cut(string(text), "\n## "+heading+"\n")
 	section, _, _ = strings.Cut(section, "\n## ")
 	for _, match := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
 		blocks = append(blocks, match[1])
 	}
 	if len(blocks) == 0 {
-		u.t.Fatalf("docs/%s.md has no commands under %q", page, heading)
+		t.Fatalf("docs/%s.md has no commands under %q", page, heading)
 	}
 	return blocks
 }

@@ -45,6 +45,9 @@ var Boskos = Program{Name: "boskos", Module: "third_party/boskos", Package: "sig
 // Ko builds and publishes the images of the product and of Tekton.
 var Ko = Program{Name: "ko", Module: "third_party/ko", Package: "github.com/google/ko", Flags: []string{"-ldflags=-s -w"}}
 
+// Helm installs the release's chart.
+var Helm = Program{Name: "helm", Module: "third_party/helm", Package: "helm.sh/helm/v4/cmd/helm", Flags: []string{"-ldflags=-s -w"}}
+
 // Containerd and Shim are the container runtime.
 var (
 	Containerd = containerd("containerd")

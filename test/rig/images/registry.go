@@ -12,10 +12,19 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/google/go-containerregistry/pkg/registry"
 )
+
+// With this login, every repository can also be pulled as private-ANYTHING/REPOSITORY.
+const (
+	PrivateUser     = "reader"
+	PrivatePassword = "rig-password"
+)
+
+var privatePath = regexp.MustCompile(`^/v2/private-[^/]+/`)
 
 // journal keeps manifests on disk for a registry that keeps them in memory.
 type journal struct {
@@ -35,6 +44,14 @@ func NewRegistry(dir string) (http.Handler, error) {
 }
 
 func (j journal) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	if prefix := privatePath.FindString(r.URL.Path); prefix != "" {
+		if user, password, _ := r.BasicAuth(); user != PrivateUser || password != PrivatePassword {
+			w.Header().Set("WWW-Authenticate", `Basic realm="rig"`)
+			http.Error(w, "this repository needs a login", http.StatusUnauthorized)
+			return
+		}
+		r.URL.Path = "/v2/" + strings.TrimPrefix(r.URL.Path, prefix)
+	}
 	// containerd resumes a pull with a range that has no end, which next refuses.
 	if _, sum, ok := strings.Cut(r.URL.Path, "/blobs/sha256:"); ok && r.Method == http.MethodGet && r.Header.Get("Range") != "" {
 		http.ServeFileFS(w, r, os.DirFS(filepath.Join(j.dir, "..", "blobs", "sha256")), sum)

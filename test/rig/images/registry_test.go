@@ -81,3 +81,21 @@ func TestAPushOutlivesARestartOfTheRegistry(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestPrivateRepositoriesNeedTheLogin(t *testing.T) {
+	handler, err := NewRegistry(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	sum := fmt.Sprintf("sha256:%x", sha256.Sum256([]byte("layer")))
+	handler.ServeHTTP(httptest.NewRecorder(), httptest.NewRequest("POST", "/v2/image/blobs/uploads/?digest="+sum, strings.NewReader("layer")))
+	for password, want := range map[string]int{"": 401, "wrong": 401, PrivatePassword: 200} {
+		request, answer := httptest.NewRequest("GET", "/v2/private-a/image/blobs/"+sum, nil), httptest.NewRecorder()
+		if password != "" {
+			request.SetBasicAuth(PrivateUser, password)
+		}
+		if handler.ServeHTTP(answer, request); answer.Code != want {
+			t.Errorf("password %q: got %d, want %d", password, answer.Code, want)
+		}
+	}
+}

@@ -1,0 +1,40 @@
+# Empty values select this release's images, so --reuse-values keeps no old image.
+images:
+  # The prefix of a mirror, such as registry.example.com/guestcluster. Names, tags and digests stay.
+  repository: ""
+  # Complete references, which override repository.
+  controller: ""
+  steps: ""
+
+# Pull secrets of the controller and of its runs, such as [{name: guestcluster-registry}].
+# You create them in guestcluster-system, in guestcluster-bundles and in each namespace with pools or inventories.
+imagePullSecrets: []
+
+# The controller. One replica leads, and the others stand by.
+CONTROLLER_VALUES
+# Its flags, such as [--ingress-domain=apps.example.com].
+args: []
+logLevel: info
+
+# The controller's placement. Pools place their steps with template.stepPlacement.
+nodeSelector: {}
+tolerations: []
+affinity: {}
+topologySpreadConstraints: []
+priorityClassName: ""
+
+# For the download of crc bundles. The API server is exempt. The controller needs no proxy, and leased clusters use their pool's.
+proxy:
+  httpProxy: ""
+  httpsProxy: ""
+  noProxy: ""
+
+# Lets only the controller assign clusters and hosts. Left out on Kubernetes 1.29.
+admissionPolicy:
+  enabled: true
+
+# A ServiceMonitor, alerts and a dashboard. Needs the CRDs of the Prometheus Operator.
+monitoring:
+  enabled: false
+  # Added to the three objects, for the selectors of your Prometheus and Grafana.
+  labels: {}
