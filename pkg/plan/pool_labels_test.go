@@ -72,6 +72,26 @@ func TestAStaleSpareMustHaveTheSelectedVersion(t *testing.T) {
 	}
 }
 
+func TestARejectedSpareGivesUpItsHosts(t *testing.T) {
+	for name, tt := range map[string]struct {
+		waited        time.Duration
+		irreplaceable bool
+		want          int
+	}{
+		"the hosts may be resetting": {time.Minute, false, 0},
+		"no others come":             {hostWaitStalled, false, 1},
+		"its hosts would not do":     {hostWaitStalled, true, 0},
+	} {
+		rejected := func(i *PoolInstance) { i.Stale, i.Rejected, i.Irreplaceable = true, true, tt.irreplaceable }
+		f := supply(func(s *v1alpha1.ClusterPoolSpec) { s.MaxSize, s.WarmSpares = 3, 2 },
+			inSlot(0, ready, rejected), inSlot(1, ready, rejected), inSlot(2, func(i *PoolInstance) { i.WaitingSince = ago(tt.waited) }))
+		f.Pending = 1
+		if got := Pool(f, noon).Delete; len(got) != tt.want || (len(got) > 0 && got[0].Name != "pool-0") {
+			t.Errorf("%s: deletes %v, want %d", name, got, tt.want)
+		}
+	}
+}
+
 func TestAPoolReplacesOneRejectedSpare(t *testing.T) {
 	rejected := func(i *PoolInstance) { ready(i); i.Stale, i.Rejected = true, true }
 	for name, tt := range map[string]struct {

@@ -41,7 +41,7 @@ func (p *poolPlanner) countWaiting() {
 func (p *poolPlanner) progressing() int { return p.provisioning - len(p.stalled) }
 
 // relieveStalled deletes a stalled instance that is no longer wanted, or else an
-// unreachable spare whose hosts a lease is waiting for.
+// unreachable or rejected spare whose hosts a lease is waiting for.
 func (p *poolPlanner) relieveStalled() {
 	if len(p.stalled) == 0 || len(p.plan.Delete) > 0 || p.recentDeletion() != "" {
 		return
@@ -50,5 +50,9 @@ func (p *poolPlanner) relieveStalled() {
 		p.remove(p.stalled[len(p.stalled)-1], "it is waiting for hosts and is no longer needed")
 	} else if n := slices.IndexFunc(p.Instances, p.isHeld); n >= 0 && p.progressing() == 0 && p.unserved() > p.available {
 		p.remove(p.Instances[n], "it is unreachable and a lease is waiting for hosts")
+	} else if n := slices.IndexFunc(p.Instances, yieldsHosts); n >= 0 && p.progressing() == 0 && p.Allowed.OK && !p.lacksHosts() {
+		p.remove(p.Instances[n], "its template is stale and a lease that selects the current version or architecture is waiting for hosts")
 	}
 }
+
+func yieldsHosts(i PoolInstance) bool { return i.Rejected && !i.Irreplaceable && i.live() && i.free() }
