@@ -201,7 +201,7 @@ func (r *Reconciler) create(ctx context.Context, pool *v1alpha1.ClusterPool, slo
 func (r *Reconciler) writeStatus(ctx context.Context, cached, pool *v1alpha1.ClusterPool, next plan.PoolPlan) error {
 	pool.Status = next.Status
 	pool.Status.Conditions = cached.DeepCopy().Status.Conditions
-	r.setPlatform(pool)
+	r.setPlatform(pool, cached.Status.Version, next.Allowed.OK)
 	pool.MarkAllowed(next.Allowed)
 	pool.MarkHealthy(next.Healthy)
 	pool.MarkCapacity(next.Capacity)

@@ -16,10 +16,14 @@ func (r *Reconciler) rejected(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterIns
 	})
 }
 
-// setPlatform publishes the version and architecture that selectors match.
-func (r *Reconciler) setPlatform(pool *v1alpha1.ClusterPool) {
+// setPlatform publishes the version and architecture that selectors match. A pool that may not provision reads
+// no inputs, so its spares do not become stale. It keeps its version, or they would serve leases that select the new one.
+func (r *Reconciler) setPlatform(pool *v1alpha1.ClusterPool, lastVersion string, allowed bool) {
 	if p, ok := r.providers()[pool.Spec.Type]; ok {
 		platform := p.Platform(pool)
 		pool.Status.Version, pool.Status.Architecture = platform.Version, platform.Architecture
+	}
+	if !allowed && pool.Status.InputsHash != "" {
+		pool.Status.Version = lastVersion
 	}
 }
