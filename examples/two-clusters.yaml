@@ -3,6 +3,7 @@
 #
 # A run holds its hub while it waits for its spoke. Concurrent runs cannot
 # deadlock because the two pools differ and every run acquires in this order.
+# If the pools share a budget or hosts, the hubs must leave room for a spoke.
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:

@@ -2,6 +2,7 @@
 #
 # The clusters are acquired one after the other, the oldest version first. With
 # a matrix over the pools, two runs could each hold what the other waits for.
+# If the pools share a budget or hosts, the old one must leave room for the new.
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:

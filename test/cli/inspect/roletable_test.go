@@ -52,6 +52,7 @@ func (f *fixture) tableRows() (rows []tableRow) {
 		tableRow{title: "`serviceaccounts/token`", resources: []string{":serviceaccounts/token"}},
 		tableRow{title: "RoleBinding", resources: []string{"rbac.authorization.k8s.io:rolebindings"}},
 		tableRow{title: "Namespace", resources: []string{":namespaces"}},
+		tableRow{title: "ResourceQuota", resources: []string{":resourcequotas"}},
 		tableRow{title: "HostedCluster", resources: []string{"hypershift.openshift.io:hostedclusters"}})
 }
 
