@@ -36,6 +36,7 @@ default_plain=(TestPlainKubernetes/custom)
 default_upgrade=(TestStoredObjects)
 # The default tier leaves out these top-level tests.
 slow_apiserver=(
+  TestBudgetSurvivesFaults
   TestNewCredentials
   TestHostPivotWithoutProbes
   TestBundleCrashBetweenAnyTwoWrites

@@ -112,7 +112,7 @@ func TestBudgetExample(t *testing.T) {
 	w.destroyed(spare)
 
 	shortage := "ResourceQuota " + w.namespace + "/budget allows 32Gi of requests.guestcluster.opdev.io/memory, and has no room for 14Gi more"
-	w.instanceCondition("small-0", v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForBudget, shortage)
+	w.eventually("the next spare to wait", w.lacksInstances(1, 1))
 	w.lease("little", ofPool("small"))
 	w.reason("little", v1alpha1.ReasonWaitingForBudget, shortage)
 	w.release("big")
@@ -150,6 +150,26 @@ func TestLoweredBudgetEndsNoLease(t *testing.T) {
 	if err := w.instances.Delete(t.Context(), alone, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
+}
+
+func TestSelectorAvoidsAPoolThatTheBudgetFills(t *testing.T) {
+	t.Parallel()
+	w := running(t, nil)
+	w.budget(3)
+	for name, cores := range map[string]int32{"a": 3, "b": 2} {
+		w.smallPool(name, func(s *v1alpha1.ClusterPoolSpec) { s.MaxSize, s.Template.Cores = 3, cores })
+	}
+	w.corePool(poolName, 0)
+	w.lease(job, nil)
+	w.bound(job)
+	w.lease("fits", selecting("tier=small"))
+	w.boundIn("fits", "b")
+	w.lease("waits", selecting("tier=small"))
+	w.eventually("one instance to wait", w.lacksInstances(2, 1))
+	w.reason("waits", v1alpha1.ReasonWaitingForBudget, "ResourceQuota "+w.namespace+"/budget")
+	w.release("fits")
+	w.boundIn("waits", "b")
+	w.eventually("no instance to wait", w.lacksInstances(2, 0))
 }
 
 // Two controllers lead at once, and their caches show no quota. They are replaced while instances wait.
