@@ -46,7 +46,7 @@ func (s *budgetSharer) classify() {
 	slices.SortFunc(s.waitingSpares, compareSpareRanks)
 }
 
-// classifyPool pairs a pool's leases with its instances, the most advanced first. Those that are left are spares.
+// classifyPool pairs a pool's leases with the instances that they accept, the most advanced first. Those that are left are spares.
 func (s *budgetSharer) classifyPool(p *poolShare, instances []*v1alpha1.ClusterInstance, occupied map[string]bool) {
 	s.pools = append(s.pools, p)
 	var leases []WaitingLease
@@ -62,20 +62,22 @@ func (s *budgetSharer) classifyPool(p *poolShare, instances []*v1alpha1.ClusterI
 	slices.SortFunc(instances, func(a, b *v1alpha1.ClusterInstance) int {
 		return cmp.Or(compareBool(b.IsReady(), a.IsReady()), compareBool(usesBudget(b), usesBudget(a)), compareBool(s.queued(b), s.queued(a)), compareAges(a, b))
 	})
+	hash, _ := TemplateHash(p.Pool) // the pool's reconcile reports an error
 	for _, i := range instances {
 		if usesBudget(i) {
 			p.covered++
 		}
+		taker := slices.IndexFunc(leases, func(l WaitingLease) bool { return Accepts(l.Lease, i, hash) })
 		unreachable := i.Status.ReadyTime != nil && !i.IsReady()
 		switch {
 		case i.Spec.ClaimRef != nil || named[i.UID]:
 			s.count(i, &s.used, &s.staying, &s.firm)
-		case len(leases) > 0 && !unreachable:
+		case taker >= 0 && !unreachable:
 			if s.queued(i) {
-				s.request(p, leases[0], i, instanceAmount(i))
+				s.request(p, leases[taker], i, instanceAmount(i))
 			}
 			s.count(i, &s.used, &s.staying, &s.firm)
-			leases = leases[1:]
+			leases = slices.Delete(leases, taker, taker+1)
 		default:
 			s.addSpare(p, i)
 		}
