@@ -111,3 +111,6 @@ go:
 steps:
   - change: "acquire: --acquire-timeout: type changed from duration to value"
     reason: It accepts every Go duration, and also days.
+json:
+  - change: "lease: .spec.poolRef: now omitted when empty"
+    reason: It is empty only in a lease with a poolSelector, which no release can create.
