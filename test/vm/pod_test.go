@@ -107,8 +107,12 @@ func testPodNode(t *testing.T, vm hosts.Host) {
 			write("inside", "/etc/kubernetes/manifests/guest.yaml", guestPod)+
 			write("inside", "/var/lib/kubelet/kubeadm-flags.env", "KUBELET_KUBECONFIG_ARGS="))
 		// The step's commands enter as this one does. A process in the node's root cgroup would keep the kubelet from starting.
-		expect(t, vm, "the cgroup of a command that the runtime starts", findNode+`nsenter --target "$(pgrep -ox containerd)" --mount `+ctrInVM+
-			` --namespace k8s.io task exec --exec-id start "${node##*/}" sh -c 'systemctl start kubelet && cat /proc/self/cgroup'`, "0::/init.scope")
+		expect(t, vm, "the cgroup of a command that the runtime starts", findNode+`nsenter --target "$(pgrep -ox containerd)" --mount --pid `+ctrInVM+
+			` --namespace k8s.io task exec --exec-id start "${node##*/}" sh -c 'systemctl start kubelet && cat /proc/self/cgroup' |
+			sed "s|${node#/sys/fs/cgroup}|NODE|"`, "0::NODE/init.scope")
+		if t.Failed() {
+			t.FailNow() // the wait would take minutes
+		}
 		await(t, "the guest's container below the node's", func(ctx context.Context) (string, error) {
 			return vm.Run(ctx, findNode+`for dir in "$node"/kubelet.slice/*/*/*/*.scope; do grep -qx 67108864 $dir/memory.max && grep -q . $dir/cgroup.procs && exit; done
 				inside journalctl --unit kubelet --lines 5; false`)
