@@ -80,6 +80,8 @@ func (u user) withHelm() {
 
 	u.run(strings.Replace(install, "--wait", values, 1))
 	u.addLogin("")
+	// The rig's mirror signs its lists with a key of its own.
+	u.run(`kubectl create configmap trusted-keys -n guestcluster-bundles --from-file="$RIG_STATE/bundle/signing-key.asc"`)
 	u.run("kubectl rollout status -n guestcluster-system deployment/guestcluster-controller --timeout=5m; kubectl apply -f examples/crc/bundle.yaml")
 	u.leaseWithLogin()
 	u.run(bundleReady)
