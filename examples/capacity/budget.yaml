@@ -1,9 +1,12 @@
 # Two pools share a budget that has room for two small clusters, or for a large one.
+# A budget covers every pool of its namespace. Prepare this one first:
+#   kubectl guestcluster init --pools team-clusters --type hcp
+# and store the pull secret in it.
 apiVersion: v1
 kind: ResourceQuota
 metadata:
   name: budget
-  namespace: clusters
+  namespace: team-clusters
 spec:
   hard:
     requests.guestcluster.opdev.io/cpu: "12"
@@ -15,7 +18,7 @@ apiVersion: guestcluster.opdev.io/v1alpha1
 kind: ClusterPool
 metadata:
   name: small
-  namespace: clusters
+  namespace: team-clusters
 spec:
   type: hcp
   warmSpares: 1
@@ -28,7 +31,7 @@ apiVersion: guestcluster.opdev.io/v1alpha1
 kind: ClusterPool
 metadata:
   name: large
-  namespace: clusters
+  namespace: team-clusters
 spec:
   type: hcp
   maxSize: 1

@@ -128,21 +128,40 @@ func (g holdAndWait) addFile(t *testing.T, text string) {
 }
 
 // The examples share one graph, because their runs may share pools.
+// A budget joins all pools of its namespace, so that no order of acquires is safe there.
 func TestExamplesCannotDeadlock(t *testing.T) {
 	g, examples := holdAndWait{}, os.DirFS("../../examples")
+	budget := regexp.MustCompile(`\nkind: ResourceQuota\nmetadata:\n(?:  .*\n)*?  namespace: (\S+)`)
+	poolNamespace := regexp.MustCompile(`- name: pool-namespace\n +value: ([^$\s]+)`)
+	budgets, several := map[string]string{}, map[string]string{} // files by namespace
 	err := fs.WalkDir(examples, ".", func(file string, _ fs.DirEntry, err error) error {
 		if err != nil || !strings.HasSuffix(file, ".yaml") {
 			return err
 		}
 		text, err := fs.ReadFile(examples, file)
-		t.Run(file, func(t *testing.T) { g.addFile(t, string(text)) })
+		own := holdAndWait{}
+		t.Run(file, func(t *testing.T) { own.addFile(t, string(text)) })
+		for held, wanted := range own {
+			g[held] = append(g[held], wanted...)
+			for _, found := range poolNamespace.FindAllSubmatch(text, -1) {
+				several[string(found[1])] = file
+			}
+		}
+		for _, found := range budget.FindAllSubmatch(text, -1) {
+			budgets[string(found[1])] = file
+		}
 		return err
 	})
-	if err != nil || len(g) < 2 {
-		t.Fatalf("found %v, want the examples with several clusters: %v", g, err)
+	if err != nil || len(g) < 2 || len(budgets) == 0 || len(several) == 0 {
+		t.Fatalf("found %v in %v and the budgets %v, want the examples with several clusters and with a budget: %v", g, several, budgets, err)
 	}
 	if pools := g.deadlocked(); len(pools) > 0 {
 		t.Errorf("concurrent runs can deadlock on %v: acquire with runAfter, one cluster of each pool, in one order", pools)
+	}
+	for namespace, file := range several {
+		if quota, found := budgets[namespace]; found {
+			t.Errorf("the first clusters of concurrent runs of %s can fill the budget of %s: use another namespace than %s", file, quota, namespace)
+		}
 	}
 }
 
