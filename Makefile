@@ -54,7 +54,7 @@ test test-all test-compat e2e: OPENSHIFT := yes
 test: $(TEST_RIG) ## start the rig and run the default tier of tests; STAGES="a b" selects stages
 	STAGES="$(STAGES)" hack/test.sh
 
-test-all: $(TEST_RIG) ## run all test stages, including slow tests, fuzzing and the race detector
+test-all: $(TEST_RIG) ## run all test stages that have not passed on this tree, with slow tests, fuzzing and the race detector; AFRESH=1 repeats all
 	STAGES="$(STAGES)" hack/test.sh all
 
 test-compat: $(TEST_RIG) ## compare the APIs with each release, then upgrade from it on the rig; STAGES=compat needs no rig

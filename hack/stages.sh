@@ -1,5 +1,7 @@
 # shellcheck shell=bash
 # Sourced by hack/test.sh: runs its stage_NAME functions, selects tests and reports.
+# A stage leaves its results in files named $results/$stage.*.
+source hack/records.sh
 
 # go_test ARGS... runs go test for the current stage and fails if no test ran. make verify runs go vet.
 go_test() {
@@ -47,10 +49,10 @@ declared_tests() {
     sed -E 's|/[^/]*:func (\w+).*| \1|' | sort -u
 }
 
-# finished_tests prints "RESULT SECONDS FOLDER TEST" for every test and subtest that ran.
+# finished_tests prints "RESULT SECONDS FOLDER TEST" for every test and subtest that the current stage ran.
 finished_tests() {
-  cat "$results"/*.json 2>/dev/null |
-    sed -nE 's#.*"Action":"(pass|fail|skip)","Package":"opdev.io/guestcluster/([^"]*)","Test":"(.*)","Elapsed":([0-9.]+).*#\1 \4 \2 \3#p'
+  [ ! -f "$results/$stage.json" ] ||
+    sed -nE 's#.*"Action":"(pass|fail|skip)","Package":"opdev.io/guestcluster/([^"]*)","Test":"(.*)","Elapsed":([0-9.]+).*#\1 \4 \2 \3#p' "$results/$stage.json"
 }
 
 # left_out prints the tests that did not run; whole packages only as a count.
@@ -69,36 +71,55 @@ all_stages() { compgen -A function stage_ | sed 's/^stage_//'; }
 
 print_time() { printf '%-12s %3dm%02ds  %s\n' "$1" $(($2 / 60)) $(($2 % 60)) "$3"; }
 
-report() { # the stages that ran
-  finished_tests >"$results/finished"
+count_tests() { awk '{ n[$1]++ } END { printf "%d passed, %d failed, %d skipped\n", n["pass"], n["fail"], n["skip"] }' "$@"; }
+
+report() { # the selected stages
+  local stage
+  cat "$results"/*.tests >"$results/finished"
   echo "== slowest tests"
   LC_ALL=C sort -k2,2nr "$results/finished" | awk 'NR <= 10 { printf "%6.1fs  %s %s\n", $2, $3, $4 }'
-  if [ -z "${STAGES:-}" ]; then
+  if [ -z "${STAGES:-}" ] && [ "$tier" != faults ]; then
     echo "== left out (DEVELOPMENT.md lists the targets that run them)"
     all_stages | grep -vxFf <(printf '%s\n' "$@") | xargs -r echo stages:
     left_out
   fi
   echo "== stages"
-  cat "$results/times"
+  for stage; do cat "$results/$stage.line"; done
   print_time total "$SECONDS" ""
-  awk '{ n[$1]++ } END { printf "%d passed, %d failed, %d skipped\n", n["pass"], n["fail"], n["skip"] }' "$results/finished"
 }
 
+# run_stage runs the current stage and writes its line of the report.
+run_stage() {
+  local began=$SECONDS outcome=ok code=0
+  "stage_$stage" || outcome=FAILED code=1
+  finished_tests >"$results/$stage.tests"
+  [ ! -s "$results/$stage.tests" ] || outcome+=": $(count_tests "$results/$stage.tests")"
+  print_time "$stage" $((SECONDS - began)) "$outcome" >"$results/$stage.line"
+  return "$code"
+}
+
+# run_stages ALL... runs the stages that STAGES names, or else all. Every tier but the
+# default one resumes. The caller's function last_lines sums up.
 run_stages() {
-  local stage began outcome failed=
-  for stage in "${@:-}"; do
+  local stage selected=("$@") failed='' code=0
+  [ -z "${STAGES:-}" ] || read -ra selected <<<"$STAGES"
+  for stage in "${selected[@]:-}"; do
     declare -F "stage_$stage" >/dev/null || { echo "test: unknown stage '$stage': choose from $(all_stages | xargs)" >&2; return 2; }
   done
-  gotestsum=$(go tool -modfile=hack/tools.mod -n gotestsum) || return
   results=$(mktemp -d)
   trap 'rm -rf "$results"' EXIT
+  records=
+  [ "$tier" = default ] || open_records "${selected[@]}" || return
+  gotestsum=$(go tool -modfile=hack/tools.mod -n gotestsum) || return
   declared_tests >"$results/declared"
-  for stage; do
+  for stage in "${selected[@]}"; do
     echo "== $stage"
-    began=$SECONDS outcome=ok
-    "stage_$stage" || outcome=FAILED failed="$failed $stage"
-    print_time "$stage" $((SECONDS - began)) "$outcome" | tee -a "$results/times"
+    if [ -n "$records" ]; then resume run_stage; else run_stage; fi || failed+=" $stage"
+    cat "$results/$stage.line"
   done
-  report "$@"
+  report "${selected[@]}"
+  [ -z "$records" ] || report_tree "$@" || [ -n "${STAGES:-}" ] || code=1
+  last_lines
   [ -z "$failed" ] || { echo "test: failed in:$failed" >&2; return 1; }
+  return "$code"
 }

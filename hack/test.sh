@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the stages of a test tier: hack/test.sh [default|all].
-# STAGES="a b" runs only those stages. The last line counts the tests.
+# STAGES="a b" runs only those stages. Otherwise tier all skips those that have passed on
+# this tree, unless AFRESH=1. The last line counts the tests.
 # shellcheck disable=SC2034 # only and except read the lists by name
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
@@ -59,11 +60,11 @@ stage_fuzz() { TIME=5s hack/fuzz.sh; }
 stage_promql() { (cd test/promql && go_test -vet= ./...); } # a module of its own, which make verify does not vet
 stage_release() { (cd hack/release && go_test -count=1 ./...); } # a module of its own
 stage_compat() { go_test -count=1 ./test/compat/static; }
-stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/...; }
+stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/... ./test/stages; }
 stage_apiserver() { except slow_apiserver -count=1 -p 2 -parallel 12 ./test/broker/... ./test/cel/... ./test/cli/... ./test/bootstrap ./test/diagnostics; }
 stage_faults() { except slow_faults -count=1 -parallel 8 ./test/faults/...; }
 stage_race() {
-  hack/need.sh gcc ignition-validate:ignition /usr/include/stdlib.h:libc6-dev &&
+  hack/need.sh gcc ssh:openssh-client ignition-validate:ignition /usr/include/stdlib.h:libc6-dev &&
     CGO_ENABLED=1 GOGC=100 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
 }
 stage_network() { hack/need.sh ip:iproute2 iptables nft:nftables && go_test -count=1 -tags e2e ./test/podnetwork ./internal/host/podnode; }
@@ -85,6 +86,13 @@ stage_plain() { hack/rig-deploy.sh && only default_plain -count=1 -parallel 3 -t
 stage_install() { hack/need.sh git && go_test -count=1 -tags e2e ./test/install; }
 stage_upgrade() { only default_upgrade -count=1 -p 1 -parallel 4 -tags e2e ./test/compat/stored ./test/compat/upgrade; }
 
+# What a stage depends on besides the files that are not Markdown.
+reads_unit() { pages '.*'; }
+reads_apiserver() { pages docs/security; }
+reads_e2e() { pages docs/leases; }
+reads_install() { pages 'docs/(quickstart.*|install|uninstall)' && code_of HEAD; } # it also installs a clone
+
+last_lines() { count_tests "$results/finished"; }
+
 source hack/stages.sh
-[ -z "${STAGES:-}" ] || read -ra stages <<<"$STAGES"
 run_stages "${stages[@]}"
