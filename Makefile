@@ -83,8 +83,9 @@ e2e: rig-hosts rig-pods rig-deploy ## run the end-to-end tests on the rig
 bench: ## benchmark pkg/plan and pkg/runs
 	go test -run '^$$' -bench . -benchmem ./pkg/plan/... ./pkg/runs/...
 
-bench-bind: ## benchmark binding against plain writes, kube-scheduler and Boskos; SIZES="100 1000" is a quick run
-	@set -o pipefail; SIZES="$(SIZES)" go test -run '^$$' -bench Bind -benchtime 1x -timeout 90m ./test/bind | $(FIGURES)
+bench-bind: ## benchmark binding against releases, plain writes and other brokers; CASE=burst or selector selects a case, ROUNDS=1 is a quick run
+	@set -o pipefail; CASE="$(CASE)" SIZES="$(SIZES)" ROUNDS="$(ROUNDS)" AGAINST="$(AGAINST)" PROFILES="$(abspath $(PROFILES))" \
+		go test -run '^$$' -bench 'Bind/$(CASE)' -benchtime 1x -timeout 6h ./test/bind | $(FIGURES)
 
 bench-bundle: ## benchmark bundle preparation against curl, sha256sum, tar and qemu-img
 	@hack/need.sh curl zstd qemu-img:qemu-utils

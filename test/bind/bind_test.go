@@ -1,178 +1,149 @@
 package bind
 
 import (
-	"context"
 	"fmt"
 	"os"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
 
-	"opdev.io/guestcluster/test/internal/broker"
+	"opdev.io/guestcluster/test/compat"
 	"opdev.io/guestcluster/test/internal/process"
-	"opdev.io/guestcluster/test/internal/server"
-	"opdev.io/guestcluster/test/rig/apiserver"
+	"opdev.io/guestcluster/test/internal/rounds"
 )
 
 const (
-	// boskosSize is where Boskos is measured, by a sample of acquires: all of them would take hours.
-	boskosSize, boskosSample = 5000, 200
-	idle                     = 10 * time.Second
+	// boskosSample is how many acquisitions are timed: all of them would take hours.
+	boskosSample = 200
+	idle         = 10 * time.Second
 )
 
-// sizes are the numbers of leases and Ready instances.
-func sizes(b *testing.B) []int {
-	b.Helper()
-	var list []int
-	for _, text := range strings.Fields(os.Getenv("SIZES")) {
-		n, err := strconv.Atoi(text)
-		if err != nil || n < pools || n%pools != 0 {
-			b.Fatalf("SIZES has %q, want multiples of %d", text, pools)
-		}
-		list = append(list, n)
-	}
-	if len(list) == 0 {
-		return []int{100, 1000, 5000, 10000}
-	}
-	return list
-}
-
-// round is what was measured with one number of leases on one API server.
-type round struct {
-	size                   int
-	ours, floor, scheduler burst
-	boskos                 burst
-	writes                 calls
-	idleWrites             int
-	reconciles             float64
-	controller, servers    time.Duration
-	memory                 float64
-	recovery               time.Duration
-}
-
-// BenchmarkBindBySelector uses the first size.
-func BenchmarkBindBySelector(b *testing.B) { compareSelectors(b, max(sizes(b)[0], matchingPools)) }
-
-// BenchmarkBind prints a table and, last, the figures of merit in one line.
+// BenchmarkBind prints tables, and the figures of merit in the last line of each case.
 func BenchmarkBind(b *testing.B) {
-	binary, err := process.Build(b.Context(), b.TempDir())
-	if err != nil {
-		b.Fatal(err)
+	size := matchingPools
+	if os.Getenv("CASE") == "selector" { // else SIZES is for the bursts, which can be far larger
+		size = sizes(b, size)[0]
+	}
+	b.Run("selector", func(b *testing.B) { compareSelectors(b, size) })
+	b.Run("burst", compareBursts)
+}
+
+// peers serve a burst without Guestcluster.
+var peers = map[string]func(f *farm, size int) burst{
+	"writes": func(f *farm, size int) burst {
+		f.growPools(size)
+		return f.floor(size)
+	},
+	"kube-scheduler": (*farm).schedule,
+	"boskos":         func(f *farm, size int) burst { return f.boskos(size+1, min(size, boskosSample)) }, // one shows that it has started
+}
+
+// aftermath is what the working tree's controller does after a burst.
+type aftermath struct {
+	memory, idleWrites float64
+	recovery           time.Duration
+}
+
+// bursts are the rounds of one size.
+type bursts struct {
+	sides map[string]trials
+	after []aftermath
+}
+
+func compareBursts(b *testing.B) {
+	others := against(compat.Releases[0][:7], "writes", "kube-scheduler")
+	sides, all, count := append([]string{workingTree}, others...), sizes(b, 1000), roundCount(b)
+	versions := map[string]version{}
+	for _, side := range sides {
+		if peers[side] == nil {
+			versions[side] = build(b, side)
+		} else {
+			versions[side] = versions[workingTree]
+		}
 	}
 	fmt.Println() // ends the line that go test has begun
-	var rounds []round
-	var ours []burst
-	for _, size := range sizes(b) {
-		r := measure(b, binary, size)
-		r.print()
-		rounds, ours = append(rounds, r), append(ours, r.ours)
-	}
-	last, boskos := rounds[len(rounds)-1], "-"
-	for _, r := range rounds {
-		if len(r.boskos.each) > 0 {
-			boskos = fmt.Sprintf("%.1f", r.ours.rate()/r.boskos.rate())
+	var last bursts
+	var rates, memory []float64
+	for _, size := range all {
+		last = bursts{sides: map[string]trials{}}
+		for round, side := range rounds.Alternate(count, sides...) {
+			fmt.Fprintf(os.Stderr, "bind: %d leases, round %d, %s\n", size, round, side)
+			last.measure(newStage(b, versions[side]), side, size, round)
 		}
+		fmt.Printf("%d leases, %d rounds\n", size, count)
+		for _, side := range sides {
+			last.sides[side].print(side)
+		}
+		fmt.Printf("  afterwards:    controller %s; writes in %s of rest: %s; first bind after kill -9: %s\n",
+			last.memory().Summary(0, "MiB"), idle, last.idleWrites().Summary(0, ""), last.recovery().Summary(1, "s"))
+		rates, memory = append(rates, last.sides[workingTree].rate().Median()), append(memory, last.memory().Median())
 	}
-	if first := rounds[0]; last.size > first.size {
-		fmt.Printf("memory: %.1f MiB per 1000 instances with their leases\n", (last.memory-first.memory)*1000/float64(last.size-first.size))
+	if n := len(all) - 1; all[n] > all[0] {
+		fmt.Printf("growth: exponent %.2f, %.1f MiB per 1000 instances with their leases\n", exponent(all, rates), (memory[n]-memory[0])*1000/float64(all[n]-all[0]))
 	}
-	fmt.Printf("bind: exponent %.2f, %.2f of floor, %.2f of kube-scheduler, %s of boskos at %d, %.2f writes per bind, idle writes %d, recovery %.1f s\n",
-		exponent(ours), last.ours.rate()/last.floor.rate(), last.ours.rate()/last.scheduler.rate(), boskos, boskosSize,
-		float64(last.protocol())/float64(last.size), last.idleWrites, last.recovery.Seconds())
+	fmt.Println("bind:", last.merit(others))
 }
 
-// protocol counts the writes that bind: instanceRef, claimRef, Secret, Bound.
-func (r round) protocol() int {
-	return r.writes.sum("PUT clusterleases/status 200") + r.writes.sum("PATCH clusterinstances 200") + r.writes.sum("POST secrets 201")
-}
-
-func (r round) print() {
-	n := float64(r.size)
-	fmt.Printf("%d leases\n  ours           %s\n  bare writes    %s\n  kube-scheduler %s\n  boskos         %s\n", r.size, r.ours, r.floor, r.scheduler, r.boskos)
-	fmt.Printf("  for each lease: %.1f reconciles, CPU %.1f ms of the controller and %.1f ms of API server and etcd, conflicts %.3f\n",
-		r.reconciles/n, r.controller.Seconds()*1000/n, r.servers.Seconds()*1000/n, float64(r.writes.sum(" 409"))/n)
-	fmt.Printf("  writes: %s\n  controller %.0f MiB; writes in %s of rest: %d; first bind after kill -9: %s\n",
-		r.writes.per(r.size), r.memory, idle, r.idleWrites, r.recovery.Round(100*time.Millisecond))
-}
-
-func measure(b *testing.B, binary string, size int) round {
-	b.Helper()
-	fmt.Fprintf(os.Stderr, "bind: prepare %d Ready instances\n", size)
-	s, err := server.Start(b.Context(), server.Options{Tekton: true, Prepare: func(ctx context.Context, s *server.Server) error { return process.Install(ctx, s, nil) }})
-	if err != nil {
-		b.Fatal(err)
+// measure adds one trial, and stops the stage.
+func (r *bursts) measure(s *stage, side string, size, round int) {
+	s.b.Helper()
+	defer func() { s.must(s.server.Stop()) }()
+	if peer := peers[side]; peer != nil {
+		r.sides[side] = append(r.sides[side], trial{burst: peer(s.farm, size)})
+		return
 	}
-	defer func() { _ = s.Stop() }()
-	guests := broker.NewGuests(b)
-	f := newFarm(b, s, guests)
-	config, err := process.ConfigOf(s)
-	f.must(err)
-	f.must(process.Allow(b.Context(), s, f.namespace))
-	for i := range pools {
-		f.grow(poolName(i), size/pools)
-	}
-	late := newFarm(b, s, guests) // else the benchmark's own list of all leases would slow the start
-	f.must(process.Allow(b.Context(), s, late.namespace))
+	s.growPools(size)
+	late := newFarm(s.b, s.server, s.guests) // else the benchmark's own list of all leases would slow the start
+	s.must(process.Allow(s.b.Context(), s.server, late.namespace))
 	late.grow("late", 2)
-	start := func() *process.Process {
-		return process.Start(b, process.Options{Binary: binary, Name: "controller", Config: config, Guests: guests.Address(), Domain: broker.Domain})
-	}
-	controller := start()
-	f.served()
-	f.quiet(3 * time.Second)
-	r := round{size: size}
-	r.bind(f, controller)
-	controller.Kill()
-	r.recover(late, start)
-
-	bare := newFarm(b, s, guests)
-	for i := range pools {
-		bare.grow(poolName(i), size/pools)
-	}
-	r.floor = bare.floor(size)
-	r.scheduler = newFarm(b, s, guests).schedule(size)
-	if size == boskosSize {
-		r.boskos = newFarm(b, s, guests).boskos(size, boskosSample)
-	}
-	return r
-}
-
-// bind measures one burst of leases and the rest after it.
-func (r *round) bind(f *farm, controller *process.Process) {
-	f.b.Helper()
-	fmt.Fprintf(os.Stderr, "bind: bind %d leases\n", r.size)
-	servers := []int{f.server.PID(apiserver.APIServer), f.server.PID(apiserver.Etcd)}
-	before, reconciled := countCalls(f.b, f.server), f.reconciles(controller)
-	own, theirs := cpuOf(controller.PID()), cpuOf(servers...)
-	r.ours = f.leases("job", r.size, poolName)
-	f.quiet(3 * time.Second)
-	r.writes = countCalls(f.b, f.server).since(before)
-	r.reconciles = f.reconciles(controller) - reconciled
-	r.controller, r.servers, r.memory = cpuOf(controller.PID())-own, cpuOf(servers...)-theirs, memoryOf(controller.PID())
-	rest := countCalls(f.b, f.server)
-	time.Sleep(idle) // the time that is measured
-	for _, n := range countCalls(f.b, f.server).since(rest) {
-		r.idleWrites += n
+	s.start()
+	defer func() { s.controller.Kill() }()
+	s.served()
+	s.quiet(settled)
+	r.sides[side] = append(r.sides[side], s.bind(fmt.Sprint("burst", round), size, poolName))
+	if side == workingTree {
+		r.after = append(r.after, s.restAndRecover(late))
 	}
 }
 
-// recover measures from the start of a controller whose predecessor was killed
-// to the first lease that it binds.
-func (r *round) recover(f *farm, start func() *process.Process) {
-	f.b.Helper()
+// restAndRecover counts the writes at rest, kills the controller, and times the first bind of the next one.
+func (s *stage) restAndRecover(late *farm) aftermath {
+	s.b.Helper()
+	after, written := aftermath{memory: memoryOf(s.controller.PID())}, countCalls(s.b, s.server)
+	select {
+	case <-time.After(idle):
+	case <-s.b.Context().Done():
+	}
+	after.idleWrites = countCalls(s.b, s.server).Since(written).Total()
+	s.controller.Kill()
 	began := time.Now()
-	controller := start()
-	f.leases("late", 1, func(int) string { return "late" })
-	r.recovery = time.Since(began)
-	controller.Kill()
+	s.start()
+	late.leases("late", 1, func(int) string { return "late" })
+	after.recovery = time.Since(began)
+	return after
 }
 
-func (f *farm) reconciles(p *process.Process) float64 {
-	f.b.Helper()
-	n, err := p.Reconciles()
-	if err != nil {
-		f.b.Fatal(err)
+func (r bursts) memory() rounds.Sample {
+	return rounds.Of(r.after, func(a aftermath) float64 { return a.memory })
+}
+
+func (r bursts) idleWrites() rounds.Sample {
+	return rounds.Of(r.after, func(a aftermath) float64 { return a.idleWrites })
+}
+
+func (r bursts) recovery() rounds.Sample {
+	return rounds.Of(r.after, func(a aftermath) float64 { return a.recovery.Seconds() })
+}
+
+func (r bursts) merit(others []string) string {
+	ours := r.sides[workingTree]
+	parts := []string{fmt.Sprintf("%.1f reconciles, %.2f writes and %.1f ms of CPU per bind", ours.reconciles().Median(), ours.protocol().Median(), ours.cpu().Median())}
+	for _, side := range others {
+		part := fmt.Sprintf("against %s: rate %s", side, ratio(ours.rate(), r.sides[side].rate()))
+		if peers[side] == nil {
+			part += ", CPU " + ratio(ours.cpu(), r.sides[side].cpu())
+		}
+		parts = append(parts, part)
 	}
-	return n
+	return strings.Join(parts, "; ")
 }

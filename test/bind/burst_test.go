@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+	"sync"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -26,7 +27,13 @@ func requests[L runtime.Object](f *farm, prefix string, n int, list func(context
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
 	started, ended, left, all := make([]time.Time, n), make([]time.Time, n), n, make(chan struct{})
-	go broker.Follow(ctx, list, watcher, func(o runtime.Object, _ bool) {
+	watching := make(chan struct{})
+	listed := sync.OnceFunc(func() { close(watching) })
+	announcing := func(ctx context.Context, options metav1.ListOptions) (watch.Interface, error) {
+		defer listed()
+		return watcher(ctx, options)
+	}
+	go broker.Follow(ctx, list, announcing, func(o runtime.Object, _ bool) {
 		object, ok := o.(metav1.Object)
 		if !ok || !done(o) {
 			return
@@ -41,6 +48,10 @@ func requests[L runtime.Object](f *farm, prefix string, n int, list func(context
 			close(all)
 		}
 	})
+	select {
+	case <-watching: // the list of earlier objects is no part of the time
+	case <-ctx.Done():
+	}
 	f.parallel(n, func(ctx context.Context, i int) error {
 		started[i] = time.Now()
 		return create(ctx, fmt.Sprintf("%s-%d", prefix, i), i)

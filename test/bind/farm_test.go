@@ -31,7 +31,7 @@ const (
 
 // farm is a namespace with pools of Ready instances.
 type farm struct {
-	b         *testing.B
+	b         testing.TB
 	server    *server.Server
 	guests    *broker.Guests
 	namespace string
@@ -41,7 +41,7 @@ type farm struct {
 	ready []*v1alpha1.ClusterInstance
 }
 
-func newFarm(b *testing.B, s *server.Server, guests *broker.Guests) *farm {
+func newFarm(b testing.TB, s *server.Server, guests *broker.Guests) *farm {
 	b.Helper()
 	f := &farm{b: b, server: s, guests: guests, namespace: s.Namespace(b, map[string]string{guestcluster.EnabledLabel: "true"})}
 	return f
@@ -66,6 +66,14 @@ func (f *farm) parallel(n int, do func(ctx context.Context, i int) error) {
 }
 
 func poolName(i int) string { return fmt.Sprintf("pool-%d", i%pools) }
+
+// growPools spreads size instances over the pools of poolName.
+func (f *farm) growPools(size int) {
+	f.b.Helper()
+	for i := range pools {
+		f.grow(poolName(i), size/pools)
+	}
+}
 
 // grow makes a pool and its instances, which are Ready at once: nobody
 // provisions anything here. No controller may run meanwhile.
@@ -148,11 +156,11 @@ func (f *farm) quiet(pause time.Duration) {
 	for began := time.Now(); time.Since(since) < pause; {
 		time.Sleep(pause / 4)
 		now := countCalls(f.b, f.server)
-		if len(now.since(last)) > 0 {
+		if len(now.Since(last)) > 0 {
 			last, since = now, time.Now()
 		}
 		if time.Since(began) > patience {
-			f.b.Fatalf("the controller still writes after %s: %v", patience, now.since(last))
+			f.b.Fatalf("the controller still writes after %s: %v", patience, now.Since(last))
 		}
 	}
 }

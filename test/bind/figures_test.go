@@ -15,6 +15,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
+	"opdev.io/guestcluster/test/internal/process"
 	"opdev.io/guestcluster/test/internal/server"
 )
 
@@ -43,19 +44,12 @@ func (b burst) percentile(p float64) time.Duration {
 	return b.each[min(len(b.each)-1, int(p*float64(len(b.each))))]
 }
 
-func (b burst) String() string {
-	if len(b.each) == 0 {
-		return "-"
-	}
-	return fmt.Sprintf("%.0f/s, p50 %s, p99 %s", b.rate(), b.percentile(0.5).Round(time.Millisecond), b.percentile(0.99).Round(time.Millisecond))
-}
-
 // exponent is the slope of the time for one answer over the number of answers,
 // both as logarithms: 0 when the cost is flat, 1 when it grows with the number.
-func exponent(bursts []burst) float64 {
+func exponent(sizes []int, rates []float64) float64 {
 	var xs, ys []float64
-	for _, b := range bursts {
-		xs, ys = append(xs, math.Log(float64(len(b.each)))), append(ys, -math.Log(b.rate()))
+	for i, size := range sizes {
+		xs, ys = append(xs, math.Log(float64(size))), append(ys, -math.Log(rates[i]))
 	}
 	mx, my := mean(xs), mean(ys)
 	var over, under float64
@@ -67,19 +61,16 @@ func exponent(bursts []burst) float64 {
 }
 
 func mean(list []float64) float64 {
-	sum := 0.0
+	total := 0.0
 	for _, x := range list {
-		sum += x
+		total += x
 	}
-	return sum / float64(len(list))
+	return total / float64(len(list))
 }
 
-// calls counts requests that change something, by verb, resource and code.
-type calls map[string]int
-
-// countCalls reads what the API server has counted since its start. Election
-// Leases are left out.
-func countCalls(b *testing.B, s *server.Server) calls {
+// countCalls reads how many writes the API server has counted since its start, by verb,
+// resource and code. Election Leases are left out.
+func countCalls(b testing.TB, s *server.Server) process.Counts {
 	b.Helper()
 	raw, err := s.Kube.CoreV1().RESTClient().Get().AbsPath("/metrics").DoRaw(context.Background())
 	if err != nil {
@@ -90,7 +81,7 @@ func countCalls(b *testing.B, s *server.Server) calls {
 	if err != nil {
 		b.Fatal(err)
 	}
-	found := calls{}
+	found := process.Counts{}
 	for _, metric := range families["apiserver_request_total"].GetMetric() {
 		labels := map[string]string{}
 		for _, l := range metric.GetLabel() {
@@ -98,67 +89,21 @@ func countCalls(b *testing.B, s *server.Server) calls {
 		}
 		verb := labels["verb"]
 		if (verb == "POST" || verb == "PUT" || verb == "PATCH" || verb == "APPLY" || verb == "DELETE") && labels["group"] != "coordination.k8s.io" && labels["group"] != "authorization.k8s.io" {
-			found[strings.TrimSuffix(verb+" "+labels["resource"]+"/"+labels["subresource"], "/")+" "+labels["code"]] += int(metric.GetCounter().GetValue())
+			found[strings.TrimSuffix(verb+" "+labels["resource"]+"/"+labels["subresource"], "/")+" "+labels["code"]] += metric.GetCounter().GetValue()
 		}
 	}
 	return found
 }
 
-func (c calls) since(before calls) calls {
-	more := calls{}
-	for name, n := range c {
-		if n > before[name] {
-			more[name] = n - before[name]
-		}
-	}
-	return more
-}
-
 // sum counts the calls whose text has the part.
-func (c calls) sum(part string) int {
-	n := 0
+func sum(c process.Counts, part string) float64 {
+	n := 0.0
 	for name, count := range c {
 		if strings.Contains(name, part) {
 			n += count
 		}
 	}
 	return n
-}
-
-// per says how many calls there were for each of n, the most frequent first.
-func (c calls) per(n int) string {
-	var names []string
-	for name, count := range c {
-		if count*50 > n { // the rest is noise
-			names = append(names, name)
-		}
-	}
-	slices.SortFunc(names, func(a, b string) int { return c[b] - c[a] })
-	for i, name := range names {
-		names[i] = fmt.Sprintf("%s %.2f", name, float64(c[name])/float64(n))
-	}
-	return strings.Join(names, ", ")
-}
-
-// clockTick is the kernel's unit of CPU time in /proc.
-const clockTick = 10 * time.Millisecond
-
-// cpuOf is the CPU time that processes have used.
-func cpuOf(pids ...int) time.Duration {
-	var sum time.Duration
-	for _, pid := range pids {
-		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
-		if err != nil {
-			continue
-		}
-		_, rest, _ := strings.Cut(string(text), ") ")
-		fields := strings.Fields(rest)
-		for _, field := range fields[11:13] { // utime and stime
-			ticks, _ := strconv.Atoi(field)
-			sum += time.Duration(ticks) * clockTick
-		}
-	}
-	return sum
 }
 
 // memoryOf is the resident memory of a process in MiB.

@@ -1,74 +1,96 @@
 package bind
 
 import (
-	"context"
 	"fmt"
-	"slices"
+	"os"
 	"testing"
 	"time"
 
-	"opdev.io/guestcluster/test/internal/broker"
-	"opdev.io/guestcluster/test/internal/process"
-	"opdev.io/guestcluster/test/internal/server"
+	"opdev.io/guestcluster/test/compat"
+	"opdev.io/guestcluster/test/internal/rounds"
 )
 
 const (
 	matchingPools = 100
-	// singles are leased one after the other, before the burst.
-	singles = 25
+	// singles are leased one after the other in each round, before the burst.
+	singles = 5
 )
 
-// compareSelectors binds named leases in one namespace of 100 pools, and leases with a selector in another.
-func compareSelectors(b *testing.B, size int) {
-	binary, err := process.Build(b.Context(), b.TempDir())
-	if err != nil {
-		b.Fatal(err)
-	}
-	s, err := server.Start(b.Context(), server.Options{Tekton: true, Prepare: func(ctx context.Context, s *server.Server) error { return process.Install(ctx, s, nil) }})
-	if err != nil {
-		b.Fatal(err)
-	}
-	defer func() { _ = s.Stop() }()
-	guests := broker.NewGuests(b)
-	named, selected := newFarm(b, s, guests), newFarm(b, s, guests)
-	name := func(i int) string { return fmt.Sprint("pool-", i%matchingPools) }
-	for _, f := range []*farm{named, selected} {
-		f.must(process.Allow(b.Context(), s, f.namespace))
-		for i := range matchingPools {
-			f.grow(name(i), (singles+size-1-i)/matchingPools+1)
-		}
-	}
-	config, err := process.ConfigOf(s)
-	named.must(err)
-	controller := process.Start(b, process.Options{Binary: binary, Name: "controller", Config: config, Guests: guests.Address(), Domain: broker.Domain})
-	defer controller.Kill()
-	named.served()
-	selected.served()
-	named.quiet(3 * time.Second)
+// contender is a stage with 100 pools and instances for all rounds.
+type contender struct {
+	*stage
+	side     string
+	selects  bool
+	leased   int
+	alone    rounds.Sample
+	together trials
+}
 
-	var alone, together [2]burst
-	cases := []struct {
-		label string
-		farm  *farm
-		pool  func(int) string
-	}{{"named   ", named, name}, {"selector", selected, func(int) string { return anyPool }}}
-	for i := range singles {
-		for n, c := range cases {
-			one := c.farm.leases(fmt.Sprint("single", i), 1, func(int) string { return c.pool(i) })
-			alone[n].each = append(alone[n].each, one.took)
-			time.Sleep(200 * time.Millisecond) // the writes that follow a bind are not the next one's cost
+func matchingPool(i int) string { return fmt.Sprint("pool-", i%matchingPools) }
+
+// compareSelectors binds leases with a selector, named ones, and named ones with the controllers of other commits.
+func compareSelectors(b *testing.B, size int) {
+	ours, count := build(b, workingTree), roundCount(b)
+	selector, named := &contender{stage: newStage(b, ours), side: "selector", selects: true}, &contender{stage: newStage(b, ours), side: "named"}
+	all := []*contender{selector, named}
+	for _, commit := range against(compat.Releases[len(compat.Releases)-1][:7]) {
+		if peers[commit] == nil {
+			all = append(all, &contender{stage: newStage(b, build(b, commit)), side: commit})
 		}
 	}
-	fmt.Printf("\n%d leases among %d matching pools\n", size, matchingPools)
-	for n, c := range cases {
-		slices.Sort(alone[n].each)
-		c.farm.quiet(2 * time.Second)
-		before, cpu := countCalls(b, s), cpuOf(controller.PID())
-		together[n] = c.farm.leases("job", size, func(i int) string { return c.pool(singles + i) })
-		c.farm.quiet(2 * time.Second)
-		fmt.Printf("  %s alone %s; at once %s; controller CPU %.1f ms each\n    writes: %s\n", c.label, alone[n].percentile(0.5).Round(100*time.Microsecond), together[n],
-			(cpuOf(controller.PID())-cpu).Seconds()*1000/float64(size), countCalls(b, s).since(before).per(size))
+	instances := count * (singles + size)
+	for _, c := range all {
+		fmt.Fprintf(os.Stderr, "bind: prepare %d Ready instances, %s\n", instances, c.side)
+		for i := range matchingPools {
+			c.grow(matchingPool(i), (instances-1-i)/matchingPools+1)
+		}
+		c.start()
 	}
-	fmt.Printf("selector: %.2f of the time of a named lease alone, %.2f at once\n",
-		alone[1].percentile(0.5).Seconds()/alone[0].percentile(0.5).Seconds(), together[0].rate()/together[1].rate())
+	for _, c := range all {
+		c.served()
+		c.quiet(settled)
+	}
+	for round, c := range rounds.Alternate(count, all...) {
+		fmt.Fprintf(os.Stderr, "bind: round %d, %s\n", round, c.side)
+		c.measure(round, size)
+	}
+	fmt.Printf("\n%d leases among %d matching pools, %d rounds\n", size, matchingPools, count)
+	for _, c := range all {
+		c.together.print(c.side)
+		fmt.Printf("    alone:       %s\n", c.alone.Summary(1, "ms"))
+	}
+	for _, release := range all[2:] {
+		fmt.Printf("named: against %s: %s\n", release.side, named.against(release))
+	}
+	fmt.Printf("selector: against named: %s\n", selector.against(named))
+}
+
+func (c *contender) measure(round, size int) {
+	c.b.Helper()
+	var alone rounds.Sample
+	for i := range singles {
+		alone = append(alone, milliseconds(c.leases(fmt.Sprintf("single%d-%d", round, i), 1, c.next(1)).took))
+		c.quiet(200 * time.Millisecond) // the writes that follow a bind are not the next one's cost
+	}
+	c.alone = append(c.alone, alone.Median())
+	kind := "named"
+	if c.selects {
+		kind = "selector"
+	}
+	c.together = append(c.together, c.bind(fmt.Sprint(kind, round), size, c.next(size)))
+}
+
+// next returns the pools of the next n leases. Named ones take the pools in turn.
+func (c *contender) next(n int) func(int) string {
+	first := c.leased
+	c.leased += n
+	if c.selects {
+		return func(int) string { return anyPool }
+	}
+	return func(i int) string { return matchingPool(first + i) }
+}
+
+func (c *contender) against(other *contender) string {
+	return fmt.Sprintf("time alone %s, time at once %s, CPU %s",
+		ratio(c.alone, other.alone), ratio(other.together.rate(), c.together.rate()), ratio(c.together.cpu(), other.together.cpu()))
 }

@@ -28,7 +28,7 @@ func Install(ctx context.Context, s *server.Server, election map[string]any) err
 	}
 	var all []*unstructured.Unstructured
 	for _, pattern := range []string{"1*.yaml", "20*.yaml", "400*.yaml"} {
-		files, err := filepath.Glob(filepath.Join(server.Root(), "config", pattern))
+		files, err := filepath.Glob(filepath.Join(s.Tree, "config", pattern))
 		if err != nil {
 			return err
 		}

@@ -45,9 +45,14 @@ type Process struct {
 
 // Build compiles the controller into dir.
 func Build(ctx context.Context, dir string) (string, error) {
+	return BuildTree(ctx, server.Root(), dir)
+}
+
+// BuildTree compiles the controller of a checkout into dir.
+func BuildTree(ctx context.Context, tree, dir string) (string, error) {
 	binary := filepath.Join(dir, "controller")
 	command := exec.CommandContext(ctx, "go", "build", "-o", binary, "./cmd/controller")
-	command.Dir = server.Root()
+	command.Dir = tree
 	if out, err := command.CombinedOutput(); err != nil {
 		return "", fmt.Errorf("build the controller: %w\n%s", err, out)
 	}

@@ -48,7 +48,7 @@ func Root() string {
 }
 
 func (s *Server) installCRDs(ctx context.Context, withTekton bool) error {
-	directories := []string{filepath.Join(Root(), "config")}
+	directories := []string{filepath.Join(s.Tree, "config")}
 	if withTekton {
 		dir, err := builds.ModuleDir(ctx, Root(), tektonModule)
 		if err != nil {

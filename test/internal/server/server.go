@@ -1,6 +1,7 @@
 package server
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -31,6 +32,8 @@ type Options struct {
 	// Watcher gives the test's clients an API server of their own on the same
 	// etcd: it stays while that of Config is restarted, and misses nothing.
 	Watcher bool
+	// Tree is the checkout whose config/ is installed. The default is Root.
+	Tree string
 	// Prepare runs before the tests.
 	Prepare func(ctx context.Context, s *Server) error
 }
@@ -42,6 +45,8 @@ type Server struct {
 	Guest   versioned.Interface
 	Tekton  tekton.Interface
 	Dynamic dynamic.Interface
+	// Tree is the checkout whose config/ is installed.
+	Tree string
 
 	names atomic.Int64
 }
@@ -92,6 +97,7 @@ func Start(ctx context.Context, options Options) (*Server, error) {
 		Guest:   versioned.NewForConfigOrDie(config),
 		Tekton:  tekton.NewForConfigOrDie(config),
 		Dynamic: dynamic.NewForConfigOrDie(config),
+		Tree:    cmp.Or(options.Tree, Root()),
 	}
 	if err := s.installCRDs(ctx, options.Tekton); err != nil {
 		return nil, errors.Join(fmt.Errorf("install CRDs: %w", err), s.Stop())
