@@ -58,13 +58,13 @@ func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interfa
 	}
 	c.namespace, c.namespaceErr = kubeapi.Get[corev1.Namespace](ctx, c.client, kubeapi.Namespaces, "", c.Namespace)
 	c.installation(ctx)
-	c.admissionPolicy(ctx)
+	c.ifReadable(func() { c.admissionPolicy(ctx) })
 	use := c.usage(ctx, request)
 	c.tekton(ctx, use.specs)
 	if c.namespace.DeletionTimestamp != nil {
 		c.add(Fail, "Namespace", "it is being deleted; wait and create it again", "")
 	}
-	c.openGrants(ctx, use.forPools)
+	c.ifReadable(func() { c.openGrants(ctx, use.forPools) })
 	if use.forPools {
 		c.poolNamespace(ctx, use)
 	}

@@ -43,7 +43,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 		}
 		c.inputs(ctx, spec)
 	}
-	c.budget(ctx, use.pools)
+	c.ifReadable(func() { c.budget(ctx, use.pools) })
 	for _, inventory := range use.inventories {
 		c.inventory(ctx, inventory)
 	}

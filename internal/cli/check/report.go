@@ -68,14 +68,19 @@ func (r *Report) Failed(strict bool) bool {
 }
 
 // asNotes runs checks that must not fail --strict for a setup that has passed it before.
-func (r *Report) asNotes(checks func()) {
+func (r *Report) asNotes(checks func()) { r.demote(checks, Warn, Unknown) }
+
+// ifReadable is asNotes for checks whose findings count, but which need permissions that earlier releases did not.
+func (r *Report) ifReadable(checks func()) { r.demote(checks, Unknown) }
+
+func (r *Report) demote(checks func(), statuses ...Status) {
 	before := r.Checks
 	r.Checks = nil
 	checks()
 	found := r.Checks
 	r.Checks = before
 	for _, result := range found {
-		if result.Status == Warn || result.Status == Unknown {
+		if slices.Contains(statuses, result.Status) {
 			result.Status = Note
 		}
 		r.add(result.Status, result.Name, result.Message, result.Fix)

@@ -26,8 +26,8 @@ func TestCheckAdmissionPolicy(t *testing.T) {
 		f.match(f.result("-n $NS", name).Message, step.message)
 		f.repair("-n $NS", name, check.Warn, "admission-policy.yaml", file)
 	}
-	if got := f.result("-n $NS"+f.user("admin", "$NS"), name); got.Status != check.Unknown {
-		t.Errorf("for a namespace's admin: got %+v, want unknown", got)
+	if got := f.result("-n $NS"+f.user("admin", "$NS"), name); got.Status != check.Note {
+		t.Errorf("for a namespace's admin: got %+v, want a note", got)
 	}
 
 	// Kubernetes 1.29 serves this version without policies.

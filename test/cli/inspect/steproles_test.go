@@ -60,7 +60,7 @@ func TestCheckNarrowsOpenGrants(t *testing.T) {
 
 	for _, binder := range []string{"guestcluster-bind-provision-hcp", "guestcluster-bind-$NS"} {
 		f.shell("kubectl create clusterrolebinding "+binder+" --clusterrole="+binder+" --serviceaccount=guestcluster-system:guestcluster-controller", "")
-		f.run(1, "check -n $CI"+f.user("admin", "$CI"), "unknown +Step roles allowed per namespace: .*forbidden")
+		f.run(1, "check -n $CI"+f.user("admin", "$CI"), "note +Step roles allowed per namespace: .*forbidden")
 		result := f.result("-n default", "ClusterRoleBinding "+binder)
 		if result.Status != check.Warn {
 			t.Fatalf("%s: got %+v, want a warning", binder, result)
