@@ -89,8 +89,14 @@ func (s *budgetSharer) classifyPool(p *poolShare, instances []*v1alpha1.ClusterI
 }
 
 func (s *budgetSharer) request(p *poolShare, l WaitingLease, i *v1alpha1.ClusterInstance, size amount) {
-	s.requests = append(s.requests, budgetRequest{instance: i, pool: p, size: size,
-		priority: l.Priority, since: l.Lease.CreationTimestamp.Time, name: l.Lease.Namespace + "/" + l.Lease.Name})
+	r := leaseRequest(l)
+	r.instance, r.pool, r.size = i, p, size
+	s.requests = append(s.requests, r)
+}
+
+// leaseRequest has only what orders a request.
+func leaseRequest(l WaitingLease) budgetRequest {
+	return budgetRequest{priority: l.Priority, since: l.Lease.CreationTimestamp.Time, name: l.Lease.Namespace + "/" + l.Lease.Name}
 }
 
 func (s *budgetSharer) addSpare(p *poolShare, i *v1alpha1.ClusterInstance) {

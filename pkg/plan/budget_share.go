@@ -39,6 +39,33 @@ type BudgetPlan struct {
 	Irreplaceable map[types.UID]string
 	// Full has the status.sizeInBudget of each pool that has no room for a further lease.
 	Full map[types.UID]*int32
+
+	queue budgetQueue
+}
+
+// budgetQueue is what the requests of a namespace leave to each other.
+type budgetQueue struct {
+	budget Budget
+	firm   amount
+	// holding are the requests that later ones must leave room for, in order. short has the pool of each that does not fit.
+	holding []budgetRequest
+	short   map[string]string
+}
+
+// fitsInstead reports whether a lease whose instance does not fit would get room in another pool.
+// That pool's sizeInBudget cannot tell: it omits the room that this lease, and those after it, hold back.
+func (q budgetQueue) fitsInstead(l *v1alpha1.ClusterLease, pool *v1alpha1.ClusterPool) bool {
+	moved := leaseRequest(WaitingLease{Lease: l, Priority: EffectivePriority(l, pool)})
+	if q.short[moved.name] != l.PoolName() || l.PoolName() == "" {
+		return false
+	}
+	taken := q.firm
+	for _, r := range q.holding {
+		if r.name != moved.name && compareRequests(r, moved) < 0 {
+			taken = taken.plus(r.size)
+		}
+	}
+	return q.budget.fits(taken, amountOf(pool.Spec.Type, &pool.Spec.Template))
 }
 
 // ShareBudget decides which instances start and which spares make room. It is advice from
@@ -128,10 +155,14 @@ func (s *budgetSharer) evict(total, needed amount, why string) {
 	}
 }
 
+func compareRequests(a, b budgetRequest) int {
+	return cmp.Or(cmp.Compare(b.priority, a.priority), a.since.Compare(b.since), strings.Compare(a.name, b.name))
+}
+
 func (s *budgetSharer) serveRequests() {
-	slices.SortFunc(s.requests, func(a, b budgetRequest) int {
-		return cmp.Or(cmp.Compare(b.priority, a.priority), a.since.Compare(b.since), strings.Compare(a.name, b.name))
-	})
+	slices.SortFunc(s.requests, compareRequests)
+	queue := &s.plan.queue
+	*queue = budgetQueue{budget: s.Budget, firm: s.firm, short: map[string]string{}}
 	for _, r := range s.requests {
 		wait := s.Budget.shortage(s.firm.plus(s.ahead), r.size, raiseBudget)
 		covered, possible := wait == "", s.Budget.fits(s.permanent, r.size)
@@ -139,7 +170,7 @@ func (s *budgetSharer) serveRequests() {
 			wait = s.Budget.shortage(s.used.plus(s.ahead), r.size, "waiting for other instances to be deleted")
 		}
 		if covered || (possible && s.now.Sub(r.since) >= overtakenFor) {
-			s.ahead = s.ahead.plus(r.size)
+			s.ahead, queue.holding = s.ahead.plus(r.size), append(queue.holding, r)
 		}
 		if possible {
 			s.wanted = s.wanted.plus(r.size)
@@ -147,7 +178,7 @@ func (s *budgetSharer) serveRequests() {
 		if r.pool != nil && covered {
 			r.pool.covered++
 		} else if r.pool != nil {
-			r.pool.short = true
+			r.pool.short, queue.short[r.name] = true, r.pool.Pool.Name
 		}
 		if r.instance == nil || wait == "" {
 			continue

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -255,7 +256,7 @@ func TestBudgetPlansAreSoundAndSettle(t *testing.T) {
 		first := ShareBudget(w.BudgetFacts, noon)
 		random.Shuffle(len(w.Instances), func(a, b int) { w.Instances[a], w.Instances[b] = w.Instances[b], w.Instances[a] })
 		slices.Reverse(w.Pools)
-		if diff := cmp.Diff(first, ShareBudget(w.BudgetFacts, noon)); diff != "" {
+		if diff := cmp.Diff(first, ShareBudget(w.BudgetFacts, noon), cmpopts.IgnoreUnexported(BudgetPlan{})); diff != "" {
 			t.Fatalf("seed %d: the order of the facts matters: %s", seed, diff)
 		}
 		// Carry the plans out. A pool creates an evicted spare again, which must not start a cycle.

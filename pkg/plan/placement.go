@@ -20,6 +20,9 @@ import (
 // that only while it has demand, so the lease would otherwise alternate between two such pools.
 const refusalDelay = 15 * time.Second
 
+// budgetPause is how often leases that wait for a budget are placed again. A changed quota need not change any pool or instance.
+const budgetPause = time.Minute
+
 // PoolOffer is what one pool has for further leases.
 type PoolOffer struct {
 	Pool *v1alpha1.ClusterPool
@@ -43,6 +46,8 @@ type PlacementFacts struct {
 	NamespaceLabels map[string]map[string]string
 	// AccessMissing has that message for each of those namespaces in which the controller cannot write Secrets.
 	AccessMissing map[string]string
+	// Budget is the plan of the namespace's budget.
+	Budget BudgetPlan
 }
 
 // Placement is the pool that a lease with a poolSelector is to wait for.
@@ -114,6 +119,9 @@ func PlaceLeases(f PlacementFacts, now time.Time) (placements []Placement, lookA
 	})
 	for _, c := range choices {
 		placements = append(placements, p.place(c))
+	}
+	if len(f.Budget.queue.short) > 0 {
+		p.lookAt(now.Add(budgetPause))
 	}
 	return placements, p.lookAgain
 }
@@ -209,6 +217,12 @@ func (p *placer) prospect(q *poolQueue, l *v1alpha1.ClusterLease, member bool) p
 	if !over && ahead < spares {
 		return hasSpare
 	}
+	capacity := q.capacity
+	if !member && pool.Status.SizeInBudget != nil && p.Budget.queue.fitsInstead(l, pool) {
+		// The pool's later leases may be waiting for the room that this one holds back.
+		ahead, over = q.ahead(l, true)
+		capacity = q.slots
+	}
 	health, doubtful := conditionReason(pool, v1alpha1.ConditionProvisioningHealthy), conditionFalse(pool, v1alpha1.ConditionProvisioningHealthy)
 	switch {
 	case pool.Spec.Paused:
@@ -217,7 +231,7 @@ func (p *placer) prospect(q *poolQueue, l *v1alpha1.ClusterLease, member bool) p
 		return isStopped
 	case health == v1alpha1.ReasonWaitingForHosts, pool.Status.NextAttemptTime != nil && p.lookAt(pool.Status.NextAttemptTime.Time):
 		return isStopped
-	case over, ahead >= q.capacity, health == v1alpha1.ReasonBreakerOpen && ahead > spares:
+	case over, ahead >= capacity, health == v1alpha1.ReasonBreakerOpen && ahead > spares:
 		return isFull
 	case doubtful:
 		return mayWork
@@ -246,8 +260,9 @@ type poolQueue struct {
 	PoolOffer
 	labels labels.Set
 	queue  []WaitingLease
-	// coming counts the instances that are being provisioned. capacity is how many leases the pool can serve without a release.
-	coming, capacity int
+	// coming counts the instances that are being provisioned. capacity is how many leases the pool can serve without a release,
+	// and slots how many it could without a budget.
+	coming, capacity, slots int
 }
 
 func newPoolQueue(offer PoolOffer) *poolQueue {
@@ -275,7 +290,8 @@ func newPoolQueue(offer PoolOffer) *poolQueue {
 	if lacksHosts {
 		room = 0
 	}
-	q.capacity = len(offer.Spares) + q.coming + max(room, 0)
+	q.slots = len(offer.Spares) + q.coming + max(room, 0)
+	q.capacity = q.slots
 	if size := pool.Status.SizeInBudget; size != nil {
 		q.capacity = min(q.capacity, max(int(*size)-leased, len(offer.Spares)))
 	}

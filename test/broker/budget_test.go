@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -169,6 +170,28 @@ func TestSelectorAvoidsAPoolThatTheBudgetFills(t *testing.T) {
 	w.reason("waits", v1alpha1.ReasonWaitingForBudget, "ResourceQuota "+w.namespace+"/budget")
 	w.release("fits")
 	w.boundIn("waits", "b")
+	w.eventually("no instance to wait", w.lacksInstances(2, 0))
+}
+
+// After five minutes a lease reserves the room that is freed, which must not keep it from using that room in another pool.
+func TestSelectorUsesTheRoomThatItReserved(t *testing.T) {
+	t.Parallel()
+	w, clock := clocked(t, nil)
+	w.budget(2)
+	w.smallPool("a", func(s *v1alpha1.ClusterPoolSpec) { s.Template.Cores = 2 })
+	w.smallPool("b", func(s *v1alpha1.ClusterPoolSpec) { s.Template.Cores = 1 })
+	w.corePool(poolName, 0)
+	for _, name := range []string{"stays", "ends"} {
+		w.lease(name, nil)
+		w.bound(name)
+	}
+	w.lease(job, selecting("tier=small"))
+	if lease := w.reason(job, v1alpha1.ReasonWaitingForBudget); lease.PoolName() != "a" {
+		t.Fatalf("the lease waits for pool %q, want a", lease.PoolName())
+	}
+	clock.Step(6 * time.Minute)
+	w.release("ends")
+	w.boundIn(job, "b")
 	w.eventually("no instance to wait", w.lacksInstances(2, 0))
 }
 

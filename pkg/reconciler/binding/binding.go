@@ -23,6 +23,7 @@ import (
 	"knative.dev/pkg/reconciler"
 
 	"opdev.io/guestcluster/internal/base/foreign"
+	"opdev.io/guestcluster/internal/controller/budget"
 	"opdev.io/guestcluster/internal/controller/decision"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/sizelimit"
@@ -64,7 +65,8 @@ type Reconciler struct {
 	// EnqueueAfter looks at a pool again when time alone changes the pass.
 	EnqueueAfter func(pool types.NamespacedName, after time.Duration)
 
-	kube kubernetes.Interface
+	kube   kubernetes.Interface
+	budget *budget.Keeper
 	// claimed are leases and instances of the last passes' pairs, told are leases
 	// whose wait was written: the cache does not show it yet.
 	claimed, told index.Unseen

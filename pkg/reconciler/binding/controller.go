@@ -12,6 +12,7 @@ import (
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/controller/budget"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	client "opdev.io/guestcluster/pkg/client/injection/client"
@@ -45,6 +46,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		Clock:      clocks.From(ctx),
 		Events:     event.NewRecorder(ctx, queueName),
 		kube:       kubeclient.Get(ctx),
+		budget:     budget.New(ctx),
 	}
 	impl := kit.Lead(ctx, queueName, r, &r.LeaderAwareFuncs, func() []types.NamespacedName {
 		keys := kit.Keys(pools.Informer(), func(*v1alpha1.ClusterPool) bool { return true })

@@ -119,6 +119,9 @@ func (r *Reconciler) placementFacts(ctx context.Context, namespace string) (plan
 		}
 		facts.Offers = append(facts.Offers, offer)
 	}
+	if facts.Budget, err = r.budget.Plan(namespace); err != nil {
+		return facts, err
+	}
 	// Leases are read after spares. A bind in between then makes a spare look free, which only
 	// enqueues its pool. In the other order it would make a lease look unserved, which costs a cluster.
 	leases, err := index.LeasesSelecting(r.Leases, namespace)
