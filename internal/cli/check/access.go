@@ -19,7 +19,9 @@ func (c *checker) to(verb string, resource schema.GroupVersionResource) permissi
 }
 
 func (c *checker) controllerCan(ctx context.Context, permissions ...permission) (bool, error) {
-	return c.accountCan(ctx, guestcluster.SystemNamespace, optin.Controller, permissions...)
+	allowed, err := c.accountCan(ctx, guestcluster.SystemNamespace, optin.Controller, permissions...)
+	c.controllerLacks = c.controllerLacks || !allowed
+	return allowed, err
 }
 
 func accountUser(namespace, name string) string {

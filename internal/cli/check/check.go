@@ -45,6 +45,8 @@ type checker struct {
 	namespaceErr  error
 	controller    *appsv1.Deployment
 	controllerErr error
+	// controllerLacks is set once a review has not confirmed a permission of the controller.
+	controllerLacks bool
 }
 
 // Run returns an error only if the cluster does not answer.

@@ -3,10 +3,12 @@ package check
 import (
 	"context"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/util/wait"
 
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
@@ -16,7 +18,12 @@ import (
 	"opdev.io/guestcluster/pkg/plan"
 )
 
-const isDefault = "storageclass.kubernetes.io/is-default-class"
+const (
+	isDefault = "storageclass.kubernetes.io/is-default-class"
+	// accessDelay is how long the controller can take to notice a RoleBinding.
+	accessDelay = 15 * time.Second
+	accessPoll  = 250 * time.Millisecond
+)
 
 var storageClasses = schema.GroupVersionResource{Group: "storage.k8s.io", Version: "v1", Resource: "storageclasses"}
 
@@ -47,9 +54,31 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 	for _, inventory := range use.inventories {
 		c.inventory(ctx, inventory)
 	}
+	patience, cancel := context.WithTimeout(ctx, accessDelay)
+	defer cancel()
 	for _, pool := range use.pools {
-		c.poolCondition(pool)
+		c.poolCondition(c.afterAccess(patience, pool))
 	}
+}
+
+// afterAccess waits, until ctx ends, for a pool that reports missing permissions although the controller now has them.
+func (c *checker) afterAccess(ctx context.Context, pool v1alpha1.ClusterPool) v1alpha1.ClusterPool {
+	stale := func() bool {
+		allowed := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed)
+		return allowed != nil && allowed.Reason == string(v1alpha1.ReasonAccessMissing)
+	}
+	if !stale() || c.controllerLacks || c.controller.Status.AvailableReplicas == 0 {
+		return pool
+	}
+	// After an error or the timeout, the last status is reported.
+	_ = wait.PollUntilContextCancel(ctx, accessPoll, true, func(ctx context.Context) (bool, error) {
+		current, err := kubeapi.Get[v1alpha1.ClusterPool](ctx, c.client, kubeapi.Pools, pool.Namespace, pool.Name)
+		if err == nil {
+			pool = *current
+		}
+		return !stale(), err
+	})
+	return pool
 }
 
 // poolCondition reports what the controller found, such as an invalid template or an expired bundle.

@@ -37,6 +37,7 @@ type change struct {
 
 func keep(*unstructured.Unstructured) error { return nil }
 
+// poolChanges begin with the namespace.
 func poolChanges(namespace string, podNodes bool) []change {
 	changes := []change{
 		{kubeapi.Namespaces, "Namespace", "", namespace, func(object *unstructured.Unstructured) error {

@@ -91,6 +91,10 @@ func (in Installer) changes(ctx context.Context, request Request) (changes []cha
 			return nil, err
 		}
 		changes = append(poolChanges(request.Pools, slices.Contains(request.Types, v1alpha1.TypePod)), changes...)
+		// The controller looks at a namespace's pools when its labels change, but does not watch RoleBindings.
+		if _, err := kubeapi.Get[metav1.TypeMeta](ctx, in.REST, kubeapi.Namespaces, "", request.Pools); err == nil && !request.DryRun {
+			changes = append(changes[1:], changes[0])
+		}
 	}
 	if request.CI == "" {
 		return changes, nil
