@@ -79,7 +79,8 @@ func NamespaceOptedIn(namespace metav1.Object) v1alpha1.Verdict {
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonNamespaceTerminating, Message: fmt.Sprintf("namespace %s is being deleted", name)}
 	case namespace.GetLabels()[guestcluster.EnabledLabel] != "true":
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonNamespaceDisabled, Message: fmt.Sprintf(
-			"namespace %s has not opted in: kubectl label namespace %s %s=true", name, name, guestcluster.EnabledLabel)}
+			"namespace %s has not opted in with the label %s=true; to set it and grant the controller its permissions, an admin must run: kubectl guestcluster init --pools %s",
+			name, guestcluster.EnabledLabel, name)}
 	}
 	return v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonNamespaceEnabled}
 }

@@ -231,7 +231,7 @@ func TestNamespaceMustOptIn(t *testing.T) {
 	}
 	label(`"false"`)
 	w.pool(nil)
-	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonNamespaceDisabled, "kubectl label namespace "+w.namespace+" guestcluster.opdev.io/enabled=true")
+	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonNamespaceDisabled, "kubectl guestcluster init --pools "+w.namespace, "guestcluster.opdev.io/enabled=true")
 	label(`"true"`)
 	w.available(1)
 }
