@@ -63,4 +63,7 @@ func (c *checker) poolAccepts(ctx context.Context, key types.NamespacedName) {
 	}
 	c.require(name, plan.NamespaceAllowed(pool, c.Namespace, c.namespace.Labels).OK, c.namespaceErr,
 		"spec.allowedNamespaces does not select this namespace", optin.AllowCommand(pool, c.Namespace))
+	if key.Namespace != c.Namespace { // poolCondition reports the namespace's own pools
+		c.paused("Pool "+key.String(), pool)
+	}
 }

@@ -91,17 +91,26 @@ func (c *checker) poolCondition(pool v1alpha1.ClusterPool) {
 		c.add(Unknown, name, "the controller has not reconciled it", "")
 	case allowed.Status != metav1.ConditionTrue:
 		status := Fail
-		if reason := v1alpha1.Reason(allowed.Reason); reason == v1alpha1.ReasonPaused || reason == v1alpha1.ReasonBundleNotReady {
+		if allowed.Reason == string(v1alpha1.ReasonBundleNotReady) {
 			status = Warn
 		}
 		c.add(status, name, allowed.Reason+": "+allowed.Message, fix)
 	case healthy != nil && healthy.Status == metav1.ConditionFalse:
 		c.add(Warn, name, healthy.Reason+": "+healthy.Message, fix)
-	default:
+	case !pool.Spec.Paused:
 		c.add(Pass, name, "", "")
 	}
+	c.paused(name, &pool)
 	if valid := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionSchedulesValid); valid != nil {
 		c.require("Schedules of "+pool.Name, valid.Status == metav1.ConditionTrue, nil, valid.Message, "kubectl edit clusterpool "+pool.Name+" -n "+c.Namespace)
+	}
+}
+
+// paused only adds a note, because the pool's owner chose it.
+func (c *checker) paused(name string, pool *v1alpha1.ClusterPool) {
+	if pool.Spec.Paused {
+		c.add(Note, name, "Paused: it creates no instances, so leases wait once its spares are taken",
+			"kubectl patch clusterpool "+pool.Name+" -n "+pool.Namespace+` --type=merge -p '{"spec":{"paused":false}}'`)
 	}
 }
 

@@ -44,6 +44,7 @@ type Pool struct {
 	Problem      string               `json:"problem,omitempty"`
 	// Schedule is set if the pool has schedules.
 	Schedule *v1alpha1.ScheduleStatus `json:"schedule,omitempty"`
+	Paused   bool                     `json:"paused,omitempty"`
 }
 
 // Lease is a lease that has not ended.
@@ -126,6 +127,7 @@ func poolRow(p *v1alpha1.ClusterPool) Pool {
 		Unavailable: max(s.TotalInstances-s.LeasedInstances-s.AvailableInstances-s.ProvisioningInstances, 0),
 		Free:        max(p.Spec.MaxSize-s.TotalInstances, 0),
 		Schedule:    s.Schedule,
+		Paused:      p.Spec.Paused,
 		Problem: cmp.Or(problem(s.Conditions, v1alpha1.ConditionProvisioningAllowed), problem(s.Conditions, v1alpha1.ConditionProvisioningHealthy),
 			problem(s.Conditions, v1alpha1.ConditionSchedulesValid), budgetProblem(s.Conditions)),
 	}

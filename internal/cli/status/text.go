@@ -96,6 +96,9 @@ func (s Style) pools(pools []Pool) string {
 		if p.Schedule != nil {
 			text += s.name(p.Name) + ": " + plaintext.Line(plan.ScheduleText(p.Schedule)) + "\n"
 		}
+		if p.Paused {
+			text += "! " + s.name(p.Name) + ": Paused: it creates no instances until spec.paused is false\n"
+		}
 		if p.Problem != "" {
 			text += "! " + s.name(p.Name) + ": " + p.Problem + "\n"
 		}
