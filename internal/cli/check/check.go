@@ -17,7 +17,6 @@ import (
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
-	"opdev.io/guestcluster/internal/cli/optin"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -91,6 +90,8 @@ func (c *checker) unused(err error) {
 // usage is what a namespace is used for, or is asked to be.
 type usage struct {
 	forPools, forCI bool
+	// nodePods is set if type pod is enabled or used.
+	nodePods bool
 	// specs come from pools, standalone instances and the request.
 	specs       []v1alpha1.ClusterPoolSpec
 	pools       []v1alpha1.ClusterPool
@@ -134,10 +135,11 @@ func (c *checker) usage(ctx context.Context, request Request) usage {
 			use.leasedPools = append(use.leasedPools, pool)
 		}
 	}
-	use.forPools = len(use.specs)+len(use.inventories) > 0 || c.namespace.Labels[guestcluster.EnabledLabel] == "true"
+	use.nodePods = c.namespace.Labels[guestcluster.PodNodesLabel] == "true" ||
+		slices.ContainsFunc(use.specs, func(s v1alpha1.ClusterPoolSpec) bool { return s.Type == v1alpha1.TypePod })
+	use.forPools = use.nodePods || len(use.specs)+len(use.inventories) > 0 || c.namespace.Labels[guestcluster.EnabledLabel] == "true"
 	onlyLessee := leasesErr == nil && apierrors.IsForbidden(poolsErr)
-	use.forCI = request.CI || onlyLessee || len(request.Pools)+len(leases.Items) > 0 ||
-		c.exists(ctx, kubeapi.RoleBindings, c.Namespace, optin.LesseeRole) == nil || c.exists(ctx, kubeapi.Tasks, c.Namespace, "acquire-cluster") == nil
+	use.forCI = request.CI || onlyLessee || len(request.Pools)+len(leases.Items) > 0 || c.ciInstalled(ctx)
 	return use
 }
 

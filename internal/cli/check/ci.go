@@ -13,30 +13,51 @@ import (
 	"opdev.io/guestcluster/pkg/plan"
 )
 
+const ciElsewhere = "kubectl guestcluster init --ci OTHER_NAMESPACE"
+
 // ciNamespace only recommends the Tasks and their account: CI can also use CustomRuns, a bundle or the plugin.
 func (c *checker) ciNamespace(ctx context.Context, use usage) {
 	fix := "kubectl guestcluster init --ci " + c.Namespace
+	accessFix, tasksWanted := fix, true
+	if use.unsafeForCI() {
+		// The plugin can lease here without the Tasks.
+		fix, accessFix, tasksWanted = ciElsewhere, "kubectl guestcluster init --pools "+c.Namespace, c.ciInstalled(ctx)
+	}
 	allowed, err := c.controllerCan(ctx, c.to("create", kubeapi.Secrets), c.to("delete", kubeapi.Secrets))
-	c.require("Controller permissions for leases", allowed, err, "it cannot create kubeconfig Secrets here", fix)
+	c.require("Controller permissions for leases", allowed, err, "it cannot create kubeconfig Secrets here", accessFix)
 
 	var lease []permission
 	for _, verb := range []string{"create", "get", "list", "watch", "patch"} {
 		lease = append(lease, c.to(verb, kubeapi.Leases))
 	}
-	allowed, err = c.accountCan(ctx, c.Namespace, optin.PipelineAccount, append(lease, c.to("delete", kubeapi.Leases))...)
-	err = cmp.Or(c.exists(ctx, kubeapi.ServiceAccounts, c.Namespace, optin.PipelineAccount), err)
-	c.recommend("ServiceAccount "+optin.PipelineAccount, allowed, err, "it does not exist or cannot manage leases", fix)
+	if tasksWanted {
+		allowed, err = c.accountCan(ctx, c.Namespace, optin.PipelineAccount, append(lease, c.to("delete", kubeapi.Leases))...)
+		err = cmp.Or(c.exists(ctx, kubeapi.ServiceAccounts, c.Namespace, optin.PipelineAccount), err)
+		c.recommend("ServiceAccount "+optin.PipelineAccount, allowed, err, "it does not exist or cannot manage leases", fix)
+	}
 
 	allowed, err = c.userCan(ctx, append(lease, c.to("get", kubeapi.Secrets))...)
 	c.recommend("Your permissions", allowed, err, "you cannot manage leases or read their kubeconfigs here",
 		"kubectl create rolebinding USER-edit --clusterrole=edit --user=USER -n "+c.Namespace)
 
-	c.lesseeTasks(ctx, fix)
+	if tasksWanted {
+		c.lesseeTasks(ctx, fix)
+	}
 	for _, pool := range use.leasedPools {
-		c.poolAccepts(ctx, pool)
+		c.poolAccepts(ctx, pool, use)
 	}
 	c.recommend("CI separate from SSH credentials", len(use.inventories) == 0, use.inventoriesErr,
-		optin.SharedCredentials+"; move CI to another namespace", "kubectl guestcluster init --ci OTHER_NAMESPACE")
+		optin.SharedCredentials+"; move CI to another namespace", ciElsewhere)
+	if use.nodePods {
+		c.add(Warn, "CI apart from node pods", optin.SharedNodePods+"; lease from another namespace", ciElsewhere)
+	}
+}
+
+// unsafeForCI reports whether a Task in the namespace could become root on hosts or nodes.
+func (u usage) unsafeForCI() bool { return u.nodePods || len(u.inventories) > 0 }
+
+func (c *checker) ciInstalled(ctx context.Context) bool {
+	return c.exists(ctx, kubeapi.RoleBindings, c.Namespace, optin.LesseeRole) == nil || c.exists(ctx, kubeapi.Tasks, c.Namespace, "acquire-cluster") == nil
 }
 
 func (c *checker) lesseeTasks(ctx context.Context, fix string) {
@@ -54,15 +75,19 @@ func (c *checker) lesseeTasks(ctx context.Context, fix string) {
 	}
 }
 
-func (c *checker) poolAccepts(ctx context.Context, key types.NamespacedName) {
+func (c *checker) poolAccepts(ctx context.Context, key types.NamespacedName, use usage) {
 	name := "Access to pool " + key.String()
 	pool, err := kubeapi.Get[v1alpha1.ClusterPool](ctx, c.client, kubeapi.Pools, key.Namespace, key.Name)
 	if err != nil {
 		c.require(name, false, err, "the pool does not exist; correct its name or namespace", "kubectl get clusterpools --all-namespaces")
 		return
 	}
+	fix := optin.AllowCommand(pool, c.Namespace)
+	if use.unsafeForCI() {
+		fix = ciElsewhere + " --allow-pool " + key.String()
+	}
 	c.require(name, plan.NamespaceAllowed(pool, c.Namespace, c.namespace.Labels).OK, c.namespaceErr,
-		"spec.allowedNamespaces does not select this namespace", optin.AllowCommand(pool, c.Namespace))
+		"spec.allowedNamespaces does not select this namespace", fix)
 	if key.Namespace != c.Namespace { // poolCondition reports the namespace's own pools
 		c.paused("Pool "+key.String(), pool)
 	}

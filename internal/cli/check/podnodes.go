@@ -48,7 +48,4 @@ func (c *checker) podNodes(ctx context.Context, use usage) {
 	if len(use.inventories) > 0 || slices.ContainsFunc(use.specs, func(s v1alpha1.ClusterPoolSpec) bool { return s.Type != v1alpha1.TypePod }) {
 		c.add(Warn, "Other pools apart from node pods", "this namespace also has inventories or pools of another type: their editors and Pipelines are root on the management cluster's nodes too; give type pod its own namespace", "")
 	}
-	if use.forCI {
-		c.add(Warn, "CI apart from node pods", "CI shares this namespace with node pods: whoever can run a Task here is root on the management cluster's nodes, without a lease", "")
-	}
 }

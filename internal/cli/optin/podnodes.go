@@ -12,6 +12,9 @@ import (
 // PodNodesWarning is what an administrator accepts by enabling type pod in a namespace.
 const PodNodesWarning = "type pod is for trusted jobs only: every lessee of such a cluster, and whoever can create pods in this namespace, is root on the management cluster's nodes"
 
+// SharedNodePods is the warning for CI in a namespace in which type pod is enabled.
+const SharedNodePods = "CI shares this namespace with node pods: whoever can run a Task here is root on the management cluster's nodes, without a lease"
+
 // podNodeChanges returns the objects that type pod needs in a namespace.
 func podNodeChanges(namespace string) []change {
 	return []change{

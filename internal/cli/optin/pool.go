@@ -15,6 +15,7 @@ import (
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/plaintext"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -106,6 +107,9 @@ func (in Installer) Advice(ctx context.Context, namespace string) (lines []strin
 	}
 	if len(inventories.Items) > 0 {
 		lines = append(lines, "Warning: "+SharedCredentials+". Use another namespace for CI.")
+	}
+	if labels[guestcluster.PodNodesLabel] == "true" {
+		lines = append(lines, "Warning: "+SharedNodePods+". Use another namespace for CI.")
 	}
 	return lines
 }
