@@ -66,7 +66,12 @@ func (f *orderFlags) lease(c *clients) (*v1alpha1.ClusterLease, error) {
 		Priority: int(f.priority), RequestedBy: cmp.Or(f.requestedBy, c.config.Impersonate.UserName, localUser()),
 	}
 	lease, id := order.Lease(), strings.ToLower(rand.Text())
-	lease.Name, lease.Labels = cmp.Or(f.name, "cli-"+id[:8]), f.labels
+	lease.Name, lease.Labels = f.name, f.labels
+	if f.name == "" {
+		// With a name, a repeated request creates no second lease. generateName then only records that nobody chose it.
+		lease.GenerateName = "cli-"
+		lease.Name = lease.GenerateName + id[:8]
+	}
 	lease.Annotations = map[string]string{requestAnnotation: id}
 	maps.Copy(lease.Annotations, f.annotations)
 	return lease, nil

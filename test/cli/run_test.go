@@ -105,7 +105,11 @@ func TestWaitingInTheQueue(t *testing.T) {
 	w := newWorld(t).withPool(broker.Act{Hang: true}, nil)
 	first := w.plugin("run --pool p -- true").onTerminal().start().prints("\rWaiting for").prints("position 1 of 1")
 	w.plugin("acquire --pool p").start().prints("position 2 of 2").signal(syscall.SIGTERM).exits(143, "Released lease")
-	w.run("run --pool p --acquire-timeout 1s -- true", 125, "AcquireTimeout")
+	const reuse = "create it again"
+	if text := w.run("run --pool p --acquire-timeout 1s -- true", 125, "AcquireTimeout").output(); strings.Contains(text, reuse) {
+		t.Errorf("a generated name is never reused:\n%s", text)
+	}
+	w.run("run --pool p --name mine --acquire-timeout 1s -- true", 125, "AcquireTimeout", reuse)
 
 	deleted := w.plugin("acquire --pool p --name deleted").start().prints("position")
 	w.run("kubeconfig deleted", 1, "has no cluster yet")

@@ -18,12 +18,12 @@ const (
 	maxCause = 640
 )
 
-// endMessage adds advice to a lease without a holder, which its user may apply again.
+// endMessage adds advice to a lease that its user may apply again: one without a holder or a generated name.
 func endMessage(lease *v1alpha1.ClusterLease, cause string) string {
 	if lease.Status.InstanceRef != nil {
 		cause = v1alpha1.Truncate(cause, maxCause)
 	}
-	if lease.Spec.HolderRef != nil {
+	if lease.Spec.HolderRef != nil || lease.GenerateName != "" {
 		return cause
 	}
 	return cause + "; " + reuseAdvice
