@@ -18,7 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/client-go/util/exec"
-	"k8s.io/streaming/pkg/httpstream"
+
+	"opdev.io/guestcluster/internal/base/podexec"
 )
 
 const (
@@ -178,20 +179,8 @@ func (c *cluster) run(ctx context.Context, n *node, script, arg string, stdin io
 	for _, word := range []string{"/usr/bin/bash", "-ec", script + "\necho " + finished, "bash", arg} {
 		request.Param("command", word)
 	}
-	url := request.URL()
-	webSocket, webSocketErr := remotecommand.NewWebSocketExecutor(c.config, http.MethodGet, url.String())
-	spdy, err := remotecommand.NewSPDYExecutor(c.config, http.MethodPost, url)
-	if err := errors.Join(webSocketErr, err); err != nil {
-		return "", err
-	}
-	executor, err := remotecommand.NewFallbackExecutor(webSocket, spdy, func(err error) bool {
-		return httpstream.IsUpgradeFailure(err) || httpstream.IsHTTPSProxyError(err)
-	})
-	if err != nil {
-		return "", err
-	}
 	var stdout, stderr bytes.Buffer
-	err = executor.StreamWithContext(ctx, remotecommand.StreamOptions{Stdin: stdin, Stdout: &stdout, Stderr: &stderr})
+	err := podexec.Stream(ctx, c.config, request.URL(), remotecommand.StreamOptions{Stdin: stdin, Stdout: &stdout, Stderr: &stderr})
 	if _, exited := errors.AsType[exec.CodeExitError](err); exited {
 		return "", fmt.Errorf("containerd's client failed: %s", cmp.Or(strings.TrimSpace(stderr.String()), err.Error()))
 	}

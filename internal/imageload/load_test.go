@@ -117,6 +117,7 @@ func TestClusterFaults(t *testing.T) {
 		"^node n1: .*no space left on device$": func(w *world) { put(w.dir, "n1", "fault", "no space left on device") },
 		"ctr: command not found":               func(w *world) { check(os.Remove(filepath.Join(w.dir, "ctr"))) },
 		"connection to the helper pod broke":   func(w *world) { w.onExec = func(stdin bool) bool { return !stdin } },
+		"SPDY was tried":                       func(w *world) { w.noWebSockets = true },
 		"cannot be parsed":                     func(w *world) { w.kubeconfig = []byte("{") },
 	} {
 		t.Run(want, func(t *testing.T) {

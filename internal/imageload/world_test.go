@@ -39,6 +39,8 @@ type world struct {
 	status corev1.PodStatus
 	// onExec may end an exec without a result.
 	onExec func(stdin bool) (proceed bool)
+	// noWebSockets is a proxy that refuses them. The answer to SPDY is then "SPDY was tried".
+	noWebSockets bool
 
 	mu      sync.Mutex
 	pods    map[string]*corev1.Pod
@@ -101,6 +103,9 @@ func newWorld(t *testing.T, architectures ...string) *world {
 		return &corev1.PodList{}
 	})
 	mux.HandleFunc("GET "+pods+"/{name}/exec", w.exec)
+	mux.HandleFunc("POST "+pods+"/{name}/exec", func(out http.ResponseWriter, _ *http.Request) {
+		http.Error(out, "SPDY was tried", http.StatusInternalServerError)
+	})
 	server := httptest.NewUnstartedServer(mux)
 	server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	server.StartTLS()
@@ -127,6 +132,10 @@ func (w *world) exec(out http.ResponseWriter, r *http.Request) {
 	w.mu.Lock()
 	pod := w.pods[r.PathValue("name")]
 	w.mu.Unlock()
+	if w.noWebSockets {
+		http.Error(out, "no upgrade", http.StatusBadRequest)
+		return
+	}
 	if pod == nil || pod.Status.Phase != corev1.PodRunning {
 		http.Error(out, "container not found", http.StatusInternalServerError)
 		return

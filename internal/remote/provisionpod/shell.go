@@ -9,16 +9,13 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/http"
 	"strings"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	//lint:ignore SA1019 client-go returns the errors of this package.
-	"k8s.io/apimachinery/pkg/util/httpstream"
 	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/client-go/util/exec"
 
+	"opdev.io/guestcluster/internal/base/podexec"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/pkg/steps/kube"
@@ -88,21 +85,5 @@ func (n *node) exec(ctx context.Context, streams remotecommand.StreamOptions) er
 	for _, word := range []string{"/usr/bin/env", "LC_ALL=C", "/bin/bash", "-c", sshconn.Loader} {
 		request.Param("command", word)
 	}
-	websocket, err := remotecommand.NewWebSocketExecutor(n.Config, http.MethodGet, request.URL().String())
-	if err != nil {
-		return err
-	}
-	err = websocket.StreamWithContext(ctx, streams)
-	refused, ok := errors.AsType[*httpstream.UpgradeFailureError](err)
-	if !ok {
-		return err
-	}
-	if apierrors.IsForbidden(refused.Cause) { // SPDY would report it only as text
-		return refused.Cause
-	}
-	spdy, err := remotecommand.NewSPDYExecutor(n.Config, http.MethodPost, request.URL())
-	if err != nil {
-		return err
-	}
-	return spdy.StreamWithContext(ctx, streams)
+	return podexec.Stream(ctx, n.Config, request.URL(), streams)
 }
