@@ -166,7 +166,7 @@ func (w *world) lacksRun(ctx context.Context, status corev1.ConditionStatus, rea
 	if err != nil {
 		return err.Error()
 	}
-	if want := map[bool]int{true: 7}[status == corev1.ConditionTrue && run.Spec.CustomRef.Kind == acquireKind]; len(run.Status.Results) != want {
+	if want := map[bool]int{true: 8}[status == corev1.ConditionTrue && run.Spec.CustomRef.Kind == acquireKind]; len(run.Status.Results) != want {
 		return fmt.Sprintf("%d results: %+v", len(run.Status.Results), run.Status)
 	}
 	return runLacks(run, status, reason)

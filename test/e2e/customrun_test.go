@@ -146,7 +146,7 @@ func TestWarmAcquireByCustomRun(t *testing.T) {
 		}
 		took := time.Since(begin)
 		w.Stop()
-		if !run.IsSuccessful() || len(run.Status.Results) != 7 {
+		if !run.IsSuccessful() || len(run.Status.Results) != 8 {
 			t.Fatalf("acquire ended with %+v", run.Status)
 		}
 		t.Logf("warm acquire by CustomRun took %s", took.Round(time.Millisecond))
