@@ -146,6 +146,10 @@ test-qcow2: ## compare disk conversion with qemu-img for all image variants
 demo: ## run a pipeline on a leased cluster; TOPOLOGY=pod (the default), crc, hcp, host, host-ha, capi or custom
 	@hack/demo.sh "$(TOPOLOGY)" $(PRESET)
 
+.PHONY: bench-demo
+bench-demo: ## time the first make demo of COMMIT=HEAD in a new clone with empty caches; KEEP=DIRECTORY keeps them
+	@hack/bench-demo.sh
+
 deploy: ## install on the current cluster
 	@$(ON) bash -c 'command -v $(KO)' >/dev/null || { echo "deploy: ko is missing: go install github.com/google/ko@v0.19.1; for the rig use make rig-deploy"; exit 2; }
 	$(ON) $(KO) apply $(MANIFESTS)
