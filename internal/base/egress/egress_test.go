@@ -32,7 +32,7 @@ func mirror(source v1alpha1.ImageLocation, mirrors ...v1alpha1.ImageLocation) []
 func TestSettingsReachAStepNormalized(t *testing.T) {
 	ca, der, _ := certificate(t)
 	config, err := Resolve(&v1alpha1.ClusterTemplate{
-		Proxy:        &v1alpha1.Proxy{HTTPProxy: "http://a:3128", HTTPSProxy: "https://b", NoProxy: "*.Example.com, 10.0.0.0/8,::1,.example.com,"},
+		Proxy:        &v1alpha1.Proxy{HTTPProxy: "http://a:3128", HTTPSProxy: "https://b", NoProxy: "*.Example.com, 10.0.0.0/8,::1,.example.com,host.internal.,"},
 		ImageMirrors: append(mirror("quay.io", "https://m.example.com/quay/"), mirror("quay.io/", "m:5000", "m.example.com/quay")...),
 	}, &corev1.ConfigMap{
 		Data:       map[string]string{"windows.crt": "\ufeff# name\r\n" + strings.ReplaceAll(ca, "\n", "\r\n"), "joined.pem": strings.TrimSpace(ca) + ca, "empty": ""},
@@ -49,7 +49,7 @@ func TestSettingsReachAStepNormalized(t *testing.T) {
 	}
 	got, err := Load(dir)
 	want := Config{
-		Proxy:     v1alpha1.Proxy{HTTPProxy: "http://a:3128", HTTPSProxy: "https://b", NoProxy: ".example.com,10.0.0.0/8,::1"},
+		Proxy:     v1alpha1.Proxy{HTTPProxy: "http://a:3128", HTTPSProxy: "https://b", NoProxy: ".example.com,10.0.0.0/8,::1,host.internal."},
 		TrustedCA: []byte(strings.Repeat(ca, 4)),
 		Mirrors:   mirror("quay.io", "m.example.com/quay", "m:5000"),
 	}

@@ -60,7 +60,8 @@ func (c Config) checkProxy() error {
 	for entry := range strings.SplitSeq(exceptions, ",") {
 		_, addressErr := netip.ParseAddr(entry)
 		_, prefixErr := netip.ParsePrefix(entry)
-		if addressErr != nil && prefixErr != nil && len(validation.IsDNS1123Subdomain(strings.TrimPrefix(entry, "."))) > 0 {
+		domain := strings.TrimSuffix(strings.TrimPrefix(entry, "."), ".")
+		if addressErr != nil && prefixErr != nil && len(validation.IsDNS1123Subdomain(domain)) > 0 {
 			return fmt.Errorf("noProxy entry %q is not a domain, address or CIDR; write it as .example.com or 10.0.0.0/8, without a port", entry)
 		}
 	}
