@@ -214,7 +214,7 @@ func (u chartUser) lifecycle() {
 		return strings.Replace(docBlocks(u.t, "install", "Install with Helm")[0], "--wait", flags, 1)
 	}
 	const controller = "kubectl get deployment guestcluster-controller -n guestcluster-system "
-	u.run("kubectl delete -f crds.yaml")
+	u.run("kubectl delete -f crds.yaml; cp -r helm first")
 
 	must(u.t, os.WriteFile(filepath.Join(u.dir, "values.yaml"), []byte(allValues), 0o644))
 	u.run(install("--values values.yaml --set monitoring.enabled=false"), "STATUS: deployed")
@@ -247,11 +247,13 @@ func (u chartUser) lifecycle() {
 	u.run(`kubectl delete -f examples/crc/bundle.yaml; helm uninstall guestcluster -n guestcluster-system --no-hooks; bash uninstall.sh --yes`, `namespace "guestcluster-system" deleted`)
 	u.run("kubectl apply -f release.yaml -f admission-policy.yaml")
 	u.expect(1, "", install(""), "invalid ownership metadata")
-	takeOver := "--set replicas=3 --take-ownership"
-	if !strings.HasPrefix(u.run("helm version --short"), "v3") {
-		takeOver += " --force-conflicts"
+	takeOver := strings.Replace(docBlocks(u.t, "install", "Install with Helm")[1], "--wait", "", 1)
+	if strings.HasPrefix(u.run("helm version --short"), "v3") {
+		takeOver = strings.Replace(takeOver, "--server-side=false", "", 1)
 	}
-	u.run(install(takeOver)+addedField, "string$")
-	u.run(controller+"-o jsonpath={.spec.replicas}", "^3$")
-	u.run(install("--set replicas=4")+controller+"-o jsonpath={.spec.replicas}", "\n4$")
+	// What the takeover leaves unchanged must not conflict with kubectl's fields when an upgrade changes it.
+	u.run("rm -r helm guestcluster; mv first helm\n" + takeOver)
+	u.nextChart(u.dir)
+	u.run(install("--set replicas=3 --set images.repository=mirror.test/gc")+addedField, "string$")
+	u.run(controller+"-o 'jsonpath={.spec.replicas} {.spec.template.spec.containers[0].image}'", "^3 mirror.test/gc/controller:")
 }

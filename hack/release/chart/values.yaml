@@ -10,7 +10,7 @@ images:
 # You create them in guestcluster-system, in guestcluster-bundles and in each namespace with pools or inventories.
 imagePullSecrets: []
 
-# The controller. One replica leads, and the others stand by.
+# The controller. Each of its reconcilers runs in one replica, and another takes over if that fails.
 CONTROLLER_VALUES
 # Its flags, such as [--ingress-domain=apps.example.com].
 args: []
