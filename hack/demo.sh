@@ -16,23 +16,13 @@ case $topology:$preset in
 *) echo "demo: PRESET '$preset' is not supported: use TOPOLOGY=crc with PRESET=openshift or okd" >&2; exit 2 ;;
 esac
 
-# download fetches the modules in the order of their use. A build repeats what fails here, and reports it.
-download() {
-  for module in . test/rig/third_party/{etcd,kube,node,coredns,ko,kind}; do
-    go -C "$module" mod download &
-    trap 'kill $!; exit' TERM
-    wait $! || return
-  done
-}
-
 open_log demo
-download >/dev/null 2>&1 &
-stop_download() { kill %download 2>/dev/null || true; }
-trap stop_download EXIT
-# go build would also link the programs, and discard them.
-stage "compile Guestcluster" hack/compile.sh go list -export -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
-stage "start Kubernetes and Tekton, and prepare them for $topology" make -s rig-up RIG_DEMO="$topology"
+stage "compile Guestcluster" go build -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
+stage "start Kubernetes and Tekton" make -s rig-up
+case $topology in
+pod) stage "build the node image" make -s -o rig-up rig-pods ;;
+host | host-ha | capi) stage "prepare the test hosts" make -s -o rig-up rig-hosts ;;
+esac
 [ "$topology" != capi ] || stage "compile Cluster API and clusterctl" make -s -o rig-hosts rig-capi-prepare
 stage "install Guestcluster" hack/rig-deploy.sh
-stop_download
 exec go run ./test/demo -started "$started" -topology "$topology" -preset "$preset"

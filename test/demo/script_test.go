@@ -5,8 +5,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"runtime"
-	"strings"
 	"testing"
 )
 
@@ -42,21 +40,6 @@ func TestDemoRefusesBeforeCompiling(t *testing.T) {
 	}
 }
 
-func TestDemoDownloadsBesideTheCompilerAndNoLonger(t *testing.T) {
-	const goScript = `case $* in
-		*download) exec flock -F "$RIG_CACHE/lock" sh -c 'touch "$RIG_CACHE/downloading"; exec sleep 30' ;;
-		list*) timeout 20 sh -c 'until [ -e "$RIG_CACHE/downloading" ]; do sleep 0.05; done' ;;
-		esac`
-	for makeScript, want := range map[string]string{`test "$3" = RIG_DEMO=hcp`: "status 0\n", "exit 7": "status 7\n"} {
-		programs := debianRoot(makeScript, goScript)
-		programs["rig"] = "true"
-		out, status := shell(t, `s=0; hack/demo.sh hcp || s=$?; echo "status $s"; flock -w 20 "$RIG_CACHE/lock" true`, programs)
-		if status != 0 || !strings.HasSuffix(out, want) {
-			t.Errorf("make is %q: status %d, output:\n%s", makeScript, status, out)
-		}
-	}
-}
-
 func TestStagesShowProgressAndFailures(t *testing.T) {
 	out, status := shell(t, `source hack/progress.sh; open_log test
 		stage slow sh -c 'echo compiling; sleep 3'
@@ -74,26 +57,5 @@ func TestSilentStageSurvivesTheReadOfBash3(t *testing.T) {
 		stage slow sh -c 'sleep 2; seq -f %01000g 300'`, nil)
 	if status != 0 {
 		t.Errorf("status %d, output:\n%.500s", status, out)
-	}
-}
-
-func TestCompilerUsesOnlySpareMemory(t *testing.T) {
-	const gib24 = `MemTotal: 25165824 kB\nMemFree: 1 kB\n`
-	for name, tt := range map[string]struct{ memory, processors, settings, want string }{
-		"a large machine":        {gib24 + `max`, "2", "", "off 3072MiB"},
-		"no limit on cgroup v1":  {gib24 + `9223372036854771712`, "9", "", "off 2048MiB"},
-		"many processors":        {gib24, "10", "", " "},
-		"a small machine":        {`MemTotal: 4194304 kB`, "2", "", " "},
-		"a small container":      {gib24 + `4294967296`, "2", "", " "},
-		"the user's own setting": {gib24, "2", "GOGC=50", "50 "},
-	} {
-		out, status := shell(t, `GOGC= GOMEMLIMIT= `+tt.settings+` hack/compile.sh sh -c 'echo "$GOGC $GOMEMLIMIT"'`,
-			map[string]string{"cat": "printf '" + tt.memory + "'", "nproc": "echo " + tt.processors})
-		if runtime.GOOS != "linux" && tt.settings == "" {
-			tt.want = " "
-		}
-		if status != 0 || out != tt.want+"\n" {
-			t.Errorf("%s: status %d, output %q, want %q", name, status, out, tt.want)
-		}
 	}
 }

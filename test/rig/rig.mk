@@ -4,18 +4,16 @@ RIG := $(RIG_CACHE)/rig
 KUBEVIRT ?=
 TEKTON ?=
 OPENSHIFT ?=
-# hack/demo.sh names its topology here.
-RIG_DEMO :=
 export RIG_CACHE
 
 .PHONY: rig rig-up rig-hosts rig-down rig-shell rig-status
 
 rig: ## compile the rig's own program
 	@hack/preflight.sh
-	@CGO_ENABLED=0 hack/compile.sh go build -trimpath -buildvcs=false -o $(RIG) ./test/rig/cmd/rig
+	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $(RIG) ./test/rig/cmd/rig
 
 rig-up: rig ## start the rig, building what is missing; KUBEVIRT=real runs real virtual machines, TEKTON=v1.3.1 another Tekton, OPENSHIFT=no plain Kubernetes
-	@$(RIG) up --kubevirt=$(KUBEVIRT) --tekton=$(TEKTON) --openshift=$(OPENSHIFT) --demo=$(RIG_DEMO)
+	@$(RIG) up --kubevirt=$(KUBEVIRT) --tekton=$(TEKTON) --openshift=$(OPENSHIFT)
 
 rig-hosts: rig-up ## prepare the rig for test hosts; HOSTS="10 11" also boots these
 	@$(RIG) hosts prepare

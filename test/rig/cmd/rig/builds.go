@@ -35,8 +35,7 @@ func (c *compiled) wait(ctx context.Context) (string, error) {
 }
 
 // startBuilds compiles programs and then runs after, which compiles too.
-// Unless installed is nil, a program with C waits until it is closed.
-func (r *rig) startBuilds(ctx context.Context, programs []builds.Program, installed <-chan struct{}, after func(context.Context) error) *compiling {
+func (r *rig) startBuilds(ctx context.Context, programs []builds.Program, after func(context.Context) error) *compiling {
 	c := &compiling{programs: map[string]*compiled{}, after: &compiled{done: make(chan struct{})}}
 	for _, p := range programs {
 		c.programs[p.Name] = &compiled{done: make(chan struct{})}
@@ -44,12 +43,6 @@ func (r *rig) startBuilds(ctx context.Context, programs []builds.Program, instal
 	go func() {
 		defer close(c.after.done)
 		for _, p := range programs {
-			if p.Cgo && installed != nil {
-				select {
-				case <-installed:
-				case <-ctx.Done():
-				}
-			}
 			result := c.programs[p.Name]
 			result.dir, result.err = r.builder.Ensure(ctx, p)
 			close(result.done)

@@ -27,7 +27,6 @@ const usage = `usage: rig COMMAND
                               virtual machines are played, or KubeVirt runs them
      [--tekton VERSION]       a Tekton release in place of the one in go.mod
      [--openshift no]         without OpenShift's CRDs, router and SCC admission
-     [--demo TOPOLOGY]        with the node image, test hosts or bundle, as that demo needs
   openshift yes|no            switch a running rig
   down [--keep-state]         stop everything; remove the state unless kept
   status                      show what runs, and the names to use
@@ -89,12 +88,7 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		kubevirt := flags.String("kubevirt", "", "real, or played (the default); what runs stays")
 		openshift := flags.String("openshift", "", "yes or no; the default is the current mode, at first yes")
 		tekton := flags.String("tekton", "", "a release such as v1.3.1, or go.mod (the default)")
-		demo := flags.String("demo", "", "a topology; the default prepares the bundle and no nodes")
 		if err := flags.Parse(args); err != nil {
-			return err
-		}
-		with, err := r.partsFor(*demo)
-		if err != nil {
 			return err
 		}
 		if err := r.choose(*kubevirt); err != nil {
@@ -106,11 +100,11 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		if err := r.chooseOpenShift(ctx, *openshift); err != nil {
 			return err
 		}
-		return r.up(ctx, with)
+		return r.up(ctx)
 	case "openshift":
 		return r.switchOpenShift(ctx, strings.Join(args, " "))
 	case "build":
-		return r.startBuilds(ctx, order, nil, nil).wait(ctx)
+		return r.startBuilds(ctx, order, nil).wait(ctx)
 	case "node":
 		return r.nodeAlone(ctx)
 	case "bundle":
