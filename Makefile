@@ -68,7 +68,7 @@ test-install: rig-up ## install from a release and from a clone, run both quicks
 unit: ## run the tests that need no cluster
 	@hack/unit.sh
 
-faults: ## inject a fault at every API write and watch event, then test the mutations
+faults: ## inject a fault at every API write and watch event, then test the mutations; resumes as test-all does
 	hack/faults.sh
 
 soak: ## run random fault traces for SOAK, 10m by default

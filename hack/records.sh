@@ -25,9 +25,9 @@ scratch_git() {
 # read_tree sets tree to the id that git would give the working tree, with all files that it does not ignore.
 read_tree() { scratch_git read-tree HEAD && scratch_git add --all && tree=$(scratch_git write-tree); }
 
-# code_of TREE lists all files but Markdown, and pages PATTERN the Markdown files whose path matches without .md.
-code_of() { scratch_git ls-tree -r "$1" | grep -v '\.md$'; }
-pages() { scratch_git ls-tree -r "$tree" | grep -E $'\t'"($1)\.md\$"; }
+# code_of TREE lists all files but Markdown and its pictures. pages PATTERN lists those whose path matches, without the suffix.
+code_of() { scratch_git ls-tree -r "$1" | grep -vE $'(\\.md|\tdocs/.*\\.svg)$'; }
+pages() { scratch_git ls-tree -r "$tree" | grep -E $'\t'"($1)\.(md|svg)\$"; }
 
 # inputs lists what the result of the current stage depends on. A function reads_STAGE adds to it.
 inputs() {

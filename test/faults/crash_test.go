@@ -46,7 +46,7 @@ func TestSampleHasTwoFaultsWithinTheScenario(t *testing.T) {
 // Public reports: R30, R80, R93, T28, T31, T35, T42.
 func TestEveryCallFails(t *testing.T) {
 	t.Parallel()
-	for n, s := range scenarios {
+	for n, s := range selectedScenarios(t) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			calls := s.play(t, broker.NewFailure(0, broker.Unsent, false))

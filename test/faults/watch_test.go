@@ -37,7 +37,7 @@ func picked(scenario, kind, kinds, events, from, how int) bool {
 // Public reports: R15, R16.
 func TestEveryEventIsLate(t *testing.T) {
 	t.Parallel()
-	for n, s := range scenarios {
+	for n, s := range selectedScenarios(t) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			counts, tally := s.countEvents(t), broker.NewTally(t)

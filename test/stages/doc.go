@@ -1,2 +1,2 @@
-// Package stages tests hack/stages.sh and hack/records.sh, which run the stages of a test tier.
+// Package stages tests how hack/stages.sh runs and resumes the stages of make test-all and make faults.
 package stages

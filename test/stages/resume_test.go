@@ -41,17 +41,26 @@ func newCheckout(t *testing.T) checkout {
 	t.Parallel()
 	c := checkout{t, t.TempDir()}
 	files := map[string]string{"tier.sh": tier, "bin/go": "#!/bin/sh\necho go", ".gitignore": "/bin/", "a.go": "a", "README.md": "a", "docs/install.md": "a"}
-	for _, name := range []string{"hack/stages.sh", "hack/records.sh"} {
-		text, err := os.ReadFile("../../" + name)
-		c.must(err)
-		files[name] = string(text)
-	}
 	for name, text := range files {
-		c.must(os.MkdirAll(filepath.Dir(filepath.Join(c.dir, name)), 0o755))
-		c.must(os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o755))
+		c.write(name, text)
 	}
+	c.copy("hack/stages.sh", "hack/records.sh")
 	c.sh(0, "git init -q; git config user.name a; git config user.email a@example.com; git add .; git commit -qm a")
 	return c
+}
+
+func (c checkout) write(name, text string) {
+	c.must(os.MkdirAll(filepath.Dir(filepath.Join(c.dir, name)), 0o755))
+	c.must(os.WriteFile(filepath.Join(c.dir, name), []byte(text), 0o755))
+}
+
+// copy takes files from this repository.
+func (c checkout) copy(names ...string) {
+	for _, name := range names {
+		text, err := os.ReadFile("../../" + name)
+		c.must(err)
+		c.write(name, string(text))
+	}
 }
 
 func (c checkout) must(err error) {
@@ -106,6 +115,7 @@ func TestWhatAChangeRepeats(t *testing.T) {
 		"a deleted file":             {"rm a.go", every},
 		"a mode":                     {"chmod -x a.go", every},
 		"a page":                     {"echo b >README.md; git commit -qam b", "unit"},
+		"a picture of a page":        {"touch docs/chart.svg", "unit"},
 		"a page that a stage runs":   {"echo b >docs/install.md", "unit install"},
 		"what a clone has":           {"echo b >a.go; git commit -qam b; echo -n a >a.go", "install"},
 		"flags that select tests":    {"export GOFLAGS=-run=X", every},
