@@ -64,8 +64,9 @@ stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/... ./test/
 stage_apiserver() { except slow_apiserver -count=1 -p 2 -parallel 12 ./test/broker/... ./test/cel/... ./test/cli/... ./test/bootstrap ./test/diagnostics; }
 stage_faults() { except slow_faults -count=1 -parallel 8 ./test/faults/...; }
 stage_race() {
+  local not_race=("${slow_apiserver[@]}" TestMemory) # the detector's own memory would count against its limit
   hack/need.sh gcc ssh:openssh-client ignition-validate:ignition /usr/include/stdlib.h:libc6-dev &&
-    CGO_ENABLED=1 GOGC=100 except slow_apiserver -race -count=1 -parallel 4 ./pkg/reconciler/... ./internal/... ./test/broker/...
+    CGO_ENABLED=1 GOGC=100 PATIENCE=10m except not_race -race -count=1 -parallel 4 -timeout 3h ./pkg/reconciler/... ./internal/... ./test/broker/...
 }
 stage_network() { hack/need.sh ip:iproute2 iptables nft:nftables && go_test -count=1 -tags e2e ./test/podnetwork ./internal/host/podnode; }
 stage_guests() { go_test -count=1 ./test/crc/...; }
