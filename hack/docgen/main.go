@@ -1,5 +1,6 @@
 // Command docgen writes docs/reference from the CRDs, the Tasks and the command
-// line. Run it in the repository's root. Its tests check the rest of the manual.
+// line, and the chart of docs/performance.md from that page's table. Run it in
+// the repository's root. Its tests check the rest of the manual.
 package main
 
 import (
@@ -26,6 +27,9 @@ func main() {
 		if err := os.WriteFile(filepath.Join("docs", "reference", name), []byte(page.String()), 0o644); err != nil {
 			log.Fatal(err)
 		}
+	}
+	if err := writeChart(); err != nil {
+		log.Fatal(err)
 	}
 }
 
