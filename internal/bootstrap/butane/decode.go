@@ -69,6 +69,22 @@ func hasNullKey(n *yaml.Node) bool {
 	return false
 }
 
+// keyLines returns the line of each key of a map, apart from merged ones, and refuses a repeated key.
+func keyLines(n *yaml.Node, field string) (map[string]int, error) {
+	lines := map[string]int{}
+	for pair := range slices.Chunk(n.Content, 2) {
+		key := pair[0]
+		if n.Kind != yaml.MappingNode || key.Kind != yaml.ScalarNode {
+			continue
+		}
+		if first, repeated := lines[key.Value]; repeated {
+			return nil, fmt.Errorf("line %d: %s is already set on line %d; join the two", key.Line, strings.TrimPrefix(field+"."+key.Value, "."), first)
+		}
+		lines[key.Value] = key.Line
+	}
+	return lines, nil
+}
+
 // checkShape names each field that want lacks, and each value of another form.
 func checkShape(n *yaml.Node, want reflect.Type, field string) (problems error) {
 	if n.Kind == yaml.AliasNode {
@@ -84,16 +100,20 @@ func checkShape(n *yaml.Node, want reflect.Type, field string) (problems error) 
 	case reflect.Pointer:
 		return checkShape(n, want.Elem(), field)
 	case reflect.Struct:
+		lines, err := keyLines(n, field)
+		if err != nil {
+			return err
+		}
 		var values map[string]yaml.Node
 		if n.Decode(&values) != nil || hasNullKey(n) {
-			return wrong("a map of names that has each key once")
+			return wrong("a map of names")
 		}
 		known := fieldsOf(want)
 		for _, key := range slices.Sorted(maps.Keys(values)) {
 			value, name := values[key], strings.TrimPrefix(field+"."+key, ".")
 			if known[key] == nil {
 				problems = errors.Join(problems, fmt.Errorf("line %d: %s is not supported; the supported fields there are %s",
-					value.Line, name, strings.Join(slices.Sorted(maps.Keys(known)), ", ")))
+					cmp.Or(lines[key], value.Line), name, strings.Join(slices.Sorted(maps.Keys(known)), ", ")))
 				continue
 			}
 			problems = errors.Join(problems, checkShape(&value, known[key], name))
