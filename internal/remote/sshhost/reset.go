@@ -61,6 +61,7 @@ type reset struct {
 }
 
 func (r *reset) run(ctx context.Context) error {
+	fmt.Fprintf(r.log, "%s: inspecting\n", r.target.Name)
 	if err := r.resumeReboot(ctx); err != nil {
 		return err
 	}
@@ -134,6 +135,7 @@ func (r *reset) clean(ctx context.Context, before *baseline) error {
 	if err != nil {
 		return err
 	}
+	fmt.Fprintf(r.log, "%s: cleaning\n", r.target.Name)
 	seen := parseSections(out)
 	command := removals{}.command(seen)
 	var healer func(sections) removals
@@ -176,6 +178,7 @@ func (r *reset) verify(ctx context.Context, healer func(sections) removals) erro
 		if len(differences)+len(r.facts.occupants)+len(pending) == 0 || attempt == verifyAttempts {
 			return r.verdict(differences)
 		}
+		fmt.Fprintf(r.log, "%s: verifying again: %d differences, %d occupants, %d pending removals\n", r.target.Name, len(differences), len(r.facts.occupants), len(pending))
 		if command = (sshconn.Command{}); len(pending) > 0 {
 			command = pending.command(s)
 		}
