@@ -120,20 +120,22 @@ soak-hosts: rig-hosts rig-deploy ## lease the same two hosts LEASES=50 times and
 	@hack/need.sh ipset sysctl:procps
 	@go run ./test/hostsoak -leases $(or $(LEASES),50) $(if $(SEED),-seed $(SEED))
 
+BENCH_FLAGS = $(if $(ROUNDS),-rounds $(ROUNDS)) $(if $(filter no,$(BASELINE)),-baseline=false) $(if $(EVENTS),-events)
+
 .PHONY: bench-host
-bench-host: rig-hosts rig-deploy ## benchmark host provisioning and reset against ssh and kubeadm; ROUNDS=1 is a quick run
+bench-host: rig-hosts rig-deploy ## benchmark host provisioning, reset and turnover against ssh and kubeadm; ROUNDS=1 is a quick run
 	@hack/need.sh ssh:openssh-client
 	@go test -run '^$$' -bench AllocateHosts ./pkg/plan
-	@go run ./test/hostbench -rounds $(or $(ROUNDS),3)
+	@go run ./test/hostbench $(BENCH_FLAGS)
 
 .PHONY: bench-pod
 bench-pod: rig-pods rig-deploy kubectl-guestcluster ## benchmark pools of type pod against kind's commands in the same pods; ROUNDS=1 is a quick run
-	@go run ./test/podbench -rounds $(or $(ROUNDS),3)
+	@go run ./test/podbench $(BENCH_FLAGS)
 
 .PHONY: bench-capi
 bench-capi: rig-capi-prepare rig-deploy ## benchmark the bootstrap of Cluster API Machines against plain ssh; ROUNDS=1 is a quick run
 	@hack/need.sh ssh:openssh-client
-	@go run ./test/hostbench -capi -rounds $(or $(ROUNDS),3)
+	@go run ./test/hostbench -capi $(BENCH_FLAGS)
 
 test-slow-volume: ## convert an 8 GiB disk onto a throttled device within fetch-bundle's memory limit; needs root
 	@hack/need.sh zstd qemu-img:qemu-utils mkfs.ext4:e2fsprogs

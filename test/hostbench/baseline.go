@@ -6,17 +6,19 @@ import (
 	"slices"
 	"strings"
 
+	"opdev.io/guestcluster/test/internal/timeline"
 	"opdev.io/guestcluster/test/rig/hosts"
 )
 
-func (b *bench) baseline(ctx context.Context) (_ times, err error) {
+func (b *bench) baseline(ctx context.Context) (provision, reset timeline.Span, err error) {
 	defer func() { err = errors.Join(err, b.pool.Stop(ctx)) }()
-	if err := errors.Join(b.pool.Stop(ctx), hosts.Each(ctx, b.pool.Machines, hosts.Host.Up)); err != nil {
-		return times{}, err
+	if err = errors.Join(b.pool.Stop(ctx), hosts.Each(ctx, b.pool.Machines, hosts.Host.Up)); err == nil {
+		provision, err = timeline.Measure(func() error { return b.script(ctx, "provision") })
 	}
-	return measure(
-		func() error { return b.script(ctx, "provision") },
-		func() error { return b.script(ctx, "reset") })
+	if err == nil {
+		reset, err = timeline.Measure(func() error { return b.script(ctx, "reset") })
+	}
+	return provision, reset, err
 }
 
 func (b *bench) script(ctx context.Context, action string) error {

@@ -13,22 +13,23 @@ import (
 
 	infrastructure "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/test/internal/capi"
+	"opdev.io/guestcluster/test/internal/rounds"
 	"opdev.io/guestcluster/test/rigtest"
 )
 
 // roles are in the order of the Machines and of the hosts.
 var roles = [...]string{"control plane", "worker"}
 
-// bootstrap is one machine in one round; times are in seconds.
+// bootstrap is one machine in one round.
 type bootstrap struct {
-	data              []byte
-	start             time.Time
-	product, baseline float64
+	data    []byte
+	start   time.Time
+	seconds float64
 }
 
 type round [len(roles)]bootstrap
 
-func (b *bench) compareMachines(ctx context.Context, rounds int) (err error) {
+func (b *bench) compareMachines(ctx context.Context) (err error) {
 	if b.pool, err = b.rig.HostPool(namespace, 20, 21); err != nil {
 		return err
 	}
@@ -36,31 +37,31 @@ func (b *bench) compareMachines(ctx context.Context, rounds int) (err error) {
 	if err := capi.Install(ctx, b.rig); err != nil {
 		return err
 	}
-	var products, baselines [len(roles)][]float64
-	for n := range rounds {
-		var r round
-		if err := b.productMachines(ctx, &r); err != nil {
-			return err
+	measure := map[string]func(context.Context, *round) error{product: b.productMachines, baseline: b.baselineMachines}
+	figures := map[string]*[len(roles)]rounds.Sample{product: {}, baseline: {}}
+	var r round
+	for n, side := range rounds.Alternate(b.rounds, b.sides()...) {
+		if err := measure[side](ctx, &r); err != nil {
+			return fmt.Errorf("%s: %w", side, err)
 		}
-		if err := b.baselineMachines(ctx, &r); err != nil {
-			return fmt.Errorf("baseline: %w", err)
-		}
+		fmt.Printf("round %-2d %-13s %s %5.1f s   %s %5.1f s\n", n, side, roles[0], r[0].seconds, roles[1], r[1].seconds)
 		for i, m := range r {
-			printMachine(fmt.Sprint("round ", n+1), roles[i], m.product, m.baseline)
-			products[i], baselines[i] = append(products[i], m.product), append(baselines[i], m.baseline)
+			figures[side][i] = append(figures[side][i], m.seconds)
 		}
 	}
 	for i, role := range roles {
-		printMachine("median", role, median(products[i]), median(baselines[i]))
+		ours, theirs := figures[product][i], figures[baseline][i]
+		fmt.Printf("%-8s %-13s guestcluster %s", "median", role, ours.Summary(1, "s"))
+		if b.withBaseline {
+			fmt.Printf("   ssh %s   difference %+.1f s   ratio %.2f", theirs.Summary(1, "s"), ours.Median()-theirs.Median(), ours.Median()/theirs.Median())
+		}
+		fmt.Println()
 	}
 	return nil
 }
 
-func printMachine(round, role string, product, baseline float64) {
-	fmt.Printf("%-8s %-13s  guestcluster %5.1f s   ssh %5.1f s   difference %+5.1f s   ratio %.2f\n", round, role, product, baseline, product-baseline, product/baseline)
-}
-
 func (b *bench) productMachines(ctx context.Context, r *round) (err error) {
+	*r = round{}
 	cluster := &capi.Cluster{Rig: b.rig, Pool: b.pool}
 	defer func() { err = errors.Join(err, cluster.Stop(ctx)) }()
 	if err := cluster.StartHosts(ctx); err != nil {
@@ -83,7 +84,7 @@ func (b *bench) productMachines(ctx context.Context, r *round) (err error) {
 			}
 			err = errors.Join(err, b.observe(ctx, machine, m))
 		}
-		return r[0].product > 0 && r[1].product > 0, "an SSHMachine is not provisioned", err
+		return r[0].seconds > 0 && r[1].seconds > 0, "an SSHMachine is not provisioned", err
 	})
 }
 
@@ -100,8 +101,8 @@ func (b *bench) observe(ctx context.Context, machine unstructured.Unstructured, 
 		m.data, m.start = secret.Data["value"], time.Now()
 	}
 	provisioned, _, err := unstructured.NestedBool(machine.Object, "status", "initialization", "provisioned")
-	if provisioned && m.product == 0 {
-		m.product = time.Since(m.start).Seconds()
+	if provisioned && m.seconds == 0 {
+		m.seconds = time.Since(m.start).Seconds()
 	}
 	return err
 }

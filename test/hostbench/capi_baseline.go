@@ -9,6 +9,7 @@ import (
 
 	"sigs.k8s.io/yaml"
 
+	"opdev.io/guestcluster/test/internal/timeline"
 	"opdev.io/guestcluster/test/rig/hosts"
 )
 
@@ -17,7 +18,7 @@ var (
 	joinToken    = regexp.MustCompile(`\b[a-z0-9]{6}\.[a-z0-9]{16}\b`)
 )
 
-// baselineMachines applies the bootstrap data of a round to new hosts.
+// baselineMachines applies the bootstrap data of Guestcluster's latest round to new hosts, and replaces its times.
 func (b *bench) baselineMachines(ctx context.Context, r *round) (err error) {
 	defer func() { err = errors.Join(err, b.pool.Stop(ctx)) }()
 	if err := hosts.Each(ctx, b.pool.Machines, hosts.Host.Up); err != nil {
@@ -35,9 +36,11 @@ func (b *bench) baselineMachines(ctx context.Context, r *round) (err error) {
 				return err
 			}
 		}
-		if r[i].baseline, err = seconds(func() error { return b.scriptOn(ctx, "machine", commands, host) }); err != nil {
+		took, err := timeline.Measure(func() error { return b.scriptOn(ctx, "machine", commands, host) })
+		if err != nil {
 			return err
 		}
+		r[i].seconds = took.Seconds()
 	}
 	return nil
 }

@@ -5,7 +5,7 @@ import (
 	_ "embed"
 	"encoding/json"
 	"errors"
-	"fmt"
+	"os"
 	"path/filepath"
 	"strconv"
 	"strings"
@@ -18,6 +18,7 @@ import (
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
+	"opdev.io/guestcluster/test/internal/timeline"
 	"opdev.io/guestcluster/test/rigtest"
 )
 
@@ -37,9 +38,15 @@ const (
 var baselineScript string
 
 type bench struct {
-	rig     *rigtest.Rig
-	pool    *rigtest.PodPool
-	archive string
+	rounds               int
+	withBaseline, events bool
+
+	rig      *rigtest.Rig
+	pool     *rigtest.PodPool
+	archive  string
+	timeline timeline.Timeline
+	// cold has Guestcluster's span until DNS works, for each round.
+	cold []timeline.Span
 }
 
 func (b *bench) baseline(ctx context.Context) (dns, pod float64, err error) {
@@ -74,11 +81,16 @@ func (b *bench) baseline(ctx context.Context) (dns, pod float64, err error) {
 func (b *bench) product(ctx context.Context) (dns, pod float64, err error) {
 	spec := &b.pool.Pool.Spec
 	spec.WarmSpares, spec.MaxSize, spec.AllowedNamespaces = 1, 1, nil
+	recording, stop := context.WithCancel(ctx)
+	defer stop()
+	if err := b.timeline.Record(recording, b.rig, b.pool.Namespace); err != nil {
+		return 0, 0, err
+	}
 	start := time.Now()
 	if err := b.pool.CreatePool(ctx); err != nil {
 		return 0, 0, err
 	}
-	if err := rigtest.Wait(ctx, "a Ready cluster", b.pool.Timeout, b.available); err != nil {
+	if err := b.pool.WaitSpare(ctx); err != nil {
 		return 0, 0, err
 	}
 	nodes, err := b.pool.NodePods(ctx)
@@ -88,24 +100,17 @@ func (b *bench) product(ctx context.Context) (dns, pod float64, err error) {
 	if _, err := b.pool.OnNode(ctx, nodes[workers].Name, awaitDNS); err != nil {
 		return 0, 0, err
 	}
-	dns = time.Since(start).Seconds()
+	cold := timeline.Span{Start: start, End: time.Now()}
+	b.cold = append(b.cold, cold)
+	if b.events {
+		b.timeline.PrintEvents(os.Stdout, cold)
+	}
 
 	step.Pause(ctx, settle)
 	start = time.Now()
 	_, err = b.rig.Exec(ctx, "", filepath.Join(b.rig.Root, "bin", "kubectl-guestcluster"), "run",
 		"--namespace", b.pool.Namespace, "--pool", b.pool.Pool.Name, "--load", b.archive, "--", "sh", "-c", runPod)
-	return dns, time.Since(start).Seconds(), errors.Join(err, b.pool.DeletePool(ctx), b.deletePods(ctx))
-}
-
-func (b *bench) available(ctx context.Context) (bool, string, error) {
-	pool, err := b.rig.Guest.GuestclusterV1alpha1().ClusterPools(b.pool.Namespace).Get(ctx, b.pool.Pool.Name, metav1.GetOptions{})
-	if err != nil {
-		return false, "", err
-	}
-	if failure := pool.Status.LastFailure; failure != nil {
-		return false, "", fmt.Errorf("provisioning %w: %s", rigtest.ErrFailed, failure.Message)
-	}
-	return pool.Status.AvailableInstances > 0, fmt.Sprint(pool.Status.Conditions), nil
+	return cold.Seconds(), time.Since(start).Seconds(), errors.Join(err, b.pool.DeletePool(ctx), b.deletePods(ctx))
 }
 
 // deletePods waits until the pods of one side no longer compete with the other.

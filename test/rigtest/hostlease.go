@@ -62,6 +62,27 @@ func (p *ExamplePool) WaitBound(ctx context.Context, lease *v1alpha1.ClusterLeas
 	return p.connect(ctx, lease)
 }
 
+// WaitSpare waits for a Ready instance without a lease. A failed provisioning run is an error.
+func (p *ExamplePool) WaitSpare(ctx context.Context) error {
+	return Wait(ctx, "a Ready spare", p.Timeout, func(ctx context.Context) (bool, string, error) {
+		instances, err := p.rig.Guest.GuestclusterV1alpha1().ClusterInstances(p.Namespace).List(ctx, metav1.ListOptions{})
+		if err != nil {
+			return false, "", err
+		}
+		state := "no instance"
+		for _, i := range instances.Items {
+			if i.Status.Failure != nil {
+				return false, "", fmt.Errorf("provisioning %w: %s", ErrFailed, i.Status.Failure.Message)
+			}
+			if i.IsReady() && i.Spec.ClaimRef == nil && i.DeletionTimestamp == nil {
+				return true, "", nil
+			}
+			state = fmt.Sprint(i.Status.Conditions)
+		}
+		return false, state, nil
+	})
+}
+
 func (p *ExamplePool) connect(ctx context.Context, lease *v1alpha1.ClusterLease) (*HostCluster, error) {
 	secret, err := p.rig.Kube.CoreV1().Secrets(lease.Namespace).Get(ctx, lease.AccessSecretName(), metav1.GetOptions{})
 	if err != nil {
