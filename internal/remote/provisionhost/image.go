@@ -68,17 +68,9 @@ type imageProvisioner struct {
 }
 
 // Run provisions the cluster.
-func (p *imageProvisioner) Run(ctx context.Context) (err error) {
-	p.began = p.clock.Now()
-	if err := p.check(); err != nil {
-		return step.UserError("%w", err)
-	}
-	if p.env, err = sshhost.EnvFrom(ctx); err != nil {
-		return err
-	}
-	ctx, cancel := context.WithTimeout(ctx, p.timeout)
-	defer cancel()
-	defer p.close()
+func (p *imageProvisioner) Run(ctx context.Context) error { return p.run(ctx, p.check, p.provision) }
+
+func (p *imageProvisioner) provision(ctx context.Context) error {
 	booted, err := p.boot(ctx, Attempt{
 		Namespace: p.namespace, InstanceUID: p.instanceUID, IdentityDir: p.identityDir, Config: p.env.Config, Parallel: p.parallel, Progress: p.progress,
 	})

@@ -50,9 +50,12 @@ type provisioner struct {
 type phase func(context.Context) error
 
 // Run provisions the cluster.
-func (p *provisioner) Run(ctx context.Context) (err error) {
+func (p *provisioner) Run(ctx context.Context) error { return p.run(ctx, p.load, p.provision) }
+
+// run loads the input, and then works within the step's timeout.
+func (p *provisioner) run(ctx context.Context, load func() error, work phase) (err error) {
 	p.began = p.clock.Now()
-	if err := p.load(); err != nil {
+	if err := load(); err != nil {
 		return step.UserError("%w", err)
 	}
 	if p.env, err = sshhost.EnvFrom(ctx); err != nil {
@@ -61,6 +64,10 @@ func (p *provisioner) Run(ctx context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(ctx, p.timeout)
 	defer cancel()
 	defer p.close()
+	return work(ctx)
+}
+
+func (p *provisioner) provision(ctx context.Context) error {
 	if err := p.loadStatus(ctx); err != nil {
 		return err
 	}
