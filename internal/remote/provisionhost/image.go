@@ -106,7 +106,7 @@ func (p *imageProvisioner) adopt(b *Booted) {
 }
 
 func (p *imageProvisioner) configure(ctx context.Context, n *node) error {
-	_, err := n.shell.Change(ctx, hostinstall.ConfigureImage(p.installSpec(n), p.egress))
+	_, err := n.shell.Change(ctx, hostinstall.ConfigureImage(p.installSpec(n), p.nodeEndpoint(), p.egress))
 	return err
 }
 

@@ -120,6 +120,8 @@ func TestBootedNodesFormACluster(t *testing.T) {
 	for _, want := range []struct{ command, variable, text string }{
 		{"a kubeadm init core", "config", "taints: []"},
 		{"a configure", "tunnel_mtu", "1350"},
+		{"b configure", "api_service", "10.96.0.1"},
+		{"b configure", "api_server", "192.0.2.1:6443"},
 		{"b configure", "subnet", "10.244.1.0/24"},
 		{"b kubeadm join", "discovery", "server: https://192.0.2.1:6443"},
 	} {
