@@ -60,8 +60,8 @@ func Cluster(job *podjob.Job, version string) (*kubeadm.Cluster, error) {
 		return nil, fmt.Errorf("image %s has Kubernetes %.40q, which is not supported; use an image of %s or later", t.Image, version, kubeadm.OldestVersion)
 	}
 	c.Version = version
-	// The preflight checks judge the machine and pull images. kubelet-finalize restarts the kubelet, for a rotation that is due in a year.
-	c.SkipInit, c.SkipJoin = []string{"preflight", "kubelet-finalize"}, []string{"preflight"}
+	// The preflight checks judge the machine and pull images.
+	c.SkipInit, c.SkipJoin = []string{"preflight"}, []string{"preflight"}
 	return c, c.Underlay(Patches)
 }
 

@@ -87,7 +87,7 @@ func TestPatchesOverrideDefaultsAndAddToSkippedPhases(t *testing.T) {
 {kind: JoinConfiguration, skipPhases: [wait-control-plane]}
 ---
 {kind: KubeProxyConfiguration, mode: nftables}`)
-	for _, want := range []string{"RSA-2048", "[addon/kube-proxy preflight kubelet-finalize]", "- wait-control-plane\n- preflight\n", "maxPerCore: 0", "mode: nftables"} {
+	for _, want := range []string{"RSA-2048", "[addon/kube-proxy preflight]", "- wait-control-plane\n- preflight\n", "maxPerCore: 0", "mode: nftables"} {
 		if !strings.Contains(got, want) {
 			t.Errorf("no %q in\n%s", want, got)
 		}

@@ -118,7 +118,7 @@ func TestBootedNodesFormACluster(t *testing.T) {
 		t.Error("load balancers exclude the control plane")
 	}
 	for _, want := range []struct{ command, variable, text string }{
-		{"a kubeadm init core", "config", "taints: []"},
+		{"a kubeadm init init", "config", "taints: []"},
 		{"a configure", "tunnel_mtu", "1350"},
 		{"b configure", "api_service", "10.96.0.1"},
 		{"b configure", "api_server", "192.0.2.1:6443"},

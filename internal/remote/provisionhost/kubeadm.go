@@ -29,11 +29,10 @@ const (
 type initPart string
 
 const (
-	initWhole  initPart = "init"
 	initRender initPart = "render"
 	initStart  initPart = "start"
 	// Nodes can join after initCore, during initAddons.
-	initCore   initPart = "core"
+	initCore   initPart = "init"
 	initAddons initPart = "addons"
 )
 
@@ -56,8 +55,10 @@ func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) e
 }
 
 func (p *provisioner) initControlPlane(ctx context.Context, n *node) error {
-	if err := p.kubeadmInit(ctx, n, initWhole); err != nil {
-		return err
+	for _, part := range []initPart{initCore, initAddons} {
+		if err := p.kubeadmInit(ctx, n, part); err != nil {
+			return err
+		}
 	}
 	if err := p.connectAPI(ctx, n); err != nil {
 		return err

@@ -1,4 +1,4 @@
-# init skips [preflight kubelet-finalize]
+# init skips [preflight]
 apiVersion: kubeadm.k8s.io/v1beta4
 bootstrapTokens:
 - description: Guestcluster provisioning

@@ -1,4 +1,4 @@
-# Runs kubeadm init, whole or in two parts. Between render and start the bootstrap engine copies the static pods.
+# Runs kubeadm init in two parts: init and addons, or render and start. Between render and start the bootstrap engine copies the static pods.
 [[ ! -e $work_dir/kubeadm.finished || $part == addons ]] || exit 0
 
 patch_dns() {
@@ -14,35 +14,39 @@ EOF
 EOF
 }
 
-# init_without PHASE...
-init_without() {
-  run_kubeadm init --skip-token-print "${@/#/--skip-phases=}"
+# The arguments are the phases that the template skips.
+skipped=("$@")
+phases=(preflight certs kubeconfig etcd control-plane/{apiserver,controller-manager,scheduler} kubelet-start wait-control-plane
+  upload-config upload-certs mark-control-plane bootstrap-token kubelet-finalize addon show-join-command)
+
+# run_phases PHASE... runs them in kubeadm's order. Unlike "kubeadm init phase", it leaves out what the template skips.
+run_phases() {
+  local phase others=("${skipped[@]}")
+  for phase in "${phases[@]}"; do
+    [[ " $* " == *" $phase "* || " $* " == *" ${phase%/*} "* ]] || others+=("$phase")
+  done
+  run_kubeadm init --skip-token-print "${others[@]/#/--skip-phases=}"
 }
 
-# The arguments are the phases that the template skips.
 case $part in
 init)
   begin
   patch_dns
-  init_without "$@"
+  # Clients that start before the API server back off for up to 10 seconds, and a kubelet whose Node is late for 15 more.
+  # So once upload-config has reached the server, kubelet-finalize restarts the kubelet, and only then the scheduler starts.
+  run_phases preflight certs kubeconfig etcd control-plane/{apiserver,controller-manager} kubelet-start upload-config upload-certs kubelet-finalize
+  run_phases control-plane/scheduler bootstrap-token
   finish
   ;;
-core)
-  begin
-  patch_dns
-  init_without "$@" addon show-join-command
-  finish
-  ;;
-addons) # this phase can be repeated
-  init_without "$@" preflight certs kubeconfig etcd control-plane kubelet-start wait-control-plane upload-config \
-    upload-certs mark-control-plane bootstrap-token kubelet-finalize show-join-command
+addons) # these phases can be repeated
+  run_phases addon
+  run_phases wait-control-plane mark-control-plane
   ;;
 render)
   [[ ! -e $work_dir/kubeadm.rendered ]] || exit 0
   begin
   patch_dns
-  init_without "$@" kubelet-start wait-control-plane upload-config upload-certs mark-control-plane \
-    bootstrap-token kubelet-finalize addon show-join-command
+  run_phases preflight certs kubeconfig etcd control-plane
   mkdir -p "$assets_dir"
   mv /etc/kubernetes/manifests/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler}.yaml "$assets_dir"
   sync_files "$config_file" "$assets_dir"/* "$patches_dir"/* /etc/kubernetes/manifests
@@ -50,7 +54,7 @@ render)
   ;;
 start) # these phases can be repeated
   systemctl start containerd.service
-  init_without "$@" preflight certs kubeconfig etcd control-plane
+  run_phases kubelet-start wait-control-plane upload-config upload-certs mark-control-plane bootstrap-token kubelet-finalize addon
   finish
   ;;
 esac
