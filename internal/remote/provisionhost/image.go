@@ -83,10 +83,8 @@ func (p *imageProvisioner) provision(ctx context.Context) error {
 	return inOrder(
 		p.planTunnel,
 		together(inOrder(p.each(first, p.configure), p.each(first, p.initPart(initCore))), p.each(others, p.configure)),
-		together(
-			p.each(first, p.initPart(initAddons)),
-			inOrder(p.each(first, p.connectAPI), together(p.joinOthers, func(ctx context.Context) error { return p.withPodProblem(ctx, p.applyManifests(ctx)) })),
-		),
+		p.each(first, p.connectAPI),
+		p.completeCluster(p.joinOthers),
 		p.waitForNodes,
 		together(p.each(p.nodes, p.verifyNode), p.polled(p.allowLoadBalancers), p.deleteTokens),
 		p.publish,
@@ -114,11 +112,4 @@ func (p *imageProvisioner) configure(ctx context.Context, n *node) error {
 func (p *imageProvisioner) allowLoadBalancers(ctx context.Context) error {
 	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:null}}}`, corev1.LabelNodeExcludeBalancers)
 	return p.api.Patch(types.MergePatchType).AbsPath(nodesPath, p.nodes[0].Name).Body(patch).Do(ctx).Error()
-}
-
-func (p *imageProvisioner) initPart(part initPart) func(context.Context, *node) error {
-	return func(ctx context.Context, n *node) error {
-		p.report(fmt.Sprintf("%s: kubeadm init (%s) starts", n.title(), part))
-		return p.kubeadmInit(ctx, n, part)
-	}
 }

@@ -3,8 +3,11 @@ package provisionhost
 import (
 	"context"
 	_ "embed"
+	"fmt"
+	"slices"
 	"strconv"
 
+	"opdev.io/guestcluster/internal/host/hostfit"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 )
@@ -55,10 +58,8 @@ func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) e
 }
 
 func (p *provisioner) initControlPlane(ctx context.Context, n *node) error {
-	for _, part := range []initPart{initCore, initAddons} {
-		if err := p.kubeadmInit(ctx, n, part); err != nil {
-			return err
-		}
+	if err := p.kubeadmInit(ctx, n, initCore); err != nil {
+		return err
 	}
 	if err := p.connectAPI(ctx, n); err != nil {
 		return err
@@ -68,6 +69,28 @@ func (p *provisioner) initControlPlane(ctx context.Context, n *node) error {
 	}
 	p.report("host " + n.Name + ": control plane started")
 	return p.poll(ctx, p.api.reachable)
+}
+
+func (p *provisioner) initPart(part initPart) func(context.Context, *node) error {
+	return func(ctx context.Context, n *node) error {
+		p.report(fmt.Sprintf("%s: kubeadm init (%s) starts", n.title(), part))
+		return p.kubeadmInit(ctx, n, part)
+	}
+}
+
+// completeCluster follows initCore. The manifests follow the add-ons, which they may change, and the control plane's taint.
+func (p *provisioner) completeCluster(join phase) phase {
+	addons := p.each(p.nodes[:1], p.initPart(initAddons))
+	manifests := func(ctx context.Context) error { return p.withPodProblem(ctx, p.applyManifests(ctx)) }
+	// Only the first host must be able to run CoreDNS, so that has to be scheduled before an unfit one is Ready.
+	dns := hostfit.Needs{Ranges: hostfit.Ranges{Pods: p.cluster.PodCIDR, Services: p.cluster.ServiceCIDR}}
+	dns.Resolver = true
+	return func(ctx context.Context) error {
+		if slices.ContainsFunc(p.nodes[1:], func(n *node) bool { return len(dns.Lacks(&n.facts.HostNodeInfo)) > 0 }) {
+			return inOrder(addons, together(join, manifests))(ctx)
+		}
+		return together(join, inOrder(addons, manifests))(ctx)
+	}
 }
 
 // connectAPI takes the credentials of the step and of the lessee from a control plane.

@@ -97,7 +97,7 @@ func (p *provisioner) formCluster() phase {
 	case !p.job.Template.Pivots():
 		return inOrder(prepare,
 			together(p.each(first, p.initControlPlane), p.each(others, p.install)),
-			together(p.joinNodes, func(ctx context.Context) error { return p.withPodProblem(ctx, p.applyManifests(ctx)) }))
+			p.completeCluster(p.joinNodes))
 	case p.status.BootstrapReleased():
 		return p.each(first, p.connectAPI)
 	}
