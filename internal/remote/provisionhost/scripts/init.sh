@@ -32,9 +32,12 @@ case $part in
 init)
   begin
   patch_dns
+  log=$work_dir/keys.log run_phases certs kubeconfig & # while preflight pulls the images
+  run_phases preflight
+  wait $!
   # Clients that start before the API server back off for up to 10 seconds, and a kubelet whose Node is late for 15 more.
   # So once upload-config has reached the server, kubelet-finalize restarts the kubelet, and only then the scheduler starts.
-  run_phases preflight certs kubeconfig etcd control-plane/{apiserver,controller-manager} kubelet-start upload-config upload-certs kubelet-finalize
+  run_phases etcd control-plane/{apiserver,controller-manager} kubelet-start upload-config upload-certs kubelet-finalize
   run_phases control-plane/scheduler bootstrap-token
   finish
   ;;
