@@ -60,6 +60,11 @@ func (p UnstartedPolicy) Apply(f RunFacts, next RunPlan, now time.Time) RunPlan 
 	return next
 }
 
+// ReportPause is how long to wait before reading the report of a running step again. ConfigMaps are not watched.
+func ReportPause(created, now time.Time) time.Duration {
+	return max(now.Sub(created)/20, 250*time.Millisecond)
+}
+
 // SingleRun is Run for a caller that counts attempts itself: a lost run fails.
 func SingleRun(f RunFacts, now time.Time) RunPlan {
 	switch {

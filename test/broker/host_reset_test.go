@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -57,6 +58,27 @@ func TestHostQuarantineHasAWayOut(t *testing.T) {
 			w.counted(hostA, 2, row.runs+1)
 		})
 	}
+}
+
+func TestHostIsFreedByItsReportBeforeTheRunEnds(t *testing.T) {
+	t.Parallel()
+	w := runningHosts(t, nil)
+	held := make(chan *pipelinev1.PipelineRun, 1)
+	w.leased(hostA)
+	w.tekton.Intercept(func(run *pipelinev1.PipelineRun) bool {
+		isReset := metav1.GetControllerOf(run).Kind == "Host"
+		if isReset {
+			held <- run
+		}
+		return isReset
+	})
+	w.release("job")
+	run := <-held
+	patchConditions(t, pipelinev1.SchemeGroupVersion.WithResource("pipelineruns"), run.Namespace, run.Name, `{"type": "Succeeded", "status": "Unknown", "reason": "Running"}`, "")
+	time.Sleep(pause) // the report follows the reconcile of that change
+	w.hostIs(hostA, v1alpha1.HostResetting, v1alpha1.ReasonHostResetting)
+	w.must(w.tekton.ResetWithoutEnd(t.Context(), run))
+	w.free(hostA)
 }
 
 func TestHostResetWaitsForItsCredentials(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/util/flowcontrol"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 
@@ -82,10 +83,15 @@ type dependencies struct {
 	hostrun.Runner
 	instances listers.ClusterInstanceLister
 	leases    listers.ClusterLeaseLister
+
+	reportPolls flowcontrol.PassiveRateLimiter
 }
 
 func newDependencies(ctx context.Context) *dependencies {
-	return &dependencies{Runner: hostrun.New(ctx), instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister()}
+	return &dependencies{
+		Runner: hostrun.New(ctx), instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister(),
+		reportPolls: flowcontrol.NewTokenBucketPassiveRateLimiter(reportPollsPerSecond, reportPollsPerSecond),
+	}
 }
 
 func (r *dependencies) watchInventories(ctx context.Context, impl *controller.Impl) {

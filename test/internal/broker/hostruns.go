@@ -112,6 +112,12 @@ func (p *Provisioner) checkHosts(ctx context.Context, run *pipelinev1.PipelineRu
 	return "", err
 }
 
+// ResetWithoutEnd simulates the step of an intercepted reset-host run, and leaves the run as it is.
+func (p *Provisioner) ResetWithoutEnd(ctx context.Context, run *pipelinev1.PipelineRun) error {
+	_, err := p.resetHost(ctx, run)
+	return err
+}
+
 func (p *Provisioner) resetHost(ctx context.Context, run *pipelinev1.PipelineRun) (reason pipelinev1.PipelineRunReason, err error) {
 	var job hostjob.Reset
 	if err := json.Unmarshal(runs.HostJob(run), &job); err != nil {
