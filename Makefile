@@ -87,6 +87,11 @@ bench-bind: ## benchmark binding against releases, plain writes and other broker
 	@set -o pipefail; CASE="$(CASE)" SIZES="$(SIZES)" ROUNDS="$(ROUNDS)" AGAINST="$(AGAINST)" PROFILES="$(abspath $(PROFILES))" \
 		go test -run '^$$' -bench 'Bind/$(CASE)' -benchtime 1x -timeout 6h ./test/bind | $(FIGURES)
 
+.PHONY: bench-growth
+bench-growth: ## compare the controller's costs for 100 and 1,000 Hosts, and for 20 and 200 runs; CASE=hosts or runs selects a case, ROUNDS=1 is a quick run
+	@set -o pipefail; SIZE="$(SIZE)" ROUNDS="$(ROUNDS)" PROFILES="$(abspath $(PROFILES))" \
+		go test -run '^$$' -bench 'Growth/$(CASE)' -benchtime 1x -timeout 3h ./test/growth | $(FIGURES)
+
 bench-bundle: ## benchmark bundle preparation against curl, sha256sum, tar and qemu-img
 	@hack/need.sh curl zstd qemu-img:qemu-utils
 	@set -o pipefail; SIZES="$(SIZES)" go test -run '^$$' -bench Bundle -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle | $(FIGURES)

@@ -109,6 +109,5 @@ func (s *stage) profile(name string, during func()) {
 		during()
 		return
 	}
-	s.must(os.MkdirAll(dir, 0o755))
 	s.must(s.controller.Profile(s.b.Context(), filepath.Join(dir, filepath.Base(s.version.name)+"-"+name+".pprof"), during))
 }

@@ -70,7 +70,7 @@ func (l *Lab) at(address string) *Machine {
 		key, _ := HostKey(address)
 		l.machines[address] = &Machine{Key: key, Info: v1alpha1.HostNodeInfo{
 			MachineID: newMachineID(), BootID: string(uuid.NewUUID()), Hostname: fmt.Sprint("machine-", n),
-			Architecture: "amd64", CPUs: 4, MemoryMiB: 8192, InternalIP: fmt.Sprint("198.51.100.", n),
+			Architecture: "amd64", CPUs: 4, MemoryMiB: 8192, InternalIP: fmt.Sprintf("198.51.%d.%d", 100+n/256, n%256),
 		}}
 	}
 	return l.machines[address]

@@ -8,6 +8,7 @@ import (
 	"net"
 	"net/http"
 	"os"
+	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -73,6 +74,9 @@ func (p *Process) Profile(ctx context.Context, file string, during func()) error
 	}
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("the controller sent no profile: %s: %s", response.Status, profile)
+	}
+	if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
+		return err
 	}
 	return os.WriteFile(file, profile, 0o644)
 }
