@@ -68,15 +68,13 @@ type Reconciler struct {
 	kube   kubernetes.Interface
 	budget *budget.Keeper
 	// claimed are leases and instances of the last passes' pairs, told are leases
-	// whose wait was written: the cache does not show it yet.
+	// whose wait was written: the cache does not show it yet. A claimed lease's note is its pool.
 	claimed, told index.Unseen
 	// selecting has, for each namespace of pools, how many leases with a selector waited at the last placement.
 	selecting sync.Map
 	// paired has the UIDs of the leases that passes are serving now. pairing guards a pass's choice among the others.
 	paired  sync.Map
 	pairing sync.Mutex
-	// reservedIn has the pool's name for each claimed lease with a selector, until the cache shows it.
-	reservedIn sync.Map
 }
 
 var (
@@ -212,7 +210,7 @@ func (r *Reconciler) held(pool *v1alpha1.ClusterPool) (map[string]int, error) {
 	namespaces := map[types.UID]string{}
 	selecting, selectingErr := index.LeasesSelecting(r.Leases, pool.Namespace)
 	for _, l := range selecting {
-		if name, _ := r.reservedIn.Load(l.UID); name == pool.Name && r.claimed.Has(l) {
+		if name, _ := r.claimed.Note(l); name == pool.Name {
 			namespaces[l.UID] = l.Namespace
 		}
 	}
@@ -353,7 +351,6 @@ func (r *Reconciler) commitPair(ctx context.Context, pair plan.Pair) error {
 	if lease.Spec.PoolSelector != nil {
 		lease.MarkPool(pair.Instance.Spec.PoolRef.Name)
 		r.markLimits(lease)
-		r.reservedIn.Store(lease.UID, lease.PoolName())
 	}
 	lease.Status.EffectivePriority = &pair.Priority
 	lease.MarkClaiming(pair.Instance.Reference(), metav1.NewTime(r.Clock.Now()))
@@ -363,7 +360,7 @@ func (r *Reconciler) commitPair(ctx context.Context, pair plan.Pair) error {
 		}
 		return r.dropLeaseConflict(lease, err)
 	}
-	r.claimed.Add(pair.Lease, lease.ResourceVersion)
+	r.claimed.AddNote(pair.Lease, lease.ResourceVersion, lease.PoolName())
 	decision.Log(ctx, lease, "InstanceReserved", "set status.instanceRef to instance "+pair.Instance.Name)
 	if err := claim.Write(ctx, r.Client, lease, pair.Instance); err != nil {
 		if errors.Is(err, claim.ErrTaken) {

@@ -43,9 +43,6 @@ func (r *Reconciler) placeSoon(namespace string) {
 func (r *Reconciler) placeAfter(obj any) {
 	switch o := index.FinalState(obj).(type) {
 	case *v1alpha1.ClusterLease:
-		if o.Status.InstanceRef != nil || !o.Wanted() {
-			r.reservedIn.Delete(o.UID)
-		}
 		r.placeLease(o)
 	case *corev1.Namespace:
 		for namespace := range r.selecting.Range {

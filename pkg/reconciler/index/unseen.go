@@ -14,20 +14,32 @@ type Unseen struct{ copies sync.Map }
 
 // Add notes an object as it was read and the version that was written. A write
 // that changed nothing makes no event.
-func (u *Unseen) Add(read metav1.Object, written string) {
+func (u *Unseen) Add(read metav1.Object, written string) { u.AddNote(read, written, "") }
+
+// AddNote is Add with a note of what was written.
+func (u *Unseen) AddNote(read metav1.Object, written, note string) {
 	if written != read.GetResourceVersion() {
-		u.copies.Store(read.GetUID(), read.GetResourceVersion())
+		u.copies.Store(read.GetUID(), overwritten{read.GetResourceVersion(), note})
 	}
 }
 
+type overwritten struct{ version, note string }
+
 // Has says that the cache still shows what was written over: an event is on its way.
 func (u *Unseen) Has(cached metav1.Object) bool {
-	version, ok := u.copies.Load(cached.GetUID())
-	if ok && version != cached.GetResourceVersion() {
-		u.copies.Delete(cached.GetUID())
-		return false
-	}
+	_, ok := u.Note(cached)
 	return ok
+}
+
+// Note is Has, and returns the note of the write.
+func (u *Unseen) Note(cached metav1.Object) (string, bool) {
+	stored, ok := u.copies.Load(cached.GetUID())
+	entry, _ := stored.(overwritten)
+	if ok && entry.version != cached.GetResourceVersion() {
+		u.copies.Delete(cached.GetUID())
+		return "", false
+	}
+	return entry.note, ok
 }
 
 // Forget lets go of the objects that informers see deleted.
