@@ -19,6 +19,7 @@ import (
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"
 	poolinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterpool"
+	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/event"
@@ -61,20 +62,37 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	})
 	r.EnqueueAfter = impl.EnqueueKeyAfter
 
-	handlers := map[cache.SharedIndexInformer]func(any){
-		pools.Informer():      impl.Enqueue,
-		leases.Informer():     index.EnqueuePoolOfLease(impl.EnqueueKey),
-		instances.Informer():  index.EnqueuePoolOfInstance(impl.EnqueueKey),
-		namespaces.Informer(): func(any) { impl.FilteredGlobalResync(hasWaiting(leases.Informer().GetIndexer()), pools.Informer()) },
+	handlers := map[cache.SharedIndexInformer]cache.ResourceEventHandler{
+		pools.Informer():      index.HandleAll(impl.Enqueue),
+		leases.Informer():     index.HandleUnless(r.alreadyServed, index.EnqueuePoolOfLease(impl.EnqueueKey)),
+		instances.Informer():  index.HandleUnless(staysClaimed, index.EnqueuePoolOfInstance(impl.EnqueueKey)),
+		namespaces.Informer(): index.HandleAll(func(any) { impl.FilteredGlobalResync(hasWaiting(leases.Informer().GetIndexer()), pools.Informer()) }),
 	}
-	for informer, handle := range handlers {
-		kit.Handle(ctx, informer, index.HandleAll(handle))
-	}
-	for informer := range handlers {
+	for informer, handler := range handlers {
+		kit.Handle(ctx, informer, handler)
 		kit.Handle(ctx, informer, index.HandleAll(r.placeAfter))
 	}
 	kit.Must(ctx, r.claimed.Forget(leases.Informer(), instances.Informer()), r.told.Forget(leases.Informer()))
 	return impl
+}
+
+// alreadyServed reports whether passes count a lease as served, by the same instance, before and after an update.
+// They read nothing else of such a lease.
+func (r *Reconciler) alreadyServed(before, after *v1alpha1.ClusterLease) bool {
+	if !plan.Holds(after) {
+		return false
+	}
+	if before.Status.InstanceRef == nil {
+		pool, reserved := r.claimed.Note(before)
+		return reserved && pool == after.PoolName() && after.Status.BoundReason() == v1alpha1.ReasonClaiming
+	}
+	return plan.Holds(before) && *before.Status.InstanceRef == *after.Status.InstanceRef
+}
+
+// staysClaimed reports whether an update leaves an instance claimed that had been provisioned before.
+// No lease can get it, and no lease's message tells of its progress.
+func staysClaimed(before, after *v1alpha1.ClusterInstance) bool {
+	return after.Spec.ClaimRef != nil && before.Status.ReadyTime != nil
 }
 
 // hasWaiting keeps label changes of namespaces from waking pools that nobody waits for.

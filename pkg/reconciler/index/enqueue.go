@@ -2,6 +2,7 @@ package index
 
 import (
 	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 
@@ -57,6 +58,18 @@ func HandleAll(handle func(any)) cache.ResourceEventHandler {
 		}
 		if !onlyRenewed(before, after) {
 			handle(after)
+		}
+	}}
+}
+
+// HandleUnless is HandleAll without the updates that change nothing for a reconciler. It never skips
+// a resync, an object that replaced another, or a lease that left a pool.
+func HandleUnless[T metav1.Object](needless func(before, after T) bool, handle func(any)) cache.ResourceEventHandler {
+	all := HandleAll(handle)
+	return cache.ResourceEventHandlerFuncs{AddFunc: handle, DeleteFunc: handle, UpdateFunc: func(before, after any) {
+		was, is := before.(T), after.(T)
+		if was.GetResourceVersion() == is.GetResourceVersion() || replaced(before, after) || leftPool(before, after) || !needless(was, is) {
+			all.OnUpdate(before, after)
 		}
 	}}
 }

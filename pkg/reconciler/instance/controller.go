@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/cache"
 	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 	"knative.dev/pkg/configmap"
@@ -86,11 +87,7 @@ func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
 	kit.Watch(ctx, instanceinformer.Get(ctx).Informer(), func(i *v1alpha1.ClusterInstance) { impl.Enqueue(i) })
 	r.budget.WatchInstances(ctx, impl.EnqueueKey)
 	kit.WatchRuns(ctx, impl, v1alpha1.Kind("ClusterInstance"))
-	kit.Watch(ctx, leaseinformer.Get(ctx).Informer(), func(lease *v1alpha1.ClusterLease) {
-		if ref := lease.Status.InstanceRef; ref != nil {
-			impl.EnqueueKey(types.NamespacedName{Namespace: ref.Namespace, Name: ref.Name})
-		}
-	})
+	kit.Handle(ctx, leaseinformer.Get(ctx).Informer(), leaseHandler(impl.EnqueueKey))
 	kit.Handle(ctx, poolinformer.Get(ctx).Informer(), index.Gone(func(obj any) {
 		if pool, ok := obj.(*v1alpha1.ClusterPool); ok {
 			r.enqueuePool(impl, pool)
@@ -109,6 +106,16 @@ func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
 		}))
 	}
 	kit.Must(ctx, r.catalog.AddHandler(func() { r.enqueueUnready(impl, corev1.NamespaceAll) }))
+}
+
+// leaseHandler enqueues the instance that a lease names. An instance asks of its lease only
+// whether plan.ClaimStands, which is true for as long as that lease names it and has not ended.
+func leaseHandler(enqueue func(types.NamespacedName)) cache.ResourceEventHandler {
+	return index.HandleUnless(func(_, after *v1alpha1.ClusterLease) bool { return !after.Ended() }, func(obj any) {
+		if lease, ok := index.FinalState(obj).(*v1alpha1.ClusterLease); ok && lease.Status.InstanceRef != nil {
+			enqueue(types.NamespacedName{Namespace: lease.Status.InstanceRef.Namespace, Name: lease.Status.InstanceRef.Name})
+		}
+	})
 }
 
 // enqueuePool looks at the instances that a pool which is gone left behind.

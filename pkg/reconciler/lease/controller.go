@@ -57,8 +57,8 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	r.EnqueueAfter = impl.EnqueueAfter
 	kit.Must(ctx, r.unseen.Forget(leases.Informer()))
 
+	kit.Handle(ctx, leases.Informer(), index.HandleUnless(r.leftToBinding, impl.Enqueue))
 	handlers := map[cache.SharedIndexInformer]func(any){
-		leases.Informer():    impl.Enqueue,
 		instances.Informer(): enqueueInstanceLeases(impl, leases.Informer().GetIndexer()),
 		runs.Informer():      r.enqueueHeldLeases(impl, leases.Informer().GetIndexer()),
 	}

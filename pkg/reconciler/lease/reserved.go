@@ -1,0 +1,37 @@
+package lease
+
+import (
+	"time"
+
+	"k8s.io/apimachinery/pkg/api/equality"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+)
+
+// leftToBinding reports whether an update only reserved an instance whose claim the binding is about to write.
+// A reconcile would wait for that claim, whose event enqueues the lease, as does any other change of the instance.
+// If the lease is still pending after plan.ClaimPause, it is enqueued then. The work queue cannot cancel a timer.
+func (r *Reconciler) leftToBinding(before, after *v1alpha1.ClusterLease) bool {
+	ref, pause := after.Status.InstanceRef, plan.ClaimPause(after, r.Clock.Now())
+	if before.Status.InstanceRef != nil || ref == nil || pause <= 0 || after.Status.BoundReason() != v1alpha1.ReasonClaiming || !onlyStatusChanged(before, after) {
+		return false
+	}
+	instance, err := r.Instances.ClusterInstances(ref.Namespace).Get(ref.Name)
+	if err != nil || holdOf(after, instance) != plan.HoldOpen {
+		return false
+	}
+	time.AfterFunc(pause, func() {
+		object, _, _ := r.Leases.Get(after) // reading a cache does not fail
+		if lease, ok := object.(*v1alpha1.ClusterLease); ok && lease.Status.Phase == v1alpha1.LeasePending {
+			r.EnqueueAfter(lease, 0)
+		}
+	})
+	return true
+}
+
+func onlyStatusChanged(before, after *v1alpha1.ClusterLease) bool {
+	was := before.ObjectMeta
+	was.ResourceVersion, was.ManagedFields = after.ResourceVersion, after.ManagedFields
+	return equality.Semantic.DeepEqual(&was, &after.ObjectMeta) // the generation stands for the spec
+}
