@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
@@ -14,6 +16,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/injection/client"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
 // Client is the API with shared informers. Cached objects must not be changed.
@@ -37,7 +40,9 @@ func init() {
 		c := &Client{API: NewAPI(client.Get(ctx)), ClusterAPI: capi}
 		informer := func(resource string, example runtime.Object, indexers cache.Indexers) cache.SharedIndexInformer {
 			source := cache.NewListWatchFromClient(c.rest, resource, injection.GetNamespaceScope(ctx), fields.Everything())
-			return cache.NewSharedIndexInformer(source, example, controller.GetResyncPeriod(ctx), indexers)
+			created := cache.NewSharedIndexInformer(source, example, controller.GetResyncPeriod(ctx), indexers)
+			_ = created.SetTransform(index.WithoutManagedFields) // fails only after the start
+			return created
 		}
 		c.HostInformer = informer("hosts", &v1alpha1.Host{}, cache.Indexers{hostIndex: hostKeys})
 		c.InventoryInformer = informer("hostinventories", &v1alpha1.HostInventory{}, cache.Indexers{})
@@ -53,10 +58,20 @@ func hostKeys(obj any) ([]string, error) {
 	if h.Spec.MachineID != "" {
 		keys = append(keys, "machine/"+h.Spec.MachineID)
 	}
+	if ref := h.Spec.ConsumerRef; ref != nil {
+		keys = append(keys, consumerKey(h.Namespace, h.Spec.InventoryRef.Name, ref.UID))
+	}
+	if claim := h.Spec.Claim; claim != nil {
+		keys = append(keys, consumerKey(h.Namespace, h.Spec.InventoryRef.Name, claim.ConsumerUID))
+	}
 	if key := hostnameKey(h); key != "" {
 		keys = append(keys, key)
 	}
 	return keys, nil
+}
+
+func consumerKey(namespace, inventory string, consumer types.UID) string {
+	return "consumer/" + namespace + "/" + inventory + "/" + string(consumer)
 }
 
 func hostnameKey(h *v1alpha1.Host) string {
@@ -98,6 +113,20 @@ func (c *Client) Inventory(namespace, name string) *v1alpha1.HostInventory {
 // HostsOf returns the cached Hosts that refer to an inventory, by name.
 func (c *Client) HostsOf(namespace, inventory string) []*v1alpha1.Host {
 	return c.indexed("inventory/"+namespace+"/"+inventory, nil)
+}
+
+// HeldBy returns those of HostsOf whose consumerRef or claim names a consumer.
+func (c *Client) HeldBy(namespace, inventory string, consumer types.UID) []*v1alpha1.Host {
+	return c.indexed(consumerKey(namespace, inventory, consumer), nil)
+}
+
+// Gather is how long a reconcile that reads all Hosts of an inventory waits for more of their events.
+// It grows with their number, so that a change of all of them does not cost its square.
+func (c *Client) Gather(namespace, inventory string) time.Duration {
+	if v := c.Inventory(namespace, inventory); v != nil {
+		return time.Duration(len(v.Spec.Hosts)) * time.Millisecond
+	}
+	return 0
 }
 
 // SameHostname returns the other cached Hosts of the inventory with h's hostname.

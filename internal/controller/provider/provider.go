@@ -91,14 +91,20 @@ type Watch struct {
 	Instances func(metav1.Object) []*v1alpha1.ClusterInstance
 	// Network makes the next reconcile of those instances call EnsureNetwork.
 	Network bool
+	// Delay lets more events gather before a dependent is reconciled. It may be nil.
+	Delay func(object, dependent metav1.Object) time.Duration
 }
 
 // Handler calls enqueue for each dependent of an added, updated or deleted object.
-func Handler[T metav1.Object](dependents func(metav1.Object) []T, enqueue func(T)) cache.ResourceEventHandler {
+func Handler[T metav1.Object](w Watch, dependents func(metav1.Object) []T, enqueue func(T, time.Duration)) cache.ResourceEventHandler {
 	return index.HandleAll(func(obj any) {
 		if object, ok := index.FinalState(obj).(metav1.Object); ok {
 			for _, dependent := range dependents(object) {
-				enqueue(dependent)
+				var delay time.Duration
+				if w.Delay != nil {
+					delay = w.Delay(object, dependent)
+				}
+				enqueue(dependent, delay)
 			}
 		}
 	})

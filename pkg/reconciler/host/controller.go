@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/flowcontrol"
@@ -18,6 +19,7 @@ import (
 	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
 // NewController creates the controller of Hosts.
@@ -33,9 +35,13 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		enqueue(append(r.Hosts.Facts(nil, h).SameMachineID, h))
 		enqueue(r.Hosts.SameHostname(h))
 	})
-	kit.WatchBoth(ctx, r.Hosts.InventoryInformer, func(v *v1alpha1.HostInventory) { enqueue(r.Hosts.HostsOf(v.Namespace, v.Name)) })
+	kit.Handle(ctx, r.Hosts.InventoryInformer, index.HandleUnless(index.OnlyStatusChanged[*v1alpha1.HostInventory], func(obj any) {
+		if v, ok := index.FinalState(obj).(*v1alpha1.HostInventory); ok { // no Host depends on its status
+			enqueue(r.Hosts.HostsOf(v.Namespace, v.Name))
+		}
+	}))
 	r.watchConsumers(ctx, func(inventory types.NamespacedName, consumer types.UID) {
-		enqueue(slices.DeleteFunc(r.Hosts.HostsOf(inventory.Namespace, inventory.Name), func(h *v1alpha1.Host) bool {
+		enqueue(slices.DeleteFunc(r.Hosts.HeldBy(inventory.Namespace, inventory.Name, consumer), func(h *v1alpha1.Host) bool {
 			return h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID != consumer
 		}))
 	})
@@ -48,7 +54,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 func NewInventoryController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	r := newDependencies(ctx)
 	impl := kit.NewImpl(ctx, "guestcluster-host-inventory", r.Hosts.InventoryInformer, r.reconcileInventory)
-	r.watchInventories(ctx, impl)
+	r.watchInventories(ctx, impl, r.gather(impl, 1))
 	kit.WatchRuns(ctx, impl, v1alpha1.Kind("HostInventory"))
 	kit.WatchNamespaces(ctx, impl, r.Hosts.InventoryInformer)
 	return impl
@@ -58,8 +64,9 @@ func NewInventoryController(ctx context.Context, _ configmap.Watcher) *controlle
 func NewAllocationController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	r := newDependencies(ctx)
 	impl := kit.NewImpl(ctx, "guestcluster-host-allocation", r.Hosts.InventoryInformer, r.allocate)
-	r.watchInventories(ctx, impl)
-	r.watchConsumers(ctx, func(inventory types.NamespacedName, _ types.UID) { impl.EnqueueKey(inventory) })
+	soon := r.gather(impl, 5) // leases wait for its passes, which are cheap
+	r.watchInventories(ctx, impl, soon)
+	r.watchConsumers(ctx, func(inventory types.NamespacedName, _ types.UID) { soon(inventory) })
 	return impl
 }
 
@@ -94,10 +101,19 @@ func newDependencies(ctx context.Context) *dependencies {
 	}
 }
 
-func (r *dependencies) watchInventories(ctx context.Context, impl *controller.Impl) {
-	kit.WatchBoth(ctx, r.Hosts.InventoryInformer, func(v *v1alpha1.HostInventory) { impl.Enqueue(v) })
+// gather returns a function that enqueues an inventory after a part of the time for which its events gather.
+func (r *dependencies) gather(impl *controller.Impl, divisor time.Duration) func(types.NamespacedName) {
+	return func(inventory types.NamespacedName) {
+		impl.EnqueueKeyAfter(inventory, r.Hosts.Gather(inventory.Namespace, inventory.Name)/divisor)
+	}
+}
+
+// watchInventories enqueues an inventory at once for a user's change, and soon for one of its status or its Hosts.
+func (r *dependencies) watchInventories(ctx context.Context, impl *controller.Impl, soon func(types.NamespacedName)) {
+	kit.Handle(ctx, r.Hosts.InventoryInformer, index.HandleUnless(index.OnlyStatusChanged[*v1alpha1.HostInventory], impl.Enqueue))
+	kit.Watch(ctx, r.Hosts.InventoryInformer, func(v *v1alpha1.HostInventory) { soon(types.NamespacedName{Namespace: v.Namespace, Name: v.Name}) })
 	kit.WatchBoth(ctx, r.Hosts.HostInformer, func(h *v1alpha1.Host) {
-		impl.EnqueueKey(types.NamespacedName{Namespace: h.Namespace, Name: h.Spec.InventoryRef.Name})
+		soon(types.NamespacedName{Namespace: h.Namespace, Name: h.Spec.InventoryRef.Name})
 	})
 }
 

@@ -1,6 +1,7 @@
 package index
 
 import (
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -72,6 +73,13 @@ func HandleUnless[T metav1.Object](needless func(before, after T) bool, handle f
 			all.OnUpdate(before, after)
 		}
 	}}
+}
+
+// OnlyStatusChanged compares two versions of a custom resource. The generation stands for the spec.
+func OnlyStatusChanged[T metav1.ObjectMetaAccessor](before, after T) bool {
+	was, is := *before.GetObjectMeta().(*metav1.ObjectMeta), after.GetObjectMeta().(*metav1.ObjectMeta)
+	was.ResourceVersion, was.ManagedFields = is.ResourceVersion, is.ManagedFields
+	return equality.Semantic.DeepEqual(&was, is)
 }
 
 // Gone calls handle with the last known state of each object that is no more.

@@ -16,14 +16,15 @@ import (
 // Call it before the informers start.
 func TrimInformers(ctx context.Context) error {
 	for _, informer := range []cache.SharedIndexInformer{instanceinformer.Get(ctx).Informer(), leaseinformer.Get(ctx).Informer()} {
-		if err := informer.SetTransform(trim); err != nil {
+		if err := informer.SetTransform(WithoutManagedFields); err != nil {
 			return fmt.Errorf("trim informers: %w", err)
 		}
 	}
 	return nil
 }
 
-func trim(obj any) (any, error) {
+// WithoutManagedFields is the transform of TrimInformers.
+func WithoutManagedFields(obj any) (any, error) {
 	if o, err := meta.Accessor(obj); err == nil {
 		o.SetManagedFields(nil)
 	}

@@ -2,6 +2,7 @@ package instance
 
 import (
 	"context"
+	"time"
 
 	pipelineclient "github.com/tektoncd/pipeline/pkg/client/injection/client"
 	pipelineruninformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1/pipelinerun"
@@ -98,11 +99,11 @@ func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
 		if w.Instances == nil {
 			continue
 		}
-		kit.Handle(ctx, w.Informer, provider.Handler(w.Instances, func(i *v1alpha1.ClusterInstance) {
+		kit.Handle(ctx, w.Informer, provider.Handler(w, w.Instances, func(i *v1alpha1.ClusterInstance, delay time.Duration) {
 			if w.Network {
 				r.repaired.forget(i.UID)
 			}
-			impl.Enqueue(i)
+			impl.EnqueueAfter(i, delay)
 		}))
 	}
 	kit.Must(ctx, r.catalog.AddHandler(func() { r.enqueueUnready(impl, corev1.NamespaceAll) }))

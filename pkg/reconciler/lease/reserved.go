@@ -3,10 +3,9 @@ package lease
 import (
 	"time"
 
-	"k8s.io/apimachinery/pkg/api/equality"
-
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
 // leftToBinding reports whether an update only reserved an instance whose claim the binding is about to write.
@@ -14,7 +13,7 @@ import (
 // If the lease is still pending after plan.ClaimPause, it is enqueued then. The work queue cannot cancel a timer.
 func (r *Reconciler) leftToBinding(before, after *v1alpha1.ClusterLease) bool {
 	ref, pause := after.Status.InstanceRef, plan.ClaimPause(after, r.Clock.Now())
-	if before.Status.InstanceRef != nil || ref == nil || pause <= 0 || after.Status.BoundReason() != v1alpha1.ReasonClaiming || !onlyStatusChanged(before, after) {
+	if before.Status.InstanceRef != nil || ref == nil || pause <= 0 || after.Status.BoundReason() != v1alpha1.ReasonClaiming || !index.OnlyStatusChanged(before, after) {
 		return false
 	}
 	instance, err := r.Instances.ClusterInstances(ref.Namespace).Get(ref.Name)
@@ -28,10 +27,4 @@ func (r *Reconciler) leftToBinding(before, after *v1alpha1.ClusterLease) bool {
 		}
 	})
 	return true
-}
-
-func onlyStatusChanged(before, after *v1alpha1.ClusterLease) bool {
-	was := before.ObjectMeta
-	was.ResourceVersion, was.ManagedFields = after.ResourceVersion, after.ManagedFields
-	return equality.Semantic.DeepEqual(&was, &after.ObjectMeta) // the generation stands for the spec
 }

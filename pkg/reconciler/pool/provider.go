@@ -2,6 +2,7 @@ package pool
 
 import (
 	"context"
+	"time"
 
 	"knative.dev/pkg/controller"
 
@@ -36,7 +37,7 @@ func (r *Reconciler) watchProviders(ctx context.Context, impl *controller.Impl) 
 		if w.Pools == nil {
 			continue
 		}
-		if _, err := w.Informer.AddEventHandler(provider.Handler(w.Pools, func(pool *v1alpha1.ClusterPool) { impl.Enqueue(pool) })); err != nil {
+		if _, err := w.Informer.AddEventHandler(provider.Handler(w, w.Pools, func(pool *v1alpha1.ClusterPool, delay time.Duration) { impl.EnqueueAfter(pool, delay) })); err != nil {
 			return err
 		}
 	}

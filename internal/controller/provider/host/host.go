@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	discoveryv1 "k8s.io/api/discovery/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -45,6 +46,9 @@ func (p *Provider) Watches(ctx context.Context) []provider.Watch {
 		Instances: func(inventory metav1.Object) []*v1alpha1.ClusterInstance {
 			return concerned(inventory.GetNamespace(), inventory.GetName(), nil)
 		},
+		Delay: func(inventory, _ metav1.Object) time.Duration {
+			return p.Hosts.Gather(inventory.GetNamespace(), inventory.GetName())
+		},
 	}, {
 		Informer: p.Hosts.HostInformer,
 		Network:  true,
@@ -54,6 +58,13 @@ func (p *Provider) Watches(ctx context.Context) []provider.Watch {
 		Instances: func(object metav1.Object) []*v1alpha1.ClusterInstance {
 			h := object.(*v1alpha1.Host)
 			return concerned(h.Namespace, h.Spec.InventoryRef.Name, h.Spec.Claim)
+		},
+		Delay: func(object, dependent metav1.Object) time.Duration {
+			h := object.(*v1alpha1.Host)
+			if h.Spec.Claim != nil && h.Spec.Claim.ConsumerUID == dependent.GetUID() {
+				return 0
+			}
+			return p.Hosts.Gather(h.Namespace, h.Spec.InventoryRef.Name)
 		},
 	}}
 }
@@ -84,7 +95,7 @@ func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m prov
 func (p *Provider) claimed(ctx context.Context, i *v1alpha1.ClusterInstance) ([]*v1alpha1.Host, error) {
 	// Which Hosts an instance holds does not depend on the inventory, which may be gone.
 	inventory := &v1alpha1.HostInventory{}
-	if hosts, _ := plan.HostsOf(i, inventory, p.Hosts.HostsOf(i.Namespace, i.Spec.Template.Host.InventoryRef.Name)); hosts != nil {
+	if hosts, _ := plan.HostsOf(i, inventory, p.Hosts.HeldBy(i.Namespace, i.Spec.Template.Host.InventoryRef.Name, i.UID)); hosts != nil {
 		return hosts, nil
 	}
 	list, err := p.Hosts.Hosts(i.Namespace).List(ctx, metav1.ListOptions{})
