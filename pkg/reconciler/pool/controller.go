@@ -15,6 +15,7 @@ import (
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/injection/client"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"
@@ -69,8 +70,12 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		}
 		impl.EnqueueKeyAfter(key, wait)
 	}
+	// A pool's own status gathers too. In a burst, each write of it would cause the next.
+	kit.Handle(ctx, pools.Informer(), index.HandleUnless(index.OnlyStatusChanged[*v1alpha1.ClusterPool], impl.Enqueue))
+	kit.Watch(ctx, pools.Informer(), func(pool *v1alpha1.ClusterPool) {
+		soon(types.NamespacedName{Namespace: pool.Namespace, Name: pool.Name})
+	})
 	handlers := map[cache.SharedIndexInformer]func(any){
-		pools.Informer():     impl.Enqueue,
 		instances.Informer(): index.EnqueuePoolOfInstance(soon),
 		leases.Informer():    index.EnqueuePoolOfLease(soon),
 	}
