@@ -49,7 +49,7 @@ slow_apiserver=(
   TestKilledRunLosesItsLease
   TestStatusWith5000Leases
 )
-slow_faults=(TestRealController TestMemoryWith1000LargeLeases)
+slow_faults=(TestRealController TestMemoryWith1000LargeLeases TestReconcilesPerBind)
 [ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() default_upgrade=() slow_apiserver=() slow_faults=()
 
 stage_unit() {
@@ -62,7 +62,7 @@ stage_release() { (cd hack/release && go_test -count=1 ./...); } # a module of i
 stage_compat() { go_test -count=1 ./test/compat/static; }
 stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/... ./test/stages; }
 stage_apiserver() { except slow_apiserver -count=1 -p 2 -parallel 12 ./test/broker/... ./test/cel/... ./test/cli/... ./test/bootstrap ./test/diagnostics; }
-stage_faults() { except slow_faults -count=1 -parallel 8 ./test/faults/...; }
+stage_faults() { except slow_faults -count=1 -parallel 8 ./test/faults/... ./test/bind; }
 stage_race() {
   local not_race=("${slow_apiserver[@]}" TestMemory) # the detector's own memory would count against its limit
   hack/need.sh gcc ssh:openssh-client ignition-validate:ignition /usr/include/stdlib.h:libc6-dev &&
