@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"path"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -214,7 +215,7 @@ func (w *world) end(quiet time.Duration) {
 			w.t.Errorf("invariant broken: %s", b)
 		}
 	}
-	w.recorder.Report(w.t)
+	w.recorder.ReportSeen(w.t)
 }
 
 // idle is L5: controllers that have nothing to do write nothing.
@@ -251,28 +252,59 @@ func ours(group string) bool {
 	return group == guestcluster.GroupName || group == infrav1.SchemeGroupVersion.Group
 }
 
-// left names an object of the product that still exists (L3, L4).
+// left names an object of the product that still exists (L3, L4). Listing all kinds
+// is costly, so it compares the history with the API server only when that shows none.
 func (w *world) left(ctx context.Context) string {
-	for _, kind := range broker.Kinds {
-		if kind.Resource == "events" || kind.Resource == "crcbundles" {
+	if left := leftIn(w.recorder.History()); left != "" {
+		return left
+	}
+	revisions, err := w.recorder.Until(ctx)
+	if err != nil {
+		return err.Error()
+	}
+	return leftIn(revisions)
+}
+
+func leftIn(revisions []broker.Revision) string {
+	seen := map[types.UID]bool{}
+	for _, r := range slices.Backward(revisions) {
+		o, older := r.Object, seen[r.Object.GetUID()]
+		seen[o.GetUID()] = true
+		if older || r.Gone || r.Resource == "events" {
 			continue
 		}
-		list, err := broker.List(ctx, w.server, kind, w.namespace)
-		if err != nil {
-			return err.Error()
+		if ours(o.GroupVersionKind().Group) {
+			return r.Resource + " " + o.GetName() + " is left"
 		}
-		for _, o := range list {
-			if ours(kind.Group) {
-				return kind.Resource + " " + o.GetName() + " is left"
-			}
-			for _, owner := range o.GetOwnerReferences() {
-				if ours(path.Dir(owner.APIVersion)) || owner.Kind == "PipelineRun" {
-					return fmt.Sprintf("%s %s of %s %s is left", kind.Resource, o.GetName(), owner.Kind, owner.Name)
-				}
+		for _, owner := range o.GetOwnerReferences() {
+			if ours(path.Dir(owner.APIVersion)) || owner.Kind == "PipelineRun" {
+				return fmt.Sprintf("%s %s of %s %s is left", r.Resource, o.GetName(), owner.Kind, owner.Name)
 			}
 		}
 	}
 	return ""
+}
+
+func TestLeftInJudgesTheLastRevision(t *testing.T) {
+	revision := func(resource, apiVersion, owner string, gone bool) broker.Revision {
+		o, err := server.Parse(fmt.Sprintf("{apiVersion: %s, kind: K, metadata: {name: a, uid: %s, ownerReferences: [%s]}}", apiVersion, resource, owner))
+		if err != nil {
+			t.Fatal(err)
+		}
+		return broker.Revision{Resource: resource, Object: o, Gone: gone}
+	}
+	const version = guestcluster.GroupName + "/v1alpha1"
+	const owner = "{apiVersion: " + version + ", kind: ClusterLease, name: job}"
+	lease, child := revision("clusterleases", version, "", false), revision("secrets", "v1", owner, false)
+	for want, revisions := range map[string][]broker.Revision{
+		"clusterleases a is left":               {lease, child, revision("secrets", "v1", owner, true)},
+		"secrets a of ClusterLease job is left": {lease, child, revision("clusterleases", version, "", true)},
+		"":                                      {child, revision("secrets", "v1", "", false), revision("events", "v1", owner, false)},
+	} {
+		if got := leftIn(revisions); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
 }
 
 // settled says what keeps the world from rest: supply as wanted (L2), every

@@ -68,7 +68,7 @@ func Main(m *testing.M, shared **server.Server) {
 		os.Exit(1)
 	}
 	runtime.GOMAXPROCS(max(runtime.GOMAXPROCS(0), 8)) // an idle P ends the spin that runControllers describes
-	server.Main(Counting{M: m}, server.Options{Tekton: true, ControllerManager: true, Prepare: Install}, shared)
+	server.Main(Counting{M: m}, server.Options{Tekton: true, ControllerManager: true, Token: true, Prepare: Install}, shared)
 }
 
 // Install prepares a server for the tests of a package.

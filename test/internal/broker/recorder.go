@@ -44,11 +44,17 @@ func (r *Recorder) Report(t testing.TB) {
 	if r.done {
 		return
 	}
-	r.done = true
-	defer r.history.Forget(r.namespace)
 	if _, err := r.history.Until(context.Background(), r.namespace); err != nil {
 		t.Errorf("record: %v", err)
 	}
+	r.ReportSeen(t)
+}
+
+// ReportSeen is Report for a test that has just called Until.
+func (r *Recorder) ReportSeen(t testing.TB) {
+	t.Helper()
+	r.done = true
+	defer r.history.Forget(r.namespace)
 	for _, gap := range r.history.Gaps() {
 		t.Errorf("record: %s", gap)
 	}

@@ -34,7 +34,9 @@ type Options struct {
 	Watcher bool
 	// Tree is the checkout whose config/ is installed. The default is Root.
 	Tree string
-	// Prepare runs before the tests.
+	// Token makes the administrator's requests cheaper, so it does not suit a benchmark.
+	Token bool
+	// Prepare runs before the tests and before the controller manager starts.
 	Prepare func(ctx context.Context, s *Server) error
 }
 
@@ -83,9 +85,12 @@ func run(m Runner, options Options, into **Server) int {
 // Start is for a package that needs more servers than the one of Main.
 func Start(ctx context.Context, options Options) (*Server, error) {
 	log := func(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
-	control, err := apiserver.Start(ctx, apiserver.Options{ControllerManager: options.ControllerManager, Watcher: options.Watcher, Log: log})
+	control, err := apiserver.Start(ctx, apiserver.Options{Watcher: options.Watcher, Log: log})
 	if err != nil {
 		return nil, err
+	}
+	if options.Token {
+		control.UseToken()
 	}
 	config := Fast(control.Config)
 	if options.Watcher {
@@ -102,10 +107,13 @@ func Start(ctx context.Context, options Options) (*Server, error) {
 	if err := s.installCRDs(ctx, options.Tekton); err != nil {
 		return nil, errors.Join(fmt.Errorf("install CRDs: %w", err), s.Stop())
 	}
-	if options.Prepare == nil {
-		return s, nil
+	if options.Prepare != nil {
+		err = options.Prepare(ctx, s)
 	}
-	if err := options.Prepare(ctx, s); err != nil {
+	if err == nil && options.ControllerManager {
+		err = s.StartControllerManager(ctx)
+	}
+	if err != nil {
 		return nil, errors.Join(err, s.Stop())
 	}
 	return s, nil

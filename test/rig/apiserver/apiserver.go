@@ -2,6 +2,7 @@ package apiserver
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"net"
@@ -52,6 +53,9 @@ type Server struct {
 	Dir string
 
 	ids       controlplane.Identities
+	plan      controlplane.Plan
+	kube      string
+	token     string
 	processes []*process
 	temporary bool
 }
@@ -88,6 +92,17 @@ func (s *Server) ConfigFor(user string, groups ...string) (*rest.Config, error) 
 	config.CertData, config.KeyData = cert, key
 	config.QPS, config.Burst = s.Config.QPS, s.Config.Burst
 	return config, nil
+}
+
+// UseToken replaces the client certificate in Config with a token. The server verifies
+// a certificate's signature for every request, which takes a twelfth of its CPU time.
+func (s *Server) UseToken() {
+	s.Config.CertData, s.Config.KeyData, s.Config.CertFile, s.Config.KeyFile = nil, nil, "", ""
+	s.Config.BearerToken = s.token
+}
+
+func (s *Server) apiServerArgs(plan controlplane.Plan) []string {
+	return append(plan.APIServerArgs(), "--token-auth-file="+s.ids.File("tokens.csv"))
 }
 
 // Stop ends the processes and removes a temporary directory.
@@ -136,7 +151,7 @@ func start(ctx context.Context, options Options, kube, etcd string) (_ *Server, 
 	if err := server.identify(plan); err != nil {
 		return nil, err
 	}
-	etcdArgs, apiArgs := plan.EtcdArgs(), plan.APIServerArgs()
+	etcdArgs, apiArgs := plan.EtcdArgs(), server.apiServerArgs(plan)
 	if options.Watcher { // a watch that has seen nothing for long goes on from where it was
 		etcdArgs, apiArgs = append(etcdArgs, "--auto-compaction-retention=0"), append(apiArgs, uncompacted)
 	}
@@ -144,6 +159,7 @@ func start(ctx context.Context, options Options, kube, etcd string) (_ *Server, 
 		return nil, err
 	}
 	kube = filepath.Join(kube, "kube")
+	server.plan, server.kube = plan, kube
 	if err := server.run(APIServer, kube, apiArgs); err != nil {
 		return nil, err
 	}
@@ -158,7 +174,7 @@ func start(ctx context.Context, options Options, kube, etcd string) (_ *Server, 
 	if !options.ControllerManager {
 		return server, nil
 	}
-	return server, server.runControllerManager(kube, plan)
+	return server, server.runControllerManager()
 }
 
 // runWatcher starts the second kube-apiserver after the first has made what
@@ -167,7 +183,7 @@ func (s *Server) runWatcher(ctx context.Context, kube string, plan controlplane.
 	plan.API = port
 	s.Watcher = rest.CopyConfig(s.Config)
 	s.Watcher.Host = plan.URL()
-	if err := s.run("watcher", kube, append(plan.APIServerArgs(), "--watch-cache=false", uncompacted)); err != nil {
+	if err := s.run("watcher", kube, append(s.apiServerArgs(plan), "--watch-cache=false", uncompacted)); err != nil {
 		return err
 	}
 	return s.waitReady(ctx)
@@ -176,6 +192,10 @@ func (s *Server) runWatcher(ctx context.Context, kube string, plan controlplane.
 func (s *Server) identify(plan controlplane.Plan) (err error) {
 	s.ids, err = controlplane.EnsureIdentities(plan.IdentityDir(), "none", net.ParseIP(plan.Address))
 	if err != nil {
+		return err
+	}
+	s.token = rand.Text()
+	if err := os.WriteFile(s.ids.File("tokens.csv"), []byte(s.token+",rig-admin,,system:masters\n"), 0o600); err != nil {
 		return err
 	}
 	s.Kubeconfig = filepath.Join(s.Dir, "kubeconfig")
@@ -198,11 +218,21 @@ func (s *Server) identify(plan controlplane.Plan) (err error) {
 	return nil
 }
 
-func (s *Server) runControllerManager(kube string, plan controlplane.Plan) error {
-	file := filepath.Join(s.Dir, "controllers.kubeconfig")
-	if err := s.ids.WriteKubeconfig(file, "controllers", plan.URL()); err != nil {
+// StartControllerManager is Options.ControllerManager for a test that first installs CRDs: garbage
+// collection and quotas find a later kind only after up to 30 s. It returns when the controllers work.
+func (s *Server) StartControllerManager(ctx context.Context) error {
+	if err := s.runControllerManager(); err != nil {
 		return err
 	}
-	args := append(plan.ControllerManagerArgs(file), "--secure-port=0")
-	return s.run("kube-controller-manager", kube, args)
+	return s.waitAnswer(ctx, s.Config, "/api/v1/namespaces/default/serviceaccounts/default")
+}
+
+// runControllerManager lifts the rate limit, at which parallel tests would share 20 deletions a second.
+func (s *Server) runControllerManager() error {
+	file := filepath.Join(s.Dir, "controllers.kubeconfig")
+	if err := s.ids.WriteKubeconfig(file, "controllers", s.plan.URL()); err != nil {
+		return err
+	}
+	args := append(s.plan.ControllerManagerArgs(file), "--secure-port=0", "--kube-api-qps=1000", "--kube-api-burst=2000")
+	return s.run("kube-controller-manager", s.kube, args)
 }

@@ -71,14 +71,14 @@ func (s *Server) Restart(ctx context.Context, name string, missing time.Duration
 }
 
 func (s *Server) waitReady(ctx context.Context) error {
-	err := s.waitAnswer(ctx, s.Config)
+	err := s.waitAnswer(ctx, s.Config, "/readyz")
 	if s.Watcher != nil {
-		err = errors.Join(err, s.waitAnswer(ctx, s.Watcher))
+		err = errors.Join(err, s.waitAnswer(ctx, s.Watcher, "/readyz"))
 	}
 	return err
 }
 
-func (s *Server) waitAnswer(ctx context.Context, config *rest.Config) error {
+func (s *Server) waitAnswer(ctx context.Context, config *rest.Config, path string) error {
 	client, err := kubernetes.NewForConfig(config)
 	if err != nil {
 		return fmt.Errorf("make a client: %w", err)
@@ -86,7 +86,7 @@ func (s *Server) waitAnswer(ctx context.Context, config *rest.Config) error {
 	ctx, cancel := context.WithTimeout(ctx, readyTimeout)
 	defer cancel()
 	for {
-		_, err := client.Discovery().RESTClient().Get().AbsPath("/readyz").DoRaw(ctx)
+		_, err := client.Discovery().RESTClient().Get().AbsPath(path).DoRaw(ctx)
 		if err == nil {
 			return nil
 		}
