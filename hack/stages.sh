@@ -88,20 +88,38 @@ report() { # the selected stages
   print_time total "$SECONDS" ""
 }
 
+# cpu_ticks prints how long the machine's CPUs have been idle, and the sum of all their times.
+cpu_ticks() { awk '{ for (i = 2; i <= 9; i++) all += $i; printf "%.0f %.0f\n", $5 + $6, all; exit }' /proc/stat; }
+
 # run_stage runs the current stage and writes its line of the report.
 run_stage() {
-  local began=$SECONDS outcome=ok code=0
+  local began=$SECONDS outcome=ok code=0 before after
+  read -ra before < <(cpu_ticks)
   "stage_$stage" || outcome=FAILED code=1
+  read -ra after < <(cpu_ticks)
+  printf -v outcome '%3d%% idle  %s' $((100 * (after[0] - before[0]) / (after[1] - before[1] + 1))) "$outcome"
   finished_tests >"$results/$stage.tests"
   [ ! -s "$results/$stage.tests" ] || outcome+=": $(count_tests "$results/$stage.tests")"
   print_time "$stage" $((SECONDS - began)) "$outcome" >"$results/$stage.line"
   return "$code"
 }
 
-# run_stages ALL... runs the stages that STAGES names, or else all. Every tier but the
-# default one resumes. The caller's function last_lines sums up.
+# run_beside OTHER runs the current stage and another at once, and adds those that fail to failed.
+# This is a pipeline because a background job would ignore Ctrl-C.
+run_beside() {
+  stage=$1 run_stage >"$results/$1.log" 2>&1 | run_stage
+  local codes=("${PIPESTATUS[@]}")
+  [ "${codes[1]}" -eq 0 ] || failed+=" $stage"
+  [ "${codes[0]}" -eq 0 ] || failed+=" $1"
+  echo "== $1, beside $stage"
+  cat "$results/$1.log" "$results/$1.line"
+}
+
+# run_stages ALL... runs the stages that STAGES names, or else all. Every tier but the default one resumes.
+# The whole default tier runs stage $beside_NAME together with stage NAME.
+# The caller's function last_lines sums up.
 run_stages() {
-  local stage selected=("$@") failed='' code=0
+  local stage other selected=("$@") failed='' code=0
   [ -z "${STAGES:-}" ] || read -ra selected <<<"$STAGES"
   for stage in "${selected[@]:-}"; do
     declare -F "stage_$stage" >/dev/null || { echo "test: unknown stage '$stage': choose from $(all_stages | xargs)" >&2; return 2; }
@@ -113,8 +131,16 @@ run_stages() {
   gotestsum=$(go tool -modfile=hack/tools.mod -n gotestsum) || return
   declared_tests >"$results/declared"
   for stage in "${selected[@]}"; do
+    [ -n "${STAGES:-}" ] || [ ! -f "$results/$stage.line" ] || continue
     echo "== $stage"
-    if [ -n "$records" ]; then resume run_stage; else run_stage; fi || failed+=" $stage"
+    other=beside_$stage
+    if [ -n "$records" ]; then
+      resume run_stage || failed+=" $stage"
+    elif [[ $tier == default && -z ${STAGES:-} && -n ${!other:-} ]]; then
+      run_beside "${!other}"
+    else
+      run_stage || failed+=" $stage"
+    fi
     cat "$results/$stage.line"
   done
   report "${selected[@]}"

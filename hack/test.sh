@@ -14,6 +14,9 @@ all) stages=(unit fuzz promql release compat rig apiserver faults race guests ne
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
+# In the default tier, a stage that mostly waits runs beside an earlier one that shares nothing with it.
+beside_unit=hosts beside_plain=upgrade
+
 # The default tier runs only these end-to-end tests: full names, as go test -v prints them.
 default_e2e=(
   'TestCRC/a_pipeline_tests_on_a_leased_guest,_and_nothing_is_left'
@@ -54,14 +57,15 @@ slow_faults=(TestRealController TestMemoryWith1000LargeLeases TestReconcilesPerB
 
 stage_unit() {
   hack/need.sh qemu-img:qemu-utils ssh:openssh-client ignition-validate:ignition &&
-    go_test ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat ./test/demo ./test/hostconformance
+    go_test -p $(($(nproc) + 1)) ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat ./test/demo ./test/hostconformance
 }
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
 stage_promql() { (cd test/promql && go_test -vet= ./...); } # a module of its own, which make verify does not vet
 stage_release() { (cd hack/release && go_test -count=1 ./...); } # a module of its own
 stage_compat() { go_test -count=1 ./test/compat/static; }
 stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/... ./test/stages; }
-stage_apiserver() { except slow_apiserver -count=1 -p 2 -parallel 12 ./test/broker/... ./test/cel/... ./test/cli/... ./test/bootstrap ./test/diagnostics; }
+# The other packages should end while test/broker runs its serial tests, which leave the CPUs idle.
+stage_apiserver() { except slow_apiserver -count=1 -p 3 -parallel 12 ./test/broker/... ./test/cel/... ./test/cli/... ./test/bootstrap ./test/diagnostics; }
 stage_faults() { except slow_faults -count=1 -parallel 8 ./test/faults/... ./test/bind; }
 stage_race() {
   local not_race=("${slow_apiserver[@]}" TestMemory) # the detector's own memory would count against its limit

@@ -27,6 +27,7 @@ stage_rig() { play; }
 stage_install() { play; }
 reads_unit() { pages '.*'; }
 reads_install() { pages docs/install && code_of HEAD; }
+beside_unit=install
 last_lines() { count_tests "$results/finished"; }
 source hack/stages.sh
 run_stages unit rig install`
@@ -102,6 +103,8 @@ func (c checkout) expect(status int, script, stages string, patterns ...string) 
 const (
 	all   = " bash tier.sh all"
 	every = "unit rig install"
+	// overlapped is the order of the default tier.
+	overlapped = "unit install rig"
 )
 
 func TestWhatAChangeRepeats(t *testing.T) {
@@ -174,9 +177,17 @@ func TestChangeDuringAStage(t *testing.T) {
 
 func TestDefaultTierNeitherSkipsNorRecords(t *testing.T) {
 	c := newCheckout(t)
-	c.expect(0, "bash tier.sh default", every)
+	c.expect(0, "bash tier.sh default", overlapped)
 	c.expect(0, all, every)
-	c.expect(0, "bash tier.sh default", every, "\n3 passed, 0 failed, 0 skipped\n$")
+	c.expect(0, "bash tier.sh default", overlapped, "\n3 passed, 0 failed, 0 skipped\n$")
+}
+
+func TestDefaultTierOverlapsStages(t *testing.T) {
+	c := newCheckout(t)
+	c.expect(0, `mkfifo bin/meet; DURING_unit='timeout 60 cat bin/meet' DURING_install='echo | timeout 60 tee bin/meet' bash tier.sh default`, overlapped)
+	c.expect(1, "DURING_unit=false bash tier.sh default", overlapped, "failed in: unit\n")
+	c.expect(1, "DURING_install=false bash tier.sh default", overlapped, `install .* FAILED`, "failed in: install\n")
+	c.expect(0, "STAGES=unit bash tier.sh default", "unit")
 }
 
 func TestRecordsLeaveTheRepositoryAlone(t *testing.T) {
