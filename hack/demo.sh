@@ -17,12 +17,9 @@ case $topology:$preset in
 esac
 
 open_log demo
-stage "compile Guestcluster" go build -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
-stage "start Kubernetes and Tekton" make -s rig-up
-case $topology in
-pod) stage "build the node image" make -s -o rig-up rig-pods ;;
-host | host-ha | capi) stage "prepare the test hosts" make -s -o rig-up rig-hosts ;;
-esac
+# go build would also link the programs, and discard them.
+stage "compile Guestcluster" go list -export -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
+stage "start Kubernetes and Tekton, and prepare them for $topology" make -s rig-up RIG_DEMO="$topology"
 [ "$topology" != capi ] || stage "compile Cluster API and clusterctl" make -s -o rig-hosts rig-capi-prepare
 stage "install Guestcluster" hack/rig-deploy.sh
 exec go run ./test/demo -started "$started" -topology "$topology" -preset "$preset"

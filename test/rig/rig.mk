@@ -4,6 +4,8 @@ RIG := $(RIG_CACHE)/rig
 KUBEVIRT ?=
 TEKTON ?=
 OPENSHIFT ?=
+# hack/demo.sh names its topology here.
+RIG_DEMO :=
 export RIG_CACHE
 
 .PHONY: rig rig-up rig-hosts rig-down rig-shell rig-status
@@ -13,7 +15,7 @@ rig: ## compile the rig's own program
 	@CGO_ENABLED=0 go build -trimpath -buildvcs=false -o $(RIG) ./test/rig/cmd/rig
 
 rig-up: rig ## start the rig, building what is missing; KUBEVIRT=real runs real virtual machines, TEKTON=v1.3.1 another Tekton, OPENSHIFT=no plain Kubernetes
-	@$(RIG) up --kubevirt=$(KUBEVIRT) --tekton=$(TEKTON) --openshift=$(OPENSHIFT)
+	@$(RIG) up --kubevirt=$(KUBEVIRT) --tekton=$(TEKTON) --openshift=$(OPENSHIFT) --demo=$(RIG_DEMO)
 
 rig-hosts: rig-up ## prepare the rig for test hosts; HOSTS="10 11" also boots these
 	@$(RIG) hosts prepare

@@ -27,6 +27,7 @@ const usage = `usage: rig COMMAND
                               virtual machines are played, or KubeVirt runs them
      [--tekton VERSION]       a Tekton release in place of the one in go.mod
      [--openshift no]         without OpenShift's CRDs, router and SCC admission
+     [--demo TOPOLOGY]        with the node image, test hosts or bundle, as that demo needs
   openshift yes|no            switch a running rig
   down [--keep-state]         stop everything; remove the state unless kept
   status                      show what runs, and the names to use
@@ -88,7 +89,12 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		kubevirt := flags.String("kubevirt", "", "real, or played (the default); what runs stays")
 		openshift := flags.String("openshift", "", "yes or no; the default is the current mode, at first yes")
 		tekton := flags.String("tekton", "", "a release such as v1.3.1, or go.mod (the default)")
+		demo := flags.String("demo", "", "a topology; the default prepares the bundle and no nodes")
 		if err := flags.Parse(args); err != nil {
+			return err
+		}
+		with, err := r.partsFor(*demo)
+		if err != nil {
 			return err
 		}
 		if err := r.choose(*kubevirt); err != nil {
@@ -100,7 +106,7 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		if err := r.chooseOpenShift(ctx, *openshift); err != nil {
 			return err
 		}
-		return r.up(ctx)
+		return r.up(ctx, with)
 	case "openshift":
 		return r.switchOpenShift(ctx, strings.Join(args, " "))
 	case "build":

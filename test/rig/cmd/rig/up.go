@@ -21,7 +21,7 @@ import (
 )
 
 // up is safe to repeat: each step leaves alone what is there already.
-func (r *rig) up(ctx context.Context) error {
+func (r *rig) up(ctx context.Context, with parts) error {
 	if err := r.installPackages(ctx); err != nil {
 		return err
 	}
@@ -65,8 +65,15 @@ func (r *rig) up(ctx context.Context) error {
 	if err := r.installTekton(ctx, release); err != nil {
 		return err
 	}
-	if err := r.bundles(ctx, []string{bundleVersion}); err != nil {
-		return err
+	if with.bundle {
+		if err := r.bundles(ctx, []string{bundleVersion}); err != nil {
+			return err
+		}
+	}
+	if with.nodes != nil {
+		if err := with.nodes(ctx); err != nil {
+			return err
+		}
 	}
 	r.log("the rig is up: try `make rig-shell` or `export KUBECONFIG=%s`", r.state.Path("kubeconfig"))
 	return nil
