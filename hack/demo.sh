@@ -16,10 +16,21 @@ case $topology:$preset in
 *) echo "demo: PRESET '$preset' is not supported: use TOPOLOGY=crc with PRESET=openshift or okd" >&2; exit 2 ;;
 esac
 
+# download fetches the modules in the order of their use. A build repeats what fails here, and reports it.
+download() {
+  for module in . test/rig/third_party/{etcd,kube,node,coredns,ko,kind}; do
+    go -C "$module" mod download &
+    trap 'kill $!; exit' TERM
+    wait $! || return
+  done
+}
+
 open_log demo
+download >/dev/null 2>&1 &
+trap 'jobs -p | xargs -r kill 2>/dev/null || true' EXIT
 # go build would also link the programs, and discard them.
 stage "compile Guestcluster" go list -export -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
 stage "start Kubernetes and Tekton, and prepare them for $topology" make -s rig-up RIG_DEMO="$topology"
 [ "$topology" != capi ] || stage "compile Cluster API and clusterctl" make -s -o rig-hosts rig-capi-prepare
 stage "install Guestcluster" hack/rig-deploy.sh
-exec go run ./test/demo -started "$started" -topology "$topology" -preset "$preset"
+go run ./test/demo -started "$started" -topology "$topology" -preset "$preset"

@@ -35,7 +35,8 @@ func (c *compiled) wait(ctx context.Context) (string, error) {
 }
 
 // startBuilds compiles programs and then runs after, which compiles too.
-func (r *rig) startBuilds(ctx context.Context, programs []builds.Program, after func(context.Context) error) *compiling {
+// Unless installed is nil, a program with C waits until it is closed.
+func (r *rig) startBuilds(ctx context.Context, programs []builds.Program, installed <-chan struct{}, after func(context.Context) error) *compiling {
 	c := &compiling{programs: map[string]*compiled{}, after: &compiled{done: make(chan struct{})}}
 	for _, p := range programs {
 		c.programs[p.Name] = &compiled{done: make(chan struct{})}
@@ -43,6 +44,12 @@ func (r *rig) startBuilds(ctx context.Context, programs []builds.Program, after 
 	go func() {
 		defer close(c.after.done)
 		for _, p := range programs {
+			if p.Cgo && installed != nil {
+				select {
+				case <-installed:
+				case <-ctx.Done():
+				}
+			}
 			result := c.programs[p.Name]
 			result.dir, result.err = r.builder.Ensure(ctx, p)
 			close(result.done)

@@ -110,7 +110,7 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 	case "openshift":
 		return r.switchOpenShift(ctx, strings.Join(args, " "))
 	case "build":
-		return r.startBuilds(ctx, order, nil).wait(ctx)
+		return r.startBuilds(ctx, order, nil, nil).wait(ctx)
 	case "node":
 		return r.nodeAlone(ctx)
 	case "bundle":

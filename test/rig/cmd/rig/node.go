@@ -17,7 +17,7 @@ func (r *rig) nodeAlone(ctx context.Context) error {
 	if err := r.startNamespaces(ctx); err != nil {
 		return err
 	}
-	programs := r.startBuilds(ctx, builds.Node, nil)
+	programs := r.startBuilds(ctx, builds.Node, nil, nil)
 	if err := r.pushSmallImages(ctx, programs); err != nil {
 		return err
 	}

@@ -10,10 +10,13 @@ import (
 	"path/filepath"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"opdev.io/guestcluster/test/rig/builds"
 	"opdev.io/guestcluster/test/rig/confine"
 	"opdev.io/guestcluster/test/rig/controlplane"
 	"opdev.io/guestcluster/test/rig/guest"
+	"opdev.io/guestcluster/test/rig/hosts/boot"
 	"opdev.io/guestcluster/test/rig/images"
 	"opdev.io/guestcluster/test/rig/mirror"
 	"opdev.io/guestcluster/test/rig/pki"
@@ -22,16 +25,10 @@ import (
 
 // up is safe to repeat: each step leaves alone what is there already.
 func (r *rig) up(ctx context.Context, with parts) error {
-	if err := r.installPackages(ctx); err != nil {
-		return err
-	}
-	if err := r.startNamespaces(ctx); err != nil {
-		return err
-	}
 	ctx, cancel := context.WithCancel(ctx)
-	ready := make(chan struct{})
+	installed, ready := make(chan struct{}), make(chan struct{})
 	var release []byte
-	programs := r.startBuilds(ctx, order, func(ctx context.Context) (err error) {
+	programs := r.startBuilds(ctx, order, installed, func(ctx context.Context) (err error) {
 		select {
 		case <-ready:
 		case <-ctx.Done():
@@ -40,11 +37,27 @@ func (r *rig) up(ctx context.Context, with parts) error {
 		release, err = r.resolveTekton(ctx)
 		return err
 	})
+	// Downloads and image builds leave processors idle, so they run beside the compiler.
+	var beside errgroup.Group
 	// No compiler may outlive this program.
 	defer func() {
 		cancel()
 		<-programs.after.done
+		_ = beside.Wait()
 	}()
+	if err := r.installPackages(ctx); err != nil {
+		return err
+	}
+	close(installed)
+	if err := r.startNamespaces(ctx); err != nil {
+		return err
+	}
+	if with.nodes != nil {
+		beside.Go(func() error {
+			_, _ = boot.Base(ctx, r.builder.Cache) // with.nodes tries again, and reports a failure
+			return nil
+		})
+	}
 	steps := []func(context.Context, *compiling) error{
 		r.pushSmallImages,
 		func(context.Context, *compiling) error { close(ready); return nil },
@@ -55,6 +68,9 @@ func (r *rig) up(ctx context.Context, with parts) error {
 		if err := step(ctx, programs); err != nil {
 			return err
 		}
+	}
+	if with.nodes != nil {
+		beside.Go(func() error { return with.nodes(ctx) })
 	}
 	if _, err := programs.after.wait(ctx); err != nil {
 		return err
@@ -70,10 +86,8 @@ func (r *rig) up(ctx context.Context, with parts) error {
 			return err
 		}
 	}
-	if with.nodes != nil {
-		if err := with.nodes(ctx); err != nil {
-			return err
-		}
+	if err := beside.Wait(); err != nil {
+		return err
 	}
 	r.log("the rig is up: try `make rig-shell` or `export KUBECONFIG=%s`", r.state.Path("kubeconfig"))
 	return nil
