@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"runtime"
 	"testing"
 )
 
@@ -57,5 +58,26 @@ func TestSilentStageSurvivesTheReadOfBash3(t *testing.T) {
 		stage slow sh -c 'sleep 2; seq -f %01000g 300'`, nil)
 	if status != 0 {
 		t.Errorf("status %d, output:\n%.500s", status, out)
+	}
+}
+
+func TestCompilerUsesOnlySpareMemory(t *testing.T) {
+	const gib24 = `MemTotal: 25165824 kB\nMemFree: 1 kB\n`
+	for name, tt := range map[string]struct{ memory, processors, settings, want string }{
+		"a large machine":        {gib24 + `max`, "2", "", "off 3072MiB"},
+		"no limit on cgroup v1":  {gib24 + `9223372036854771712`, "9", "", "off 2048MiB"},
+		"many processors":        {gib24, "10", "", " "},
+		"a small machine":        {`MemTotal: 4194304 kB`, "2", "", " "},
+		"a small container":      {gib24 + `4294967296`, "2", "", " "},
+		"the user's own setting": {gib24, "2", "GOGC=50", "50 "},
+	} {
+		out, status := shell(t, `GOGC= GOMEMLIMIT= `+tt.settings+` hack/compile.sh sh -c 'echo "$GOGC $GOMEMLIMIT"'`,
+			map[string]string{"cat": "printf '" + tt.memory + "'", "nproc": "echo " + tt.processors})
+		if runtime.GOOS != "linux" && tt.settings == "" {
+			tt.want = " "
+		}
+		if status != 0 || out != tt.want+"\n" {
+			t.Errorf("%s: status %d, output %q, want %q", name, status, out, tt.want)
+		}
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -79,7 +80,7 @@ func (b Builder) build(ctx context.Context, p Program, dir string) error {
 	if p.Test {
 		args = append([]string{"test", "-c", "-vet=off"}, args[1:]...)
 	}
-	cmd := exec.CommandContext(ctx, "go", append(args, "-o", filepath.Join(tmp, p.Name), p.Package)...)
+	cmd := exec.CommandContext(ctx, b.Wrapper(), slices.Concat([]string{"go"}, args, []string{"-o", filepath.Join(tmp, p.Name), p.Package})...)
 	cmd.Dir = b.moduleDir(p)
 	cmd.Env = append(os.Environ(), "GOFLAGS=", "GOWORK=off", "CGO_ENABLED="+map[bool]string{true: "1", false: "0"}[p.Cgo])
 	// A test that is killed would leave its build behind, and the next one starts
@@ -101,6 +102,9 @@ func (b Builder) build(ctx context.Context, p Program, dir string) error {
 	b.log("compiled %s in %s", p.Name, time.Since(start).Round(time.Second))
 	return nil
 }
+
+// Wrapper is the script that runs a compiler's command with memory settings for this machine.
+func (b Builder) Wrapper() string { return filepath.Join(b.Root, "hack", "compile.sh") }
 
 // key covers what decides the result: toolchain, flags and the module's files.
 func (b Builder) key(p Program) (string, error) {

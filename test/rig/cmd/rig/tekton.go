@@ -89,7 +89,7 @@ func (r *rig) buildTekton(ctx context.Context, source, cache string, prepared []
 	r.log("compile Tekton's images")
 	cmd := exec.CommandContext(ctx, r.state.Path("bin", "rig"), "exec", "--",
 		"env", "--chdir="+dir, "KO_CONFIG_PATH="+r.builder.Root, "KO_DOCKER_REPO="+registryAddress+"/tekton",
-		"ko", "resolve", "--base-import-paths", "--sbom=none", "--jobs=2", "-f", "-")
+		r.builder.Wrapper(), "ko", "resolve", "--base-import-paths", "--sbom=none", "--jobs=2", "-f", "-")
 	cmd.Dir, cmd.Stdin = r.builder.Root, bytes.NewReader(prepared)
 	var progress bytes.Buffer
 	cmd.Stderr = &progress
