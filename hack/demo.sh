@@ -27,10 +27,12 @@ download() {
 
 open_log demo
 download >/dev/null 2>&1 &
-trap 'jobs -p | xargs -r kill 2>/dev/null || true' EXIT
+stop_download() { kill %download 2>/dev/null || true; }
+trap stop_download EXIT
 # go build would also link the programs, and discard them.
 stage "compile Guestcluster" hack/compile.sh go list -export -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
 stage "start Kubernetes and Tekton, and prepare them for $topology" make -s rig-up RIG_DEMO="$topology"
 [ "$topology" != capi ] || stage "compile Cluster API and clusterctl" make -s -o rig-hosts rig-capi-prepare
 stage "install Guestcluster" hack/rig-deploy.sh
-go run ./test/demo -started "$started" -topology "$topology" -preset "$preset"
+stop_download
+exec go run ./test/demo -started "$started" -topology "$topology" -preset "$preset"
