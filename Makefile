@@ -2,8 +2,8 @@
 SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
-# One set of flags for product, ko, rig and tests: they share one build cache.
-export GOFLAGS := -buildvcs=false -trimpath
+# One set of flags for product, ko, rig and tests: they share one build cache. They omit debug information.
+export GOFLAGS := -buildvcs=false -trimpath -gcflags=all=-dwarf=false -ldflags=-s
 export CGO_ENABLED := 0
 
 include test/rig/rig.mk

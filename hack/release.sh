@@ -110,7 +110,7 @@ if [ -n "$repository" ]; then
 else
   echo "release: KO_DOCKER_REPO is not set, so the images are pushed to the test rig's registry. Only the rig can install this release."
   stage "prepare the rig's registry" prepare_rig
-  on=("$rig" exec -- env "KO_DEFAULTBASEIMAGE=$(<"$work/base")") ko=ko
+  on=("$rig" exec -- env "GOFLAGS=$GOFLAGS" "KO_DEFAULTBASEIMAGE=$(<"$work/base")") ko=ko
   repository=$("${on[@]}" printenv KO_DOCKER_REPO)
 fi
 stage "compile the release tools" build_tools

@@ -12,7 +12,7 @@ export RIG_CACHE
 
 rig: ## compile the rig's own program
 	@hack/preflight.sh
-	@CGO_ENABLED=0 hack/compile.sh go build -trimpath -buildvcs=false -o $(RIG) ./test/rig/cmd/rig
+	@CGO_ENABLED=0 hack/compile.sh go build -o $(RIG) ./test/rig/cmd/rig
 
 rig-up: rig ## start the rig, building what is missing; KUBEVIRT=real runs real virtual machines, TEKTON=v1.3.1 another Tekton, OPENSHIFT=no plain Kubernetes
 	@$(RIG) up --kubevirt=$(KUBEVIRT) --tekton=$(TEKTON) --openshift=$(OPENSHIFT) --demo=$(RIG_DEMO)

@@ -18,6 +18,9 @@ import (
 	"time"
 )
 
+// GoFlags is the Makefile's GOFLAGS. A build with other compiler flags would compile every package again.
+const GoFlags = "-buildvcs=false -trimpath -gcflags=all=-dwarf=false -ldflags=-s"
+
 // Builder compiles programs of the repository at Root into Cache.
 type Builder struct {
 	Root  string
@@ -76,13 +79,13 @@ func (b Builder) build(ctx context.Context, p Program, dir string) error {
 	if err := errors.Join(os.RemoveAll(tmp), os.MkdirAll(tmp, 0o755)); err != nil {
 		return fmt.Errorf("prepare the build of %s: %w", p.Name, err)
 	}
-	args := append([]string{"build", "-trimpath", "-buildvcs=false", "-mod=readonly"}, p.Flags...)
+	args := append([]string{"build", "-mod=readonly"}, p.Flags...)
 	if p.Test {
 		args = append([]string{"test", "-c", "-vet=off"}, args[1:]...)
 	}
 	cmd := exec.CommandContext(ctx, b.Wrapper(), slices.Concat([]string{"go"}, args, []string{"-o", filepath.Join(tmp, p.Name), p.Package})...)
 	cmd.Dir = b.moduleDir(p)
-	cmd.Env = append(os.Environ(), "GOFLAGS=", "GOWORK=off", "CGO_ENABLED="+map[bool]string{true: "1", false: "0"}[p.Cgo])
+	cmd.Env = append(os.Environ(), "GOFLAGS="+GoFlags, "GOWORK=off", "CGO_ENABLED="+map[bool]string{true: "1", false: "0"}[p.Cgo])
 	// A test that is killed would leave its build behind, and the next one starts
 	// the same beside it. The kernel watches the thread that starts it.
 	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}

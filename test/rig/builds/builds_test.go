@@ -24,6 +24,17 @@ func TestVersionsAreTheModules(t *testing.T) {
 	}
 }
 
+func TestAllBuildsHaveTheSameFlags(t *testing.T) {
+	for file, want := range map[string]string{
+		"Makefile": "GOFLAGS := " + GoFlags + "\n", "hack/test-env.sh": "GOFLAGS:-" + GoFlags + "}", "DEVELOPMENT.md": `GOFLAGS="` + GoFlags + `"`,
+	} {
+		text, err := os.ReadFile("../../../" + file)
+		if err != nil || !strings.Contains(string(text), want) {
+			t.Errorf("%s lacks %q: %v", file, want, err)
+		}
+	}
+}
+
 func TestKeyFollowsFlagsAndFiles(t *testing.T) {
 	builder, err := New()
 	if err != nil {

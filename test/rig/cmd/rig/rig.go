@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"opdev.io/guestcluster/test/rig/builds"
@@ -89,7 +90,7 @@ func (r *rig) variables() []string {
 		"KOCACHE=" + r.state.Path("ko"),
 		// The module proxy is out of reach inside; modules come from the cache.
 		"GOPROXY=off",
-		"GOFLAGS=-buildvcs=false",
+		"GOFLAGS=" + builds.GoFlags,
 		"GOTOOLCHAIN=local",
 	}
 }
@@ -98,7 +99,8 @@ func (r *rig) writeEnv() error {
 	lines := append(r.variables(), "PATH="+r.state.Path("bin")+":$PATH")
 	text := ""
 	for _, line := range lines {
-		text += "export " + line + "\n"
+		name, value, _ := strings.Cut(line, "=")
+		text += "export " + name + `="` + value + "\"\n"
 	}
 	if err := os.WriteFile(r.state.Path("env"), []byte(text), 0o644); err != nil {
 		return fmt.Errorf("write the environment file: %w", err)

@@ -53,8 +53,7 @@ func Compile(ctx context.Context, programs builds.Builder, cache, name string) (
 	}
 	defer os.RemoveAll(partial)
 	file := filepath.Join(partial, name)
-	err = b.run(ctx, "env", "-C", programs.Root, "CGO_ENABLED=0", "GOFLAGS=", "go", "build", "-trimpath", "-buildvcs=false", "-ldflags=-s -w",
-		"-o", file, "./test/rig/guest/cmd/"+name)
+	err = b.run(ctx, "env", "-C", programs.Root, "CGO_ENABLED=0", "GOFLAGS="+builds.GoFlags, "go", "build", "-o", file, "./test/rig/guest/cmd/"+name)
 	if err != nil {
 		return "", fmt.Errorf("compile %s: %w", name, err)
 	}
