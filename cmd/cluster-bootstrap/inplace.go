@@ -34,6 +34,9 @@ func bootstrapInPlace(ctx context.Context, args []string, stdout, stderr io.Writ
 	if err != nil {
 		return fmt.Errorf("--input: %w", err)
 	}
+	if sameFile(*input, *output) {
+		return fmt.Errorf("--output %s would replace the input: name another file", *output)
+	}
 	assets, err := os.OpenRoot(*assetDir)
 	if err != nil {
 		return fmt.Errorf("--asset-dir: %w", err)
@@ -50,6 +53,13 @@ func bootstrapInPlace(ctx context.Context, args []string, stdout, stderr io.Writ
 		return fmt.Errorf("--output: %w", err)
 	}
 	return nil
+}
+
+// sameFile reports whether both names lead to one regular file. A terminal can be both input and output.
+func sameFile(a, b string) bool {
+	first, firstErr := os.Stat(a)
+	second, secondErr := os.Stat(b)
+	return firstErr == nil && secondErr == nil && first.Mode().IsRegular() && os.SameFile(first, second)
 }
 
 // writeOutput replaces a file in one step. It keeps a symbolic link, a pipe or a device, and writes through it.

@@ -156,6 +156,7 @@ func TestInPlaceFailureKeepsTheOutput(t *testing.T) {
 		"missing required flag: --asset-dir": {flags: "--asset-dir="},
 		"--input: open missing":              {flags: "--input=missing"},
 		"--asset-dir: open missing":          {flags: "-d missing"},
+		"would replace the input":            {flags: "--output=./assets/master-update.fcc"},
 		"--output: stat missing":             {flags: "--output=missing/a"},
 		"--output: open assets: is a dir":    {flags: "--output=assets"},
 	} {
