@@ -89,6 +89,9 @@ func (s *checkOptions) run(command *cobra.Command, _ []string) error {
 
 func parseTypes(names []string) (kinds []v1alpha1.ClusterType, err error) {
 	for _, name := range names {
+		if preset := v1alpha1.CRCPreset(name); preset == v1alpha1.PresetOKD || preset == v1alpha1.PresetOpenShift {
+			return nil, fmt.Errorf("unknown --type %q: it is a preset of type crc, so use --type crc, and with check also --preset %s", name, name)
+		}
 		if !slices.Contains(clusterTypes, name) {
 			return nil, fmt.Errorf("unknown --type %q: use %s", name, strings.Join(clusterTypes, ", "))
 		}

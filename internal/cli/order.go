@@ -86,6 +86,8 @@ func (f *orderFlags) target(c *clients) (pool types.NamespacedName, err error) {
 		return pool, errors.New("--pool and --selector are both set: remove one; --pool-namespace says where to select")
 	case strings.Contains(f.pool, "/") && f.poolNamespace != "":
 		return pool, errors.New("--pool has a namespace: remove it, or remove --pool-namespace")
+	case strings.ContainsAny(f.pool, "=!("):
+		return pool, fmt.Errorf("--pool %q is not a name: select pools by their labels with --selector", f.pool)
 	case f.selector != "":
 		if _, err := poolselector.Parse(f.selector); err != nil {
 			return pool, fmt.Errorf("--selector %w", err)

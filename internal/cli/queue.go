@@ -109,18 +109,30 @@ func (s *session) reportTasks(ctx context.Context, latest func() *v1alpha1.Clust
 		if instance == nil {
 			continue
 		}
-		text := fmt.Sprintf("Provisioning %s/%s", instance.Namespace, instance.Name)
-		if tasks := s.runningTasks(ctx, instance); len(tasks) > 0 {
-			text += ": task " + strings.Join(tasks, ", ")
-		}
-		if host := instance.Status.Host; host != nil && host.Stage != "" {
-			text += fmt.Sprintf(" (%s)", host.Stage)
-		}
-		if text != reported && ctx.Err() == nil {
+		if text := activity(instance, s.runningTasks(ctx, instance)); text != reported && ctx.Err() == nil {
 			reported = text
 			s.printf("%s", text)
 		}
 	}
+}
+
+// activity describes an instance in phase Provisioning, which may not have started yet.
+func activity(instance *v1alpha1.ClusterInstance, tasks []string) string {
+	name := instance.Namespace + "/" + instance.Name
+	switch instance.Status.ReadyReason() {
+	case v1alpha1.ReasonWaitingForBudget:
+		return "Instance " + name + " waits for budget"
+	case v1alpha1.ReasonWaitingForHosts:
+		return "Instance " + name + " waits for hosts"
+	}
+	text := "Provisioning " + name
+	if len(tasks) > 0 {
+		text += ": task " + strings.Join(tasks, ", ")
+	}
+	if host := instance.Status.Host; host != nil && host.Stage != "" {
+		text += fmt.Sprintf(" (%s)", host.Stage)
+	}
+	return text
 }
 
 // nextInstance returns the nth oldest provisioning instance for queue position n, or nil.

@@ -62,6 +62,7 @@ func TestMistakesCreateNoLease(t *testing.T) {
 	}{
 		{"run --pool p", 125, "the command is missing"},
 		{"run -- true", 125, "--pool is missing"},
+		{"run --pool tier=small -- true", 125, "by their labels with --selector"},
 		{"run --pool p --selector a=b -- true", 125, "both set"},
 		{"run --selector a:b -- true", 125, "not a label selector"},
 		{"run --pool a/b --pool-namespace c -- true", 125, "--pool has a namespace"},

@@ -272,6 +272,7 @@ func TestBadInput(t *testing.T) {
 		"init --pools a --allow-pool a/b": "needs --ci",
 		"init --ci a --allow-pool a/b/c":  "is not a name",
 		"check --type kind":               "use crc, hcp, host, pod, custom",
+		"check --type okd":                "--type crc, and with check also --preset okd",
 		"check --preset microshift":       "microshift is not supported",
 		"status --limit=-1":               "negative",
 		"describe":                        "name one lease",
