@@ -68,6 +68,9 @@ func TestProvisionNamesWhyItFailed(t *testing.T) {
 	c.equal("installed after failed downloads", c.sh(0, "ls /usr/local/bin; find /run -name injected"), "")
 	fails("drop-in that containerd rejects", func() { c.job.Software.ContainerdConfig = "[debug]\nlevel = 'loud'" }, "containerd", "loud")
 	fails("missing images", func() { c.job.Software.ImageRepository += "-absent" }, "kubeadm init", "k8s-absent/")
+	fails("missing image of an add-on", func() {
+		c.job.Template.KubeadmPatches += "---\nkind: ClusterConfiguration\ndns: {imageTag: v0.0.1}\n"
+	}, "kubeadm init", "ImagePull", "coredns:v0.0.1")
 	fails("kubelet that exits", func() {
 		c.job.Template.KubeadmPatches += "---\nkind: KubeletConfiguration\nfeatureGates: {NoSuchGate: true}\n" +
 			"---\nkind: InitConfiguration\nskipPhases: [preflight]\ntimeouts: {kubeletHealthCheck: 10s, kubernetesAPICall: 10s}"

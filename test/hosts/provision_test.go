@@ -84,6 +84,16 @@ func (c *cluster) checkNodes(taints ...int) {
 	}
 }
 
+// checkAddonsAreUpgradable reads the configuration from which kubeadm upgrade learns which add-ons exist.
+func (c *cluster) checkAddonsAreUpgradable() {
+	c.t.Helper()
+	stored, err := c.client().ConfigMaps("kube-system").Get(c.ctx, "kubeadm-config", metav1.GetOptions{})
+	c.must(err)
+	if text := stored.Data["ClusterConfiguration"]; text == "" || strings.Contains(text, "disabled: true") {
+		c.t.Errorf("kubeadm-config has the ClusterConfiguration %q", text)
+	}
+}
+
 func (c *cluster) checkNoCredentialsRemain(token string) {
 	c.t.Helper()
 	secrets, err := c.client().Secrets("kube-system").List(c.ctx, metav1.ListOptions{})
@@ -108,6 +118,7 @@ func TestProvisionResetProvision(t *testing.T) {
 	c.must(<-c.start(c.ctx))
 	c.checkNodes(1, 0)
 	c.checkPodNetwork()
+	c.checkAddonsAreUpgradable()
 
 	t.Log("the pod network survives a reboot")
 	c.reboot(1)

@@ -28,12 +28,17 @@ run_phases() {
   run_kubeadm init --skip-token-print "${others[@]/#/--skip-phases=}"
 }
 
+# kubeadm takes the add-ons for disabled whenever their phase is skipped. With run_phases it would not pull their images.
+preflight() {
+  [[ " ${skipped[*]} " == *" preflight "* ]] || run_kubeadm init phase preflight
+}
+
 case $part in
 init)
   begin
   patch_dns
   log=$work_dir/keys.log run_phases certs kubeconfig & # while preflight pulls the images
-  run_phases preflight
+  preflight
   wait $!
   # Clients that start before the API server back off for up to 10 seconds, and a kubelet whose Node is late for 15 more.
   # So once upload-config has reached the server, kubelet-finalize restarts the kubelet, and only then the scheduler starts.
@@ -42,14 +47,15 @@ init)
   finish
   ;;
 addons) # these phases can be repeated
-  run_phases addon
+  run_phases upload-config addon # the first upload says that the add-ons are disabled, and kubeadm upgrade would leave them out
   run_phases wait-control-plane mark-control-plane
   ;;
 render)
   [[ ! -e $work_dir/kubeadm.rendered ]] || exit 0
   begin
   patch_dns
-  run_phases preflight certs kubeconfig etcd control-plane
+  preflight
+  run_phases certs kubeconfig etcd control-plane
   mkdir -p "$assets_dir"
   mv /etc/kubernetes/manifests/{etcd,kube-apiserver,kube-controller-manager,kube-scheduler}.yaml "$assets_dir"
   sync_files "$config_file" "$assets_dir"/* "$patches_dir"/* /etc/kubernetes/manifests
