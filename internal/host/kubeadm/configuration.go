@@ -24,7 +24,8 @@ type configuration struct {
 		Directory string `json:"directory"`
 	} `json:"patches,omitzero"`
 	Timeouts struct {
-		KubernetesAPICall metav1.Duration `json:"kubernetesAPICall"`
+		KubernetesAPICall                metav1.Duration `json:"kubernetesAPICall"`
+		ControlPlaneComponentHealthCheck metav1.Duration `json:"controlPlaneComponentHealthCheck,omitzero"`
 	} `json:"timeouts,omitzero"`
 	Discovery struct {
 		File struct {

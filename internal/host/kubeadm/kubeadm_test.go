@@ -77,6 +77,22 @@ func TestRenderedConfiguration(t *testing.T) {
 	}
 }
 
+func TestFirstCallWaitsAsLongAsTheHealthCheck(t *testing.T) {
+	for patch, want := range map[string]string{
+		"kind: ClusterConfiguration\napiServer: {timeoutForControlPlane: 10m}":                               "10m0s",
+		"kind: InitConfiguration\ntimeouts: {controlPlaneComponentHealthCheck: 1m}":                          "4m0s",
+		"kind: InitConfiguration\ntimeouts: {controlPlaneComponentHealthCheck: 10m, kubernetesAPICall: 30s}": "30s",
+	} {
+		c, err := New(&template{KubeadmPatches: patch})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := render(t, c, Init{}); !strings.Contains(got, "kubernetesAPICall: "+want+"\n") {
+			t.Errorf("%s: want kubernetesAPICall %s in\n%s", patch, want, got)
+		}
+	}
+}
+
 func TestValidateNamesTheCause(t *testing.T) {
 	for want, in := range map[string]template{
 		"v1.32.9 is not supported":      {KubernetesVersion: "1.32.9"},

@@ -51,6 +51,13 @@ func (c *Cluster) Endpoint(controlPlane Node) string {
 func (c *Cluster) InitConfig(in Init) ([]byte, error) {
 	defaults := controlPlaneDefaults(in.Schedulable)
 	defaults.Patches.Directory = PatchesDir
+	patched, err := c.patched(initKind)
+	if err != nil {
+		return nil, err
+	}
+	// A patch that gives the control plane more time to start must also extend the first call.
+	firstCall := &defaults.Timeouts.KubernetesAPICall
+	firstCall.Duration = max(firstCall.Duration, patched.Timeouts.ControlPlaneComponentHealthCheck.Duration)
 	node := configuration{NodeRegistration: registration{Name: in.Name, CRISocket: criSocket}, BootstrapTokens: []token{{TokenDescription}}}
 	node.LocalAPIEndpoint.AdvertiseAddress = in.Address.Addr().String()
 	if in.Temporary {
