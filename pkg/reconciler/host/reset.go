@@ -20,7 +20,8 @@ import (
 // resetTimeout allows for a reboot. The step has shorter limits of its own.
 const resetTimeout = 40 * time.Minute
 
-// reportPollsPerSecond bounds the reads of all running resets. One that gets no turn waits for the end of its run.
+// reportPollsPerSecond bounds the polls of all running resets. Each makes up to three requests.
+// A reset that gets no turn waits for an event of its run, or for follow.PollInterval.
 const reportPollsPerSecond = 50
 
 // resetRunName is also the ID of the run's job; empty for a Host without a reset.
@@ -39,7 +40,7 @@ func (r *dependencies) reset(ctx context.Context, facts plan.HostFacts) (ended *
 	var polling bool
 	job.Inspect = func(a *driver.Attempt) (err error) {
 		// A report is the step's last act, and counts even if Tekton is not there to end the run.
-		polling = a.State == plan.RunRunning && r.resetHasOneStep() && r.reportPolls.TryAccept()
+		polling = a.State == plan.RunRunning && a.Cause == "" && r.resetHasOneStep() && r.reportPolls.TryAccept()
 		if polling || a.Run.IsDone() || !a.DeletedAt.IsZero() || r.Clock.Since(a.CreatedAt) >= plan.StartLimit {
 			report, err = r.readReport(ctx, h, a.Name)
 		}
