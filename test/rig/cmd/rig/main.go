@@ -85,28 +85,7 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 	}
 	switch command {
 	case "up":
-		flags := flag.NewFlagSet("up", flag.ContinueOnError)
-		kubevirt := flags.String("kubevirt", "", "real, or played (the default); what runs stays")
-		openshift := flags.String("openshift", "", "yes or no; the default is the current mode, at first yes")
-		tekton := flags.String("tekton", "", "a release such as v1.3.1, or go.mod (the default)")
-		demo := flags.String("demo", "", "a topology; the default prepares the bundle and no nodes")
-		if err := flags.Parse(args); err != nil {
-			return err
-		}
-		with, err := r.partsFor(*demo)
-		if err != nil {
-			return err
-		}
-		if err := r.choose(*kubevirt); err != nil {
-			return err
-		}
-		if err := r.chooseTekton(ctx, *tekton); err != nil {
-			return err
-		}
-		if err := r.chooseOpenShift(ctx, *openshift); err != nil {
-			return err
-		}
-		return r.up(ctx, with)
+		return r.upCommand(ctx, args)
 	case "openshift":
 		return r.switchOpenShift(ctx, strings.Join(args, " "))
 	case "build":
@@ -140,6 +119,31 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		return r.exec(args)
 	}
 	return fmt.Errorf("unknown command %q\n%s", command, usage)
+}
+
+func (r *rig) upCommand(ctx context.Context, args []string) error {
+	flags := flag.NewFlagSet("up", flag.ContinueOnError)
+	kubevirt := flags.String("kubevirt", "", "real, or played (the default); what runs stays")
+	openshift := flags.String("openshift", "", "yes or no; the default is the current mode, at first yes")
+	tekton := flags.String("tekton", "", "a release such as v1.3.1, or go.mod (the default)")
+	demo := flags.String("demo", "", "a topology; the default prepares the bundle and no nodes")
+	if err := flags.Parse(args); err != nil {
+		return err
+	}
+	with, err := r.partsFor(*demo)
+	if err != nil {
+		return err
+	}
+	if err := r.choose(*kubevirt); err != nil {
+		return err
+	}
+	if err := r.chooseTekton(ctx, *tekton); err != nil {
+		return err
+	}
+	if err := r.chooseOpenShift(ctx, *openshift); err != nil {
+		return err
+	}
+	return r.up(ctx, with)
 }
 
 func serveStandins(ctx context.Context, state confine.State, kubeVirt string, plain bool) error {

@@ -75,22 +75,28 @@ func (r *rig) up(ctx context.Context, with parts) error {
 	if _, err := programs.after.wait(ctx); err != nil {
 		return err
 	}
-	if err := r.installKubeVirt(ctx); err != nil {
+	if err := r.installAddons(ctx, release, with); err != nil {
 		return err
-	}
-	if err := r.installTekton(ctx, release); err != nil {
-		return err
-	}
-	if with.bundle {
-		if err := r.bundles(ctx, []string{bundleVersion}); err != nil {
-			return err
-		}
 	}
 	if err := beside.Wait(); err != nil {
 		return err
 	}
 	r.log("the rig is up: try `make rig-shell` or `export KUBECONFIG=%s`", r.state.Path("kubeconfig"))
 	return nil
+}
+
+// installAddons needs a node that is ready.
+func (r *rig) installAddons(ctx context.Context, release []byte, with parts) error {
+	if err := r.installKubeVirt(ctx); err != nil {
+		return err
+	}
+	if err := r.installTekton(ctx, release); err != nil {
+		return err
+	}
+	if !with.bundle {
+		return nil
+	}
+	return r.bundles(ctx, []string{bundleVersion})
 }
 
 // startNamespaces starts what needs no compiled program: the namespaces with
