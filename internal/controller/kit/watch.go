@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 	"knative.dev/pkg/controller"
@@ -40,6 +41,16 @@ func Watch[T metav1.Object](ctx context.Context, informer cache.SharedIndexInfor
 func WatchBoth[T metav1.Object](ctx context.Context, informer cache.SharedIndexInformer, handle func(T)) {
 	one := typed(handle)
 	Handle(ctx, informer, cache.ResourceEventHandlerFuncs{AddFunc: one, DeleteFunc: one, UpdateFunc: func(before, after any) { one(before); one(after) }})
+}
+
+// WatchOwn enqueues a controller's object at once, but leaves a change of its status alone to soon.
+// While many dependents change, each write of the status would otherwise cause the next.
+func WatchOwn[T interface {
+	metav1.Object
+	metav1.ObjectMetaAccessor
+}](ctx context.Context, informer cache.SharedIndexInformer, impl *controller.Impl, soon func(types.NamespacedName)) {
+	Handle(ctx, informer, index.HandleUnless(index.OnlyStatusChanged[T], impl.Enqueue))
+	Watch(ctx, informer, func(object T) { soon(types.NamespacedName{Namespace: object.GetNamespace(), Name: object.GetName()}) })
 }
 
 func typed[T metav1.Object](handle func(T)) func(any) {

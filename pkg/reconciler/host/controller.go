@@ -110,8 +110,7 @@ func (r *dependencies) gather(impl *controller.Impl, divisor time.Duration) func
 
 // watchInventories enqueues an inventory at once for a user's change, and soon for one of its status or its Hosts.
 func (r *dependencies) watchInventories(ctx context.Context, impl *controller.Impl, soon func(types.NamespacedName)) {
-	kit.Handle(ctx, r.Hosts.InventoryInformer, index.HandleUnless(index.OnlyStatusChanged[*v1alpha1.HostInventory], impl.Enqueue))
-	kit.Watch(ctx, r.Hosts.InventoryInformer, func(v *v1alpha1.HostInventory) { soon(types.NamespacedName{Namespace: v.Namespace, Name: v.Name}) })
+	kit.WatchOwn[*v1alpha1.HostInventory](ctx, r.Hosts.InventoryInformer, impl, soon)
 	kit.WatchBoth(ctx, r.Hosts.HostInformer, func(h *v1alpha1.Host) {
 		soon(types.NamespacedName{Namespace: h.Namespace, Name: h.Spec.InventoryRef.Name})
 	})

@@ -70,11 +70,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		}
 		impl.EnqueueKeyAfter(key, wait)
 	}
-	// A pool's own status gathers too. In a burst, each write of it would cause the next.
-	kit.Handle(ctx, pools.Informer(), index.HandleUnless(index.OnlyStatusChanged[*v1alpha1.ClusterPool], impl.Enqueue))
-	kit.Watch(ctx, pools.Informer(), func(pool *v1alpha1.ClusterPool) {
-		soon(types.NamespacedName{Namespace: pool.Namespace, Name: pool.Name})
-	})
+	kit.WatchOwn[*v1alpha1.ClusterPool](ctx, pools.Informer(), impl, soon)
 	handlers := map[cache.SharedIndexInformer]func(any){
 		instances.Informer(): index.EnqueuePoolOfInstance(soon),
 		leases.Informer():    index.EnqueuePoolOfLease(soon),
