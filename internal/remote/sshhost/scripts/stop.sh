@@ -30,7 +30,8 @@ kill_all() {
     pids=("${pids[@]#/proc/}")
     pids=("${pids[@]%%/*}")
     kill -KILL "${pids[@]}" 2>/dev/null || true
-    sleep 0.1
+    # Most processes are gone within milliseconds.
+    if ((round <= 3)); then sleep 0.02; else sleep 0.1; fi
     ((round % 10 != 0)) || abort_volumes
   done
   echo "processes ${pids[*]} survive SIGKILL; reboot the host, or set spec.reset.reboot to OnDifference in the inventory" >&2
