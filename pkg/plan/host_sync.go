@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"net/netip"
+	"reflect"
 	"slices"
 	"strings"
 
@@ -64,8 +65,8 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 				Spec:       v1alpha1.HostSpec{InventoryRef: v1alpha1.LocalReference{Name: inventory.Name}, HostSettings: entry.HostSettings, NodeAddressSource: source},
 			}))
 		default:
-			if to := syncedHost(inventory, entry, h.DeepCopy()); !equality.Semantic.DeepEqual(h, to) {
-				sync.Update = append(sync.Update, HostUpdate{From: h, To: to})
+			if !inSync(inventory, entry, h) {
+				sync.Update = append(sync.Update, HostUpdate{From: h, To: syncedHost(inventory, entry, h.DeepCopy())})
 			}
 		}
 	}
@@ -75,6 +76,14 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 		}
 	}
 	return sync
+}
+
+// inSync says whether syncedHost would leave h as it is. Each reconcile of an inventory asks
+// for all of its Hosts, so it leaves out the status, and tries the faster comparison first.
+func inSync(inventory *v1alpha1.HostInventory, entry v1alpha1.HostEntry, h *v1alpha1.Host) bool {
+	is := &v1alpha1.Host{ObjectMeta: h.ObjectMeta, Spec: h.Spec}
+	want := syncedHost(inventory, entry, is.DeepCopy())
+	return reflect.DeepEqual(is, want) || equality.Semantic.DeepEqual(is, want)
 }
 
 // addressSourceAnnotation on an inventory sets spec.nodeAddressSource of its free Hosts.
