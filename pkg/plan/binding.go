@@ -186,7 +186,7 @@ func quote(text string) string { return v1alpha1.Truncate(text, 640) }
 // later says when to look again, zero for never.
 func TellWait(lease *v1alpha1.ClusterLease, w Wait, now time.Time) (tell bool, later time.Duration) {
 	s := lease.Status
-	if s.Phase != v1alpha1.LeasePending || s.BoundReason() != w.Reason || causeChanged(s.BoundMessage(), w.Message) {
+	if s.Phase != v1alpha1.LeasePending || s.BoundReason() != w.Reason || causeChanged(s.BoundMessage(), w) {
 		return true, 0
 	}
 	if s.QueuePosition == w.Position && s.BoundMessage() == v1alpha1.Truncate(w.Message, maxWaitMessage) {

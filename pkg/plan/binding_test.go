@@ -316,6 +316,9 @@ func TestTellWait(t *testing.T) {
 	first := Wait{Reason: v1alpha1.ReasonAtCapacity, Message: "position 1", Position: 1}
 	other := Wait{Reason: v1alpha1.ReasonPoolPaused, Message: "position 2", Position: 2}
 	unqueued := Wait{Reason: v1alpha1.ReasonAtCapacity, Message: "not queued"}
+	hosts := func(cause string) Wait {
+		return Wait{Reason: v1alpha1.ReasonWaitingForHosts, Message: cause + "; position 2", Position: 2}
+	}
 
 	tests := map[string]struct {
 		lease *v1alpha1.ClusterLease
@@ -329,6 +332,8 @@ func TestTellWait(t *testing.T) {
 		"a new position waits for its interval":     {lease: said(second, 10*time.Second), wait: first, later: 20 * time.Second},
 		"a new position is told after its interval": {lease: said(second, QueueInterval), wait: first, tell: true},
 		"a clock set back holds nothing up":         {lease: said(second, -time.Hour), wait: first, tell: true},
+		"new counts of Hosts wait for the interval": {lease: said(hosts("9 Available"), 0), wait: hosts("7 Available"), later: QueueInterval},
+		"a new problem of a Host is told at once":   {lease: said(hosts("9 Available"), 0), wait: hosts("9 Quarantined"), tell: true},
 		"the first position is told at once":        {lease: said(unqueued, 0), wait: first, tell: true},
 	}
 	for name, tt := range tests {

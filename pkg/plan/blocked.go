@@ -8,6 +8,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -82,9 +83,10 @@ func (p *poolPlanner) firstBlocked() string {
 	return "instance " + first.Name + ": " + first.Blocked
 }
 
-// causeChanged compares two messages of WaitFor without their numbers.
-func causeChanged(before, after string) bool {
+// causeChanged compares a message of WaitFor with the next without their numbers,
+// which for a wait for hosts include the counts of Hosts.
+func causeChanged(before string, after Wait) bool {
 	was, _, hadNumbers := strings.Cut(before, "; position ")
-	is, _, hasNumbers := strings.Cut(after, "; position ")
-	return hadNumbers && hasNumbers && was != is
+	is, _, hasNumbers := strings.Cut(after.Message, "; position ")
+	return hadNumbers && hasNumbers && was != is && (after.Reason != v1alpha1.ReasonWaitingForHosts || !denial.Similar(was, is))
 }

@@ -67,7 +67,7 @@ func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) 
 
 func (r *clusterAPI) machineHost(m *infrav1.SSHMachine) *v1alpha1.Host {
 	if m.Status.HostRef == nil {
-		return plan.MachineHost(m, r.Hosts.HostsOf(m.Namespace, plan.MachineInventory(m))...)
+		return plan.MachineHost(m, r.Hosts.HeldBy(m.Namespace, plan.MachineInventory(m), m.UID)...)
 	}
 	return plan.MachineHost(m, cmp.Or(r.Hosts.Host(m.Namespace, m.Status.HostRef.Name), &v1alpha1.Host{}))
 }
@@ -84,7 +84,7 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 		m.Finalizers = append(m.Finalizers, infrav1.MachineFinalizer)
 		metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.BlockMoveAnnotation, "Hosts cannot move to another management cluster")
 	case plan.MachineRequestHost:
-		return 0, r.requestHost(ctx, f)
+		return r.requestHost(ctx, f)
 	case plan.MachineRecordHost:
 		m.Status = plan.WithHost(m.Status, f.Host)
 		m.MarkReady(v1alpha1.ReasonPreparing, "claimed Host "+f.Host.Name)
@@ -103,23 +103,23 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 }
 
 // requestHost checks everything that a run needs before it lets the allocator reserve a host.
-func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error {
+func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) (time.Duration, error) {
 	m := f.Machine
 	if err := r.Authorize(ctx, m.Namespace, ""); err != nil {
-		return err
+		return 0, err
 	}
 	inventory, err := r.machineInventory(ctx, f)
 	if err != nil {
-		return err
+		return 0, err
 	}
 	if inventory.DeletionTimestamp != nil {
-		return kit.Waitf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s is being deleted: create it again, or delete the Machine", inventory.Name)
+		return 0, kit.Waitf(v1alpha1.ReasonInventoryNotFound, "HostInventory %s is being deleted: create it again, or delete the Machine", inventory.Name)
 	}
 	// The data precedes the version, whose suffix is the lesser problem of another distribution.
 	var config *cloudconfig.Config
 	if !plan.MachineWantsHost(m) { // a waiting machine is reconciled for each change of a Host
 		if config, err = r.checkBootstrapData(ctx, f); err != nil {
-			return err
+			return 0, err
 		}
 	}
 	request, err := f.HostRequest(inventory)
@@ -127,20 +127,21 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) error
 		err = kubeadm.Validate(&v1alpha1.HostTemplate{KubernetesVersion: request.KubernetesVersion})
 	}
 	if err != nil {
-		return kit.Waitf(infrav1.ReasonInvalidMachine, "%v", err)
+		return 0, kit.Waitf(infrav1.ReasonInvalidMachine, "%v", err)
 	}
 	if _, err := hostsoftware.Resolve(inventory.Spec.HostSoftware, request.KubernetesVersion); err != nil {
-		return kit.Waitf(infrav1.ReasonInvalidMachine, "HostInventory %s: spec.%v", inventory.Name, err)
+		return 0, kit.Waitf(infrav1.ReasonInvalidMachine, "HostInventory %s: spec.%v", inventory.Name, err)
 	}
 	if _, _, err := r.Catalog.Lookup(runs.BootstrapMachine); err != nil {
-		return err
+		return 0, err
 	}
 	if m.Status.HostRequest == nil { // so the data was read above
 		request.Requirements = config.HostRequirements()
 	}
 	m.Status.HostRequest = request
-	m.MarkReady(v1alpha1.ReasonWaitingForHosts, plan.MachineWaiting(m, inventory, r.Hosts.HostsOf(m.Namespace, inventory.Name)))
-	return nil
+	message, after := r.Hosts.Waiting(inventory, m.Status.Conditions, func(hosts []*v1alpha1.Host) string { return plan.MachineWaiting(m, inventory, hosts) })
+	m.MarkReady(v1alpha1.ReasonWaitingForHosts, message)
+	return after, nil
 }
 
 func (r *clusterAPI) machineInventory(ctx context.Context, f plan.MachineFacts) (*v1alpha1.HostInventory, error) {

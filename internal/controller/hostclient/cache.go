@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/fields"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/tools/cache"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
@@ -24,6 +25,8 @@ type Client struct {
 	API
 	HostInformer, InventoryInformer cache.SharedIndexInformer
 	ClusterAPI                      *ClusterAPI
+	// renewals has a rate limiter for each inventory whose consumers wait, by UID.
+	renewals *utilcache.Expiring
 }
 
 type contextKey struct{}
@@ -37,7 +40,7 @@ func From(ctx context.Context) *Client {
 func init() {
 	injection.Default.RegisterFilteredInformers(func(ctx context.Context) (context.Context, []controller.Informer) {
 		capi := newClusterAPI(ctx)
-		c := &Client{API: NewAPI(client.Get(ctx)), ClusterAPI: capi}
+		c := &Client{API: NewAPI(client.Get(ctx)), ClusterAPI: capi, renewals: utilcache.NewExpiring()}
 		informer := func(resource string, example runtime.Object, indexers cache.Indexers) cache.SharedIndexInformer {
 			source := cache.NewListWatchFromClient(c.rest, resource, injection.GetNamespaceScope(ctx), fields.Everything())
 			created := cache.NewSharedIndexInformer(source, example, controller.GetResyncPeriod(ctx), indexers)
@@ -124,9 +127,13 @@ func (c *Client) HeldBy(namespace, inventory string, consumer types.UID) []*v1al
 // It grows with their number, so that a change of all of them does not cost its square.
 func (c *Client) Gather(namespace, inventory string) time.Duration {
 	if v := c.Inventory(namespace, inventory); v != nil {
-		return time.Duration(len(v.Spec.Hosts)) * time.Millisecond
+		return gather(v)
 	}
 	return 0
+}
+
+func gather(inventory *v1alpha1.HostInventory) time.Duration {
+	return time.Duration(len(inventory.Spec.Hosts)) * time.Millisecond
 }
 
 // SameHostname returns the other cached Hosts of the inventory with h's hostname.

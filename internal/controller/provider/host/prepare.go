@@ -54,11 +54,11 @@ func (p *Provider) newJob(ctx context.Context, i *v1alpha1.ClusterInstance) (*ho
 	if err != nil {
 		return nil, err
 	}
-	hosts, waiting := plan.HostsOf(i, inventory, p.Hosts.HostsOf(i.Namespace, inventory.Name))
-	if hosts == nil && i.Status.Run == nil {
-		return nil, &kit.WaitError{Reason: v1alpha1.ReasonWaitingForHosts, Message: waiting}
+	if wait := p.waitForHosts(i, inventory); wait != nil {
+		return nil, wait
 	}
-	if hosts, err = p.claimed(ctx, i); err != nil {
+	hosts, err := p.claimed(ctx, i)
+	if err != nil {
 		return nil, err
 	}
 	job, err := p.resolve(ctx, i.Namespace, &i.Spec.Template)
@@ -75,6 +75,21 @@ func (p *Provider) newJob(ctx context.Context, i *v1alpha1.ClusterInstance) (*ho
 		job.Nodes = append(job.Nodes, hostjob.Node{Target: hostjob.NewNodeTarget(inventory, h), Role: h.Spec.ConsumerRef.Role})
 	}
 	return job, nil
+}
+
+// waitForHosts returns nil once all hosts of an instance are claimed.
+func (p *Provider) waitForHosts(i *v1alpha1.ClusterInstance, inventory *v1alpha1.HostInventory) *kit.WaitError {
+	if hosts, _ := plan.HostsOf(i, inventory, p.Hosts.HeldBy(i.Namespace, inventory.Name, i.UID)); hosts != nil || i.Status.Run != nil {
+		return nil
+	}
+	message, after := p.Hosts.Waiting(inventory, i.Status.Conditions, func(hosts []*v1alpha1.Host) string {
+		_, waiting := plan.HostsOf(i, inventory, hosts)
+		return waiting
+	})
+	if message == "" { // the last claim has just reached the cache
+		return nil
+	}
+	return &kit.WaitError{Reason: v1alpha1.ReasonWaitingForHosts, Message: message, After: after}
 }
 
 // storedJob returns the job in the identity Secret, or nil before that exists.
