@@ -178,10 +178,10 @@ func TestAllocationIsAllOrNothingAndFindsEverySet(t *testing.T) {
 }
 
 func TestWaitingMessageCountsMatchingHosts(t *testing.T) {
-	w := newHostWorld(2, hostInstance("a", 2))
+	w := newHostWorld(3, hostInstance("a", 2))
 	w.hosts[0].Status.Phase = v1alpha1.HostQuarantined
 	w.instances[0].Spec.Template.Host.ControlPlane.HostSelector = hasLabel("gpu")
-	want := `ControlPlane needs 1 (no host matches selector "gpu" and version v1.36.3), Worker needs 2 (matching: 1 Available, 1 Quarantined); too few hosts match`
+	want := `ControlPlane needs 1 (no host matches selector "gpu" and version v1.36.3), Worker needs 2 (matching: 2 Available, 1 Quarantined); too few hosts match`
 	if _, got := HostsOf(w.instances[0], w.inventory, w.hosts); !strings.Contains(got, want) {
 		t.Errorf("message %q lacks %q", got, want)
 	}

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -220,10 +221,10 @@ func (n hostNeed) describe(hosts []*v1alpha1.Host) string {
 	}
 	var parts []string
 	matching := slices.DeleteFunc(slices.Clone(selected), func(h *v1alpha1.Host) bool { return !needsAdministrator(h) && !n.matches(h) })
-	for phase, count := range CountHosts(matching) {
-		parts = append(parts, fmt.Sprintf("%d %s", count, phase))
+	counts := CountHosts(matching)
+	for _, phase := range slices.Sorted(maps.Keys(counts)) {
+		parts = append(parts, fmt.Sprintf("%d %s", counts[phase], phase))
 	}
-	slices.Sort(parts)
 	if unsuitable := len(selected) - len(matching); unsuitable > 0 {
 		parts = append(parts, fmt.Sprintf("%d unsuitable", unsuitable))
 	}
