@@ -139,7 +139,7 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) (time
 		request.Requirements = config.HostRequirements()
 	}
 	m.Status.HostRequest = request
-	message, after := r.Hosts.Waiting(inventory, m.Status.Conditions, func(hosts []*v1alpha1.Host) string { return plan.MachineWaiting(m, inventory, hosts) })
+	message, after := r.Hosts.Waiting(inventory, m.UID, m.Status.Conditions, func(hosts []*v1alpha1.Host) string { return plan.MachineWaiting(m, inventory, hosts) })
 	m.MarkReady(v1alpha1.ReasonWaitingForHosts, message)
 	return after, nil
 }

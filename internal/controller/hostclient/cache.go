@@ -25,7 +25,7 @@ type Client struct {
 	API
 	HostInformer, InventoryInformer cache.SharedIndexInformer
 	ClusterAPI                      *ClusterAPI
-	// renewals has a rate limiter for each inventory whose consumers wait, by UID.
+	// renewals has, by UID, the rate limiter of an inventory whose consumers wait, and the turn of such a consumer.
 	renewals *utilcache.Expiring
 }
 

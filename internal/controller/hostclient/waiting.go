@@ -16,21 +16,40 @@ const renewalBurst = 10
 
 // Waiting returns the message for a consumer that waits for hosts; conditions are the consumer's.
 // A message counts the inventory's Hosts, so each change of one outdates the messages of all who wait.
-// After a burst, one message is renewed per Gather. The other consumers keep theirs, and must ask again after the returned time.
-func (c *Client) Waiting(inventory *v1alpha1.HostInventory, conditions []metav1.Condition, describe func([]*v1alpha1.Host) string) (message string, after time.Duration) {
-	ready, interval := meta.FindStatusCondition(conditions, v1alpha1.ConditionReady), gather(inventory)
-	if ready != nil && ready.Reason == string(v1alpha1.ReasonWaitingForHosts) && !c.mayRenew(inventory.UID, interval) {
-		return ready.Message, max(renewalBurst*interval, time.Second)
+// After a burst they take turns, one per Gather: a consumer keeps its message, and must ask again after the returned time.
+func (c *Client) Waiting(inventory *v1alpha1.HostInventory, consumer types.UID, conditions []metav1.Condition,
+	describe func([]*v1alpha1.Host) string) (message string, after time.Duration) {
+	ready := meta.FindStatusCondition(conditions, v1alpha1.ConditionReady)
+	if ready != nil && ready.Reason == string(v1alpha1.ReasonWaitingForHosts) {
+		if after := c.untilTurn(inventory, consumer, time.Now()); after > 0 {
+			return ready.Message, after
+		}
 	}
 	return describe(c.HostsOf(inventory.Namespace, inventory.Name)), 0
 }
 
-func (c *Client) mayRenew(inventory types.UID, interval time.Duration) bool {
-	limiter := rate.NewLimiter(rate.Every(interval), renewalBurst)
-	if kept, ok := c.renewals.Get(inventory); ok {
-		limiter = kept.(*rate.Limiter)
-		limiter.SetLimit(rate.Every(interval))
+// untilTurn reserves a renewal unless the consumer has one, and uses it up if it is due.
+func (c *Client) untilTurn(inventory *v1alpha1.HostInventory, consumer types.UID, now time.Time) time.Duration {
+	turn, reserved := c.renewals.Get(consumer)
+	if !reserved {
+		turn = now.Add(c.reserve(inventory, now))
 	}
-	c.renewals.Set(inventory, limiter, time.Minute)
-	return limiter.Allow()
+	wait := turn.(time.Time).Sub(now)
+	if wait <= 0 {
+		c.renewals.Delete(consumer)
+	} else if !reserved {
+		c.renewals.Set(consumer, turn, wait+time.Minute)
+	}
+	return wait
+}
+
+func (c *Client) reserve(inventory *v1alpha1.HostInventory, now time.Time) time.Duration {
+	limiter := rate.NewLimiter(rate.Every(gather(inventory)), renewalBurst)
+	if kept, ok := c.renewals.Get(inventory.UID); ok {
+		kept.(*rate.Limiter).SetLimitAt(now, limiter.Limit())
+		limiter = kept.(*rate.Limiter)
+	}
+	wait := limiter.ReserveN(now, 1).DelayFrom(now)
+	c.renewals.Set(inventory.UID, limiter, wait+time.Minute)
+	return wait
 }

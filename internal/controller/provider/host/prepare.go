@@ -82,7 +82,7 @@ func (p *Provider) waitForHosts(i *v1alpha1.ClusterInstance, inventory *v1alpha1
 	if hosts, _ := plan.HostsOf(i, inventory, p.Hosts.HeldBy(i.Namespace, inventory.Name, i.UID)); hosts != nil || i.Status.Run != nil {
 		return nil
 	}
-	message, after := p.Hosts.Waiting(inventory, i.Status.Conditions, func(hosts []*v1alpha1.Host) string {
+	message, after := p.Hosts.Waiting(inventory, i.UID, i.Status.Conditions, func(hosts []*v1alpha1.Host) string {
 		_, waiting := plan.HostsOf(i, inventory, hosts)
 		return waiting
 	})
