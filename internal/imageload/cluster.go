@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"net"
 	"slices"
 	"strings"
 	"sync"
@@ -80,6 +81,9 @@ func (c *cluster) pods(method string) *rest.Request {
 func (c *cluster) nodes(ctx context.Context, names []string) ([]*node, error) {
 	var list corev1.NodeList
 	if err := c.core.Get().Resource("nodes").Do(ctx).Into(&list); err != nil {
+		if lookup, ok := errors.AsType[*net.DNSError](err); ok && lookup.IsNotFound {
+			return nil, fmt.Errorf("%s does not resolve here: run this in a pod, or change the pool's template.exposure", lookup.Name)
+		}
 		return nil, fmt.Errorf("list the cluster's nodes: %w", err)
 	}
 	if len(list.Items) == 0 {
