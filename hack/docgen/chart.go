@@ -64,12 +64,12 @@ func readBars(page string) (bars []bar) {
 
 // chart draws the bars from 1 on a logarithmic axis. It has no background, and its colours suit both a light and a dark one.
 func chart(page string) (string, error) {
-	const rowHeight, top, letter, margin, plot = 22, 26, 6.2, 48, 240
+	const rowHeight, top, letter, margin, plot = 22, 26, 6.2, 56, 240
 	bars := readBars(page)
 	if len(bars) == 0 {
 		return "", errors.New("no row has a time, such as 1.5 s, in the second and third columns of the table " + performanceTable)
 	}
-	labels, low, high := 0, -1.0, 1.0
+	labels, low, high := 360, -1.0, 1.0
 	for _, b := range bars {
 		labels = max(labels, int(letter*float64(len(b.operation))))
 		low, high = min(low, math.Log2(b.ratio)), max(high, math.Log2(b.ratio))
@@ -90,7 +90,8 @@ func chart(page string) (string, error) {
 <title>Guestcluster's time divided by the baseline's</title>
 <path d="M%[3]d 2V%[2]d" stroke="#777"/>
 `, labels+plot+2*margin, height, one)
-	text(one-8, 14, "end", "faster than the baseline")
+	text(labels, 14, "end", "Time ÷ that of the row's baseline, on a logarithmic axis")
+	text(one-8, 14, "end", "faster")
 	text(one+8, 14, "start", "slower")
 	for n, b := range bars {
 		y, end := top+n*rowHeight, x(b.ratio)
