@@ -31,7 +31,7 @@ stop_download() { kill %download 2>/dev/null || true; }
 trap stop_download EXIT
 # go build would also link the programs, and discard them.
 stage "compile Guestcluster" hack/compile.sh go list -export -v ./cmd/controller ./cmd/steps ./test/demo ./test/rig/cmd/rig
-stage "start Kubernetes and Tekton, and prepare them for $topology" make -s rig-up RIG_DEMO="$topology"
+stage "start Kubernetes and Tekton, with what the $topology demo needs" make -s rig-up RIG_DEMO="$topology"
 [ "$topology" != capi ] || stage "compile Cluster API and clusterctl" make -s -o rig-hosts rig-capi-prepare
 stage "install Guestcluster" hack/rig-deploy.sh
 stop_download

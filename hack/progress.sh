@@ -31,7 +31,7 @@ show_progress() {
     latest=${line:-$latest}
     if [ $((SECONDS - shown)) -ge "$interval" ]; then
       shown=$SECONDS
-      printf '           %s, %d s so far: %.80s\n' "$1" $((SECONDS - began)) "$latest"
+      printf '           %s, %d s so far: %.80s\n' "$1" $((SECONDS - began)) "${latest#\[??:??\] }" # without the rig's clock
     fi
   done
 }

@@ -28,6 +28,10 @@ func main() {
 		fmt.Fprintf(os.Stderr, "demo: failed after %d s: %v\n", total(), err)
 		os.Exit(1)
 	}
+	if scene := scenes[*topology]; *topology == "pod" {
+		fmt.Printf("To lease a cluster yourself, run make kubectl-guestcluster rig-shell, and in that shell:\n"+
+			"  bin/kubectl-guestcluster run -n %s --pool %s/%s -- kubectl get nodes\n", ciNamespace, scene.poolNamespace(), scene.pool)
+	}
 	fmt.Printf("demo: main job %.0f s, setting up before it %d s\n", time.Since(began).Seconds(), began.Unix()-*started)
 	fmt.Printf("demo: passed in %d s; make rig-shell opens a shell in the cluster, make rig-down stops it\n", total())
 }

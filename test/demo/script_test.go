@@ -59,7 +59,7 @@ func TestDemoDownloadsBesideTheCompilerAndNoLonger(t *testing.T) {
 
 func TestStagesShowProgressAndFailures(t *testing.T) {
 	out, status := shell(t, `source hack/progress.sh; open_log test
-		stage slow sh -c 'echo compiling; sleep 3'
+		stage slow sh -c 'echo "[00:35] compiling"; sleep 3'
 		stage broken sh -c 'echo the cause; exit 7'
 		echo unreachable`, nil)
 	want := regexp.MustCompile(`(?s)slow, \d+ s so far: compiling\n +\d+ s  slow\n.*the cause\ntest: failed after \d+ s: broken; see \S+\n$`)

@@ -37,7 +37,7 @@ func (d *demo) noteTimes(ctx context.Context, ready bool) error {
 			return err
 		}
 		d.noteTasks(tasks.Items)
-		d.note("ready", i.Status.ReadyTime.Sub(i.CreationTimestamp.Time), "from the instance's creation")
+		d.note("ready", i.Status.ReadyTime.Sub(i.CreationTimestamp.Time), "all of the provisioning above, until the cluster was Ready")
 		return nil
 	}
 	return nil
