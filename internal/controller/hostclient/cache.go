@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/utils/clock"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
 
@@ -27,6 +28,8 @@ type Client struct {
 	ClusterAPI                      *ClusterAPI
 	// renewals has, by UID, the rate limiter of an inventory whose consumers wait, and the turn of such a consumer.
 	renewals *utilcache.Expiring
+	// queueClock is the clock of the work queues' delays. The reconcilers' clock may jump to follow the API server's.
+	queueClock clock.PassiveClock
 }
 
 type contextKey struct{}
@@ -40,7 +43,7 @@ func From(ctx context.Context) *Client {
 func init() {
 	injection.Default.RegisterFilteredInformers(func(ctx context.Context) (context.Context, []controller.Informer) {
 		capi := newClusterAPI(ctx)
-		c := &Client{API: NewAPI(client.Get(ctx)), ClusterAPI: capi, renewals: utilcache.NewExpiring()}
+		c := &Client{API: NewAPI(client.Get(ctx)), ClusterAPI: capi, renewals: utilcache.NewExpiring(), queueClock: clock.RealClock{}}
 		informer := func(resource string, example runtime.Object, indexers cache.Indexers) cache.SharedIndexInformer {
 			source := cache.NewListWatchFromClient(c.rest, resource, injection.GetNamespaceScope(ctx), fields.Everything())
 			created := cache.NewSharedIndexInformer(source, example, controller.GetResyncPeriod(ctx), indexers)

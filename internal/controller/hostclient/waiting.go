@@ -21,7 +21,7 @@ func (c *Client) Waiting(inventory *v1alpha1.HostInventory, consumer types.UID, 
 	describe func([]*v1alpha1.Host) string) (message string, after time.Duration) {
 	ready := meta.FindStatusCondition(conditions, v1alpha1.ConditionReady)
 	if ready != nil && ready.Reason == string(v1alpha1.ReasonWaitingForHosts) {
-		if after := c.untilTurn(inventory, consumer, time.Now()); after > 0 {
+		if after := c.untilTurn(inventory, consumer, c.queueClock.Now()); after > 0 {
 			return ready.Message, after
 		}
 	}

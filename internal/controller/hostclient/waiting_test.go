@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	utilcache "k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/client-go/tools/cache"
+	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -43,10 +44,10 @@ func TestWaitingConsumersTakeTurns(t *testing.T) {
 }
 
 func TestWaitingKeepsOnlyAMessageAboutHosts(t *testing.T) {
-	c, inventory := &Client{renewals: utilcache.NewExpiring()}, largeInventory("lab")
+	c, inventory := &Client{renewals: utilcache.NewExpiring(), queueClock: clocktesting.NewFakePassiveClock(time.Now())}, largeInventory("lab")
 	c.HostInformer = cache.NewSharedIndexInformer(&cache.ListWatch{}, &v1alpha1.Host{}, 0, cache.Indexers{hostIndex: hostKeys})
 	for range 100 {
-		c.reserve(inventory, time.Now())
+		c.reserve(inventory, c.queueClock.Now())
 	}
 	for reason, want := range map[v1alpha1.Reason]string{v1alpha1.ReasonWaitingForHosts: "old", v1alpha1.ReasonInventoryNotFound: "new"} {
 		conditions := []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: string(reason), Message: "old"}}
