@@ -44,11 +44,13 @@ func (c *Client) untilTurn(inventory *v1alpha1.HostInventory, consumer types.UID
 }
 
 func (c *Client) reserve(inventory *v1alpha1.HostInventory, now time.Time) time.Duration {
-	limiter := rate.NewLimiter(rate.Every(gather(inventory)), renewalBurst)
-	if kept, ok := c.renewals.Get(inventory.UID); ok {
-		kept.(*rate.Limiter).SetLimitAt(now, limiter.Limit())
-		limiter = kept.(*rate.Limiter)
+	limit := rate.Every(gather(inventory))
+	kept, _ := c.renewals.Get(inventory.UID)
+	limiter, ok := kept.(*rate.Limiter)
+	if !ok {
+		limiter = rate.NewLimiter(limit, renewalBurst)
 	}
+	limiter.SetLimitAt(now, limit) // the inventory may have changed size
 	wait := limiter.ReserveN(now, 1).DelayFrom(now)
 	c.renewals.Set(inventory.UID, limiter, wait+time.Minute)
 	return wait
