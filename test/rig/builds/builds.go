@@ -74,7 +74,7 @@ func (b Builder) build(ctx context.Context, p Program, dir string) error {
 		return err
 	}
 	start := time.Now()
-	b.log("compile %s, which takes minutes; later runs reuse it", p.Name)
+	b.log("compile %s, which can take minutes; later runs reuse it", p.Name)
 	tmp := dir + ".partial"
 	if err := errors.Join(os.RemoveAll(tmp), os.MkdirAll(tmp, 0o755)); err != nil {
 		return fmt.Errorf("prepare the build of %s: %w", p.Name, err)
