@@ -12,9 +12,16 @@ spec:
       description: Secret with the cluster's kubeconfig.
   volumes:
     - {name: cluster, secret: {secretName: $(params.kubeconfig-secret)}}
+  stepTemplate:
+    image: registry.k8s.io/kubectl:v1.36.3
+    env: [{name: KUBECONFIG, value: /cluster/kubeconfig}]
+    volumeMounts: [{name: cluster, mountPath: /cluster}]
   steps:
+    # If your image has no sleep, give it another command that keeps running.
+    - name: start
+      command: [kubectl, run, hello, "--image=hello:dev", --restart=Never, --, sleep, "86400"]
+    - name: wait
+      command: [kubectl, wait, pod/hello, --for=condition=Ready, --timeout=2m]
+    # kubectl exec returns all output and the exit code. kubectl run --attach can lose the first lines.
     - name: test
-      image: registry.k8s.io/kubectl:v1.36.3
-      command: [kubectl, run, hello, "--image=hello:dev", --restart=Never, --attach, --, echo, Hello from a leased cluster]
-      env: [{name: KUBECONFIG, value: /cluster/kubeconfig}]
-      volumeMounts: [{name: cluster, mountPath: /cluster}]
+      command: [kubectl, exec, hello, --, echo, Hello from a leased cluster]
