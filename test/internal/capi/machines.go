@@ -34,9 +34,10 @@ func (m Machine) Infrastructure() metav1.Condition {
 	return *cmp.Or(meta.FindStatusCondition(m.Status.Conditions, "InfrastructureReady"), &metav1.Condition{})
 }
 
-// Ready includes the health of the Node.
+// Ready includes the health of the Node. Cluster API writes the conditions before the spec and
+// the rest of the status, so only the nodeRef shows that the other fields are as new.
 func (m Machine) Ready() bool {
-	return m.DeletionTimestamp == nil && meta.IsStatusConditionTrue(m.Status.Conditions, "Ready")
+	return m.DeletionTimestamp == nil && m.Status.NodeRef.Name != "" && meta.IsStatusConditionTrue(m.Status.Conditions, "Ready")
 }
 
 func (m Machine) String() string {
