@@ -170,9 +170,7 @@ func TestPullSecretIsMended(t *testing.T) {
 	w.available(1)
 	w.replaceSecret(guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, `{"auths": {"quay.io": {"auth": "dXNlcjpodW50ZXIz"}}}`)
 	w.eventually("the spare to be replaced", func(ctx context.Context) string {
-		if err := w.wakeAll(ctx); err != nil {
-			return err.Error()
-		}
+		w.requeue(spare.Name)
 		i, err := w.instances.Get(ctx, spare.Name, metav1.GetOptions{})
 		if apierrors.IsNotFound(err) {
 			return ""

@@ -46,7 +46,7 @@ func newCRCWorld(t testing.TB, acts script) crcWorld {
 func runningCRC(t testing.TB, acts script) crcWorld {
 	t.Helper()
 	w := newCRCWorld(t, acts)
-	w.start(nil)
+	w.set = w.start(nil)
 	t.Cleanup(w.giveBack)
 	return w
 }

@@ -88,6 +88,15 @@ func (w *world) wake(name string) {
 	}
 }
 
+// requeue reconciles the pool and some instances, which need not exist. A polling loop must use it
+// instead of wake, whose patches conflict with the status write of every reconcile that outlasts a poll.
+func (w *world) requeue(instances ...string) {
+	w.set.Enqueue(w.namespace, poolName)
+	for _, name := range instances {
+		w.set.Enqueue(w.namespace, name)
+	}
+}
+
 func clocked(t *testing.T, acts script) (*world, *clocktesting.FakeClock) {
 	t.Helper()
 	w := newWorld(t, acts)
@@ -137,7 +146,7 @@ func (w *world) probe(clock *clocktesting.FakeClock, name string, reason v1alpha
 	w.t.Helper()
 	w.eventually(string(reason), func(ctx context.Context) string {
 		clock.Step(61 * time.Second)
-		w.wake(name)
+		w.requeue(name)
 		time.Sleep(time.Second) // conditions have real times: few steps must do
 		i, err := w.instances.Get(ctx, name, metav1.GetOptions{})
 		if err != nil {
@@ -158,8 +167,7 @@ func TestSilentPoolIsHeld(t *testing.T) {
 	}
 	w.eventually("both to be held", func(ctx context.Context) string {
 		clock.Step(2 * time.Minute)
-		w.wake("pool-0")
-		w.wake("pool-1")
+		w.requeue("pool-0", "pool-1")
 		for _, name := range []string{"pool-0", "pool-1"} {
 			i, err := w.instances.Get(ctx, name, metav1.GetOptions{})
 			if err != nil {
@@ -248,15 +256,12 @@ func TestGuestThatNeverAnswers(t *testing.T) {
 		size(2, 2)(s)
 		s.Provisioning.RetryLimit = 2
 	})
-	// On a slow machine, the patches below would conflict with every attempt to start a run.
 	for _, name := range []string{"pool-0", "pool-1"} {
 		w.instanceCondition(name, v1alpha1.ConditionProvisioned, v1alpha1.ReasonProvisioned)
 	}
 	w.eventually("both to be silent", func(ctx context.Context) string {
 		clock.Step(6 * time.Second)
-		if err := w.wakeAll(ctx); err != nil {
-			return err.Error()
-		}
+		w.requeue("pool-0", "pool-1")
 		list, err := w.instances.List(ctx, metav1.ListOptions{})
 		if err != nil || len(list.Items) != 2 {
 			return fmt.Sprintf("%d instances (%v)", len(list.Items), err)
@@ -270,9 +275,7 @@ func TestGuestThatNeverAnswers(t *testing.T) {
 	})
 	clock.Step(11 * time.Minute)
 	w.eventually("the breaker to open", func(ctx context.Context) string {
-		if err := w.wakeAll(ctx); err != nil {
-			return err.Error()
-		}
+		w.requeue("pool-0", "pool-1")
 		pool, err := w.pools.Get(ctx, poolName, metav1.GetOptions{})
 		if err != nil {
 			return err.Error()

@@ -62,7 +62,7 @@ func TestSetupMayRestartTheGuestAPI(t *testing.T) {
 	w.guests.Silence("api-", true)
 	for range 5 {
 		clock.Step(5 * time.Minute)
-		w.wake(i.Name)
+		w.requeue(i.Name)
 		time.Sleep(pause)
 	}
 	if got := w.slot(0); got.UID != i.UID || got.Status.ReadyReason() != v1alpha1.ReasonSetupRunning {

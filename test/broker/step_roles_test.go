@@ -50,7 +50,7 @@ func newRoleWorld(t *testing.T, acts script) roleWorld {
 	w.config, err = shared.ConfigFor(controllerUser, w.namespace)
 	w.succeeds(err)
 	w.clock = w.time
-	w.start(nil)
+	w.set = w.start(nil)
 	t.Cleanup(w.giveBack)
 	return w
 }
@@ -127,17 +127,10 @@ func (w roleWorld) until(name, kind string, reason v1alpha1.Reason, texts ...str
 		lacks := conditionLacks(i.Status.Conditions, kind, reason, texts)
 		if lacks != "" {
 			w.time.Step(time.Minute)
-			w.poke(name)
+			w.requeue(name)
 		}
 		return lacks
 	})
-}
-
-// poke is wake as the cluster's administrator: admin may not patch instances.
-func (w roleWorld) poke(name string) {
-	root := *w.world
-	root.instances = shared.Guest.GuestclusterV1alpha1().ClusterInstances(w.namespace)
-	root.wake(name)
 }
 
 func (w roleWorld) create(spec v1alpha1.ClusterInstanceSpec) {
@@ -292,7 +285,7 @@ func (w roleWorld) repaired(i *v1alpha1.ClusterInstance) {
 		w.eventually("the repair", func(ctx context.Context) string {
 			if _, err := services.Get(ctx, i.DerivedName(), metav1.GetOptions{}); err != nil {
 				w.time.Step(time.Minute)
-				w.poke(i.Name)
+				w.requeue(i.Name)
 				return err.Error()
 			}
 			return ""

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap/zapcore"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/kubernetes"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
@@ -89,8 +90,16 @@ type Set struct {
 	// Catalog is the controllers' cache of Pipelines and Tasks.
 	Catalog *catalog.Catalog
 
-	cancel context.CancelFunc
-	done   chan struct{}
+	cancel      context.CancelFunc
+	done        chan struct{}
+	controllers []*controller.Impl
+}
+
+// Enqueue adds a key to the work queue of every controller.
+func (s *Set) Enqueue(namespace, name string) {
+	for _, impl := range s.controllers {
+		impl.EnqueueKey(types.NamespacedName{Namespace: namespace, Name: name})
+	}
 }
 
 // StartSet starts all controllers and returns when their caches are filled. It
@@ -149,9 +158,8 @@ func (s *Set) run(ctx context.Context, config *rest.Config, constructors []injec
 		close(s.done)
 		return err
 	}
-	var all []*controller.Impl
 	for _, constructor := range constructors {
-		all = append(all, constructor(ctx, configmap.NewStaticWatcher()))
+		s.controllers = append(s.controllers, constructor(ctx, configmap.NewStaticWatcher()))
 	}
 	if err := controller.StartInformers(ctx.Done(), informers...); err != nil {
 		close(s.done)
@@ -159,7 +167,7 @@ func (s *Set) run(ctx context.Context, config *rest.Config, constructors []injec
 	}
 	go func() {
 		defer close(s.done)
-		runControllers(ctx, all)
+		runControllers(ctx, s.controllers)
 	}()
 	return nil
 }
