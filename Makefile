@@ -171,7 +171,7 @@ undeploy: ## delete ALL pools and clusters, including leased ones, and uninstall
 test-kubevirt: KUBEVIRT := real
 test-kubevirt: rig-deploy ## test VMs and a lease on real KubeVirt; run make rig-down before and after
 	go test -count=1 -tags e2e,kubevirt -timeout 40m ./test/conformance
-	go test -count=1 -tags e2e -timeout 40m -run 'TestCRC/^a_leased_guest' ./test/e2e
+	go test -count=1 -tags e2e -timeout 40m -run '^TestCRC$$/^a_leased_guest' ./test/e2e
 
 .PHONY: test-tekton
 test-tekton: KUBEVIRT := played
