@@ -22,7 +22,8 @@ var modules = []string{"virtio_pci", "virtio_blk", "virtio_net", "bridge", "xfs"
 
 const (
 	loader = "timeout 0\n"
-	entry  = "title guest\nlinux /linux\ninitrd /initrd\noptions console=ttyS0 quiet panic=-1 net.ifnames=0\n"
+	// Without tsc=reliable, a kernel with several emulated CPUs reads the time from the emulated HPET, which is far slower.
+	entry = "title guest\nlinux /linux\ninitrd /initrd\noptions console=ttyS0 quiet panic=-1 net.ifnames=0 tsc=reliable\n"
 )
 
 // efi returns an image of the EFI system partition, with which the disk boots
