@@ -253,7 +253,7 @@ func TestClockJumps(t *testing.T) {
 		t.Run(by.String(), func(t *testing.T) {
 			t.Parallel()
 			w := newWorld(t)
-			w.start()
+			set := w.start()
 			w.pool(2, 0)
 			w.lease(job, func(s *v1alpha1.ClusterLeaseSpec) {
 				s.TTL = &v1alpha1.Duration{Duration: metav1.Duration{Duration: 30 * time.Minute}}
@@ -276,7 +276,10 @@ func TestClockJumps(t *testing.T) {
 				w.bound("endless")
 			}
 			w.eventually("rest", func(ctx context.Context) string {
-				w.wake()
+				// The patches of wake would conflict with the status write of every reconcile that outlasts a poll.
+				for _, name := range []string{poolName, poolName + "-0", poolName + "-1", job, "endless", "later"} {
+					set.Enqueue(w.namespace, name)
+				}
 				return w.settled(ctx)
 			})
 			w.end(briefly)
