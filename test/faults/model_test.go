@@ -254,12 +254,15 @@ func (m *model) rest() {
 	w.patchPool(`{"spec":{"paused":false,"provisioning":{"timeout":"1000h"}}}`)
 	w.patchSecond(`{"spec":{"paused":false}}`)
 	m.restart(nil)
+	var skipped time.Time
+	var gap time.Duration
 	w.eventually("rest", func(ctx context.Context) string {
 		lacks := w.settled(ctx)
-		if lacks != "" {
-			// Time heals what waits for the breaker or for an hour to pass; a slow
-			// machine looks only a few times.
+		if lacks != "" && time.Since(skipped) > gap {
+			// Time heals what waits for the breaker or for an hour to pass. The gaps grow, because a
+			// skip makes the status write of a running reconcile conflict and outdates its probe.
 			w.skip(10 * time.Minute)
+			skipped, gap = time.Now(), gap+pause/2
 		}
 		return lacks
 	})
