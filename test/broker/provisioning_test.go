@@ -141,12 +141,12 @@ func TestSilentGuestIsNotHandedOut(t *testing.T) {
 	}
 }
 
-// probe lets minutes pass until the instance's Ready condition has the reason.
+// probe lets minutes pass, for the first two instances alike, until the Ready condition of one has the reason.
 func (w *world) probe(clock *clocktesting.FakeClock, name string, reason v1alpha1.Reason, texts ...string) {
 	w.t.Helper()
 	w.eventually(string(reason), func(ctx context.Context) string {
 		clock.Step(61 * time.Second)
-		w.requeue(name)
+		w.requeue("pool-0", "pool-1")
 		time.Sleep(time.Second) // conditions have real times: few steps must do
 		i, err := w.instances.Get(ctx, name, metav1.GetOptions{})
 		if err != nil {
@@ -159,7 +159,10 @@ func (w *world) probe(clock *clocktesting.FakeClock, name string, reason v1alpha
 func TestSilentPoolIsHeld(t *testing.T) {
 	t.Parallel()
 	w, clock := clocked(t, nil)
-	w.pool(size(2, 2))
+	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+		size(2, 2)(s)
+		s.Provisioning.Timeout = duration(1000 * time.Hour) // runs have real creation times, and the clock is ahead
+	})
 	w.available(2)
 	w.guests.Silence("api-", true)
 	for _, name := range []string{"pool-0", "pool-1"} {

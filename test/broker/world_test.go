@@ -44,7 +44,7 @@ type world struct {
 	tekton    *broker.Provisioner
 	// pullSecrets are given to the controllers.
 	pullSecrets []string
-	// set is what clocked has started.
+	// set is the running controllers, in the worlds whose tests use requeue.
 	set *broker.Set
 
 	instances typed.ClusterInstanceInterface
