@@ -50,7 +50,7 @@ func (c *Cluster) RunKubelet(ctx context.Context) {
 		return
 	}
 	c.set(func(s *state) { s.readyAt = time.Now() })
-	for pause(ctx, heartbeat) {
+	for pause(ctx, heartbeat) && c.waitServing(ctx) {
 		if err := c.beat(ctx); err != nil {
 			c.logf("kubelet: beat: %v", err)
 		}
@@ -60,7 +60,7 @@ func (c *Cluster) RunKubelet(ctx context.Context) {
 // retry repeats one step of the kubelet until it works.
 func (c *Cluster) retry(ctx context.Context, what string, do func(context.Context) error) {
 	last := ""
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && c.waitServing(ctx) {
 		err := do(ctx)
 		if err == nil {
 			c.logf("kubelet: %s: done", what)
@@ -128,7 +128,7 @@ func (c *Cluster) request(ctx context.Context, config *rest.Config, signer strin
 		return certs.Pair{}, err
 	}
 	c.logf("kubelet: certificate signing request %s is waiting for approval (%s)", name, signer)
-	for pause(ctx, 500*time.Millisecond) {
+	for pause(ctx, 500*time.Millisecond) && c.waitServing(ctx) {
 		o, err := client.get(ctx, requests, "", name)
 		if err != nil {
 			continue

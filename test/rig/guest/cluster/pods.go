@@ -60,12 +60,12 @@ func (p *pod) once(ctx context.Context) error {
 	return cmd.Wait()
 }
 
-// restart ends the program, which then comes back with new arguments.
-func (p *pod) restart() {
+// signal does nothing before the first start. After SIGKILL the program comes back with new arguments.
+func (p *pod) signal(s syscall.Signal) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.cmd != nil && p.cmd.Process != nil {
-		_ = p.cmd.Process.Kill()
+		_ = p.cmd.Process.Signal(s)
 	}
 }
 

@@ -28,6 +28,7 @@ type Cluster struct {
 	faults faults.Set
 	api    api
 	kas    *pod
+	kcm    *pod
 
 	grants, tokens sync.Map // user names by grant and by OAuth token
 
@@ -72,13 +73,13 @@ func (c *Cluster) RunStaticPods(ctx context.Context) {
 	var all sync.WaitGroup
 	etcd := &pod{binary: "/usr/bin/etcd", log: podLog("etcd"), logf: c.logf, args: func() []string { return c.root.EtcdArgs(DefaultPorts) }}
 	c.kas = &pod{binary: "/usr/bin/kube", log: podLog("kube-apiserver"), logf: c.logf, args: c.apiServerArgs}
-	kcm := &pod{binary: "/usr/bin/kube", log: podLog("kube-controller-manager"), logf: c.logf, args: c.root.ControllerManagerArgs}
+	c.kcm = &pod{binary: "/usr/bin/kube", log: podLog("kube-controller-manager"), logf: c.logf, args: c.root.ControllerManagerArgs}
 	all.Go(func() { etcd.run(ctx) })
 	all.Go(func() { c.kas.run(ctx) })
 	all.Go(func() { c.runFrontProxy(ctx) })
 	all.Go(func() {
 		if !c.faults.Has(faults.OperatorsDownAfterReboot) && c.waitServing(ctx) {
-			kcm.run(ctx)
+			c.kcm.run(ctx)
 		}
 	})
 	for _, loop := range []func(context.Context) error{
@@ -93,11 +94,8 @@ func (c *Cluster) RunStaticPods(ctx context.Context) {
 
 // loop repeats a function; errors only mean that it did not work this time.
 func (c *Cluster) loop(ctx context.Context, do func(context.Context) error) {
-	if !c.waitServing(ctx) {
-		return
-	}
 	last := ""
-	for ctx.Err() == nil {
+	for ctx.Err() == nil && c.waitServing(ctx) {
 		message, began := "", time.Now()
 		if err := do(ctx); err != nil {
 			message = err.Error()
@@ -110,7 +108,8 @@ func (c *Cluster) loop(ctx context.Context, do func(context.Context) error) {
 	}
 }
 
-// waitServing waits for the API server to be ready. One asks for all.
+// waitServing waits for the API server to be ready. One asks for all: on an emulated CPU, the
+// retries of many clients delay its post-start hooks until one times out and ends the process.
 func (c *Cluster) waitServing(ctx context.Context) bool {
 	c.asking.Lock()
 	defer c.asking.Unlock()

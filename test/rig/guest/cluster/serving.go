@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"syscall"
 	"time"
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -107,7 +108,10 @@ func (c *Cluster) roll(ctx context.Context, wanted revision) error {
 	}
 	c.set(func(s *state) { s.apiServes = false })
 	c.logf("%s %d", RollOutMessage, wanted.Number)
-	c.kas.restart()
+	// Like the loops, the controller manager sends no requests until the API server is ready again.
+	c.kcm.signal(syscall.SIGSTOP)
+	defer c.kcm.signal(syscall.SIGCONT)
+	c.kas.signal(syscall.SIGKILL)
 	pause(ctx, restartDelay)
 	if !c.waitServing(ctx) {
 		return ctx.Err()
