@@ -83,21 +83,27 @@ func (p *provisioner) join(ctx context.Context, n *node, discovery []byte) error
 	command := sshconn.Command{Name: "kubeadm join", Script: kubeadmScript + joinScript, Args: sharedKeys, Vars: map[string]string{
 		"config": string(config), "invalid_config": strconv.Itoa(exitInvalidConfig), "keys": keys,
 		"discovery": string(discovery), "discovery_file": kubeadm.DiscoveryFile,
-		"node_deleted": "false", "stale_node": strconv.Itoa(exitStaleNode),
+		"stale_node": strconv.Itoa(exitStaleNode),
 	}}
-	err = n.runKubeadm(ctx, "join", command)
-	if exitedWith(err, exitStaleNode) {
-		p.report(n.title() + ": repeating an interrupted join")
-		if err := p.undoJoin(ctx, n); err != nil {
-			return err
-		}
-		command.Vars["node_deleted"] = "true"
-		err = n.runKubeadm(ctx, "join", command)
-	}
+	err = p.repeatKubeadm(ctx, n, func() error { return p.attemptJoin(ctx, n, command) })
 	if err == nil {
 		p.report(n.title() + ": joined")
 	}
 	return err
+}
+
+// attemptJoin first undoes an earlier join that did not finish.
+func (p *provisioner) attemptJoin(ctx context.Context, n *node, command sshconn.Command) error {
+	command.Vars["node_deleted"] = "false"
+	if err := n.runKubeadm(ctx, "join", command); !exitedWith(err, exitStaleNode) {
+		return err
+	}
+	p.report(n.title() + ": repeating an interrupted join")
+	if err := p.undoJoin(ctx, n); err != nil {
+		return err
+	}
+	command.Vars["node_deleted"] = "true"
+	return n.runKubeadm(ctx, "join", command)
 }
 
 // undoJoin removes a member while it still runs: the second of two must vote for its own removal.

@@ -3,13 +3,18 @@ package provisionhost
 import (
 	"context"
 	_ "embed"
+	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	"opdev.io/guestcluster/internal/host/hostfit"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/remote/sshconn"
+	"opdev.io/guestcluster/pkg/steps/step"
 )
 
 var (
@@ -27,6 +32,36 @@ const (
 	exitPresent       = 83
 	exitUnsuitable    = 84
 )
+
+const (
+	kubeadmAttempts = 3
+	kubeadmPause    = 2 * time.Second
+)
+
+// sentOnce matches the errors of the requests that kubeadm sends only once, with a timeout of 10 seconds, or of 2 for
+// etcd's member list. Later patch releases repeat the patch of a Node and the read of kubeadm-config themselves.
+var sentOnce = regexp.MustCompile(`phase addon/coredns|cannot get Node|error patching Node|unable to fetch the kubeadm-config ConfigMap|` +
+	`etcd static pod manifest file: context deadline exceeded`)
+
+// repeatKubeadm calls run again when a single slow or lost request has ended kubeadm.
+func (p *provisioner) repeatKubeadm(ctx context.Context, n *node, run func() error) error {
+	for attempt := 1; ; attempt++ {
+		err := run()
+		exit, exited := errors.AsType[*sshconn.ExitError](err)
+		if !exited || exit.Code != 1 || attempt == kubeadmAttempts {
+			return err
+		}
+		output := strings.TrimSpace(exit.Stderr)
+		cause := output[strings.LastIndexByte(output, '\n')+1:]
+		if !sentOnce.MatchString(cause) {
+			return err
+		}
+		p.report(fmt.Sprintf("%s: %s: %s; trying again", n.title(), exit.Name, quote(cause)))
+		if !step.Pause(ctx, kubeadmPause) {
+			return step.Interrupted(ctx, err)
+		}
+	}
+}
 
 // initPart selects phases of kubeadm init, and names their unit.
 type initPart string
@@ -51,10 +86,11 @@ func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) e
 	if err != nil {
 		return err
 	}
-	return n.runKubeadm(ctx, string(part), sshconn.Command{Name: "kubeadm init", Script: kubeadmScript + initScript, Args: skipped, Vars: map[string]string{
+	command := sshconn.Command{Name: "kubeadm init", Script: kubeadmScript + initScript, Args: skipped, Vars: map[string]string{
 		"config": string(config), "invalid_config": strconv.Itoa(exitInvalidConfig), "patches_dir": kubeadm.PatchesDir,
 		"part": string(part), "assets_dir": assetsDir, "spread_dns": strconv.FormatBool(len(p.controlPlanes()) > 1),
-	}})
+	}}
+	return p.repeatKubeadm(ctx, n, func() error { return n.runKubeadm(ctx, string(part), command) })
 }
 
 func (p *provisioner) initControlPlane(ctx context.Context, n *node) error {
