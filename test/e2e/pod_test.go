@@ -12,8 +12,8 @@ import (
 )
 
 // The example pipeline loads an image and runs it on two nodes with volumes. The release leaves nothing.
+// It does not overlap with other tests: on two slow cores, its nodes would get too little CPU time to start.
 func TestPodLease(t *testing.T) {
-	mayOverlap(t)
 	const run = "test-an-image-1"
 	ctx, pool, ns := t.Context(), podPool(t, "pod-lease", 1), ciNamespace(t)
 	noError(t, pool.CreatePool(ctx))
