@@ -24,12 +24,9 @@ func TestEgressIsCopiedForEachInstance(t *testing.T) {
 	configMaps := shared.Kube.CoreV1().ConfigMaps(w.namespace)
 	// In the second round, another CA replaces the spare.
 	for round := range int32(2) {
-		w.eventually("a reconcile", func(ctx context.Context) string {
-			if err := w.wakeAll(ctx); err != nil {
-				return err.Error()
-			}
-			return ""
-		})
+		if round > 0 {
+			w.wake(w.slot(0).Name)
+		}
 		pool := w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonInvalidTemplate, "kubectl create configmap")
 		if pool.Status.TotalInstances != round || pool.Status.TerminatingInstances > 0 {
 			t.Fatalf("without the ConfigMap, round %d has status %+v", round, pool.Status)

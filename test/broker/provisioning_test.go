@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	clocktesting "k8s.io/utils/clock/testing"
@@ -286,20 +285,4 @@ func TestGuestThatNeverAnswers(t *testing.T) {
 		return conditionLacks(pool.Status.Conditions, v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen,
 			[]string{"2 instances in a row failed", "GuestAPIUnreachable", "is unreachable"})
 	})
-}
-
-// wakeAll wakes what exists: a failed instance goes when its slot is wanted.
-func (w *world) wakeAll(ctx context.Context) error {
-	list, err := w.instances.List(ctx, metav1.ListOptions{})
-	if err != nil {
-		return err
-	}
-	patch := []byte(`{"metadata":{"annotations":{"test/wake":"` + shared.Name("w") + `"}}}`)
-	for _, i := range list.Items {
-		_, err := w.instances.Patch(ctx, i.Name, types.MergePatchType, patch, metav1.PatchOptions{})
-		if err != nil && !apierrors.IsNotFound(err) {
-			return err
-		}
-	}
-	return nil
 }
