@@ -11,6 +11,7 @@ import (
 var Releases = []string{
 	"03b45f7fb7fe66b03042c927db8720e274d86d52",
 	"8c29f0598dbda6be044a35c5146b34bde2afc7d3",
+	"52c28c0e590a16b34f682a766e44461d2fd8e7fd",
 }
 
 // Export writes the files of a release from a repository into an existing folder.

@@ -1,5 +1,6 @@
 # Reported changes that break no user of a release, by check. Each entry has
 # the change as the test prints it, and the reason why it is compatible.
+# A reason speaks only of the releases from before the change.
 crds:
   - change: 'CRCBundle v1alpha1: .spec.version: schema changed from {"type":"string","pattern":"^[0-9]+\\.[0-9]+\\.[0-9]+([-.+][0-9a-z.-]+)?$"} to {"type":"string"}'
     reason: A CEL rule has the same pattern.

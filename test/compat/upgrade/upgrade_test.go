@@ -18,6 +18,10 @@ var scenarios = map[string]map[string]scenario{
 		"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight,
 		"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machine": runningMachine,
 	},
+	"52c28c0": {
+		"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight,
+		"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machine": runningMachine,
+	},
 }
 
 // TestUpgrade replaces the rig's installation by each release, and upgrades
