@@ -9,7 +9,7 @@ import (
 // storage systems. A reset deletes what has one and is not in the baseline.
 var (
 	clusterLink = anyOf(
-		`cni0|veth[0-9a-f]{8}|kube-ipvs0|nodelocaldns|guestcluster0`,
+		`cni0|kube-ipvs0|nodelocaldns|guestcluster0`,
 		`flannel[-.\w]+`,
 		`vxlan(-v6)?\.calico|(wireguard|wg-v6|bpfin|bpfout)\.cali|cali[0-9a-f]{11}`,
 		`cilium_\w+|lxc_health|lxc[0-9a-f]{12}`,
@@ -17,6 +17,7 @@ var (
 		`antrea-[-.\w]+|weave|vethwe[-\w]+`,
 		`vip-[0-9a-f]{8}`, // kube-vip with DHCP
 	)
+	vethLink     = regexp.MustCompile(`^veth[0-9a-f]{8}$`)
 	clusterTable = regexp.MustCompile(`^\w+ (kube-proxy|calico(-arp)?|guestcluster|(cni_|flannel-|kube-router-|kube_vip|istio-ambient-)[-\w]*)$`)
 	clusterChain = regexp.MustCompile(`^(KUBE-|CNI-|FLANNEL-|(OLD_)?CILIUM_|cali-|ISTIO_|ANTREA-|WEAVE)[-\w.]*$`)
 	// clusterRule matches rules in the built-in chains that jump to no clusterChain.

@@ -37,7 +37,7 @@ func unplug(before snapshot, seen sections, t traces) removals {
 	r.add("-6", ruleCommands(before, now, kindRoutingRule6, t)...)
 	v4, v6 := routeCommands(before, now, seen, t)
 	r.add("ip6", v6...)
-	r.add("ip", slices.Concat(v4, addressCommands(before, now, seen, t), linkCommands(before, now, t))...)
+	r.add("ip", slices.Concat(v4, addressCommands(before, now, seen, t), linkCommands(before, now, seen, t))...)
 	r = append(r, firewallRemovals(before, seen)...)
 	for _, name := range before.added(now, kindIPSet) {
 		r = append(r, "ipset", name)
@@ -139,9 +139,13 @@ func addressCommands(before, now snapshot, seen sections, t traces) (commands []
 }
 
 // linkCommands also deletes the IPsec policies between pod subnets, which take the place of links in Flannel's backend ipsec.
-func linkCommands(before, now snapshot, t traces) (commands []string) {
+func linkCommands(before, now snapshot, seen sections, t traces) (commands []string) {
+	lines := map[string]string{}
+	for _, line := range seen.lines("links") {
+		lines[linkName(line)] = line
+	}
 	for _, name := range before.added(now, kindLink) {
-		if clusterLink.MatchString(name) {
+		if clusterLink.MatchString(name) || isPodVeth(lines[name]) {
 			commands = append(commands, "link delete dev "+name)
 		}
 	}
@@ -151,6 +155,14 @@ func linkCommands(before, now snapshot, t traces) (commands []string) {
 		}
 	}
 	return commands
+}
+
+// isPodVeth judges a line of ip link. LXD and Incus name their links as the CNI plugins do,
+// so only the bridge or the peer's network namespace shows that one is a pod's.
+func isPodVeth(line string) bool {
+	onClusterBridge := clusterLink.MatchString(wordAfter(line, "master"))
+	toSandbox := strings.HasPrefix(wordAfter(line, "link-netns"), "cni-")
+	return vethLink.MatchString(linkName(line)) && (onClusterBridge || toSandbox)
 }
 
 func firewallRemovals(before snapshot, now sections) removals {

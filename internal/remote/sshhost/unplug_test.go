@@ -24,6 +24,8 @@ var clusterTraces = sections{"pod-cidrs": {"10.244.0.0/16\nfd00:10::/56"}, "cont
 var clusterLeftovers = []leftover{
 	{"links", "7: guestcluster0: <>", "link delete dev guestcluster0"},
 	{"links", "7: tun-0123456789a@NONE: <>", "link delete dev tun-0123456789a"},
+	{"links", "7: veth5f1a22b7@if2: <> master cni0", "link delete dev veth5f1a22b7"},
+	{"links", `7: veth0c4e81d9@if2: <> state UP\    link/ether 02:00:00:00:00:01 link-netns cni-1`, "link delete dev veth0c4e81d9"},
 	{"links", "7: wireguard.cali: <>", "link delete dev wireguard.cali"},
 	{"routes", "10.244.1.0/24 via 192.0.2.2 dev eth0", "route delete 10.244.1.0/24 via 192.0.2.2 dev eth0"},
 	{"routes", "blackhole 10.244.2.0/24", "route delete blackhole 10.244.2.0/24"},
@@ -58,6 +60,8 @@ var clusterLeftovers = []leftover{
 // ownerChanges resemble leftovers.
 var ownerChanges = []leftover{
 	{section: "links", line: "8: tun-office: <>"},
+	{section: "links", line: `8: veth3fa91c07@if9: <> master lxdbr0 state UP\    link/ether 02:00:00:00:00:02 link-netnsid 0`},
+	{section: "links", line: `8: veth9d01b2c4@if9: <> state UP\    link/ether 02:00:00:00:00:03 link-netnsid 1`},
 	{section: "routes", line: "10.245.1.0/24 via 192.0.2.2 dev eth0"},
 	{section: "routes", line: "10.244.0.0/16 via 192.0.2.2 dev eth0"},
 	{section: "routes", line: "10.244.7.0/24 via 192.0.2.2 dev eth0 proto static"},
