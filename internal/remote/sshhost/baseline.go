@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"strconv"
 	"strings"
+	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -16,10 +17,25 @@ type baseline struct {
 	// Mounts has one escaped mount point per mount, including those that verification ignores.
 	Mounts []string `json:"mounts"`
 	State  snapshot `json:"state"`
+
+	// The baselines of earlier releases lack the remaining fields.
+
+	// Taken is by the host's clock.
+	Taken time.Time `json:"taken,omitzero"`
+	// FutureBirths identify the entries of Roots whose birth time is later than Taken, because the clock was set back.
+	FutureBirths []string `json:"futureBirths,omitempty"`
+	// FileSystems identify the Mounts, in the boot BootID.
+	FileSystems []string `json:"fileSystems,omitempty"`
+	BootID      string   `json:"bootID,omitempty"`
 }
 
 func newBaseline(claim v1alpha1.HostClaim, s sections) *baseline {
-	b := &baseline{Claim: claim, State: parseSnapshot(s)}
+	b := &baseline{Claim: claim, State: parseSnapshot(s), Taken: parseEpoch(s.text("clock")), FileSystems: fileSystems(s), BootID: s.text("listed-boot-id")}
+	for _, born := range parseBirths(s["births"]) {
+		if !b.Taken.IsZero() && !born.time.Before(b.Taken) {
+			b.FutureBirths = append(b.FutureBirths, born.id())
+		}
+	}
 	for _, root := range s["roots"] {
 		b.Roots = append(b.Roots, escape(root))
 	}
@@ -36,24 +52,6 @@ func parseBaseline(text string, claim v1alpha1.HostClaim) *baseline {
 		return nil
 	}
 	return &b
-}
-
-// purgeArgs returns the arguments of scripts/purge.sh.
-func (b *baseline) purgeArgs() []string {
-	var args []string
-	for _, root := range b.Roots {
-		args = append(args, "root", unescape(root))
-	}
-	for directory := range b.State[kindAbsent] {
-		args = append(args, "root", unescape(directory))
-	}
-	for _, mount := range b.Mounts {
-		args = append(args, "mount", unescape(mount))
-	}
-	for path := range b.State[kindPath] {
-		args = append(args, "path", unescape(path))
-	}
-	return args
 }
 
 // escape makes any bytes printable, and safe from JSON's replacement of invalid UTF-8.

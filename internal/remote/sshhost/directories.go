@@ -17,35 +17,36 @@ var systemDirectory = regexp.MustCompile(`^/(bin|boot|dev|efi|etc|lib(32|64|x32)
 	`var/lib/(NetworkManager|alternatives|apt|cloud|dbus|dnf|dpkg|guestcluster|nfs|pam|private|rpm|selinux|snapd|sss|sudo|systemd|ucf))(/|$)|` +
 	`^/(var|var/(cache|lib|log)|(var/)?(home(/[^/]+)?|media|mnt|opt|srv|tmp))/?$`)
 
-// mountSource is a mount of the directory root of a file system.
-type mountSource struct{ device, root, target string }
+// refusal says why one of the inventory's directories is not emptied.
+type refusal struct {
+	*v1alpha1.HostProblem
+	// lapses is true if the next claim would take the cause for a part of its baseline, and empty the directory.
+	lapses bool
+}
 
-// emptyArgs returns the arguments with which scripts/purge.sh empties the inventory's directories.
-// It leaves out each that is a system directory on this host or is behind a new link, and returns a problem for the first.
-func (b *baseline) emptyArgs(listed []v1alpha1.HostDirectory, out sections) (args []string, refusal error) {
-	var mounts []mountSource
-	for _, line := range out.lines("mount-sources") {
-		if slices.Contains(b.Mounts, word(line, 2)) { // the reset unmounts the others, or they quarantine the host
-			mounts = append(mounts, mountSource{word(line, 0), unescape(word(line, 1)), unescape(word(line, 2))})
-		}
+// refuse returns nil for a directory that may be emptied.
+func (s *survey) refuse(listed v1alpha1.HostDirectory) *refusal {
+	because := func(lapses bool, cause, name, remedy string) *refusal {
+		cause = fmt.Sprintf(cause, bounded(escape(name), maxItemLength))
+		return &refusal{sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf("%s was not emptied, because %s; %s, and retry", listed, cause, remedy)), lapses}
 	}
-	for i, resolved := range out["directories"][:min(len(listed), len(out["directories"]))] {
-		link := slices.IndexFunc(out["new-links"], func(l string) bool { return within(string(listed[i]), l) })
-		switch system := firstSystemDirectory(append([]string{resolved}, aliases(resolved, mounts)...), out["protected"]); {
-		case system == "" && link < 0:
-			args = append(args, "empty", resolved)
-		case refusal != nil:
-		case link >= 0:
-			refusal = sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
-				"%s was not emptied, because the symbolic link %s was created during the claim and may lead to the owner's data; remove the link, or list its target in spec.reset.emptyDirectories instead, and retry",
-				listed[i], out["new-links"][link]))
-		default:
-			refusal = sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
-				"%s was not emptied, because on this host that would delete from the system or home directory %s; remove it from spec.reset.emptyDirectories of the inventory, and retry",
-				listed[i], bounded(system, maxItemLength)))
-		}
+	const unlist = "remove it from spec.reset.emptyDirectories of the inventory"
+	p := s.place(string(listed))
+	if link, ok := s.newLink(p); ok {
+		return because(true, "the symbolic link %s was created during the claim and may lead to the owner's data", link,
+			"remove the link, or list its target in spec.reset.emptyDirectories instead")
 	}
-	return args, refusal
+	mounts := s.mounts.afterUnmounting(p.resolved)
+	if m, ok := mounts.firstNew(p.resolved); ok {
+		return because(true, "%s was mounted during the claim and may hold the owner's data", m.target, "unmount that, or "+unlist)
+	}
+	if m, ok := mounts.share(p.resolved); ok {
+		return because(false, "it is on the network share %s, which other hosts may use", m.target, unlist)
+	}
+	if system := firstSystemDirectory(append([]string{p.resolved}, aliases(p.resolved, mounts)...), s.out["protected"]); system != "" {
+		return because(false, "on this host that would delete from the system or home directory %s", system, unlist)
+	}
+	return nil
 }
 
 // firstSystemDirectory returns a system directory among the paths, or a protected one that they contain.
@@ -62,18 +63,13 @@ func firstSystemDirectory(paths, protected []string) string {
 }
 
 // aliases returns the paths at which mounts show a directory, or a part of it.
-func aliases(directory string, mounts []mountSource) []string {
-	var holder mountSource
-	for _, m := range mounts {
-		if within(directory, m.target) && len(m.target) >= len(holder.target) {
-			holder = m
-		}
-	}
+func aliases(directory string, mounts mountTable) []string {
+	holder := mounts.holder(directory)
 	stored := path.Join(holder.root, strings.TrimPrefix(directory, holder.target))
 	var paths []string
 	for _, m := range mounts {
 		switch {
-		case m.device != holder.device:
+		case m.device != holder.device, m.change != "": // the reset unmounts a new one, or it quarantines the host
 		case within(stored, m.root):
 			paths = append(paths, path.Join(m.target, strings.TrimPrefix(stored, m.root)))
 		case within(m.root, stored):

@@ -1,7 +1,6 @@
 package sshhost
 
 import (
-	"fmt"
 	"os"
 	"slices"
 	"strings"
@@ -21,13 +20,14 @@ func TestSystemDirectoriesAreNotEmptied(t *testing.T) {
 	b := &baseline{Mounts: []string{"/", "/data", "/var", "/srv/etc", "/mnt/pool"}}
 	out := sections{
 		"protected": {"/etc", "/disk/opt", "/srv/people/ann"},
-		"mount-sources": {`8:1 / /
-8:2 / /data
-8:2 /system/var /var
-8:1 /etc /srv/etc
-8:3 / /mnt/pool
-8:2 /volumes/a /var/lib/kubelet/pods/a/volume
-8:2 /volumes/a /run/containerd/a`},
+		"file-systems": {`/ ext4 8:1 /
+/data ext4 8:2 /
+/var ext4 8:2 /system/var
+/srv/etc ext4 8:1 /etc
+/mnt/pool ext4 8:3 /
+/var/lib/kubelet/pods/a/volume ext4 8:2 /volumes/a
+/run/containerd/a ext4 8:2 /volumes/a`},
+		"place /opt/other": {"/opt/other"},
 	}
 	for resolved, refused := range map[string]string{
 		"/data/volumes": "", "/mnt/pool": "", "/var/lib/longhorn": "", "/srv/people/ann/volumes": "", "/etcetera": "",
@@ -35,22 +35,27 @@ func TestSystemDirectoriesAreNotEmptied(t *testing.T) {
 		"/disk": "/disk/opt", "/srv/people": "/srv/people/ann",
 		"/data": "/var", "/data/system/var/lib/dpkg": "/var/lib/dpkg", "/srv/etc/ssh": "/etc/ssh",
 	} {
-		out["directories"] = []string{resolved, "/opt/other"}
-		args, err := b.emptyArgs([]v1alpha1.HostDirectory{"/listed", "/opt/other"}, out)
-		want := []string{"empty", resolved, "empty", "/opt/other"}
+		out["place /listed"] = []string{resolved}
+		w := newSurvey(b, out).planSweep([]v1alpha1.HostDirectory{"/listed", "/opt/other"})
+		want := []string{resolved, "/opt/other"}
 		if refused != "" {
-			want = want[2:]
+			want = want[1:]
 		}
-		if !slices.Equal(args, want) || (err != nil) != (refused != "") || err != nil && !strings.Contains(fmt.Sprint(err), "directory "+refused+";") {
-			t.Errorf("%s: %q, %v", resolved, args, err)
+		if !slices.Equal(w.scratch, want) || len(w.refusals) != 2-len(want) || refused != "" && !strings.Contains(w.refusals[0].Message, "directory "+refused+";") {
+			t.Errorf("%s: %q, %v", resolved, w.scratch, w.refusals)
 		}
 	}
 }
 
 func TestNothingIsEmptiedThroughANewLink(t *testing.T) {
-	out := sections{"directories": {"/data/owner/a", "/data/owner", "/srv/volumes2"}, "new-links": {"/srv/volumes"}}
-	args, err := (&baseline{}).emptyArgs([]v1alpha1.HostDirectory{"/srv/volumes/a", "/srv/volumes/", "/srv/volumes2"}, out)
-	if !slices.Equal(args, []string{"empty", "/srv/volumes2"}) || !strings.Contains(fmt.Sprint(err), "/srv/volumes/a was not emptied, because the symbolic link /srv/volumes ") {
-		t.Errorf("%q, %v", args, err)
+	out := sections{
+		"baseline-written":     {"100.5"},
+		"place /srv/volumes/a": {"100.6 /srv/volumes", "/data/owner/a"},
+		"place /srv/volumes/":  {"7.0 /srv/volumes", "100.6 /data/volumes", "/data/owner"},
+		"place /srv/volumes2":  {"100.4 /srv/volumes2", "/data/volumes2"},
+	}
+	w := newSurvey(&baseline{}, out).planSweep([]v1alpha1.HostDirectory{"/srv/volumes/a", "/srv/volumes/", "/srv/volumes2"})
+	if !slices.Equal(w.scratch, []string{"/data/volumes2"}) || !strings.Contains(w.refusals[0].Message, "/srv/volumes/a was not emptied, because the symbolic link /srv/volumes ") {
+		t.Errorf("%q, %v", w.scratch, w.refusals)
 	}
 }

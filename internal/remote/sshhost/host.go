@@ -36,6 +36,7 @@ const RouteProtocol = podnetwork.RouteProtocol
 
 const (
 	exitFenced  = 90
+	exitStale   = 91
 	exitKilled  = 137
 	unitTimeout = 15 * time.Minute
 )

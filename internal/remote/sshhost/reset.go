@@ -6,8 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"slices"
-	"strconv"
+	"path"
 	"time"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
@@ -55,6 +54,8 @@ type reset struct {
 	storedSize int
 	// facts are the latest that were read.
 	facts *Facts
+	// kept is what the last cleaning has left for the owner to judge.
+	kept []difference
 	// accepted is true once verification has found the differences that the job accepts.
 	accepted bool
 	rebooted bool
@@ -72,11 +73,13 @@ func (r *reset) run(ctx context.Context) error {
 	force := r.job.Mode == v1alpha1.HostResetForce
 	// After its release, whatever is on the host is someone else's.
 	released := sameClaim(r.facts.released, r.target.Claim)
+	before := cmp.Or(r.stored, parseBaseline(s.text("baseline"), *r.target.Claim))
 	switch {
 	case r.job.Mode == v1alpha1.HostResetAcceptState:
-		err = r.facts.occupied()
+		if err = r.facts.occupied(); err == nil && r.facts.hasClaimFile {
+			err = r.cleaner(before).lapsingRefusal(ctx)
+		}
 	case r.facts.hasClaimFile || force && r.stored != nil && !released:
-		before := cmp.Or(r.stored, parseBaseline(s.text("baseline"), *r.target.Claim))
 		if force {
 			r.stored = before
 		}
@@ -126,34 +129,24 @@ func (r *reset) restore(ctx context.Context, before *baseline) error {
 // cannot tell what is the owner's, so it only stops Kubernetes and undoes the journal.
 func (r *reset) clean(ctx context.Context, before *baseline) error {
 	fmt.Fprintf(r.log, "%s: removing Kubernetes\n", r.target.Name)
-	force := map[string]string{"force": strconv.FormatBool(r.job.Mode == v1alpha1.HostResetForce)}
-	stop := sshconn.Command{Name: "stop Kubernetes", Script: stopScript + bootedScript + networkScript + tracesScript + directoriesScript, Vars: force, Timeout: cleanTimeout}
-	for _, directory := range r.job.Policy.EmptyDirectories {
-		stop.Args = append(stop.Args, string(directory))
-	}
-	out, err := r.Run(ctx, stop)
+	outcome, err := r.cleaner(before).clean(ctx)
 	if err != nil {
 		return err
 	}
-	fmt.Fprintf(r.log, "%s: cleaning\n", r.target.Name)
-	seen := parseSections(out)
-	command := removals{}.command(seen)
+	r.kept = outcome.kept
 	var healer func(sections) removals
-	var refusal error
 	if before != nil {
-		t := parseTraces(seen)
-		var empty []string
-		empty, refusal = before.emptyArgs(r.job.Policy.EmptyDirectories, seen)
-		command = unplug(before.State, seen, t).command(seen)
-		command.Args = slices.Concat(command.Args, before.purgeArgs(), empty)
-		healer = func(now sections) removals { return heal(before.State, now, t) }
+		healer = func(now sections) removals { return heal(before.State, now, outcome.traces) }
 	}
-	// The traces go with the directories, so what they identify is removed first.
-	command.Name, command.Script, command.Timeout = "clean the host", command.Script+purgeScript+undoScript, cleanTimeout
-	if _, err := r.Run(ctx, prepend(command, stopScript+bootedScript, force)); err != nil {
-		return err
+	return cmp.Or(r.verify(ctx, healer), outcome.refusal)
+}
+
+func (r *reset) cleaner(before *baseline) cleaner {
+	return cleaner{
+		run: r.Run, before: before, listed: r.job.Policy.EmptyDirectories, force: r.job.Mode == v1alpha1.HostResetForce,
+		originals: path.Join(originalsDir, string(r.target.Claim.ConsumerUID)),
+		log:       func(line string) { fmt.Fprintf(r.log, "%s: %s\n", r.target.Name, line) },
 	}
-	return cmp.Or(r.verify(ctx, healer), refusal)
 }
 
 // verify compares the host with the stored baseline. Between its attempts it applies what healer returns, if there is one.
@@ -167,7 +160,7 @@ func (r *reset) verify(ctx context.Context, healer func(sections) removals) erro
 		if err != nil {
 			return err
 		}
-		differences, err := r.compare(ctx, parseSnapshot(s))
+		differences, err := r.compare(ctx, s)
 		if err != nil {
 			return err
 		}
@@ -189,11 +182,12 @@ func (r *reset) verify(ctx context.Context, healer func(sections) removals) erro
 }
 
 // compare returns the differences that neither the inventory ignores nor an update explains.
-func (r *reset) compare(ctx context.Context, now snapshot) ([]difference, error) {
+func (r *reset) compare(ctx context.Context, s sections) ([]difference, error) {
 	if r.stored == nil {
 		return nil, nil
 	}
-	differences, u := r.stored.State.differences(now), newUpdates(r.stored.State, now)
+	now := parseSnapshot(s)
+	differences, u := r.stored.differences(now, parseBirths(s["births"]), r.kept), newUpdates(r.stored.State, now)
 	if query, ok := u.query(differences); ok {
 		out, err := r.Run(ctx, query)
 		if err != nil {

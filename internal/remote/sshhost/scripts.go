@@ -10,12 +10,14 @@ var (
 	claimScript string
 	//go:embed scripts/common.sh
 	commonScript string
-	//go:embed scripts/directories.sh
-	directoriesScript string
+	//go:embed scripts/describe.sh
+	describeScript string
 	//go:embed scripts/facts.sh
 	factsScript string
 	//go:embed scripts/fence.sh
 	fenceScript string
+	//go:embed scripts/fresh.sh
+	freshScript string
 	//go:embed scripts/journal.sh
 	journalScript string
 	//go:embed scripts/machineid.sh
@@ -24,6 +26,8 @@ var (
 	networkScript string
 	//go:embed scripts/packages.sh
 	packagesScript string
+	//go:embed scripts/places.sh
+	placesScript string
 	//go:embed scripts/purge.sh
 	purgeScript string
 	//go:embed scripts/reboot.sh
@@ -34,6 +38,10 @@ var (
 	snapshotScript string
 	//go:embed scripts/stop.sh
 	stopScript string
+	//go:embed scripts/survey.sh
+	surveyScript string
+	//go:embed scripts/sweep.sh
+	sweepScript string
 	//go:embed scripts/traces.sh
 	tracesScript string
 	//go:embed scripts/undo.sh
@@ -42,4 +50,6 @@ var (
 	unitScript string
 	//go:embed scripts/unplug.sh
 	unplugScript string
+	//go:embed scripts/versions.sh
+	versionsScript string
 )

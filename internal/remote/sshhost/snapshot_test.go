@@ -95,6 +95,7 @@ func FuzzUnchangedHostPassesAndLosesNothing(f *testing.F) {
 	f.Add("=paths\x00/opt/cni/\xff\n\\\"\x00/etc/cni/\\")
 	f.Add("=all-addresses\x00" + address("eth0", "192.0.2.9/32 deprecated") + "\x00=kube-vip\x00=ebpf-pins\x00f /sys/fs/bpf/cilium/\xff")
 	f.Add("=packages\x00a 1\na \xff\x00=files\x001  /etc/a\x00=file-owners\x00a:amd64: /etc/a")
+	f.Add("=clock\x001.5\x00=paths\x00/opt/cni/a\x00=older\x001970-01-01 00:00:01.000000000 +0000 7 /opt/cni/b/\xff\x00=file-systems\x00/opt nfs 0:1 /\x00=uuids\x000 1 /a")
 	f.Add("=iptables\x00*filter\n-A KUBE-A -j f2b-sshd")
 	f.Fuzz(func(t *testing.T, out string) {
 		s, claim := parseSections("=roots\x00/opt/cni\x00"+out), v1alpha1.HostClaim{ConsumerUID: "a"}
@@ -106,8 +107,9 @@ func FuzzUnchangedHostPassesAndLosesNothing(f *testing.F) {
 		if found := append(texts(stored.State.differences(parseSnapshot(s))), heal(stored.State, s, parseTraces(s))...); len(found) > 0 {
 			t.Errorf("%q", found)
 		}
+		w := newSurvey(stored, s).planSweep(nil)
 		for _, path := range s["paths"] {
-			if !slices.Contains(stored.purgeArgs(), path) {
+			if withinAny(path, w.roots) && w.marks[path] == "" {
 				t.Errorf("%q is not kept", path)
 			}
 		}

@@ -206,7 +206,7 @@ func TestWhatABaselineDidNotRecordIsNeitherDeletedNorCompared(t *testing.T) {
 	if found := append(texts(old.State.differences(parseSnapshot(now))), heal(old.State, now, parseTraces(clusterTraces))...); len(found) > 0 {
 		t.Errorf("%q", found)
 	}
-	if got := old.purgeArgs(); !slices.Equal(got, []string{"root", "/opt/cni", "mount", "/"}) {
+	if got := newSurvey(old, now).planSweep(nil).args(old.Mounts); !slices.Equal(got, []string{"root", "/opt/cni", "mount", "/"}) {
 		t.Errorf("%q", got)
 	}
 

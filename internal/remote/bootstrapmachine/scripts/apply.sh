@@ -43,6 +43,7 @@ save_success() { [[ ! -e $sentinel ]] || : >"$apply_dir/succeeded"; }
 report() {
   save_success
   record_final_names
+  record_results || true
   if [[ -e $apply_dir/succeeded ]]; then
     sync -- "${targets[@]}" /etc/kubernetes/{*.conf,manifests/*,pki/*,pki/etcd/*} /var/lib/kubelet/{*.yaml,*.env,pki/*} "$apply_dir" 2>/dev/null || true
     [[ -e $apply_dir/ended ]] || echo "warning: the commands were interrupted after they had created the sentinel"
@@ -60,12 +61,13 @@ report() {
 
 [[ ! -d $apply_dir ]] || report
 rm -f -- "$sentinel"
+forget_results
 mkdir "$apply_dir"
 : >"$apply_dir/warnings"
 exec 3>&1 4>&2 &>>"$apply_dir/output"
 sync "$work_dir"
 trap 'exec >&3 2>&4; : >"$apply_dir/ended"; report' EXIT
-trap 'trap - EXIT; save_success; record_final_names; exit 1' TERM
+trap 'trap - EXIT; save_success; record_final_names; record_results; exit 1' TERM
 
 # The reset kills kube-vip, which then cannot remove its address.
 [[ -z $virtual_ip || $(ip -o address show to "$virtual_ip") ]] || on_reset ip address flush to "$virtual_ip"

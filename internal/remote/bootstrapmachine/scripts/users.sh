@@ -72,13 +72,16 @@ grant_sudo() {
 }
 
 authorize_keys() {
-  local file=$home/.ssh/authorized_keys ownership
+  local file=$home/.ssh/authorized_keys ownership key
   ownership=(--owner "$name" --group "$(id -g -- "$name")")
   [[ ! -L $home/.ssh && ! -L $file ]] || fail "users: $file or its directory is a symbolic link; add the keys in a command"
   [[ -d $home/.ssh ]] || install -d -m 700 "${ownership[@]}" -- "$home/.ssh"
   [[ -e $file ]] || install -m 600 "${ownership[@]}" -- /dev/null "$file"
   [[ -z $(tail -c 1 -- "$file") ]] || echo >>"$file"
-  printf '%s\n' "$keys" >>"$file"
+  # A second copy of the owner's line would stay valid when the owner deletes the first.
+  while IFS= read -r key; do
+    grep -qxF -- "$key" "$file" || printf '%s\n' "$key" >>"$file"
+  done <<<"$keys"
   relabel "$home/.ssh" "$file"
 }
 

@@ -32,6 +32,7 @@ start() {
   die "$1 did not start: $(journalctl --quiet --boot --output=cat --lines=2 "_SYSTEMD_UNIT=$1" | tr '\n' ' ')"
 }
 
+forget_results
 rm -rf "$stage"
 mkdir "$stage"
 trap 'wait; rm -rf "$stage"' EXIT
@@ -65,6 +66,8 @@ mapfile -t written <"$stage/written"
 sync -- "${written[@]}" &
 jobs=($!)
 enable_unit kubelet.service "${services[@]}"
+record_results &
+jobs+=($!)
 for service in "${services[@]}"; do start "$service"; done
 sync /etc/systemd/system/multi-user.target.wants
 

@@ -3,10 +3,12 @@
 state_dir=/var/lib/guestcluster
 claim_file=$state_dir/claim
 journal_dir=$state_dir/journal
+results_dir=$journal_dir/results
 work_dir=$state_dir/work
 cache_dir=/var/cache/guestcluster
 run_dir=/run/guestcluster
 exit_fenced=90
+exit_stale=91
 exit_repeat=99
 
 # Reset deletes what is new in these. The baseline lists them to path_depth.
@@ -53,6 +55,16 @@ remove_trees() {
 
 # section NAME starts a part of the output.
 section() { printf '\0=%s\0' "$1"; }
+
+# print_births reads NUL-terminated paths, and prints the birth time, inode and path of each that exists.
+print_births() { TZ=UTC0 xargs -0r stat --printf '%w %i %n\0' -- 2>/dev/null || true; }
+
+# print_file_systems identifies the mounts. It reads from no disk, because a pod's volume may be dead.
+print_file_systems() {
+  section file-systems; findmnt --raw --noheadings -o TARGET,FSTYPE,MAJ:MIN,FSROOT
+  section uuids; stat -L -c '%t %T %n' /dev/disk/by-uuid/* 2>/dev/null || true
+  section listed-boot-id; printf %s "$(</proc/sys/kernel/random/boot_id)"
+}
 
 # claim_is PATTERN succeeds if the claim file holds our claim in a matching state.
 claim_is() {

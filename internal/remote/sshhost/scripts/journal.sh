@@ -99,6 +99,40 @@ put_file() {
   if have restorecon; then restorecon "$1"; fi
 }
 
+# is_shared PATH succeeds for a file to which the owner's tools add lines, whoever has created it.
+is_shared() {
+  case $1 in
+    */.ssh/* | /etc/ssh/authorized_keys* | /etc/ssh/ssh_known_hosts | */.bashrc | */.bash_profile | */.profile) ;;
+    /etc/crontab | /var/spool/cron/* | /etc/environment | /etc/exports | /etc/fstab | /etc/crypttab) ;;
+    /etc/hosts.allow | /etc/hosts.deny | /etc/rc.local | /etc/sudoers | /etc/sysctl.conf) ;;
+    *) return 1 ;;
+  esac
+}
+
+# forget_results begins a part of provisioning that record_results ends.
+forget_results() { remove_trees "$results_dir"; }
+
+# record_results saves what provisioning has made of the journal's files, so that a reset can tell later changes.
+# An entry's N.parent is its resolved directory. N.compare marks a file that is not ours alone, and N.after is its copy.
+record_results() {
+  [[ ! -d $results_dir ]] || return 0
+  local file entry saved new=$results_dir.new
+  local -A parents=()
+  remove_trees "$new" && mkdir -- "$new" || return
+  for file in "$journal_dir"/*.entry; do
+    if ! read_entry "$file" || [[ ! ${entry[0]} =~ ^(created|replaced|directory|tree)$ ]]; then continue; fi
+    saved=$new/${file##*/} && saved=${saved%.entry}
+    : "${parents[${entry[1]%/*}/]:=$(realpath -m -- "${entry[1]%/*}/")}"
+    printf %s "${parents[${entry[1]%/*}/]}" >"$saved.parent" || return
+    if [[ ${entry[0]} == replaced ]] || { [[ ${entry[0]} == created ]] && is_shared "${entry[1]}"; }; then
+      : >"$saved.compare" || return
+      if [[ -f ${entry[1]} || -L ${entry[1]} ]]; then cp -aT -- "${entry[1]}" "$saved.after" || return; fi
+    fi
+  done
+  mapfile -d '' entry < <(find "$new" ! -type l -print0)
+  sync -- "${entry[@]}" && mv -T -- "$new" "$results_dir" && sync -- "$journal_dir"
+}
+
 # own_dir PATH creates a directory that a reset deletes with its content.
 own_dir() {
   if exists "$1"; then return; fi

@@ -36,9 +36,9 @@ fi
 
 mapfile -d '' roots < <(realpath -mz -- "${kubernetes_paths[@]}")
 section roots; printf '%s\0' "${roots[@]}"
-section paths
 if select_existing "${roots[@]}"; then
-  find "${existing[@]}" -maxdepth "$path_depth" -xdev -ignore_readdir_race -print0
+  section paths; find "${existing[@]}" -maxdepth "$path_depth" -xdev -ignore_readdir_race -print0
+  section births; find "${existing[@]}" -maxdepth "$path_depth" -xdev -ignore_readdir_race -print0 | print_births
 fi
 
 absent=()
@@ -64,3 +64,5 @@ section ephemeral-ports; print_file /proc/sys/net/ipv4/ip_local_port_range
 section mounts; findmnt --raw --noheadings -o TARGET,FSTYPE
 section swap; swapon --show=NAME --noheadings --raw
 section selinux; if have getenforce; then getenforce; fi
+print_file_systems
+section clock; date +%s.%N

@@ -1,4 +1,4 @@
-# Begins a reset: fences the consumer's commands, then stops them and Kubernetes.
+# Begins each command of a reset: fences the consumer's commands, and stops them and any earlier attempt.
 # Expects: claim, force.
 
 # abort_volumes ends the requests of pods to network file systems, whose server may have
@@ -70,9 +70,12 @@ for file in "${entries[@]}"; do
     rm -f -- /etc/systemd/system/*.{wants,requires}/"${entry[1]}"
   fi
 done
-# A stop fails for a unit that was never installed. The first one prevents restarts.
-systemctl stop --no-block -- "${units[@]}" 2>/dev/null || true
-kill_all kubernetes_processes
-abort_volumes
-systemctl stop -- "${units[@]}" 'kubepods*.slice' 2>/dev/null || true
-find /sys/fs/cgroup/{,*/}{kubepods,kubepods.slice,k8s.io} -depth -type d -delete 2>/dev/null || true
+
+stop_kubernetes() {
+  # A stop fails for a unit that was never installed. The first one prevents restarts.
+  systemctl stop --no-block -- "${units[@]}" 2>/dev/null || true
+  kill_all kubernetes_processes
+  abort_volumes
+  systemctl stop -- "${units[@]}" 'kubepods*.slice' 2>/dev/null || true
+  find /sys/fs/cgroup/{,*/}{kubepods,kubepods.slice,k8s.io} -depth -type d -delete 2>/dev/null || true
+}

@@ -1,4 +1,5 @@
-# Undoes the journal, the latest entry first. Follows purge.sh, which frees disk space.
+# Undoes the journal, the latest entry first. Follows purge.sh, which frees disk space. Expects: originals_dir,
+# and for the entry N of a file or directory: action_N, pending_N, and what its action needs of seen_N, content_N and attributes_N.
 
 restore_sysctls() {
   local value
@@ -33,20 +34,51 @@ restore_zone() {
   done
 }
 
+# undo_file N PATH does what was decided for an entry, unless the file has changed since it was listed.
+undo_file() {
+  local action=action_$1 seen=seen_$1 content=content_$1 attributes=attributes_$1
+  local backup=$journal_dir/$1.backup merged=$journal_dir/$1.merged new=$2.guestcluster-new
+  [[ -z ${!seen-} || $(describe "$2") == "${!seen}" ]] || exit "$exit_stale"
+  case ${!action-} in
+    delete) if exists "$2" || exists "$new"; then rm -f -- "$2" "$new"; fi ;;
+    rmdir) if [[ -d $2 ]]; then rmdir -- "$2" 2>/dev/null || pending[$1]=1; fi ;;
+    restore)
+      exists "$backup" || return 0
+      rm -f -- "$new"
+      mkdir -p -- "${2%/*}/"
+      mv -fT -- "$backup" "$2"
+      [[ -L $2 ]] || sync -- "$2"
+      ;;
+    rewrite)
+      # The copy has the file's ACL and SELinux label. It is filled where no other user can replace it.
+      cp -aT --remove-destination -- "$2" "$merged"
+      printf %s "${!content}" >"$merged"
+      chown -- "${!attributes#*:}" "$merged"
+      chmod -- "${!attributes%%:*}" "$merged"
+      mv -fT -- "$merged" "$new"
+      sync -- "$new"
+      mv -fT -- "$new" "$2"
+      ;;
+  esac
+  # The journal ends with the claim, and the backup may be the only copy of the owner's file.
+  if [[ ${pending[$1]-} ]] && exists "$backup" && ! exists "$originals_dir$2"; then
+    mkdir -p -- "$originals_dir${2%/*}"
+    ln -PT -- "$backup" "$originals_dir$2"
+  fi
+}
+
+declare -A pending=()
 for ((i = ${#entries[@]} - 1; i >= 0; i--)); do
   read_entry "${entries[i]}" || continue
   value=${entry[1]-}
-  backup=${entries[i]%.entry}.backup
   case ${entry[0]} in
-    created) if exists "$value" || exists "$value.guestcluster-new"; then rm -f -- "$value" "$value.guestcluster-new"; fi ;;
-    replaced)
-      exists "$backup" || continue
-      rm -f -- "$value.guestcluster-new"
-      mkdir -p -- "${value%/*}/"
-      mv -fT -- "$backup" "$value"
-      [[ -L $value ]] || sync -- "$value"
+    created | replaced | directory | tree)
+      number=${entries[i]##*/} && number=${number%.entry}
+      [[ $number =~ ^[0-9]+$ ]] || continue
+      name=pending_$number
+      pending[$number]=${!name-}
+      undo_file "$number" "$value"
       ;;
-    directory) if [[ -d $value ]]; then rmdir -- "$value" 2>/dev/null || true; fi ;;
     zone) restore_zone "$value" "${entries[i]%.entry}.zone" ;;
     sysctls) restore_sysctls "${entry[@]:1}" ;;
     # A command fails if its change never happened. Verification judges the outcome.
@@ -55,4 +87,11 @@ for ((i = ${#entries[@]} - 1; i >= 0; i--)); do
 done
 systemctl daemon-reload
 systemctl reset-failed -- "${units[@]}" 2>/dev/null || true
-remove_trees "$journal_dir"
+
+# A pending entry stays for the next attempt, which reports it again or finishes it.
+finished=()
+for file in "$journal_dir"/* "$results_dir"/*; do
+  number=${file##*/}
+  [[ $file == "$results_dir" || ${pending[${number%%.*}]-} ]] || finished+=("$file")
+done
+remove_trees "${finished[@]}"
