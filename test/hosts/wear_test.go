@@ -46,8 +46,16 @@ for source in %[1]s %[2]s; do firewalld_add trusted source $source; done; firewa
 	}
 	before, err := host.BootID(w.ctx)
 	w.must(err)
-	job := hostjob.Reset{ID: "reset", Host: target, Mode: v1alpha1.HostResetNormal, Policy: v1alpha1.HostResetPolicy{Reboot: v1alpha1.HostRebootOnDifference}}
+	job := hostjob.Reset{ID: "reset", Host: target, Mode: v1alpha1.HostResetNormal, Policy: wear.Policy}
 	w.must(executeJob(w.ctx, w, resethost.Command(), job, "2m"))
+	if action, message := wear.Quarantine(actions); action != "" {
+		if problem := w.report(target).Problem; problem == nil || !strings.Contains(problem.Message, message) {
+			w.t.Errorf("after %v, the reset reports %v, want %q", actions, problem, message)
+		}
+		w.must(host.Repair(w.ctx, action))
+		job.Generation++
+		w.must(executeJob(w.ctx, w, resethost.Command(), job, "2m"))
+	}
 	w.wantReport(w.report(target), "")
 
 	after, err := host.BootID(w.ctx)

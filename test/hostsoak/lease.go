@@ -3,7 +3,6 @@ package main
 import (
 	"context"
 	_ "embed"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -77,7 +76,7 @@ func (s *soak) release(ctx context.Context, lease *v1alpha1.ClusterLease, plan w
 	if err := s.pool.Release(ctx, lease); err != nil {
 		return err
 	}
-	if err := s.awaitResets(ctx); err != nil {
+	if err := s.finishResets(ctx, plan); err != nil {
 		return err
 	}
 	after, err := s.bootIDs(ctx)
@@ -97,29 +96,6 @@ func (s *soak) release(ctx context.Context, lease *v1alpha1.ClusterLease, plan w
 		}
 	}
 	return s.rig.Guest.GuestclusterV1alpha1().ClusterLeases(lease.Namespace).Delete(ctx, lease.Name, metav1.DeleteOptions{})
-}
-
-// awaitResets fails after a quarantine, because the pool then lacks a host.
-func (s *soak) awaitResets(ctx context.Context) error {
-	var quarantines []error
-	err := rigtest.Wait(ctx, "the end of the resets", 10*time.Minute, func(ctx context.Context) (bool, string, error) {
-		all, err := s.pool.Hosts(ctx)
-		quarantines = nil
-		for _, h := range all {
-			state := fmt.Sprintf("%s is %s: %s", h.Name, h.Status.Phase, rigtest.HostReady(h).Message)
-			if h.Status.Phase == v1alpha1.HostQuarantined {
-				quarantines = append(quarantines, errors.New(state))
-			} else if h.Status.Phase != v1alpha1.HostAvailable {
-				return false, state, nil
-			}
-		}
-		return len(all) == len(s.hosts), fmt.Sprintf("%d Hosts", len(all)), err
-	})
-	if err == nil {
-		s.result.leases++
-	}
-	s.result.quarantined += len(quarantines)
-	return errors.Join(append(quarantines, err)...)
 }
 
 func (s *soak) bootIDs(ctx context.Context) (ids [2]string, err error) {

@@ -21,6 +21,8 @@ var progress = log.New(os.Stdout, "", log.Ltime)
 // result counts what the leases so far have cost.
 type result struct {
 	leases, quarantined int
+	// calledFor are the quarantines that the owner's actions call for. quarantined leaves them out.
+	calledFor int
 	// reboots includes needlessReboots.
 	reboots, needlessReboots int
 	// leftovers has each one once, however many leases it outlasts.
@@ -36,6 +38,7 @@ func main() {
 	err := run(ctx, *seed, *count, r)
 	stop()
 	fmt.Printf("reboots: %d for an unknown chain, %d others; SEED=%d\n", r.reboots-r.needlessReboots, r.needlessReboots, *seed)
+	fmt.Printf("quarantines that the owner called for and repaired: %d\n", r.calledFor)
 	fmt.Printf("soak: %d leases, %d quarantined, %d leftovers\n", r.leases, r.quarantined, len(r.leftovers))
 	if r.needlessReboots > 0 {
 		err = errors.Join(err, errors.New("a reset rebooted a host that had no unknown chain"))

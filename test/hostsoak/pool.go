@@ -28,7 +28,7 @@ func newSoak(r *result) (s *soak, err error) {
 	for i, variant := range wear.Variants {
 		s.pool.Machines[i].Variant = variant
 	}
-	s.pool.Inventory.Spec.Reset = &v1alpha1.HostResetPolicy{Reboot: v1alpha1.HostRebootOnDifference}
+	s.pool.Inventory.Spec.Reset = wear.Policy.DeepCopy()
 	// A spare would claim the hosts again before their inspection.
 	s.pool.Pool.Spec.MinSize = 0
 	s.pool.Pool.Spec.Template.Host.PodCIDR = hosts.PodCIDR

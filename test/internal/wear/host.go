@@ -8,6 +8,7 @@ import (
 	"net/netip"
 	"strings"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/inspect"
 	"opdev.io/guestcluster/test/rig/hosts"
 )
@@ -15,8 +16,14 @@ import (
 //go:embed scripts
 var scripts embed.FS
 
-// packageFiles are the beginnings of the paths that PackageUpdate changes.
-var packageFiles = []string{"/usr/lib/systemd/system/owner-agent", "/etc/cron.d/owner-agent", "/var/lib/dpkg/"}
+// lastingChanges are the beginnings of the paths that an action changes for good.
+var lastingChanges = map[Action][]string{
+	PackageUpdate: {"/usr/lib/systemd/system/owner-agent", "/etc/cron.d/owner-agent", "/var/lib/dpkg/"},
+	OwnerFiles:    {"/var/log/containers/owner/", "/opt/cni/bin/owner-", "/srv/owner/note-"},
+}
+
+// Policy is the inventory's, for hosts that Prepare has set up.
+var Policy = v1alpha1.HostResetPolicy{Reboot: v1alpha1.HostRebootOnDifference, EmptyDirectories: []v1alpha1.HostDirectory{"/srv/volumes"}}
 
 // Variants are those of the two hosts of a Lease.
 var Variants = [2]hosts.Variant{hosts.Firewalld, hosts.Uutils}
@@ -59,10 +66,12 @@ func (h *Host) Do(ctx context.Context, action Action) error {
 	if err := h.script(ctx, "actions/"+string(action)); err != nil {
 		return err
 	}
-	if action == PackageUpdate {
-		return h.Inspector.Accept(packageFiles...)
-	}
-	return nil
+	return h.Inspector.Accept(lastingChanges[action]...)
+}
+
+// Repair reverts an action that has caused a quarantine. It fails if the owner's data is gone.
+func (h *Host) Repair(ctx context.Context, action Action) error {
+	return h.script(ctx, "repairs/"+string(action))
 }
 
 // BootID changes with each boot.

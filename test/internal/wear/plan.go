@@ -28,7 +28,31 @@ const (
 	FirewalldReload Action = "firewalld-reload"
 	PackageUpdate   Action = "package-update"
 	PowerCut        Action = "power-cut"
+	OwnerFiles      Action = "owner-files"
+	OwnerMove       Action = "owner-move"
+	OwnerMount      Action = "owner-mount"
+	OwnerLink       Action = "owner-link"
 )
+
+// quarantines are the actions that a reset must report, with a part of its message. Each has a script that repairs it.
+var quarantines = []struct {
+	action  Action
+	message string
+}{
+	{OwnerMove, "new path /opt/cni/moved"},
+	{OwnerMount, "new mount /opt"},
+	{OwnerLink, "the symbolic link /srv/data/volumes was created during the claim"},
+}
+
+// Quarantine returns the action that calls for a quarantine, and a part of the message. Both are empty if none does.
+func Quarantine(actions []Action) (Action, string) {
+	for _, q := range quarantines {
+		if slices.Contains(actions, q.action) {
+			return q.action, q.message
+		}
+	}
+	return "", ""
+}
 
 // Lease is what happens during one lease of two hosts. The first of them runs firewalld.
 type Lease struct {
@@ -39,9 +63,9 @@ type Lease struct {
 
 // opening has every action, and none whose traces a later reboot would remove.
 var opening = []Lease{
-	{Workload: true, Hosts: [2][]Action{{CalicoVXLAN, IstioAmbient, FirewalldReload}, {Cilium, VirtualIP, Storage, PackageUpdate}}},
-	{Hosts: [2][]Action{{PowerCut, KubeRouter, PackageUpdate}, {FlannelHostGW, CalicoBGP}}},
-	{Hosts: [2][]Action{{FlannelVXLAN, VirtualIP, Storage}, {UnknownChain}}},
+	{Workload: true, Hosts: [2][]Action{{CalicoVXLAN, IstioAmbient, FirewalldReload, OwnerFiles}, {Cilium, VirtualIP, Storage, PackageUpdate, OwnerLink}}},
+	{Hosts: [2][]Action{{PowerCut, KubeRouter, PackageUpdate}, {FlannelHostGW, CalicoBGP, OwnerFiles, OwnerMove}}},
+	{Hosts: [2][]Action{{FlannelVXLAN, VirtualIP, Storage, OwnerMount}, {UnknownChain}}},
 }
 
 // Opening is the number of leases that cover every action, whatever the seed.
@@ -55,7 +79,7 @@ var odds = []struct {
 	action Action
 	oneIn  int
 }{
-	{IstioAmbient, 3}, {Storage, 3}, {VirtualIP, 3}, {FirewalldReload, 3}, {PackageUpdate, 4}, {PowerCut, 8}, {UnknownChain, 10},
+	{IstioAmbient, 3}, {Storage, 3}, {VirtualIP, 3}, {FirewalldReload, 3}, {OwnerFiles, 3}, {PackageUpdate, 4}, {PowerCut, 8}, {UnknownChain, 10},
 }
 
 // Leases returns count leases with their numbers, from 1. A larger count begins with the same leases.
@@ -86,6 +110,10 @@ func draw(random *rand.Rand, firewalld bool) []Action {
 		}
 	}
 	random.Shuffle(len(actions), func(i, j int) { actions[i], actions[j] = actions[j], actions[i] })
+	// One of these comes last, or the lessee would write to the owner's data.
+	if i := random.IntN(6 * len(quarantines)); i < len(quarantines) {
+		actions = append(actions, quarantines[i].action)
+	}
 	return actions
 }
 

@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+mv /srv/data/volumes{,.aside}
+ln -s ../owner /srv/data/volumes

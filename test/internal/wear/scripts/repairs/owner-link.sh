@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+rm /srv/data/volumes
+mv /srv/data/volumes{.aside,}

@@ -1,0 +1,3 @@
+# shellcheck shell=bash
+rm /opt/local-path-provisioner/wal
+umount /opt

@@ -1,0 +1,2 @@
+# shellcheck shell=bash
+mv /opt/cni/moved/a/b/c/data /srv/owner
