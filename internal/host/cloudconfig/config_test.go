@@ -186,6 +186,9 @@ func FuzzParse(f *testing.F) {
 		if err == nil {
 			err = config.DefaultNodeName("a")
 		}
+		if err == nil {
+			err = config.DefaultAdvertiseAddress("192.0.2.7")
+		}
 		if err != nil {
 			if len(err.Error()) > 500 || strings.Contains(err.Error(), "\n") {
 				t.Errorf("the error does not fit a condition: %q", err)

@@ -35,7 +35,8 @@ type kubeadmNode struct {
 }
 
 type apiEndpoint struct {
-	BindPort int `yaml:"bindPort"`
+	AdvertiseAddress string `yaml:"advertiseAddress"`
+	BindPort         int    `yaml:"bindPort"`
 }
 
 type kubeletFlags map[string]string

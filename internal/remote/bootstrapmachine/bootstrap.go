@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"strings"
 	"time"
 
@@ -88,7 +89,17 @@ func (b *bootstrapper) render(facts *sshhost.Facts) (*cloudconfig.Config, error)
 	if err == nil && unusable {
 		err = config.DefaultNodeName(name)
 	}
+	if err == nil && b.canAdvertise(facts.InternalIP) {
+		err = config.DefaultAdvertiseAddress(facts.InternalIP)
+	}
 	return config, err
+}
+
+// canAdvertise is false for an address that kubeadm or the API server would refuse:
+// a link-local one, or one of another family than the first Service CIDR.
+func (b *bootstrapper) canAdvertise(ipv4 string) bool {
+	prefersIPv6 := len(b.job.ServiceCIDRs) > 0 && strings.Contains(b.job.ServiceCIDRs[0], ":")
+	return net.ParseIP(ipv4).IsGlobalUnicast() && !prefersIPv6
 }
 
 // install does nothing once the cloud-config has started, which may have replaced installed files.
