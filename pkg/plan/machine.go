@@ -78,6 +78,9 @@ func (f MachineFacts) Next() MachinePlan {
 	return f.provisioning()
 }
 
+// k0sControlPlanes create neither of the ConfigMaps that kubeadm join reads, cluster-info and kubeadm-config.
+var k0sControlPlanes = []string{"K0smotronControlPlane", "K0sControlPlane"}
+
 func (f MachineFacts) provisioning() MachinePlan {
 	status := f.Machine.Status
 	ended := meta.FindStatusCondition(status.Conditions, infrav1.ConditionBootstrapped)
@@ -90,6 +93,10 @@ func (f MachineFacts) provisioning() MachinePlan {
 		return MachinePlan{Step: MachineFollowRun}
 	case f.Owner.DeletionTimestamp != nil:
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner, Message: "the Machine is being deleted"}
+	case f.Host == nil && slices.Contains(k0sControlPlanes, f.Cluster.Spec.ControlPlaneRef.Kind):
+		return MachinePlan{Reason: infrav1.ReasonUnsupportedBootstrapData, Message: fmt.Sprintf(
+			"Cluster %s has a %s, which runs k0s: only kubeadm is supported, and it cannot join k0s; create the Cluster with another control plane, such as a KubeadmControlPlane",
+			f.Cluster.Name, f.Cluster.Spec.ControlPlaneRef.Kind)}
 	case !f.Cluster.Status.Initialization.InfrastructureProvisioned:
 		return MachinePlan{Reason: infrav1.ReasonWaitingForClusterInfrastructure, Message: "waiting for the endpoint of Cluster " + f.Cluster.Name}
 	case f.Owner.Spec.Bootstrap.DataSecretName == "":
@@ -112,7 +119,8 @@ func (f MachineFacts) deletion() MachinePlan {
 	case step != MachineRelease || host == nil:
 	case f.Owner.DeletionTimestamp == nil:
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner,
-			Message: fmt.Sprintf("this SSHMachine was deleted before its Machine: delete Machine %s to drain and reset Host %s", f.Owner.Name, host.Name)}
+			Message: fmt.Sprintf("this SSHMachine was deleted before its Machine, so Cluster API 1.14 and later will not drain its Node: "+
+				"drain the Node yourself, then delete Machine %s to reset Host %s", f.Owner.Name, host.Name)}
 	case f.Owner.NodeStage() != "":
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner,
 			Message: fmt.Sprintf("Machine %s still needs Host %s (%s); if this lasts, read the Machine's conditions Deleting and Paused", f.Owner.Name, host.Name, f.Owner.NodeStage())}

@@ -135,6 +135,32 @@ func TestMachineStepsAreSafe(t *testing.T) {
 	}
 }
 
+func TestMachinesOfAK0sClusterGetNoHost(t *testing.T) {
+	for kind, refused := range map[string]bool{"K0smotronControlPlane": true, "K0sControlPlane": true, "KamajiControlPlane": false, "KubeadmControlPlane": false, "": false} {
+		f := MachineFacts{Machine: waitingMachine("m", ""), Owner: &clusterapi.Machine{}, Cluster: &clusterapi.Cluster{}}
+		f.Cluster.Spec.ControlPlaneRef.Kind, f.Cluster.Status.Initialization.InfrastructureProvisioned = kind, true
+		f.Owner.Spec.Bootstrap.DataSecretName = "data"
+		next := f.Next()
+		explained := next.Reason == infrav1.ReasonUnsupportedBootstrapData && strings.Contains(next.Message, kind)
+		if explained != refused || (next.Step == MachineRequestHost) == refused {
+			t.Errorf("%q: got %+v", kind, next)
+		}
+		// An upgrade stops no machine that has its host.
+		if f.Host = (&v1alpha1.Host{}); f.Next().Step != MachineRecordHost {
+			t.Errorf("%q: with a host, got %+v", kind, f.Next())
+		}
+	}
+}
+
+// Cluster API 1.14 skips the drain once the infrastructure machine has a deletion timestamp.
+func TestSSHMachineDeletedFirstAsksForADrain(t *testing.T) {
+	f := MachineFacts{Machine: waitingMachine("m", ""), Owner: &clusterapi.Machine{}, Cluster: &clusterapi.Cluster{}}
+	f.Owner.Name, f.Machine.DeletionTimestamp, f.Machine.Status.HostRef = "worker", &metav1.Time{}, &v1alpha1.HostReference{Name: "a"}
+	if next := f.Next(); next.Step != MachineReport || !strings.Contains(next.Message, "drain the Node yourself, then delete Machine worker") {
+		t.Errorf("got %+v", next)
+	}
+}
+
 func TestMachineEndpoints(t *testing.T) {
 	// Each word is a machine: p is provisioned, l is leaving.
 	for machines, want := range map[string]string{"": "", "a": "a", "a bp": "bp", "ap bp": "ap bp", "apl bp": "bp", "apl b": "apl", "al b": "b"} {

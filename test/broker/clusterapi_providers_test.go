@@ -26,6 +26,10 @@ func TestClusterAPIRefusesOtherDistributions(t *testing.T) {
 	}
 	w.machine("unknown", "#cloud-config\nruncmd: [/opt/join.sh]\n", "bootstrap: {configRef: {kind: FutureConfig}}")
 	w.machineIs("unknown", infrav1.ReasonUnsupportedBootstrapData, "FutureConfig")
+	w.patch("Cluster", workload, "spec: {controlPlaneRef: {kind: K0smotronControlPlane}}")
+	w.machineIs("unknown", infrav1.ReasonUnsupportedBootstrapData, "K0smotronControlPlane") // the cache has the change
+	w.machine("kubeadm", cloudConfig)
+	w.machineIs("kubeadm", infrav1.ReasonUnsupportedBootstrapData, "K0smotronControlPlane", "cannot join k0s")
 	if w.free(hostA).Generation != before.Generation {
 		t.Error("the host was reserved")
 	}
