@@ -6,6 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -95,7 +96,8 @@ func (a *acquirer) deliver(ctx context.Context, s *session, lease *v1alpha1.Clus
 		if err := writeKubeconfigFile(a.file, access.kubeconfig); err != nil {
 			return err
 		}
-		connect = "set KUBECONFIG to " + a.file
+		// With KUBECONFIG set to the file, the next command would look for the lease in the leased cluster.
+		connect = "kubectl --kubeconfig " + plaintext.Quote(a.file) + " get nodes"
 	}
 	s.printf("  Connect:  %s\n  Release:  %s", connect, s.leaseCommand("release", lease))
 	if lease.Status.ExpiresAt == nil {

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"regexp"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -22,7 +21,7 @@ import (
 type clients struct {
 	// namespace comes from --namespace, the context or the pod's ServiceAccount.
 	namespace string
-	// flags select the same cluster in a command that the user copies.
+	// flags select the same cluster. The output's filter adds them to a command that lacks them.
 	flags  string
 	config *rest.Config
 	http   *http.Client
@@ -35,11 +34,12 @@ type clients struct {
 
 // clients reads the kubeconfig. It sends no request.
 func (o *options) clients() (*clients, error) {
+	target := o.selectTarget()
 	config, err := o.restConfig()
 	if err != nil {
 		return nil, err
 	}
-	c := &clients{config: config, flags: shellFlag("kubeconfig", *o.kube.KubeConfig) + shellFlag("context", *o.kube.Context)}
+	c := &clients{config: config, flags: target.Flags()}
 	if c.namespace, _, err = o.kube.ToRawKubeConfigLoader().Namespace(); err != nil {
 		return nil, err
 	}
@@ -57,19 +57,6 @@ func (o *options) clients() (*clients, error) {
 	}
 	c.dynamic, err = dynamic.NewForConfigAndClient(config, c.http)
 	return c, err
-}
-
-var shellWord = regexp.MustCompile(`^[\w@:./-]+$`)
-
-// shellFlag returns a flag with a leading space, or nothing for an empty value.
-func shellFlag(name, value string) string {
-	if value == "" {
-		return ""
-	}
-	if !shellWord.MatchString(value) {
-		value = "'" + strings.ReplaceAll(value, "'", `'\''`) + "'"
-	}
-	return " --" + name + "=" + value
 }
 
 func (o *options) restConfig() (*rest.Config, error) {

@@ -42,14 +42,15 @@ or failed and its last log lines. KIND is lease, pool or instance.`,
 			if err != nil {
 				return err
 			}
+			tree.EditMessages(filterOf(o.Out).target.Rewrite)
 			if output != "" {
-				return printStructured(o.Out, output, tree)
+				return printStructured(withoutFlags(o.Out), output, tree)
 			}
 			branches := describe.ASCII
 			if terminalWidth(o.Out) > 0 {
 				branches = describe.Unicode
 			}
-			_, err = io.WriteString(o.Out, tree.Text(branches))
+			_, err = io.WriteString(withoutFlags(o.Out), tree.Text(branches))
 			return err
 		},
 	}

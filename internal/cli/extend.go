@@ -111,7 +111,7 @@ func (s *session) requestTerm(ctx context.Context, lease *v1alpha1.ClusterLease,
 		return granted >= wanted || l.Status.ObservedGeneration >= patched.Generation || !l.Wanted()
 	})
 	if err != nil {
-		return nil, fmt.Errorf("the controller has not confirmed the extension: %w; try '%s check'", err, displayName)
+		return nil, fmt.Errorf("the controller has not confirmed the extension: %w; try '%s check -n %s'", err, displayName, patched.Namespace)
 	}
 	return lease, requireBound(lease)
 }

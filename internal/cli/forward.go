@@ -48,7 +48,7 @@ func (s *session) reportInternal(ctx context.Context, lease *v1alpha1.ClusterLea
 		return
 	}
 	service, _, _ := strings.Cut(host, ".")
-	s.printf("  Forward a port:  kubectl port-forward -n %s service/%s 8443:443%s", lease.Status.InstanceRef.Namespace, service, s.flags)
+	s.printf("  Forward a port:  kubectl port-forward -n %s service/%s 8443:443", lease.Status.InstanceRef.Namespace, service)
 	s.printf("  Add the flags:   --server https://127.0.0.1:8443 --tls-server-name %s", host)
 }
 

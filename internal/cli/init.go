@@ -114,13 +114,13 @@ func (s *initOptions) print(results []optin.Result) (err error) {
 			list.Items = append(list.Items, *result.Object)
 		case s.output == outputYAML || s.request.DryRun:
 			fmt.Fprintln(s.Out, "---")
-			err = cmp.Or(err, printStructured(s.Out, outputYAML, result.Object))
+			err = cmp.Or(err, printStructured(withoutFlags(s.Out), outputYAML, result.Object))
 		default:
 			fmt.Fprintln(s.Out, name, result.Action)
 		}
 	}
 	if len(list.Items) > 0 {
-		return printStructured(s.Out, outputJSON, list)
+		return printStructured(withoutFlags(s.Out), outputJSON, list)
 	}
 	return err
 }

@@ -74,7 +74,7 @@ func printKubeconfig(w io.Writer, format outputFormat, kubeconfig []byte) error 
 	if err != nil {
 		return err
 	}
-	return printStructured(w, format, json.RawMessage(converted))
+	return printStructured(withoutFlags(w), format, json.RawMessage(converted))
 }
 
 // credentials give access to a leased cluster. Only OpenShift has a password.

@@ -91,14 +91,14 @@ func leaseKey(lease *v1alpha1.ClusterLease) string { return lease.Namespace + "/
 
 func boundCondition(lease *v1alpha1.ClusterLease) string {
 	if lease.Status.BoundReason() == "" {
-		return "the controller has not reconciled it; try '" + displayName + " check'"
+		return "the controller has not reconciled it; try '" + displayName + " check -n " + lease.Namespace + "'"
 	}
 	return fmt.Sprintf("%s: %s", lease.Status.BoundReason(), lease.Status.BoundMessage())
 }
 
 // leaseCommand is a command line for the user to copy.
 func (c *clients) leaseCommand(verb string, lease *v1alpha1.ClusterLease) string {
-	return fmt.Sprintf("%s %s -n %s %s%s", displayName, verb, lease.Namespace, lease.Name, c.flags)
+	return fmt.Sprintf("%s %s -n %s %s", displayName, verb, lease.Namespace, lease.Name)
 }
 
 // printLease writes the lease to stdout if --output is set.
@@ -109,7 +109,11 @@ func (o *options) printLease(format outputFormat, lease *v1alpha1.ClusterLease) 
 	lease = lease.DeepCopy()
 	lease.SetGroupVersionKind(v1alpha1.SchemeGroupVersion.WithKind("ClusterLease"))
 	lease.ManagedFields = nil
-	return printStructured(o.Out, format, lease)
+	// Labels, annotations and the spec are the user's own data.
+	for n, c := range lease.Status.Conditions {
+		lease.Status.Conditions[n].Message = filterOf(o.Out).target.Rewrite(c.Message)
+	}
+	return printStructured(withoutFlags(o.Out), format, lease)
 }
 
 // leaseChange has the mutable fields of a lease's spec.

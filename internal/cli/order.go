@@ -158,7 +158,7 @@ func (s *session) create(ctx context.Context, wanted *v1alpha1.ClusterLease) (le
 	})
 	switch {
 	case apierrors.IsNotFound(err):
-		return nil, fmt.Errorf("%w; '%s check' tests the installation and the namespace", err, displayName)
+		return nil, fmt.Errorf("%w; '%s check -n %s' tests the installation and the namespace", err, displayName, wanted.Namespace)
 	case err != nil && transient(err):
 		s.printf("warning: the lease may have been created; to be sure, run: %s --ignore-not-found", s.leaseCommand("release", wanted))
 		return nil, err

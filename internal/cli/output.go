@@ -9,8 +9,6 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
-
-	"opdev.io/guestcluster/internal/base/printable"
 )
 
 // outputFormat is the value of --output. It is empty for text.
@@ -38,30 +36,28 @@ func (f *outputFormat) Set(value string) error {
 
 // printStructured writes value as YAML if the format says so, and otherwise as JSON.
 func printStructured[T any](w io.Writer, format outputFormat, value T) error {
+	encoded, err := encodeJSON(value)
+	if err != nil {
+		return err
+	}
+	encoded = filterOf(w).applyToJSON(encoded)
+	text := escapeControls(encoded, jsonEscape)
+	if format == outputYAML {
+		if text, err = toYAML(encoded); err != nil {
+			return err
+		}
+	}
+	_, err = io.WriteString(withoutFlags(w), text)
+	return err
+}
+
+func encodeJSON[T any](value T) (string, error) {
 	var encoded strings.Builder
 	encoder := json.NewEncoder(&encoded)
 	encoder.SetIndent("", "    ")
 	encoder.SetEscapeHTML(false)
 	err := encoder.Encode(value)
-	if err != nil {
-		return err
-	}
-	text := escapeControls(encoded.String(), jsonEscape)
-	if format == outputYAML {
-		if text, err = toYAML(encoded.String()); err != nil {
-			return err
-		}
-	}
-	_, err = io.WriteString(w, text)
-	return err
-}
-
-// unfiltered is for the plugin's own cursor movements, the output of the user's command, and the kubeconfig.
-func unfiltered(w io.Writer) io.Writer {
-	if filter, ok := w.(printable.Writer); ok {
-		return filter.To
-	}
-	return w
+	return encoded.String(), err
 }
 
 // terminalWidth returns the number of columns, or 0 if w is not a terminal.

@@ -11,7 +11,6 @@ import (
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
 
-	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/internal/cli/status"
 )
@@ -86,7 +85,7 @@ func (s *statusOptions) show(report *status.Report) error {
 		if err != nil {
 			return err
 		}
-		_, err = terminal.WriteString(screenFrame(printable.Text(text), width, height))
+		_, err = terminal.WriteString(screenFrame(filterOf(s.Out).apply(text), width, height))
 		return err
 	}
 	if s.watch {

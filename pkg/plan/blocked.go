@@ -70,7 +70,7 @@ func (p *poolPlanner) firstBlocked() string {
 			left := statusGrace - p.now.Sub(i.NoStatusSince)
 			p.lookAgain(left)
 			if left <= 0 {
-				i.Blocked = "it has no status; a refused status write is reported in kubectl events --for clusterinstance/" + i.Name
+				i.Blocked = "it has no status; a refused status write is reported in kubectl events -n " + p.Namespace + " --for clusterinstance/" + i.Name
 			}
 		}
 		if !i.Foreign && i.Blocked != "" && (first.Blocked == "" || i.Slot < first.Slot) {

@@ -20,10 +20,10 @@ func TestBlockedInstancesReachPoolAndLease(t *testing.T) {
 		"the lowest slot, in any order":     {[]PoolInstance{{Slot: 1, Blocked: "b"}, {Name: "p-0", Blocked: "a"}, {Slot: 2, Blocked: "c"}}, "instance p-0: a"},
 		"no instance of another pool":       {[]PoolInstance{{Foreign: true, Blocked: "a"}}, ""},
 		"no new instance":                   {[]PoolInstance{{NoStatusSince: noon}}, ""},
-		"a status that is never written":    {[]PoolInstance{{NoStatusSince: noon.Add(-statusGrace)}}, "no status"},
+		"a status that is never written":    {[]PoolInstance{{NoStatusSince: noon.Add(-statusGrace)}}, "no status; a refused status write is reported in kubectl events -n clusters --for"},
 	} {
 		pool := &v1alpha1.ClusterPool{Spec: v1alpha1.ClusterPoolSpec{MaxSize: 4, WarmSpares: 4, MaxConcurrent: 4}}
-		next := Pool(PoolFacts{Spec: pool.Spec, Instances: row.instances, Allowed: v1alpha1.Verdict{OK: true}}, noon)
+		next := Pool(PoolFacts{Namespace: "clusters", Spec: pool.Spec, Instances: row.instances, Allowed: v1alpha1.Verdict{OK: true}}, noon)
 		pool.MarkHealthy(next.Healthy)
 		wait := WaitFor(pool, 1, 1)
 		if (wait.Reason == v1alpha1.ReasonInstanceBlocked) != (row.want != "") || !strings.Contains(wait.Message, row.want) || len(next.Create) == 0 {

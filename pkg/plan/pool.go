@@ -73,6 +73,7 @@ func (i PoolInstance) free() bool { return !i.Claimed && !i.Named }
 
 // PoolFacts is what a pool's supply is decided from.
 type PoolFacts struct {
+	Namespace string
 	Spec      v1alpha1.ClusterPoolSpec
 	Status    v1alpha1.ClusterPoolStatus
 	Instances []PoolInstance

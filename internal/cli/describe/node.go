@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/cli/plaintext"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -67,6 +68,27 @@ func (n *Node) failed(err error) bool {
 		n.Unread = append(n.Unread, plaintext.Line(err.Error()))
 	}
 	return err != nil
+}
+
+// EditMessages edits the text that is about the management cluster. It skips what the steps of a run wrote,
+// which may be about the leased cluster, unless the run prepares a bundle.
+func (n *Node) EditMessages(edit func(string) string) {
+	if n.Kind == "PipelineRun" && n.Namespace != guestcluster.BundleNamespace {
+		return
+	}
+	for i, d := range n.Details {
+		if d.Name != string(v1alpha1.ReasonSetupFailed) {
+			n.Details[i].Value = edit(d.Value)
+		}
+	}
+	for _, lines := range [][]string{n.Log, n.Unread} {
+		for i := range lines {
+			lines[i] = edit(lines[i])
+		}
+	}
+	for _, child := range n.Children {
+		child.EditMessages(edit)
+	}
 }
 
 // Branches are the prefixes of a child, of the last child, and of the lines between children.

@@ -31,7 +31,7 @@ func (d Describer) lease(ctx context.Context, parent *Node, l *v1alpha1.ClusterL
 	n := parent.child("ClusterLease", l.Namespace, l.Name, string(cmp.Or(l.Status.Phase, v1alpha1.LeasePending)))
 	n.conditions(l.Status.Conditions)
 	if len(l.Status.Conditions) == 0 {
-		n.detail("Status", "the controller has not reconciled this lease; run 'kubectl guestcluster check'")
+		n.detail("Status", "the controller has not reconciled this lease; run 'kubectl guestcluster check -n "+l.Namespace+"'")
 	}
 	if holder := l.Spec.HolderRef; holder != nil {
 		n.detail("Holder", holder.Kind+"/"+holder.Name)

@@ -21,7 +21,7 @@ import (
 )
 
 func (r *Reconciler) observe(pool *v1alpha1.ClusterPool, hash string, allowed v1alpha1.Verdict) (plan.PoolFacts, error) {
-	facts := plan.PoolFacts{Spec: pool.Spec, Status: pool.Status, Allowed: allowed}
+	facts := plan.PoolFacts{Namespace: pool.Namespace, Spec: pool.Spec, Status: pool.Status, Allowed: allowed}
 	pool = pool.DeepCopy()
 	pool.MarkAllowed(allowed) // plan.Outdated must see this verdict before it is stored
 	var err error

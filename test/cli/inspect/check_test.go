@@ -82,7 +82,7 @@ func TestCheckFixesCI(t *testing.T) {
 	f.pool("q", custom+", allowedNamespaces: {matchLabels: {team: green}}", "")
 	f.repair("-n $CI --pool $NS/q", "Access to pool $NS/q", check.Fail)
 	viewer := f.user("view", "$CI")
-	f.repair("-n $CI"+viewer, "Your permissions", check.Warn, "USER", strings.TrimPrefix(viewer, " --as="))
+	f.repair("-n $CI"+viewer, "Your permissions", check.Warn, "USER", strings.TrimPrefix(viewer, " --as="), viewer, "") // as an administrator
 
 	f.run(0, "check -n $CI"+f.user("admin", "$CI"), "pass +Controller permissions for leases", "unknown +Controller: .*forbidden")
 	const external = "check -n $CI --as=system:serviceaccount:$CI:guestcluster-ci"

@@ -28,6 +28,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/cli"
+	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/test/internal/server"
 	"opdev.io/guestcluster/test/rig/builds"
 )
@@ -149,7 +150,19 @@ func (f *fixture) expand(text string) string {
 
 func (f *fixture) main(ctx context.Context, line string, stdout, stderr io.Writer) int {
 	args := slices.Insert(strings.Fields("kubectl-guestcluster "+f.expand(line)), 2, "--kubeconfig="+f.kubeconfig)
-	return cli.Main(ctx, args, genericiooptions.IOStreams{Out: stdout, ErrOut: stderr})
+	flag := " --kubeconfig=" + plaintext.Quote(f.kubeconfig)
+	return cli.Main(ctx, args, genericiooptions.IOStreams{Out: without{stdout, flag}, ErrOut: without{stderr, flag}})
+}
+
+// without removes the fixture's own flag from the commands that the plugin prints.
+type without struct {
+	to   io.Writer
+	flag string
+}
+
+func (w without) Write(p []byte) (int, error) {
+	_, err := io.WriteString(w.to, strings.ReplaceAll(string(p), w.flag, ""))
+	return len(p), err
 }
 
 // run returns stdout and stderr, after matching them against patterns.
