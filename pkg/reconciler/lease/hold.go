@@ -76,6 +76,9 @@ func (r *Reconciler) grant(ctx context.Context, lease *v1alpha1.ClusterLease) (r
 	if refused = plan.HoldsExhausted(pool); refused != "" {
 		return refused, nil
 	}
+	if err := r.checkFresh(ctx, lease); err != nil {
+		return "", err
+	}
 	pool.Status.HoldGrants = append(pool.Status.HoldGrants, lease.Claim())
 	if _, err := pools.UpdateStatus(ctx, pool, metav1.UpdateOptions{}); err != nil {
 		return "", fmt.Errorf("record the hold in pool %s: %w", lease.PoolKey(), err)

@@ -19,6 +19,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/sizelimit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -115,6 +116,12 @@ func settle(err error) error {
 		return controller.NewRequeueAfter(conflictPause)
 	}
 	return err
+}
+
+// checkFresh precedes each write that gives a lease something, because the cache may not show yet
+// that the lease has ended. It returns a conflict if the lease has changed.
+func (r *Reconciler) checkFresh(ctx context.Context, lease *v1alpha1.ClusterLease) error {
+	return kit.Unchanged(ctx, r.Client.GuestclusterV1alpha1().ClusterLeases(lease.Namespace), lease)
 }
 
 // conflictPause only covers the time until the event of the other write.
@@ -238,6 +245,9 @@ func (r *Reconciler) claim(ctx context.Context, lease *v1alpha1.ClusterLease, in
 	if state.Ended() {
 		r.EnqueueAfter(lease, conflictPause)
 		return nil
+	}
+	if err := r.checkFresh(ctx, lease); err != nil {
+		return err
 	}
 	if err = claim.Write(ctx, r.Client, lease, instance); denial.Is(err) {
 		return r.blocked(ctx, lease, *refusal(lease, err))

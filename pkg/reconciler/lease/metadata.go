@@ -20,6 +20,9 @@ var loading sync.Mutex
 
 // deliver creates the access Secret, also with the labels and annotations that the cache has omitted.
 func (r *Reconciler) deliver(ctx context.Context, lease *v1alpha1.ClusterLease, instance *v1alpha1.ClusterInstance, source *corev1.Secret) (*plan.Obstacle, error) {
+	if err := r.checkFresh(ctx, lease); err != nil {
+		return nil, err
+	}
 	if sizelimit.OriginalSize(lease) == 0 {
 		return r.ensureSecret(ctx, lease, accessSecret(lease, instance, source))
 	}

@@ -79,7 +79,12 @@ func TestAnOldLeaseLeavesTheSecretOfItsSuccessor(t *testing.T) {
 	theirs := resources.AccessSecret(live, &corev1.Secret{Data: map[string][]byte{guestcluster.KubeconfigKey: []byte("theirs")}})
 	kube := kubefake.NewSimpleClientset(theirs, &corev1.Secret{ObjectMeta: i.ChildMeta(i.KubeconfigSecretName()), Data: map[string][]byte{
 		guestcluster.KubeconfigKey: []byte(guestKubeconfig), guestcluster.RunUIDKey: []byte("r1")}})
-	r := &Reconciler{Client: clientfake.NewSimpleClientset(live, i), Kube: kube, Clock: clocktesting.NewFakePassiveClock(restoreNow), Metrics: metrics.New(t.Context())}
+	client, reads := clientfake.NewSimpleClientset(live, i), 0
+	client.PrependReactor("get", "clusterleases", func(clienttesting.Action) (bool, runtime.Object, error) {
+		reads++
+		return reads == 1, cached.DeepCopy(), nil // the leader was stopped after this read
+	})
+	r := &Reconciler{Client: client, Kube: kube, Clock: clocktesting.NewFakePassiveClock(restoreNow), Metrics: metrics.New(t.Context())}
 	if err := r.handOver(t.Context(), cached, i, nil); err == nil || !strings.Contains(err.Error(), "was deleted and recreated") {
 		t.Errorf("error %v", err)
 	}
