@@ -11,7 +11,8 @@ import (
 	"opdev.io/guestcluster/test/rigtest"
 )
 
-// The example pipeline loads an image and runs it on two nodes with volumes. The release leaves nothing.
+// The example pipeline loads an image and runs it on two nodes with volumes. The release leaves nothing,
+// although a container of the guest is frozen.
 // It does not overlap with other tests: on two slow cores, its nodes would get too little CPU time to start.
 func TestPodLease(t *testing.T) {
 	const run = "test-an-image-1"
@@ -23,6 +24,9 @@ func TestPodLease(t *testing.T) {
 	noError(t, err)
 	checkSCC(t, pool.Namespace, guestcluster.NodeLabel, "privileged")
 	checkHostText(t, "the nodes and the step", podLogs(t, pool.Namespace), canaries(t, ns, cluster.Lease), "Multi-User System")
+	nodes, err := pool.NodePods(ctx)
+	noError(t, err)
+	freeze(t, pool, &nodes[0], freezeSandbox)
 
 	waitSucceeded(t, ns, run)
 	_, err = rig.WorkloadNodes(ctx, ns, run)

@@ -2,9 +2,11 @@ package provider
 
 import (
 	"cmp"
+	"context"
 
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"opdev.io/guestcluster/internal/controller/expose"
@@ -42,6 +44,8 @@ type Child struct {
 	Guest, Last bool
 	// Evidence explains a failure, and is kept until the instance is deleted.
 	Evidence bool
+	// Lingering, if set, is called while the deleted child still exists. It may help it to end, and returns why it has not, or "".
+	Lingering func(ctx context.Context, live metav1.Object) string
 }
 
 // In returns the child's namespace.

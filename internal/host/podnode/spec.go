@@ -30,6 +30,10 @@ var (
 	startScript string
 	//go:embed scripts/confine.sh
 	confineScript string
+	//go:embed scripts/thaw.sh
+	thawScript string
+	//go:embed scripts/shutdown.sh
+	shutdownScript string
 	//go:embed scripts/boot.sh
 	bootScript string
 
@@ -58,7 +62,7 @@ func Spec(job *podjob.Job, node int) corev1.PodSpec {
 		Name: podjob.Container, Image: job.Template.Image,
 		Command: []string{"/bin/sh", "-c", literal(fmt.Sprintf("not_node_image=%d\n%s", podjob.ExitNotNodeImage, startScript)), "start"},
 		Args: []string{
-			literal(InotifyScript + confineScript + bootScript), volumePath,
+			literal(InotifyScript + confineScript + thawScript + shutdownScript + bootScript), volumePath,
 			strconv.FormatInt((job.Memory.Value()-systemMemory)>>10, 10), strconv.Itoa(int(job.Cores)), strconv.Itoa(InotifyInstances(node)),
 		},
 		// systemd reports its progress only to a terminal.
@@ -78,8 +82,9 @@ func Spec(job *podjob.Job, node int) corev1.PodSpec {
 		Containers: []corev1.Container{container},
 		Volumes:    []corev1.Volume{{Name: "data", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}}},
 		// A restarted container would have lost the node's files.
-		RestartPolicy:                 corev1.RestartPolicyNever,
-		TerminationGracePeriodSeconds: new(int64(1)),
+		RestartPolicy: corev1.RestartPolicyNever,
+		// Only a busy node needs this long for scripts/shutdown.sh.
+		TerminationGracePeriodSeconds: new(int64(10)),
 		AutomountServiceAccountToken:  new(false),
 		EnableServiceLinks:            new(false),
 	}

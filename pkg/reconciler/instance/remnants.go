@@ -103,7 +103,7 @@ func (r *Reconciler) remove(ctx context.Context, i *v1alpha1.ClusterInstance, c 
 	if ours, err = r.owns(ctx, i, c, live); err != nil || !ours {
 		return nil, err
 	}
-	return describe(c, live), nil
+	return describe(ctx, c, live), nil
 }
 
 func (r *Reconciler) clientOf(i *v1alpha1.ClusterInstance, c provider.Child) dynamic.ResourceInterface {
@@ -131,11 +131,16 @@ func (r *Reconciler) owns(ctx context.Context, i *v1alpha1.ClusterInstance, c pr
 	return resources.Owns(i, parent), nil
 }
 
-func describe(c provider.Child, live *unstructured.Unstructured) *plan.Remnant {
+func describe(ctx context.Context, c provider.Child, live *unstructured.Unstructured) *plan.Remnant {
 	left, finalizers := plan.Remnant{Text: c.Kind + " " + c.Name}, live.GetFinalizers()
 	if len(finalizers) > 0 {
 		left.Text += " (kept by finalizer " + strings.Join(finalizers, ", ") + ")"
 		left.Straggler = c.Resource == runGVR && live.GetDeletionTimestamp() != nil
+	}
+	if c.Lingering != nil {
+		if why := c.Lingering(ctx, live); why != "" {
+			left.Text += " (" + why + ")"
+		}
 	}
 	return &left
 }

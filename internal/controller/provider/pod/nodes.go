@@ -3,6 +3,7 @@ package pod
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -34,6 +35,10 @@ func (p *Provider) startNodes(ctx context.Context, i *v1alpha1.ClusterInstance, 
 		}
 		made, _ := strconv.Atoi(live.Labels[guestcluster.AttemptLabel]) // a missing label counts as the first attempt
 		if made >= attempt(i) && live.DeletionTimestamp == nil {
+			continue
+		}
+		if why := p.rescue(ctx, i, live); why != "" {
+			ending = slices.Insert(ending, 0, live.Name+" ("+why+")")
 			continue
 		}
 		if ending = append(ending, live.Name); live.DeletionTimestamp != nil {

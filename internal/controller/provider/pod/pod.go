@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
@@ -76,10 +77,11 @@ func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, _ prov
 }
 
 // Teardown lists the node pods before their NetworkPolicy.
-func (*Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
+func (p *Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
+	rescue := func(ctx context.Context, live metav1.Object) string { return p.rescue(ctx, i, live) }
 	var children []provider.Child
 	for _, name := range i.NodePodNames() {
-		children = append(children, provider.Child{Resource: corev1.SchemeGroupVersion.WithResource("pods"), Kind: "Pod", Name: name, Guest: true})
+		children = append(children, provider.Child{Resource: corev1.SchemeGroupVersion.WithResource("pods"), Kind: "Pod", Name: name, Guest: true, Lingering: rescue})
 	}
 	children = append(children, provider.CommonChildren(i)...)
 	return provider.Teardown{Children: append(children, provider.PolicyChild(i))}

@@ -1,4 +1,4 @@
-# Prepares the container and becomes the image's init. It follows inotify.sh and confine.sh.
+# Prepares the container and becomes the image's init. It follows inotify.sh, confine.sh and shutdown.sh.
 # Arguments: the cgroups, the volume, KiB of memory for pods, cores, inotify instances.
 set -Eeuo pipefail
 trap 'echo "the node cannot boot: $BASH_COMMAND failed" >&2' ERR
@@ -12,6 +12,7 @@ mount -t tmpfs tmpfs /tmp
 mount_cgroups "$cgroups"
 guard_sysctls
 guard_devices
+install_shutdown
 
 # Overlays cannot be on the container's overlay. A volume on all of /var would hide the preloaded images.
 for folder in /var/lib/{kubelet,etcd,containerd/io.containerd.snapshotter.v1.overlayfs} /var/local-path-provisioner; do

@@ -33,7 +33,7 @@ containers:
 enableServiceLinks: false
 hostname: control-plane
 restartPolicy: Never
-terminationGracePeriodSeconds: 1
+terminationGracePeriodSeconds: 10
 volumes:
 - emptyDir: {}
   name: data
