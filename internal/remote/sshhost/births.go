@@ -77,13 +77,14 @@ func (b *baseline) olderPatterns() string {
 }
 
 // differences adds what cleaning has kept to the differences of a later snapshot. It leaves out older logs under a new name.
-func (b *baseline) differences(now snapshot, births []birth, kept []difference) []difference {
+func (b *baseline) differences(now snapshot, births []birth, outcome cleaned) []difference {
 	movedLogs := slices.DeleteFunc(b.older(births), func(p string) bool { return !isLog(p) || b.State.has(kindPath, p) })
+	movedLogs = append(movedLogs, outcome.logs...)
 	found := slices.DeleteFunc(b.State.differences(now), func(d difference) bool {
 		name := unescape(d.name)
 		return d.kind == kindPath && slices.ContainsFunc(movedLogs, func(log string) bool { return within(log, name) || within(name, log) })
 	})
-	for _, d := range kept {
+	for _, d := range outcome.kept {
 		if !slices.ContainsFunc(found, func(other difference) bool { return other.kind == d.kind && other.name == d.name }) {
 			found = append(found, d)
 		}

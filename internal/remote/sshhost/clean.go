@@ -38,7 +38,9 @@ type cleaner struct {
 // cleaned is the outcome of a cleaning.
 type cleaned struct {
 	traces traces
-	kept   []difference
+	// kept and logs are the sweep's. kept also has the files of the journal that remain.
+	kept []difference
+	logs []string
 	// refusal names the first listed directory that was not emptied.
 	refusal error
 }
@@ -86,7 +88,7 @@ func (c cleaner) cleanOnce(ctx context.Context) (cleaned, error) {
 		"originals_dir": c.originals, "listed_boot_id": stopped.out.text("listed-boot-id"),
 		"deadline": strconv.FormatInt(number(s.out.text("uptime"))+listingLifetime, 10),
 	}
-	outcome.kept = final.kept
+	outcome.kept, outcome.logs = final.kept, final.logs
 	for _, e := range s.entries {
 		u := s.planUndo(e, final)
 		u.addTo(vars, e.number)
@@ -115,8 +117,9 @@ func (c cleaner) lapsingRefusal(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, r := range newSurvey(c.before, parseSections(out)).planSweep(c.directories()).refusals {
-		if r.lapses {
+	s := newSurvey(c.before, parseSections(out))
+	for _, directory := range c.directories() {
+		if r := s.refuse(directory, s.mounts); r != nil && r.lapses {
 			return r.HostProblem
 		}
 	}

@@ -24,8 +24,8 @@ type refusal struct {
 	lapses bool
 }
 
-// refuse returns nil for a directory that may be emptied.
-func (s *survey) refuse(listed v1alpha1.HostDirectory) *refusal {
+// refuse returns nil for a directory that may be emptied while the host has the mounts.
+func (s *survey) refuse(listed v1alpha1.HostDirectory, mounts mountTable) *refusal {
 	because := func(lapses bool, cause, name, remedy string) *refusal {
 		cause = fmt.Sprintf(cause, bounded(escape(name), maxItemLength))
 		return &refusal{sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf("%s was not emptied, because %s; %s, and retry", listed, cause, remedy)), lapses}
@@ -36,9 +36,8 @@ func (s *survey) refuse(listed v1alpha1.HostDirectory) *refusal {
 		return because(true, "the symbolic link %s was created during the claim and may lead to the owner's data", link,
 			"remove the link, or list its target in spec.reset.emptyDirectories instead")
 	}
-	mounts := s.mounts.afterUnmounting(p.resolved)
-	if m, ok := mounts.firstNew(p.resolved); ok {
-		return because(true, "%s was mounted during the claim and may hold the owner's data", m.target, "unmount that, or "+unlist)
+	if m, ok := mounts.firstChange(p.resolved); ok {
+		return because(true, "%s was mounted or unmounted during the claim and may show the owner's data", m.target, "undo that, or "+unlist)
 	}
 	if m, ok := mounts.share(p.resolved); ok {
 		return because(false, "it is on the network share %s, which other hosts may use", m.target, unlist)
@@ -69,7 +68,7 @@ func aliases(directory string, mounts mountTable) []string {
 	var paths []string
 	for _, m := range mounts {
 		switch {
-		case m.device != holder.device, m.change != "": // the reset unmounts a new one, or it quarantines the host
+		case m.device != holder.device, m.newTarget: // the reset unmounts it, or it quarantines the host
 		case within(stored, m.root):
 			paths = append(paths, path.Join(m.target, strings.TrimPrefix(stored, m.root)))
 		case within(m.root, stored):

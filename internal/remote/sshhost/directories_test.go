@@ -59,3 +59,11 @@ func TestNothingIsEmptiedThroughANewLink(t *testing.T) {
 		t.Errorf("%q, %v", w.scratch, w.refusals)
 	}
 }
+
+func TestAHomeThatIsNowInAListedDirectoryIsNotEmptied(t *testing.T) {
+	b := &baseline{FileSystems: []string{"/ ext4 8:1 /", "/home ext4 8:2 /"}}
+	out := sections{"file-systems": {"/ ext4 8:1 /\n/home ext4 8:1 /srv/volumes/home"}, "place /srv/volumes": {"/srv/volumes"}}
+	if w := newSurvey(b, out).planSweep([]v1alpha1.HostDirectory{"/srv/volumes"}); len(w.scratch) > 0 {
+		t.Errorf("%q is emptied", w.scratch)
+	}
+}

@@ -1,7 +1,9 @@
 package sshhost
 
 import (
+	"cmp"
 	"fmt"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -17,14 +19,22 @@ var localFUSE = regexp.MustCompile(`^fuse\.(mergerfs|fuse-overlayfs)$`)
 
 // mount shows the directory root of a file system at target.
 type mount struct {
-	target, fsType, device, root, uuid string
-	// change is empty for a mount of the baseline.
+	target, fsType, device, root string
+	// id names the file system in every boot, if it is known.
+	id string
+	// change is empty for a mount that is as it was at the claim.
 	change change
+	// newTarget is true if nothing was mounted there at the claim.
+	newTarget bool
 }
 
-// fileSystems returns a line for each mount: findmnt's, and the file system's UUID if udev knows it.
+// fileSystems returns a line for each mount: its target, type, device and root, and the ID of its file system.
 func fileSystems(out sections) []string {
+	// Btrfs shows a device number that no disk has, so its UUID is found by the disk's name.
 	uuids := map[string]string{}
+	for _, line := range out.lines("uuid-names") {
+		uuids["/dev/"+path.Base(word(line, 1))] = escape(word(line, 0))
+	}
 	for _, line := range out.lines("uuids") {
 		major, majorErr := strconv.ParseUint(word(line, 0), 16, 32)
 		minor, minorErr := strconv.ParseUint(word(line, 1), 16, 32)
@@ -34,68 +44,86 @@ func fileSystems(out sections) []string {
 	}
 	var lines []string
 	for _, line := range out.lines("file-systems") {
-		lines = append(lines, strings.TrimSpace(line+" "+uuids[word(line, 2)]))
+		fsType, device, source := word(line, 1), word(line, 2), word(line, 4)
+		id := cmp.Or(uuids[device], uuids[source])
+		if fsType == "zfs" {
+			id = source
+		}
+		lines = append(lines, strings.TrimSpace(strings.Join([]string{word(line, 0), fsType, device, word(line, 3), id}, " ")))
 	}
 	return lines
 }
 
 func parseMount(line string) mount {
-	return mount{target: unescape(word(line, 0)), fsType: word(line, 1), device: word(line, 2), root: unescape(word(line, 3)), uuid: word(line, 4)}
+	return mount{target: unescape(word(line, 0)), fsType: word(line, 1), device: word(line, 2), root: unescape(word(line, 3)), id: word(line, 4)}
 }
 
 // replaces is true if m shows other files than the baseline's mount at its target.
-// Device numbers change with a boot, and so does the directory of a system image.
 func (m mount) replaces(old mount, sameBoot bool) bool {
-	haveUUIDs := m.uuid != "" && old.uuid != ""
+	haveIDs := m.id != "" && old.id != ""
+	// Each update of such a system mounts /etc and /usr from another directory.
+	systemImage := strings.Contains(old.root, "/ostree/")
 	switch {
 	case old.fsType == "":
 		return false
-	case haveUUIDs && m.uuid != old.uuid:
+	case haveIDs && m.id != old.id, m.root != old.root && !systemImage:
 		return true
 	case sameBoot:
-		return m.device != old.device || m.root != old.root
+		return m.device != old.device
 	}
 	return m.fsType != old.fsType
 }
 
-// hides is false for what an automounter mounts, and for a copy of the mount below, as mount propagation creates.
-func (m mount) hides(below mount) bool {
-	duplicate := m.device == below.device && m.root == below.root
-	return below.fsType != "autofs" && !duplicate
-}
+// repeats is true for a copy of the mount below, as mount propagation creates.
+func (m mount) repeats(below mount) bool { return m.device == below.device && m.root == below.root }
 
 func (m mount) difference() difference { return difference{m.change, kindMount, escape(m.target)} }
 
 // mountTable has a host's mounts in the kernel's order.
 type mountTable []mount
 
-// compareMounts marks the mounts that are new or show another file system. Without a baseline it marks none.
+// compareMounts marks the mounts that are new or show another file system, and adds those that are missing.
+// Without a baseline it marks none.
 func (b *baseline) compareMounts(out sections) mountTable {
 	recorded := b.FileSystems
 	if len(recorded) == 0 {
 		recorded = b.Mounts
 	}
-	stacks := map[string][]mount{}
+	var table mountTable
+	for _, line := range fileSystems(out) {
+		table = append(table, parseMount(line))
+	}
+	before, seen := map[string][]mount{}, map[string][]mount{}
 	for _, line := range recorded {
 		m := parseMount(line)
-		stacks[m.target] = append(stacks[m.target], m)
+		before[m.target] = append(before[m.target], m)
 	}
-	var table mountTable
-	seen := map[string][]mount{}
-	for _, line := range fileSystems(out) {
-		m := parseMount(line)
-		stack, below := stacks[m.target], seen[m.target]
+	// What an automounter of the baseline mounts comes and goes.
+	var automounts []string
+	for _, m := range table {
+		if m.fsType == "autofs" && len(before[m.target]) > 0 {
+			automounts = append(automounts, m.target)
+		}
+	}
+	for i := range table {
+		m := &table[i]
+		stack, below := before[m.target], seen[m.target]
+		m.newTarget = len(stack) == 0
 		switch {
-		case len(recorded) == 0, m.target == "/":
+		case len(recorded) == 0, m.target == "/", withinAny(m.target, automounts):
 		case len(below) < len(stack):
 			if m.replaces(stack[len(below)], out.text("listed-boot-id") == b.BootID) {
 				m.change = changed
 			}
-		case len(below) == 0 || m.hides(below[len(below)-1]):
+		case len(below) == 0 || !m.repeats(below[len(below)-1]):
 			m.change = added
 		}
-		seen[m.target] = append(below, m)
-		table = append(table, m)
+		seen[m.target] = append(below, *m)
+	}
+	for _, target := range slices.Sorted(maps.Keys(before)) {
+		if gone := len(seen[target]) == 0 && target != "/"; gone && !withinAny(target, automounts) {
+			table = append(table, mount{target: target, change: missing})
+		}
 	}
 	return table
 }
@@ -105,8 +133,8 @@ func (t mountTable) afterUnmounting(root string) mountTable {
 	return slices.DeleteFunc(slices.Clone(t), func(m mount) bool { return m.change == added && within(m.target, root) })
 }
 
-// firstNew returns a mount at or above a path that the baseline lacks.
-func (t mountTable) firstNew(p string) (mount, bool) {
+// firstChange returns a mount at or above a path that is not as it was at the claim.
+func (t mountTable) firstChange(p string) (mount, bool) {
 	for _, m := range t {
 		if m.change != "" && within(p, m.target) {
 			return m, true

@@ -24,7 +24,7 @@ var ownerScript string
 var (
 	harmlessActions = []string{"create", "edit", "save_by_rename"}
 	actionsBefore   = append([]string{"create", "rename", "move", "link_inside", "mount_inside"}, harmlessActions...)
-	actionsDuring   = append([]string{"add_key", "revoke_key", "configure", "move", "move_onto_ours", "link_over", "mount_over"}, actionsBefore...)
+	actionsDuring   = append([]string{"add_key", "revoke_key", "configure", "move", "move_onto_ours", "link_over", "mount_over", "unmount"}, actionsBefore...)
 )
 
 const (
@@ -118,6 +118,7 @@ func (p *ownerPlay) claim() *baseline {
 	before, provision := newBaseline(v1alpha1.HostClaim{}, p.snapshot()), provisionAndUse
 	if p.released {
 		before = &baseline{Roots: before.Roots, Mounts: before.Mounts, State: before.State}
+		provision += `mkdir "$work_dir/cloud-config"; touch "$work_dir/cloud-config/ended"`
 	} else {
 		provision += "record_results"
 	}
@@ -134,7 +135,7 @@ func (p *ownerPlay) reset(before *baseline) []string {
 		p.t.Fatal(err)
 	}
 	now := p.snapshot()
-	reports := texts(before.differences(parseSnapshot(now), parseBirths(now["births"]), outcome.kept))
+	reports := texts(before.differences(parseSnapshot(now), parseBirths(now["births"]), outcome))
 	if outcome.refusal != nil {
 		reports = append(reports, outcome.refusal.Error())
 	}
@@ -175,8 +176,8 @@ func (p *ownerPlay) judgeSharedFile(name, atRelease, now string, reports []strin
 		p.t.Errorf("the revoked key is back in %s", name)
 	}
 	onlyOursIsGone := now == strings.Replace(atRelease, "ours\n", "", 1)
-	keptAndReported := now == atRelease && len(reports) > 0 && name != ownersKeys
-	if !p.released && !onlyOursIsGone && !keptAndReported {
+	keptAndReported := now == atRelease && len(reports) > 0 && (name != ownersKeys || p.released)
+	if !onlyOursIsGone && !keptAndReported {
 		p.t.Errorf("%s was %q, and is %q", name, atRelease, now)
 	}
 }

@@ -54,8 +54,8 @@ type reset struct {
 	storedSize int
 	// facts are the latest that were read.
 	facts *Facts
-	// kept is what the last cleaning has left for the owner to judge.
-	kept []difference
+	// cleaned is the outcome of the last cleaning.
+	cleaned cleaned
 	// accepted is true once verification has found the differences that the job accepts.
 	accepted bool
 	rebooted bool
@@ -133,7 +133,7 @@ func (r *reset) clean(ctx context.Context, before *baseline) error {
 	if err != nil {
 		return err
 	}
-	r.kept = outcome.kept
+	r.cleaned = outcome
 	var healer func(sections) removals
 	if before != nil {
 		healer = func(now sections) removals { return heal(before.State, now, outcome.traces) }
@@ -187,7 +187,7 @@ func (r *reset) compare(ctx context.Context, s sections) ([]difference, error) {
 		return nil, nil
 	}
 	now := parseSnapshot(s)
-	differences, u := r.stored.differences(now, parseBirths(s["births"]), r.kept), newUpdates(r.stored.State, now)
+	differences, u := r.stored.differences(now, parseBirths(s["births"]), r.cleaned), newUpdates(r.stored.State, now)
 	if query, ok := u.query(differences); ok {
 		out, err := r.Run(ctx, query)
 		if err != nil {

@@ -29,7 +29,9 @@ type sweep struct {
 	skipped []string
 	marks   map[string]mark
 	// kept is what verification reports, although its snapshot may not show it.
-	kept     []difference
+	kept []difference
+	// logs are older entries of /var/log under a new name, which are no difference.
+	logs     []string
 	refusals []*refusal
 }
 
@@ -57,11 +59,11 @@ func (s *survey) planSweep(listed []v1alpha1.HostDirectory) sweep {
 		}
 	}
 	for _, directory := range listed {
-		if r := s.refuse(directory); r != nil {
+		resolved := s.place(string(directory)).resolved
+		if r := s.refuse(directory, s.mounts.afterUnmounting(resolved)); r != nil {
 			w.refusals = append(w.refusals, r)
 			continue
 		}
-		resolved := s.place(string(directory)).resolved
 		w.scratch = append(w.scratch, resolved)
 		w.marks[resolved] = markKnown
 	}
@@ -72,7 +74,7 @@ func (s *survey) planSweep(listed []v1alpha1.HostDirectory) sweep {
 	}
 	for _, root := range s.out["skipped"] {
 		// The snapshot compares the baseline's roots, and a new mount is reported itself.
-		if _, mounted := s.mounts.firstNew(root); !mounted && !slices.Contains(s.before.Roots, escape(root)) {
+		if _, mounted := s.mounts.firstChange(root); !mounted && !slices.Contains(s.before.Roots, escape(root)) {
 			w.kept = append(w.kept, difference{added, kindPath, escape(root)})
 		}
 	}
@@ -81,7 +83,7 @@ func (s *survey) planSweep(listed []v1alpha1.HostDirectory) sweep {
 
 func (s *survey) addRoot(w *sweep, root string) {
 	mounts := s.mounts.afterUnmounting(root)
-	if m, ok := mounts.firstNew(root); ok {
+	if m, ok := mounts.firstChange(root); ok {
 		w.skipped, w.kept = append(w.skipped, root), append(w.kept, m.difference())
 	} else if _, ok := mounts.share(root); ok {
 		w.skipped = append(w.skipped, root)
@@ -102,7 +104,9 @@ func (w *sweep) spare(name string) {
 			w.marks[above] = markThrough
 		}
 	}
-	if !isLog(name) {
+	if isLog(name) {
+		w.logs = append(w.logs, name)
+	} else {
 		w.kept = append(w.kept, difference{added, kindPath, escape(name)})
 	}
 }

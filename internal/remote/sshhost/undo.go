@@ -36,7 +36,7 @@ type undoing struct {
 func (s *survey) planUndo(e entry, w sweep) undoing {
 	// In these the sweep or the snapshot reports what stays.
 	swept := withinAny(e.path, w.roots) || withinAny(e.resolved(), w.roots)
-	m, mounted := s.mounts.firstNew(e.resolved())
+	m, mounted := s.mounts.firstChange(e.resolved())
 	switch {
 	case e.kind == createdTree:
 		return undoing{pending: w.marks[e.resolved()] != "" || slices.Contains(w.skipped, e.resolved())}
@@ -86,16 +86,16 @@ func undoReplaced(e entry, swept bool) undoing {
 	switch {
 	case e.before.is("absent"): // an earlier attempt has restored it
 		return undoing{}
-	case e.now.is("directory"), !recorded && revokesKey(e):
+	case e.now.is("directory"):
 		return keep(e, changed)
 	case !recorded, e.path == shadowBackup:
 		return undoing{action: actionRestore}
 	case e.now.description == e.after.description:
 		return undoing{action: actionRestore, seen: e.now.description}
-	case e.now.description == e.before.description, e.after.description == e.before.description:
-		return undoing{}
 	case ours:
 		return undoing{action: actionRestore}
+	case e.now.description == e.before.description, e.after.description == e.before.description:
+		return undoing{}
 	case e.now.is("absent"):
 		return keep(e, missing)
 	}
@@ -137,20 +137,9 @@ func revertAttributes(e entry) string {
 	return strings.Join(now, ":")
 }
 
-// revokesKey is true if restoring a file would authorize a key that it no longer has.
-func revokesKey(e entry) bool {
-	if !isKeyFile(e.path) || !e.before.hasText {
-		return false
-	}
-	if e.now.is("absent") {
-		return true
-	}
-	now := lines(e.now.text)
-	return e.now.hasText && slices.ContainsFunc(lines(e.before.text), func(line string) bool { return !slices.Contains(now, line) })
-}
-
 func onlyAppended(before, after version) bool {
-	return before.hasText && after.hasText && before.text != "" && strings.HasPrefix(after.text, before.text)
+	grown := before.text != "" && len(after.text) > len(before.text)
+	return grown && strings.HasPrefix(after.text, before.text)
 }
 
 func isKeyFile(name string) bool {

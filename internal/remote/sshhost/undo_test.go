@@ -55,12 +55,13 @@ func TestUndoKeepsWhatChangedAfterProvisioning(t *testing.T) {
 		"one of our keys, edited": {path: keys, before: "a|", after: "a|k|l|", now: "a|from=k|l|", want: "rewrite 644:0:0 a|from=k| changed file"},
 		"keys that we overwrote":  {path: keys, before: "a|", after: "k|", now: "k|x|", want: "changed file"},
 
-		"our configuration, edited":             {path: ours, before: "a|", after: "b|", now: "x|", want: "restore"},
-		"the owner's configuration, edited":     {path: ours, before: "a|", after: "a|b|", now: "x|b|", want: "rewrite 644:0:0 x|"},
-		"an older configuration moved there":    {path: ours, before: "a|", after: "b|", now: "x|", older: true, want: "changed file"},
-		"no recorded result":                    {before: "a|", now: "x|", want: "restore"},
-		"no recorded result, and the same keys": {path: keys, before: "a|", now: "a|k|", want: "restore"},
-		"no recorded result, and a revoked key": {path: keys, before: "a|b|", now: "b|k|", want: "changed file"},
+		"our configuration, edited":              {path: ours, before: "a|", after: "b|", now: "x|", want: "restore"},
+		"the owner's configuration, edited":      {path: ours, before: "a|", after: "a|b|", now: "x|b|", want: "rewrite 644:0:0 x|"},
+		"an older configuration moved there":     {path: ours, before: "a|", after: "b|", now: "x|", older: true, want: "changed file"},
+		"no recorded result":                     {before: "a|", now: "x|", want: "restore"},
+		"a change after an unknown result":       {path: keys, before: "a|b|", after: "unknown", now: "b|k|", want: "changed file"},
+		"an unknown result of our configuration": {path: ours, before: "a|", after: "unknown", now: "x|", want: "restore"},
+		"the owner's file was the same as ours":  {path: ours, before: "a|", after: "a|", now: "x|", want: "restore"},
 	} {
 		e := entry{
 			kind: replacedFile, path: cmp.Or(tt.path, "/etc/file"), older: tt.older,

@@ -56,12 +56,23 @@ remove_trees() {
 # section NAME starts a part of the output.
 section() { printf '\0=%s\0' "$1"; }
 
+# is_shared PATH succeeds for a file to which the owner's tools add lines, whoever has created it.
+is_shared() {
+  case $1 in
+    */.ssh/* | /etc/ssh/authorized_keys* | /etc/ssh/ssh_known_hosts | */.bashrc | */.bash_profile | */.profile) ;;
+    /etc/crontab | /var/spool/cron/* | /etc/environment | /etc/exports | /etc/fstab | /etc/crypttab) ;;
+    /etc/hosts.allow | /etc/hosts.deny | /etc/rc.local | /etc/sudoers | /etc/sysctl.conf) ;;
+    *) return 1 ;;
+  esac
+}
+
 # print_births reads NUL-terminated paths, and prints the birth time, inode and path of each that exists.
 print_births() { TZ=UTC0 xargs -0r stat --printf '%w %i %n\0' -- 2>/dev/null || true; }
 
 # print_file_systems identifies the mounts. It reads from no disk, because a pod's volume may be dead.
 print_file_systems() {
-  section file-systems; findmnt --raw --noheadings -o TARGET,FSTYPE,MAJ:MIN,FSROOT
+  section file-systems; findmnt --raw --noheadings --nofsroot -o TARGET,FSTYPE,MAJ:MIN,FSROOT,SOURCE
+  section uuid-names; find /dev/disk/by-uuid -type l -printf '%f %l\n' 2>/dev/null || true
   section uuids; stat -L -c '%t %T %n' /dev/disk/by-uuid/* 2>/dev/null || true
   section listed-boot-id; printf %s "$(</proc/sys/kernel/random/boot_id)"
 }

@@ -99,16 +99,6 @@ put_file() {
   if have restorecon; then restorecon "$1"; fi
 }
 
-# is_shared PATH succeeds for a file to which the owner's tools add lines, whoever has created it.
-is_shared() {
-  case $1 in
-    */.ssh/* | /etc/ssh/authorized_keys* | /etc/ssh/ssh_known_hosts | */.bashrc | */.bash_profile | */.profile) ;;
-    /etc/crontab | /var/spool/cron/* | /etc/environment | /etc/exports | /etc/fstab | /etc/crypttab) ;;
-    /etc/hosts.allow | /etc/hosts.deny | /etc/rc.local | /etc/sudoers | /etc/sysctl.conf) ;;
-    *) return 1 ;;
-  esac
-}
-
 # forget_results begins a part of provisioning that record_results ends.
 forget_results() { remove_trees "$results_dir"; }
 

@@ -43,7 +43,8 @@ for file in "$journal_dir"/*.entry; do
 done
 
 if [[ $listed ]]; then
-  while IFS= read -r path; do print_place "$path"; done <<<"$listed"
+  # Before bash 5.1, a here-string needs free space in /tmp.
+  while IFS= read -r path; do print_place "$path"; done < <(printf '%s\n' "$listed")
   protected=(/boot /etc /home /opt /srv /tmp /usr /var/{cache,lib,log} "$state_dir" "$cache_dir")
   while IFS=: read -r _ _ _ _ _ home shell; do
     if [[ $home == /* && $shell != */nologin && $shell != */false ]]; then protected+=("$home" "$home/.ssh"); fi

@@ -34,6 +34,15 @@ restore_zone() {
   done
 }
 
+# replace_file SOURCE PATH is atomic also between file systems. Half a file would count as the owner's change.
+replace_file() {
+  local new=$2.guestcluster-new
+  cp -aT --remove-destination -- "$1" "$new" || { rm -f -- "$new"; exit 1; }
+  [[ -L $new ]] || sync -- "$new"
+  mv -fT -- "$new" "$2"
+  sync -- "${2%/*}/"
+}
+
 # undo_file N PATH does what was decided for an entry, unless the file has changed since it was listed.
 undo_file() {
   local action=action_$1 seen=seen_$1 content=content_$1 attributes=attributes_$1
@@ -44,20 +53,20 @@ undo_file() {
     rmdir) if [[ -d $2 ]]; then rmdir -- "$2" 2>/dev/null || pending[$1]=1; fi ;;
     restore)
       exists "$backup" || return 0
-      rm -f -- "$new"
       mkdir -p -- "${2%/*}/"
-      mv -fT -- "$backup" "$2"
-      [[ -L $2 ]] || sync -- "$2"
+      replace_file "$backup" "$2"
+      rm -f -- "$backup"
       ;;
     rewrite)
       # The copy has the file's ACL and SELinux label. It is filled where no other user can replace it.
       cp -aT --remove-destination -- "$2" "$merged"
+      [[ ! -L $merged ]] || exit "$exit_stale"
       printf %s "${!content}" >"$merged"
       chown -- "${!attributes#*:}" "$merged"
       chmod -- "${!attributes%%:*}" "$merged"
-      mv -fT -- "$merged" "$new"
-      sync -- "$new"
-      mv -fT -- "$new" "$2"
+      replace_file "$merged" "$2"
+      # Another attempt would miss our lines, and report the file.
+      [[ ${pending[$1]-} ]] || rm -f -- "$journal_dir/$1.entry"
       ;;
   esac
   # The journal ends with the claim, and the backup may be the only copy of the owner's file.

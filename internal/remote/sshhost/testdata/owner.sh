@@ -53,6 +53,7 @@ rename() { choose_entry "$1" f,d,l && mv -T "$chosen" "$chosen.$3"; }
 move() { choose_entry "$1" f,d,l && choose_directory "$2" && mv -T "$chosen" "$directory/$3"; }
 move_onto_ours() { choose_entry "$1" f && mv -T "$chosen" /etc/app/ours.conf; }
 
+unmount() { umount --lazy /opt; }
 link_inside() { choose_directory "$1" && ln -s /disk/opt "$directory/$3"; }
 mount_inside() { choose_directory "$1" && mkdir "$directory/$3" && mount --bind /disk/opt "$directory/$3"; }
 
