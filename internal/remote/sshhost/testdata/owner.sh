@@ -55,7 +55,7 @@ move_onto_ours() { choose_entry "$1" f && mv -T "$chosen" /etc/app/ours.conf; }
 
 unmount() { umount --lazy /opt; }
 link_inside() { choose_directory "$1" && ln -s /disk/opt "$directory/$3"; }
-mount_inside() { choose_directory "$1" && mkdir "$directory/$3" && mount --bind /disk/opt "$directory/$3"; }
+mount_inside() { choose_directory "$1" && mkdir "$directory/$3" && mount --bind /disk/etc "$directory/$3"; }
 
 # These two also write new files to the disk, which no birth time protects.
 link_over() {
