@@ -70,7 +70,7 @@ systemctl restart ssh; ssh-keygen -qt ed25519 -N '' -f /run/wrong; ssh-keygen -q
 		w.run(cases[i].name, func(*testing.T) { w.wantReport(report, cases[i].reason, cases[i].text) })
 	}
 	log := w.sh(0, "journalctl --sync; journalctl -a -t sudo -o cat")
-	if !strings.Contains(log, "1 incorrect password attempt") || strings.Contains(log, "password attempts") || strings.Contains(log, "pa$$") {
+	if strings.Count(log, "authentication failure;") != 1 || strings.Contains(log, "password attempts") || strings.Contains(log, "pa$$") {
 		t.Errorf("want one wrong attempt and no password in sudo's log:\n%s", log)
 	}
 	w.sh(0, "rm /usr/bin/sudo")

@@ -13,6 +13,7 @@ import (
 
 	"opdev.io/guestcluster/internal/controller/decision"
 	"opdev.io/guestcluster/internal/controller/kit"
+	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -74,7 +75,7 @@ func (r Runner) DeleteState(ctx context.Context, h *v1alpha1.Host) error {
 	return nil
 }
 
-// ensureAccount lets the inventory's runs write the state ConfigMaps of its hosts, and nothing else.
+// ensureAccount lets the inventory's runs write the state ConfigMaps of its hosts and its password log, and nothing else.
 func (r Runner) ensureAccount(ctx context.Context, inventory *v1alpha1.HostInventory) error {
 	owner := kit.Owner{Object: inventory}
 	meta := childMeta(inventory, inventory.OwnerReference(), accountName(inventory))
@@ -88,7 +89,7 @@ func (r Runner) ensureAccount(ctx context.Context, inventory *v1alpha1.HostInven
 	if _, err := kit.EnsureOwned(ctx, r.Kube.CoreV1().ServiceAccounts(meta.Namespace), owner, "ServiceAccount", &corev1.ServiceAccount{ObjectMeta: meta}); err != nil {
 		return err
 	}
-	roles, rules := r.Kube.RbacV1().Roles(meta.Namespace), []rbacv1.PolicyRule{rule}
+	roles, rules := r.Kube.RbacV1().Roles(meta.Namespace), []rbacv1.PolicyRule{rule, PasswordLogRule(hostjob.PasswordLogName(inventory))}
 	role, err := kit.EnsureOwned(ctx, roles, owner, "Role", &rbacv1.Role{ObjectMeta: meta, Rules: rules})
 	if err != nil {
 		return err

@@ -2,7 +2,6 @@
 package hostrun
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"encoding/json"
@@ -11,16 +10,13 @@ import (
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/host/hostjob"
-	"opdev.io/guestcluster/internal/host/sshcreds"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -63,9 +59,10 @@ func Build[J hostjob.Check | hostjob.Reset | hostjob.Machine](ctx context.Contex
 	if err != nil {
 		return nil, err
 	}
+	target := hostjob.NewTarget(q.Inventory, q.Hosts[0])
 	run, err := runs.BuildHostRun(runs.HostInput{
 		Meta: childMeta(q.Inventory, q.Owner, q.Name), Pipeline: pipeline, Tasks: tasks, Job: encoded, Timeout: q.Timeout,
-		Secrets: hostjob.Secrets(hostjob.NewTarget(q.Inventory, q.Hosts[0])), ServiceAccount: accountName(q.Inventory),
+		Secrets: hostjob.Secrets(target), ServiceAccount: accountName(q.Inventory),
 		Template: plan.InventoryTemplate(q.Inventory),
 	})
 	if err != nil {
@@ -76,18 +73,17 @@ func Build[J hostjob.Check | hostjob.Reset | hostjob.Machine](ctx context.Contex
 			return nil, err
 		}
 	}
+	if err := r.ensurePasswordLog(ctx, q.Inventory, target); err != nil {
+		return nil, err
+	}
 	return run, r.ensureAccount(ctx, q.Inventory)
 }
 
 // CheckCredentials parses a target's Secrets, so that no run starts with unusable ones. It returns a HostProblem for those.
 func (r Runner) CheckCredentials(ctx context.Context, namespace string, target hostjob.Target) error {
 	for _, name := range hostjob.Secrets(target) {
-		secret, err := index.FindSecret(ctx, r.Kube, namespace, name)
-		if err != nil {
+		if _, err := r.credentials(ctx, namespace, name); err != nil {
 			return err
-		}
-		if _, problem := sshcreds.Parse(name, cmp.Or(secret, &corev1.Secret{}).Data, r.Clock.Now()); problem != nil {
-			return problem
 		}
 	}
 	return nil

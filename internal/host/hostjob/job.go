@@ -4,6 +4,8 @@ package hostjob
 
 import (
 	"cmp"
+	"crypto/sha256"
+	"fmt"
 	"slices"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -37,6 +39,8 @@ type Target struct {
 	Bastion *Server `json:"bastion,omitempty"`
 	// State is the name of the host's state ConfigMap.
 	State string `json:"state"`
+	// PasswordLog is the name of the Secret in which runs record what servers answered to passwords.
+	PasswordLog string `json:"passwordLog,omitempty"`
 	// MachineID is the expected machine-id. Provisioning and reset refuse another.
 	MachineID string `json:"machineID,omitempty"`
 	// Claim is what the claim file must hold; nil in a check.
@@ -66,7 +70,7 @@ func NewNodeTarget(inventory *v1alpha1.HostInventory, h *v1alpha1.Host) Target {
 func NewTarget(inventory *v1alpha1.HostInventory, h *v1alpha1.Host) Target {
 	shared := &inventory.Spec.CredentialsRef
 	t := Target{
-		Name: h.Name, State: h.StateName(), MachineID: h.Spec.MachineID, Claim: h.Spec.Claim,
+		Name: h.Name, State: h.StateName(), PasswordLog: PasswordLogName(inventory), MachineID: h.Spec.MachineID, Claim: h.Spec.Claim,
 		NodeAddress: h.Spec.NodeAddress, NodeAddressSource: cmp.Or(h.Spec.NodeAddressSource, v1alpha1.NodeAddressFromDefaultRoute),
 		Server: Server{SSHAddress: h.Spec.SSHAddress, Credentials: cmp.Or(h.Spec.CredentialsRef, shared).Name, HostKey: h.Spec.HostKey},
 	}
@@ -74,6 +78,11 @@ func NewTarget(inventory *v1alpha1.HostInventory, h *v1alpha1.Host) Target {
 		t.Bastion = &Server{SSHAddress: b.SSHAddress, Credentials: cmp.Or(b.CredentialsRef, shared).Name, HostKey: h.Spec.BastionHostKey}
 	}
 	return t
+}
+
+// PasswordLogName depends on the UID, so that a restored inventory meets no Secret that it does not own.
+func PasswordLogName(inventory *v1alpha1.HostInventory) string {
+	return fmt.Sprintf("gc-%s-passwords-%.5x", inventory.Name, sha256.Sum256([]byte(inventory.UID)))
 }
 
 // Secrets returns the sorted names of the credentials Secrets that targets need.

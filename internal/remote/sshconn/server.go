@@ -26,8 +26,6 @@ const (
 	handshakeTimeout = 30 * time.Second
 )
 
-var errChallenge = errors.New("unable to authenticate: the server asks for more than one password")
-
 // server is a host or its bastion.
 type server struct {
 	address     string
@@ -36,6 +34,10 @@ type server struct {
 	credentials *sshcreds.Credentials
 	known       sshcreds.KnownKeys
 	first       *firstLogin
+
+	// attempt is full while the password is in use, and guards passwordRejected.
+	attempt          chan struct{}
+	passwordRejected bool
 
 	mu sync.Mutex
 	// pin is nil before the first contact.
@@ -64,6 +66,7 @@ func newServer(spec hostjob.Server, directory string) (*server, error) {
 		address: net.JoinHostPort(spec.Address, strconv.Itoa(int(spec.Port))),
 		secret:  spec.Credentials, credentials: credentials, known: credentials.KnownKeys(spec.SSHAddress), first: &firstLogin{},
 	}
+	s.attempt = make(chan struct{}, 1)
 	if spec.HostKey != "" {
 		var err error
 		if s.pin, _, _, _, err = ssh.ParseAuthorizedKey([]byte(spec.HostKey)); err != nil {
@@ -82,7 +85,7 @@ func (s *server) String() string {
 
 // connect opens a connection that lasts until lifetime ends. A stuck handshake
 // calls abort: a tunnel has no deadlines, and only closing the bastion ends it.
-func (s *server) connect(ctx context.Context, dial DialFunc, lifetime context.Context, abort func()) (*ssh.Client, error) {
+func (s *server) connect(ctx context.Context, dial DialFunc, lifetime context.Context, abort func()) (_ *ssh.Client, err error) {
 	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	socket, err := dial(dialing, "tcp", s.address)
@@ -95,12 +98,15 @@ func (s *server) connect(ctx context.Context, dial DialFunc, lifetime context.Co
 	context.AfterFunc(lifetime, func() { socket.Close() })
 	ctx, cancel = context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
+	login := &passwordLogin{server: s}
+	defer func() { login.finish(err) }() // after the handshake's time limit has ended
 	defer context.AfterFunc(ctx, abort)()
 
 	rebooting, secure := false, ssh.SupportedAlgorithms()
 	conn, channels, requests, err := ssh.NewClientConn(socket, s.address, &ssh.ClientConfig{
 		Config: ssh.Config{KeyExchanges: secure.KeyExchanges, Ciphers: secure.Ciphers, MACs: secure.MACs},
-		User:   s.credentials.User, Auth: s.authMethods(),
+		User:   s.credentials.User, Auth: s.keyMethods(),
+		AuthCallback:    func(state *ssh.ClientAuthContext) (ssh.AuthMethod, error) { return login.next(ctx, state) },
 		HostKeyCallback: s.checkKey, HostKeyAlgorithms: s.keyAlgorithms(),
 		BannerCallback: func(text string) error { // pam_nologin rejects valid credentials with these words
 			rebooting = rebooting || strings.Contains(text, "System is booting up") || strings.Contains(text, "System is going down")
@@ -112,6 +118,8 @@ func (s *server) connect(ctx context.Context, dial DialFunc, lifetime context.Co
 		return ssh.NewClient(conn, channels, requests), nil
 	case ctx.Err() != nil:
 		return nil, s.unreachable(fmt.Errorf("no SSH handshake within %s", handshakeTimeout))
+	case login.refusal != nil:
+		return nil, login.refusal
 	case rebooting:
 		return nil, s.unreachable(errors.New("it is booting or shutting down"))
 	}
@@ -151,25 +159,9 @@ func (s *server) unreachable(err error) *v1alpha1.HostProblem {
 	return Problem(v1alpha1.ReasonHostUnreachable, fmt.Sprintf("cannot reach %s: %s; check the address, the network and sshd", s, excerpt(err.Error())))
 }
 
-func (s *server) authMethods() []ssh.AuthMethod {
-	var methods []ssh.AuthMethod
-	if len(s.credentials.Signers) > 0 {
-		methods = append(methods, ssh.PublicKeys(s.credentials.Signers...))
+func (s *server) keyMethods() []ssh.AuthMethod {
+	if len(s.credentials.Signers) == 0 {
+		return nil
 	}
-	if s.credentials.Password == "" {
-		return methods
-	}
-	answered := false
-	answer := func(_, _ string, questions []string, echoed []bool) ([]string, error) {
-		if len(questions) == 0 {
-			return nil, nil
-		}
-		// A second prompt is for a one-time code or a new password.
-		if answered || len(questions) > 1 || echoed[0] {
-			return nil, errChallenge
-		}
-		answered = true
-		return []string{s.credentials.Password}, nil
-	}
-	return append(methods, ssh.Password(s.credentials.Password), ssh.KeyboardInteractive(answer))
+	return []ssh.AuthMethod{ssh.PublicKeys(s.credentials.Signers...)}
 }

@@ -12,11 +12,13 @@ import (
 
 	"golang.org/x/crypto/ssh"
 
+	"opdev.io/guestcluster/internal/host/passwordlog"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 const (
 	defaultTimeout = 2 * time.Minute
+	killTimeout    = 5 * time.Second
 	maxStdout      = 4 << 20
 	maxStderr      = 4 << 10
 
@@ -41,6 +43,8 @@ type session struct {
 	name           string
 	end            string
 	stdout, stderr *output
+	// exit is the result of the remote command, and refusal says why sudo was not answered.
+	exit, refusal error
 }
 
 func (s *server) run(ctx context.Context, conn *connection, command Command) (string, error) {
@@ -55,53 +59,101 @@ func (s *server) run(ctx context.Context, conn *connection, command Command) (st
 
 	attempt := &session{server: s, name: command.Name, end: rand.Text(), stdout: newOutput(maxStdout), stderr: newOutput(maxStderr)}
 	input := strings.NewReader(attempt.end + "\n" + encoded)
-	out, err := attempt.result(attempt.execute(conn, input))
+	out, err := attempt.result(attempt.execute(ctx, conn, input))
 	if err != nil && ctx.Err() != nil {
 		return "", fmt.Errorf("%s: %w", command.Name, context.Cause(ctx))
 	}
 	return out, err
 }
 
-func (s *session) execute(conn *connection, input io.Reader) error {
+func (s *session) execute(ctx context.Context, conn *connection, input io.Reader) error {
 	remote, err := conn.NewSession()
 	if err != nil {
 		return err
 	}
 	defer remote.Close()
-	done := make(chan struct{})
-	defer close(done)
-	stdin, feed := io.Pipe()
-	defer stdin.Close()
-	go func() { feed.CloseWithError(s.feed(feed, input, done)) }()
-	remote.Stdin, remote.Stdout, remote.Stderr = stdin, s.stdout, s.stderr
-	if s.server.credentials.User == "root" {
-		return remote.Run(rootLine)
+	stdin, err := remote.StdinPipe()
+	if err != nil {
+		return err
 	}
-	return remote.Run(sudoLine)
+	remote.Stdout, remote.Stderr = s.stdout, s.stderr
+	line := sudoLine
+	if s.server.credentials.User == "root" {
+		line = rootLine
+	}
+	if err := remote.Start(line); err != nil {
+		return err
+	}
+	ended := make(chan struct{})
+	go func() {
+		s.exit = remote.Wait()
+		close(ended)
+	}()
+	// The input is held back until bash runs: sudo would try its lines as passwords.
+	if s.refusal = s.answerSudo(ctx, stdin, ended); s.refusal == nil {
+		go func() {
+			_, _ = io.Copy(stdin, input) // the exit tells what became of the command
+			stdin.Close()
+		}()
+	} else {
+		// PAM counts the end of input at a prompt as another failure, so that is left for servers that pass on no signal.
+		_ = remote.Signal(ssh.SIGKILL)
+		defer time.AfterFunc(killTimeout, func() { stdin.Close() }).Stop()
+	}
+	<-ended
+	return s.exit
 }
 
-// feed sends the password once, and only if sudo asks. It holds back the input
-// until bash runs: sudo would try its lines as passwords and lock the account.
-func (s *session) feed(stdin io.Writer, input io.Reader, done <-chan struct{}) error {
-	for password := s.server.credentials.Password; ; password = "" {
-		select {
-		case <-done:
-			return nil
-		case <-s.stdout.ready:
-			_, err := io.Copy(stdin, input)
-			return err
-		case <-s.stderr.prompt:
-			if password == "" {
-				return nil
-			}
-			if _, err := io.WriteString(stdin, password+"\n"); err != nil {
-				return err
-			}
-		}
+// answerSudo sends the password once, and only if sudo asks. It returns an error unless bash runs or the session has ended.
+func (s *session) answerSudo(ctx context.Context, stdin io.Writer, ended <-chan struct{}) error {
+	select {
+	case <-s.stdout.ready:
+		return nil
+	case <-ended:
+		return nil
+	case <-s.stderr.prompt:
 	}
+	password := s.server.credentials.Password
+	if password == "" {
+		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf(
+			"sudo asks user %q for a password; add sshPassword to Secret %s, or grant NOPASSWD: ALL in sudoers", s.server.credentials.User, s.server.secret))
+	}
+	end, err := s.server.beginAttempt(ctx, v1alpha1.ReasonSudoFailed)
+	if err != nil {
+		return err
+	}
+	_, _ = io.WriteString(stdin, password+"\n") // fails only if the session ends
+	outcome := passwordlog.Rejected
+	select {
+	case <-s.stdout.ready:
+		outcome = passwordlog.Accepted
+	case <-ended:
+		outcome = s.lastAnswer()
+	case <-s.stderr.prompt:
+	}
+	if end(outcome); outcome == passwordlog.Rejected {
+		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf(
+			"sudo rejected the password of user %q; correct sshPassword in Secret %s", s.server.credentials.User, s.server.secret))
+	}
+	return nil
+}
+
+// lastAnswer judges a session that ended after the password. With passwd_tries=1, sudo does not ask again.
+func (s *session) lastAnswer() passwordlog.Outcome {
+	said := strings.ToLower(string(s.stderr.text))
+	switch {
+	case s.stdout.started:
+		return passwordlog.Accepted
+	case s.stderr.prompts > 1, strings.Contains(said, "incorrect"), strings.Contains(said, "authentication fail"):
+		return passwordlog.Rejected
+	}
+	return passwordlog.Unanswered
 }
 
 func (s *session) result(err error) (string, error) {
+	if s.refusal != nil {
+		return "", s.refusal
+	}
 	exit, exited := errors.AsType[*ssh.ExitError](err)
 	if !s.stdout.started && (err == nil || exited && exit.Signal() == "") {
 		return "", s.startProblem()
@@ -123,14 +175,9 @@ func (s *session) result(err error) (string, error) {
 
 // startProblem explains why the login did not lead to a root shell.
 func (s *session) startProblem() error {
-	user, secret := s.server.credentials.User, s.server.secret
+	user := s.server.credentials.User
 	said := excerpt(string(s.stdout.text) + " " + string(s.stderr.text))
-	switch {
-	case s.stderr.prompts > 0 && s.server.credentials.Password == "":
-		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf("sudo asks user %q for a password; add sshPassword to Secret %s, or grant NOPASSWD: ALL in sudoers", user, secret))
-	case s.stderr.prompts > 1:
-		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf("sudo rejected the password of user %q; correct sshPassword in Secret %s", user, secret))
-	case s.stderr.prompts > 0 || strings.Contains(said, "sudo") || strings.Contains(said, "Sorry, user"):
+	if s.stderr.prompts > 0 || strings.Contains(said, "sudo") || strings.Contains(said, "Sorry, user") {
 		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf("user %q cannot use sudo: %s; install sudo and allow all commands without requiretty, or log in as root", user, said))
 	}
 	return Problem(v1alpha1.ReasonHostUnsupported, fmt.Sprintf("user %q cannot run bash: %s; install bash, and give the user a login shell and no forced command", user, said))

@@ -28,6 +28,7 @@ type Reporter struct {
 	namespace string
 	timeout   time.Duration
 	options   sshconn.Options
+	passwords *PasswordGuard
 	fallback  v1alpha1.Reason
 }
 
@@ -53,6 +54,9 @@ func (r *Reporter) Connect(ctx context.Context) error {
 		return err
 	}
 	r.options.Dial = env.Dial
+	if r.passwords, err = NewPasswordGuard(env.Config, r.namespace, r.options.Progress); err != nil {
+		return err
+	}
 	r.Store, err = NewStore(env.Config, r.namespace)
 	return err
 }
@@ -101,7 +105,7 @@ func (r *Reporter) run(ctx context.Context, target hostjob.Target, work func(con
 	defer host.Close()
 	ctx, cancel := context.WithTimeoutCause(ctx, r.timeout, fmt.Errorf("no result within %s", r.timeout))
 	defer cancel()
-	facts, err := work(ctx, host)
+	facts, err := work(r.passwords.For(ctx, target), host)
 	if facts != nil {
 		report.NodeInfo = &facts.HostNodeInfo
 	}

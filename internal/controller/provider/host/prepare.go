@@ -9,6 +9,7 @@ import (
 	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/utils/ptr"
 
+	"opdev.io/guestcluster/internal/controller/hostrun"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/internal/host/hostjob"
@@ -40,11 +41,15 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 		}
 		targets, states.ResourceNames = append(targets, node.Target), append(states.ResourceNames, node.State)
 	}
+	rules := []rbacv1.PolicyRule{states}
+	if log := job.Nodes[0].PasswordLog; log != "" { // a job of an earlier release has none
+		rules = append(rules, hostrun.PasswordLogRule(log))
+	}
 	encoded, err := encode(job)
 	return provider.Setup{
 		IdentityData: map[string][]byte{hostjob.ProvisionKey: encoded},
 		ConfigMaps:   []*corev1.ConfigMap{{ObjectMeta: i.ChildMeta(progressName(i))}},
-		Rules:        []rbacv1.PolicyRule{states},
+		Rules:        rules,
 		Credentials:  hostjob.Secrets(targets...),
 	}, err
 }
