@@ -49,6 +49,10 @@ spec:
       name: Suitable
       priority: 1
       type: string
+    - jsonPath: .spec.drain
+      name: Drain
+      priority: 1
+      type: boolean
     - jsonPath: .status.conditions[?(@.type=="Ready")].reason
       name: Reason
       type: string
@@ -60,7 +64,7 @@ spec:
       openAPIV3Schema:
         description: |-
           Host is one machine of a HostInventory. The controller writes it;
-          administrators edit the inventory and act on a Host through annotations.
+          administrators edit the inventory and act on a Host through annotations and spec.drain.
         properties:
           apiVersion:
             description: |-
@@ -159,6 +163,11 @@ spec:
                 required:
                 - name
                 type: object
+              drain:
+                description: |-
+                  Drain takes the host out of service for maintenance. It gets no new consumer, its pool's spare is deleted, and it is
+                  reset after its release. Once Drain is unset, the host is checked before it is allocated. The inventory does not change this field.
+                type: boolean
               hostKey:
                 description: HostKey is the pinned SSH host key, in authorized_keys
                   format.
@@ -403,7 +412,7 @@ spec:
                     type: string
                   inputs:
                     description: Inputs is a hash of the connection settings. A change
-                      repeats the check.
+                      repeats the check, and a drain clears it.
                     maxLength: 64
                     type: string
                   problem:

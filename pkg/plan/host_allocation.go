@@ -98,6 +98,9 @@ func (bound BindTimes) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []
 
 // complete advances a request that holds hosts, and says whether it keeps them.
 func (a *HostAllocation) complete(r *hostRequest, held []*v1alpha1.Host, supply *hostSupply) bool {
+	if slices.ContainsFunc(held, func(h *v1alpha1.Host) bool { return h.Spec.Drain && h.Spec.Claim == nil }) {
+		return false
+	}
 	open := r.remaining(held)
 	if len(open) > 0 {
 		return !slices.ContainsFunc(open, func(n hostNeed) bool { return n.count < 0 }) && a.reserve(r, open, supply)
@@ -158,12 +161,12 @@ func hostRequests(inventory *v1alpha1.HostInventory, instances []*v1alpha1.Clust
 func allocatable(h *v1alpha1.Host) bool {
 	ready, check := hostReady(h), h.Status.LastCheck
 	return h.Status.Phase == v1alpha1.HostAvailable && ready != nil && ready.ObservedGeneration == h.Generation &&
-		check != nil && check.Problem == nil && hostIsFree(h) && !h.Spec.Paused && h.DeletionTimestamp == nil
+		check != nil && check.Problem == nil && hostIsIdle(h) && !h.Spec.Paused && h.DeletionTimestamp == nil
 }
 
 // inService reports whether a host can get a consumer, at least after its release and reset.
 func inService(h *v1alpha1.Host) bool {
-	return !h.Spec.Paused && h.DeletionTimestamp == nil && !needsAdministrator(h) &&
+	return !h.Spec.Paused && !h.Spec.Drain && h.DeletionTimestamp == nil && !needsAdministrator(h) &&
 		h.Status.Phase != v1alpha1.HostUnavailable && h.Status.Phase != v1alpha1.HostQuarantined
 }
 
@@ -172,3 +175,6 @@ func hostReady(h *v1alpha1.Host) *metav1.Condition {
 }
 
 func hostIsFree(h *v1alpha1.Host) bool { return h.Spec.ConsumerRef == nil && h.Spec.Claim == nil }
+
+// hostIsIdle is true for a free host that is not under maintenance.
+func hostIsIdle(h *v1alpha1.Host) bool { return hostIsFree(h) && !h.Spec.Drain }

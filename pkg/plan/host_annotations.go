@@ -32,10 +32,13 @@ func (f HostFacts) Action() *HostAction {
 		delete(a.Host.Annotations, key)
 		switch value = strings.TrimSpace(value); key {
 		case guestcluster.RecheckAnnotation:
-			if hostIsFree(f.Host) {
-				a.Host.Status.LastCheck = nil
-			} else {
+			switch {
+			case !hostIsFree(f.Host):
 				a.Refused = fmt.Errorf("the host is %s, and only free hosts are checked", f.State().Phase)
+			case f.Host.Spec.Drain:
+				a.Refused = errors.New("the host is drained, and is checked when it is uncordoned")
+			default:
+				a.Host.Status.LastCheck = nil
 			}
 		case guestcluster.AcceptHostKeyAnnotation:
 			a.Refused = f.acceptKey(a.Host, value)

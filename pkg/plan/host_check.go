@@ -39,6 +39,16 @@ func (f HostFacts) checked() bool {
 	return check != nil && check.Inputs == f.checkInputs()
 }
 
+// LoginFailed says whether the host is Unavailable because its last check got no root shell with these credentials.
+func (f HostFacts) LoginFailed() bool {
+	check := f.Host.Status.LastCheck
+	return check != nil && loginProblem(check.Problem) && hostIsIdle(f.Host) && f.checked()
+}
+
+func loginProblem(p *v1alpha1.HostProblem) bool {
+	return p != nil && (p.Reason == v1alpha1.ReasonAuthenticationFailed || p.Reason == v1alpha1.ReasonSudoFailed)
+}
+
 // DueChecks returns the hosts to check now, by credentials Secret, and the time
 // until the next other host is due. A batch also takes hosts that are almost due.
 func DueChecks(hosts []HostFacts, now time.Time) (batches map[string][]HostFacts, next time.Duration) {
@@ -69,7 +79,7 @@ func DueChecks(hosts []HostFacts, now time.Time) (batches map[string][]HostFacts
 // It returns false for a host that must not be checked.
 func (f HostFacts) nextCheck(now time.Time) (time.Duration, bool) {
 	h := f.Host
-	if !hostIsFree(h) || f.paused() || h.DeletionTimestamp != nil || !metav1.IsControlledBy(h, f.Inventory) {
+	if !hostIsIdle(h) || f.paused() || h.DeletionTimestamp != nil || !metav1.IsControlledBy(h, f.Inventory) {
 		return 0, false
 	}
 	if !f.checked() {
@@ -87,14 +97,14 @@ func checkBackoff(failures int32) time.Duration {
 }
 
 // CheckTarget describes the host for a check run. Its Revision changes with the
-// credentials or the bastion, when a result is recorded, and while the host is in use.
+// credentials or the bastion, when a result is recorded, and while the host is in use or drained.
 func (f HostFacts) CheckTarget() hostjob.CheckTarget {
 	unpinned := HostFacts{Host: f.Host.DeepCopy(), Inventory: f.Inventory}
 	unpinned.Host.Spec.HostKey, unpinned.Host.Spec.BastionHostKey = "", ""
 	last := cmp.Or(f.Host.Status.LastCheck, &v1alpha1.HostCheck{})
 	return hostjob.CheckTarget{
 		Target:              hostjob.NewTarget(f.Inventory, f.Host),
-		Revision:            fmt.Sprintf("%s/%s/%s/%t", f.Host.UID, last.ID, unpinned.checkInputs(), hostIsFree(f.Host)),
+		Revision:            fmt.Sprintf("%s/%s/%s/%t", f.Host.UID, last.ID, unpinned.checkInputs(), hostIsIdle(f.Host)),
 		RegenerateMachineID: f.Inventory.Spec.RegenerateMachineID && f.State().Reason == v1alpha1.ReasonDuplicateMachineID,
 	}
 }

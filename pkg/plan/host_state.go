@@ -19,6 +19,8 @@ type HostFacts struct {
 	SameMachineID []*v1alpha1.Host
 	// ConsumerGone is true when a live read found no consumer with the UID of consumerRef.
 	ConsumerGone bool
+	// Instance is the consumer, if that is an instance and the cache has it.
+	Instance *v1alpha1.ClusterInstance
 }
 
 // HostState is a Host's phase with its cause.
@@ -36,7 +38,7 @@ func (f HostFacts) State() HostState {
 	case hostIsFree(h):
 		return f.freeState()
 	case ref != nil && (h.Spec.Claim == nil || !f.ConsumerGone):
-		return HostState{v1alpha1.HostInUse, v1alpha1.ReasonHostInUse, fmt.Sprintf("%s of %s %s", ref.Role, ref.Kind, ref.Name)}
+		return f.usedState()
 	case reset == nil || reset.HostUID != h.UID:
 		return HostState{v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost,
 			"the consumer disappeared without releasing the host, or the Host was restored; its cluster may still be in use. To destroy it: " +
@@ -51,9 +53,20 @@ func (f HostFacts) State() HostState {
 	return HostState{v1alpha1.HostResetting, v1alpha1.ReasonHostResetting, "the host is being reset"}
 }
 
+func (f HostFacts) usedState() HostState {
+	ref := f.Host.Spec.ConsumerRef
+	use := fmt.Sprintf("%s of %s %s", ref.Role, ref.Kind, ref.Name)
+	if f.Host.Spec.Drain {
+		return HostState{v1alpha1.HostInUse, v1alpha1.ReasonHostDraining, use + "; " + f.drainAwaits()}
+	}
+	return HostState{v1alpha1.HostInUse, v1alpha1.ReasonHostInUse, use}
+}
+
 func (f HostFacts) freeState() HostState {
 	h, check := f.Host, f.Host.Status.LastCheck
 	switch {
+	case h.Spec.Drain:
+		return f.drainedState()
 	case f.Inventory == nil:
 		return f.inventoryMissing(v1alpha1.HostUnavailable)
 	case f.paused():
@@ -123,7 +136,7 @@ func (f HostFacts) withRemedy(p *v1alpha1.HostProblem) string {
 		return cause + ". After verifying the key: " + command + " --accept-host-key " + keyFingerprint(p.PresentedKey)
 	case p.Claim != nil:
 		return cause + ". To destroy that cluster: " + command + " --force-reset"
-	case f.Host.Spec.Reset == nil:
+	case f.Host.Spec.Reset == nil && !loginProblem(p):
 		return cause
 	case p.Reason == v1alpha1.ReasonMachineIDChanged:
 		return cause + ". If the host was reinstalled: " + command + " --accept"

@@ -85,6 +85,12 @@ func TestHostState(t *testing.T) {
 		"released and restored": {hostAfter(hostReleased, hostRestored), "Quarantined ConsumerLost", true},
 		"reset passed":          {hostAfter(resetReports(nil)), "Available HostAvailable", true},
 		"reset failed":          {hostAfter(resetReports(leftovers)), "Quarantined VerificationFailed", true},
+		"draining":              {hostAfter(hostClaimed, hostDrained), "InUse HostDraining", false},
+		"released and draining": {hostAfter(hostReleased, hostDrained), "Resetting HostResetting", false},
+		"drained":               {hostAfter(hostDrained, resetReports(nil)), "Unavailable HostDrained", true},
+		"drained and paused":    {hostAfter(hostDrained, func(f *HostFacts) { f.Host.Spec.Paused = true }), "Unavailable HostDrained", true},
+		"drained, reset failed": {hostAfter(hostDrained, resetReports(leftovers)), "Quarantined VerificationFailed", true},
+		"uncordoned":            {hostAfter(func(f *HostFacts) { f.Host.ExpireCheck() }), "Checking HostChecking", true},
 		"two runs lost":         {hostAfter(hostReleased, resetRunLost, resetRunLost), "Resetting HostResetting", false},
 		"three runs lost":       {hostAfter(hostReleased, resetRunLost, resetRunLost, resetRunLost), "Quarantined ResetFailed", true},
 		"reset timed out":       {hostAfter(hostReleased, func(f *HostFacts) { f.Host = f.EndReset(nil, "", true, hostNow) }), "Quarantined ResetFailed", true},
@@ -116,6 +122,7 @@ func TestHostAnnotations(t *testing.T) {
 		"accept a key during a reset": {hostAfter(resetReports(otherKey)), "accept-host-key", changedFingerprint, "Resetting Normal a"},
 		"accept another key":          {hostAfter(checkReports(otherKey)), "accept-host-key", "SHA256:other", refused},
 		"accept no key":               {hostAfter(), "accept-host-key", "", refused},
+		"recheck a drained host":      {hostAfter(hostDrained), "recheck", "", refused},
 		"recheck":                     {hostAfter(), "recheck", "", "Checking"},
 	} {
 		f := tt.facts

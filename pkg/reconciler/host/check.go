@@ -25,16 +25,32 @@ import (
 	"opdev.io/guestcluster/pkg/runs"
 )
 
-const checkTimeout = 10 * time.Minute
+const (
+	checkTimeout = 10 * time.Minute
+	// secretPollInterval applies while a host waits for another password, because Secrets are not watched.
+	secretPollInterval = 15 * time.Second
+)
 
 // checkHosts records the results of finished check runs and starts those that
 // are due. Hosts that share credentials have one run at a time, under one name.
 func (r *dependencies) checkHosts(ctx context.Context, inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) (time.Duration, error) {
-	facts := make([]plan.HostFacts, len(hosts))
-	for n, h := range hosts {
-		facts[n] = r.Hosts.Facts(inventory, h)
+	var facts []plan.HostFacts
+	var refused []*v1alpha1.Host
+	for _, h := range hosts {
+		f := r.Hosts.Facts(inventory, h)
+		if facts = append(facts, f); f.LoginFailed() {
+			refused = append(refused, h)
+		}
 	}
+	withheld, err := r.Withheld(ctx, inventory, refused)
+	if err != nil {
+		return 0, err
+	}
+	facts = slices.DeleteFunc(facts, func(f plan.HostFacts) bool { return slices.Contains(withheld, f.Host) })
 	batches, after := plan.DueChecks(facts, r.Clock.Now())
+	if len(withheld) > 0 {
+		after = min(after, secretPollInterval)
+	}
 	existing, err := r.ownedRuns(inventory.Name, inventory)
 	errs, named := []error{err}, map[string][]plan.HostFacts{}
 	for _, run := range existing {

@@ -18,6 +18,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/event"
 )
 
@@ -50,7 +51,15 @@ func (r *dependencies) advanceHost(ctx context.Context, facts plan.HostFacts, st
 		return true, 0, r.finalizeHost(ctx, facts)
 	}
 	if action := facts.Action(); action != nil {
-		return true, 0, r.apply(ctx, h, action)
+		return true, 0, r.apply(ctx, facts, action)
+	}
+	if facts.MaintenanceBegins() { // it may repair the host's password
+		if err := r.RetryPassword(ctx, facts.Inventory, h); err != nil {
+			return false, 0, err
+		}
+	}
+	if spare := facts.SpareToDelete(); spare != nil {
+		return false, 0, r.deleteSpare(ctx, h, spare)
 	}
 	after, repeated := facts.NextReset(r.Clock.Now())
 	if state.Reason == v1alpha1.ReasonHostResetting || (repeated && after <= 0) {
@@ -60,6 +69,18 @@ func (r *dependencies) advanceHost(ctx context.Context, facts plan.HostFacts, st
 		}
 	}
 	return false, after, errors.Join(err, r.deleteEarlierResets(ctx, h))
+}
+
+// deleteSpare loses against a lease that claims the instance first. One that has only reserved it returns to the queue.
+func (r *dependencies) deleteSpare(ctx context.Context, h *v1alpha1.Host, spare *v1alpha1.ClusterInstance) error {
+	if err := kit.Unchanged(ctx, r.Hosts.Hosts(h.Namespace), h); err != nil {
+		return err
+	}
+	if err := claim.DeleteOpen(ctx, r.Client, spare.Namespace, spare.Name, spare.UID, spare.ResourceVersion); err != nil {
+		return err
+	}
+	controller.GetEventRecorder(ctx).Eventf(h, corev1.EventTypeNormal, "InstanceDeleted", "deleted instance %s: it has no lease, and the host is drained", spare.Name)
+	return nil
 }
 
 // observe confirms by a live read what would quarantine the host.
@@ -78,6 +99,7 @@ func (r *dependencies) observe(ctx context.Context, h *v1alpha1.Host) (plan.Host
 		return facts, nil
 	}
 	if i, err := r.instances.ClusterInstances(h.Namespace).Get(ref.Name); err == nil && i.UID == ref.UID {
+		facts.Instance = i
 		return facts, nil
 	}
 	if m := r.CAPI.SSHMachines.Cached(h.Namespace, ref.Name); m != nil && m.UID == ref.UID {
@@ -92,6 +114,9 @@ func (r *dependencies) writeState(ctx context.Context, facts plan.HostFacts, sta
 	h := facts.Host
 	updated := h.DeepCopy()
 	updated.MarkPhase(state.Phase, state.Reason, state.Message)
+	if state.Reason == v1alpha1.ReasonHostDrained {
+		updated.ExpireCheck() // maintenance may begin as soon as this state shows
+	}
 	duplicate := ""
 	if others := r.Hosts.SameHostname(h); len(others) > 0 {
 		duplicate = fmt.Sprintf("Host %s also has the hostname %q; both are usable, because Nodes are named after their Hosts", others[0].Name, h.Status.NodeInfo.Hostname)
@@ -112,7 +137,17 @@ func (r *dependencies) writeState(ctx context.Context, facts plan.HostFacts, sta
 }
 
 // apply removes an annotation in the write that acts on it, so it applies once.
-func (r *dependencies) apply(ctx context.Context, h *v1alpha1.Host, action *plan.HostAction) error {
+func (r *dependencies) apply(ctx context.Context, facts plan.HostFacts, action *plan.HostAction) error {
+	h := facts.Host
+	if action.Refused == nil {
+		// A stale annotation must not allow a second attempt.
+		if err := kit.Unchanged(ctx, r.Hosts.Hosts(h.Namespace), h); err != nil {
+			return err
+		}
+		if err := r.RetryPassword(ctx, facts.Inventory, h); err != nil {
+			return err
+		}
+	}
 	if err := r.Hosts.Save(ctx, h, action.Host); err != nil {
 		return err
 	}

@@ -36,6 +36,8 @@ const (
 	ReasonHostInUse          Reason = "HostInUse"
 	ReasonHostResetting      Reason = "HostResetting"
 	ReasonHostPaused         Reason = "HostPaused"
+	ReasonHostDraining       Reason = "HostDraining"
+	ReasonHostDrained        Reason = "HostDrained"
 	ReasonDuplicateHost      Reason = "DuplicateHost"
 	ReasonDuplicateMachineID Reason = "DuplicateMachineID"
 	ReasonDuplicateHostname  Reason = "DuplicateHostname"

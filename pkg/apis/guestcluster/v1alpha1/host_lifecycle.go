@@ -28,6 +28,13 @@ func (h *Host) RequestReset(mode HostResetMode) {
 	h.Spec.Reset = &HostReset{HostUID: h.UID, Generation: h.Generation, Mode: mode}
 }
 
+// ExpireCheck keeps the result of the last check, but requires another before the host is allocated.
+func (h *Host) ExpireCheck() {
+	if check := h.Status.LastCheck; check != nil {
+		check.Inputs = ""
+	}
+}
+
 // MarkPhase sets the phase and the condition Ready.
 func (h *Host) MarkPhase(phase HostPhase, reason Reason, message string) {
 	status := metav1.ConditionUnknown

@@ -6,7 +6,7 @@ import (
 )
 
 // Host is one machine of a HostInventory. The controller writes it;
-// administrators edit the inventory and act on a Host through annotations.
+// administrators edit the inventory and act on a Host through annotations and spec.drain.
 //
 // +k8s:deepcopy-gen:interfaces=k8s.io/apimachinery/pkg/runtime.Object
 // +kubebuilder:object:root=true
@@ -21,6 +21,7 @@ import (
 // +kubebuilder:printcolumn:name="OS",type=string,priority=1,JSONPath=`.status.nodeInfo.operatingSystem`
 // +kubebuilder:printcolumn:name="Machine-ID",type=string,priority=1,JSONPath=`.spec.machineID`
 // +kubebuilder:printcolumn:name="Suitable",type=string,priority=1,JSONPath=`.status.conditions[?(@.type=="Suitable")].status`
+// +kubebuilder:printcolumn:name="Drain",type=boolean,priority=1,JSONPath=`.spec.drain`
 // +kubebuilder:printcolumn:name="Reason",type=string,JSONPath=`.status.conditions[?(@.type=="Ready")].reason`
 // +kubebuilder:printcolumn:name="Age",type=date,JSONPath=`.metadata.creationTimestamp`
 type Host struct {
@@ -45,6 +46,10 @@ type HostSpec struct {
 
 	HostSettings `json:",inline"`
 
+	// Drain takes the host out of service for maintenance. It gets no new consumer, its pool's spare is deleted, and it is
+	// reset after its release. Once Drain is unset, the host is checked before it is allocated. The inventory does not change this field.
+	// +optional
+	Drain bool `json:"drain,omitempty"`
 	// NodeAddressSource selects the Node's address if the host has no nodeAddress and is not listed by an
 	// IPv4 address of its own. It is set when the Host is created, or by the inventory's annotation node-address-source. A Host without it uses DefaultRoute.
 	// +optional
@@ -228,7 +233,7 @@ type HostCheck struct {
 	ID string `json:"id"`
 	// Time at which the result was recorded.
 	Time metav1.Time `json:"time"`
-	// Inputs is a hash of the connection settings. A change repeats the check.
+	// Inputs is a hash of the connection settings. A change repeats the check, and a drain clears it.
 	// +kubebuilder:validation:MaxLength=64
 	Inputs string `json:"inputs"`
 	// Problem is set when the check failed.
