@@ -23,6 +23,7 @@ type recoverOptions struct {
 	*options
 	request                     recovery.Request
 	confirmed                   []string
+	selector                    string
 	allNamespaces, dryRun, wait bool
 	timeout                     durationFlag
 	output                      outputFormat
@@ -40,7 +41,7 @@ is Available, but not suitable for every role, is checked again too.
 --accept and --force-reset need named hosts and a confirmation: type yes, or pass the IDs
 that --dry-run prints to --confirm. A host whose differences change meanwhile stays Quarantined.
 
-The exit status is 1 if a host is left out of service. --all skips paused hosts.`,
+The exit status is 1 if a host is left out of service. --all skips paused and drained hosts.`,
 		Example: `  # After repairing the hosts
   kubectl guestcluster recover --all -n clusters
 
@@ -236,7 +237,7 @@ func (r *recoverer) names(cases []*hostCase) (names []string) {
 
 // command is a command line for the user to copy.
 func (r *recoverer) command(cases []*hostCase, flags string) string {
-	return fmt.Sprintf("%s recover -n %s %s %s%s", displayName, r.namespace, strings.Join(r.names(cases), " "), flags, r.flags)
+	return fmt.Sprintf("%s recover -n %s %s %s", displayName, r.namespace, strings.Join(r.names(cases), " "), flags)
 }
 
 func (r *recoverer) confirmCommand(cases []*hostCase) string {
@@ -259,7 +260,7 @@ func (r *recoverer) finish(err error) error {
 		err = cmp.Or(err, printStructured(r.Out, r.output, report(r.cases)))
 	}
 	if failed := r.where(func(c *hostCase) bool { return c.Refused }); err == nil && len(failed) > 0 {
-		return fmt.Errorf("not recovered: %s", strings.Join(r.names(failed), ", "))
+		return fmt.Errorf("not %s: %s", r.request.Change.Goal(), strings.Join(r.names(failed), ", "))
 	}
 	return err
 }

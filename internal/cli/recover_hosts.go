@@ -45,7 +45,11 @@ func (r *recoverer) load(ctx context.Context, args []string) error {
 }
 
 func (r *recoverer) selectHosts(ctx context.Context, args []string) (selected []*v1alpha1.Host, err error) {
-	if r.request.All {
+	switch {
+	case len(args) > 0:
+	case r.request.Change != "":
+		return r.matchingHosts(ctx)
+	default:
 		return r.hostsOutOfService(ctx)
 	}
 	keys, err := r.qualifyAll(args)
@@ -70,27 +74,39 @@ func (r *recoverer) selectHosts(ctx context.Context, args []string) (selected []
 	return selected, nil
 }
 
-func (r *recoverer) hostsOutOfService(ctx context.Context) ([]*v1alpha1.Host, error) {
-	namespace := r.namespace
+func (r *recoverer) scope() string {
 	if r.allNamespaces {
-		namespace = metav1.NamespaceAll
+		return metav1.NamespaceAll
 	}
-	hosts, err := r.listHosts(ctx, namespace)
+	return r.namespace
+}
+
+// matchingHosts returns the hosts of --all or --selector, and an error if there are none.
+func (r *recoverer) matchingHosts(ctx context.Context) ([]*v1alpha1.Host, error) {
+	hosts, err := r.listHosts(ctx, r.scope())
+	switch {
+	case err != nil || len(hosts) > 0:
+		return hosts, err
+	case r.selector != "":
+		return nil, fmt.Errorf("no host in namespace %s matches %q; 'kubectl get chost --show-labels -n %[1]s' lists the labels", r.namespace, r.selector)
+	}
+	return nil, fmt.Errorf("no hosts in %s; '%s status -A' lists all", kubeapi.Scope(r.scope()), displayName)
+}
+
+func (r *recoverer) hostsOutOfService(ctx context.Context) ([]*v1alpha1.Host, error) {
+	hosts, err := r.matchingHosts(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if len(hosts) == 0 {
-		return nil, fmt.Errorf("no hosts in %s; '%s status -A' lists all", kubeapi.Scope(namespace), displayName)
-	}
 	hosts = slices.DeleteFunc(hosts, func(h *v1alpha1.Host) bool { return !recovery.Facts{Host: h}.OutOfService() })
 	if len(hosts) == 0 {
-		r.printf("No host in %s is Quarantined or Unavailable.", kubeapi.Scope(namespace))
+		r.printf("No host in %s is Quarantined or Unavailable.", kubeapi.Scope(r.scope()))
 	}
 	return hosts, nil
 }
 
 func (r *recoverer) listHosts(ctx context.Context, namespace string) ([]*v1alpha1.Host, error) {
-	list, err := kubeapi.List[*v1alpha1.Host](ctx, r.core.RESTClient(), kubeapi.Hosts, namespace, "")
+	list, err := kubeapi.List[*v1alpha1.Host](ctx, r.core.RESTClient(), kubeapi.Hosts, namespace, r.selector)
 	if apierrors.IsForbidden(err) {
 		return nil, fmt.Errorf("no permission to list hosts in %s: select the inventory's namespace with -n, or ask an administrator for the role view", kubeapi.Scope(namespace))
 	}
@@ -140,9 +156,9 @@ func (r *recoverer) withDifferences(ctx context.Context, f recovery.Facts) recov
 	return f
 }
 
-// apply sets the annotations. A host that cannot be annotated does not stop the others.
+// apply patches the hosts. One that cannot be patched does not stop the others.
 func (r *recoverer) apply(ctx context.Context) error {
-	for _, c := range r.where(func(c *hostCase) bool { return c.Annotation != "" }) {
+	for _, c := range r.where(func(c *hostCase) bool { return c.Annotation != "" || c.Change != "" }) {
 		switch err := r.annotate(ctx, c); {
 		case errors.Is(err, errCannotAnnotate) && !r.allNamespaces:
 			return err
@@ -185,13 +201,21 @@ func (r *recoverer) patchHost(ctx context.Context, c *hostCase, dryRun bool) err
 	h := c.Host
 	body := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"annotations":{%q:%q}}}`, h.ResourceVersion, c.Annotation, c.Value)
 	var options metav1.PatchOptions
+	if c.Change != "" {
+		// This applies in any state of the Host. The CRD of an earlier release would drop the field without an error.
+		body = fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"drain":%t}}`, h.UID, c.Change == recovery.Drain)
+		options.FieldValidation = metav1.FieldValidationStrict
+	}
 	if dryRun {
 		options.DryRun = []string{metav1.DryRunAll}
 	}
-	err := r.retry(ctx, "annotate Host "+r.name(c), func(ctx context.Context) error {
+	err := r.retry(ctx, "patch Host "+r.name(c), func(ctx context.Context) error {
 		_, err := r.dynamic.Resource(kubeapi.Hosts).Namespace(h.Namespace).Patch(ctx, h.Name, types.MergePatchType, body, options)
 		return err
 	})
+	if err != nil && strings.Contains(err.Error(), `unknown field "spec.drain"`) {
+		return errors.New("the installed release of Guestcluster cannot drain hosts; upgrade it")
+	}
 	// An admission policy also answers with Forbidden, and says why.
 	if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "cannot patch resource") {
 		return fmt.Errorf("%w in namespace %s: ask an administrator for the role admin", errCannotAnnotate, h.Namespace)

@@ -36,10 +36,15 @@ func (r *recoverer) await(ctx context.Context) error {
 			accepted[c] = c.Confirm
 		}
 	}
-	r.printf("\nWaiting up to %s for the results. Ctrl-C stops only the waiting.", &r.timeout)
+	limited, limit := ctx, ""
+	if r.timeout.Duration > 0 {
+		var cancel context.CancelFunc
+		limited, cancel = context.WithTimeout(ctx, r.timeout.Duration)
+		defer cancel()
+		limit = " up to " + r.timeout.String()
+	}
+	r.printf("\nWaiting%s for the results. Ctrl-C stops only the waiting.", limit)
 	w := &hostWait{recoverer: r, pending: slices.Clone(cases), awaited: map[*hostCase]string{}}
-	limited, cancel := context.WithTimeout(ctx, r.timeout.Duration)
-	defer cancel()
 	status.FollowHosts(limited, r.core.RESTClient(), sets.List(namespaces), w.update)
 
 	ended := slices.DeleteFunc(cases, func(c *hostCase) bool { return slices.Contains(w.pending, c) })
@@ -52,11 +57,14 @@ func (r *recoverer) await(ctx context.Context) error {
 	r.printf("")
 	r.show(ended)
 	r.advise(ended)
-	if len(w.pending) > 0 {
-		return fmt.Errorf("no result within %s for %s; the work continues. If the controller does not act, run '%s check'",
-			&r.timeout, strings.Join(r.names(w.pending), ", "), displayName)
+	if len(w.pending) == 0 {
+		return nil
 	}
-	return nil
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	return fmt.Errorf("no result within %s for %s; the work continues. If the controller does not act, run '%s check -n %s'",
+		&r.timeout, strings.Join(r.names(w.pending), ", "), displayName, w.pending[0].Host.Namespace)
 }
 
 // update keeps a host's first result, because a pool can claim it at once.
@@ -92,7 +100,7 @@ func (w *hostWait) advance(c *hostCase, now *v1alpha1.Host) bool {
 	}
 	c.Facts = c.WithHost(now)
 	if c.Decision = result; !result.Refused {
-		c.Decision = recovery.Decision{Refused: !c.InService()}
+		c.Decision = recovery.Decision{Refused: !c.Sound()}
 	}
 	if len(w.cases) > 1 {
 		w.printf("%s: %s", w.name(c), now.Status.Phase)

@@ -12,6 +12,7 @@ import (
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
 	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/internal/cli/suggest"
 )
 
 const displayName = "kubectl guestcluster"
@@ -45,7 +46,8 @@ func NewCommand(streams genericiooptions.IOStreams) *cobra.Command {
 		newLoadCommand(o), newExtendCommand(o), newDiagnosticsCommand(o), newReleaseCommand(o))
 
 	root.AddCommand(newVersionCommand(o))
-	addGroup(root, "Inspect and set up", newStatusCommand(o), newDescribeCommand(o), newCheckCommand(o), newInitCommand(o), newRecoverCommand(o))
+	addGroup(root, "Inspect and set up", newStatusCommand(o), newDescribeCommand(o), newCheckCommand(o), newInitCommand(o))
+	addGroup(root, "Maintain hosts", newDrainCommand(o), newUncordonCommand(o), newRecoverCommand(o))
 	return root
 }
 
@@ -77,7 +79,7 @@ func Main(ctx context.Context, argv []string, streams genericiooptions.IOStreams
 	}
 	if exit.err != nil {
 		defer tolerateBrokenPipes()()
-		fmt.Fprintln(root.ErrOrStderr(), "error:", exit.err)
+		fmt.Fprintln(filter{streams.ErrOut, suggest.NewTarget(root.PersistentFlags())}, "error:", exit.err)
 	}
 	return exit.code
 }

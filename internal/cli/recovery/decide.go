@@ -16,6 +16,8 @@ import (
 // Request is what the user asks for. At most one field is set; with none, named hosts are retried.
 type Request struct {
 	All, Accept, ForceReset bool
+	// Change is set by the commands drain and uncordon. It combines with All.
+	Change Change
 	// Fingerprints are the host keys to accept.
 	Fingerprints []string
 }
@@ -28,6 +30,8 @@ func (r Request) retriesNamedHosts() bool {
 type Decision struct {
 	// Annotation and Value are set on the Host.
 	Annotation, Value string
+	// Change is made instead of setting an annotation.
+	Change Change
 	// Confirm is the ID of what the user must confirm first.
 	Confirm string
 	// Wait is true if the host has a result to wait for.
@@ -50,6 +54,8 @@ func recheck() Decision { return annotate(guestcluster.RecheckAnnotation, "now",
 // Decide says what a request does with a host.
 func Decide(f Facts, r Request) Decision {
 	switch {
+	case r.Change != "":
+		return r.Change.decide(f, r.All)
 	case !f.reconciled():
 		return Decision{Wait: true, Text: "wait for the controller"}
 	case f.phase() == v1alpha1.HostInUse && r.ForceReset:
@@ -58,6 +64,8 @@ func Decide(f Facts, r Request) Decision {
 		return recheck()
 	case f.InService():
 		return Decision{Text: "nothing to recover"}
+	case f.drained():
+		return Decision{Refused: !r.All, Text: "it is drained, and stays out of service until it is uncordoned"}
 	case f.Host.Spec.Paused || f.Inventory.Spec.Paused || f.reason() == v1alpha1.ReasonHostPaused:
 		return Decision{Refused: !r.All, Text: "it is paused; unset paused in HostInventory " + f.Host.Spec.InventoryRef.Name}
 	case f.reason() == v1alpha1.ReasonInventoryNotFound || f.reason() == v1alpha1.ReasonForeignObject:
@@ -147,8 +155,12 @@ func (d Decision) Progress(before, now *v1alpha1.Host) (awaited string, result D
 	// The controller removes the annotation before it writes the status.
 	unchecked := checks && f.phase() == before.Status.Phase && !checkedSince(before, now)
 	switch {
+	case d.Change != "" && now.Spec.Drain != (d.Change == Drain):
+		return "", Refuse("another user has changed its spec.drain")
 	case !f.reconciled():
 		return AwaitingController, d
+	case d.Change == Drain:
+		return d.drainProgress(f)
 	case f.InService() && !unchecked, f.reason() == v1alpha1.ReasonHostPaused:
 		return "", d
 	case f.phase() == v1alpha1.HostChecking, unchecked:

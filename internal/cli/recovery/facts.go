@@ -1,4 +1,4 @@
-// Package recovery decides what the command recover does with a Host, and renders what it found. It sends no requests.
+// Package recovery decides what the commands recover, drain and uncordon do with a Host, and renders what they found. It sends no requests.
 package recovery
 
 import (
@@ -52,7 +52,12 @@ func (f Facts) InService() bool {
 	return f.phase() == v1alpha1.HostAvailable || f.phase() == v1alpha1.HostInUse
 }
 
-// OutOfService says whether the host failed a check or a reset, or is free and paused.
+// Sound says whether the host is in service, or is out of it only because it is drained.
+func (f Facts) Sound() bool { return f.InService() || f.drained() }
+
+func (f Facts) drained() bool { return f.reason() == v1alpha1.ReasonHostDrained }
+
+// OutOfService says whether the host failed a check or a reset, or is free and paused or drained.
 func (f Facts) OutOfService() bool {
 	return f.phase() == v1alpha1.HostQuarantined || f.phase() == v1alpha1.HostUnavailable
 }

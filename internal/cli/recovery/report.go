@@ -9,7 +9,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// Report is the output of recover.
+// Report is the output of recover, drain and uncordon.
 type Report struct {
 	Hosts []Host `json:"hosts"`
 }
@@ -24,6 +24,8 @@ type Host struct {
 	Message     string             `json:"message,omitempty"`
 	Differences []string           `json:"differences,omitempty"`
 	Unread      string             `json:"unread,omitempty"`
+	// Drain is the Host's spec.drain.
+	Drain bool `json:"drain,omitempty"`
 	// Warning is the message of the condition Suitable of an Available host.
 	Warning string `json:"warning,omitempty"`
 	// Confirm is the value for --confirm.
@@ -37,7 +39,7 @@ type Host struct {
 func Row(f Facts, d Decision) Host {
 	row := Host{
 		Name: f.Host.Namespace + "/" + f.Host.Name, Address: f.Host.Spec.Address, Phase: f.phase(), Reason: f.reason(), Message: f.ready().Message,
-		Differences: f.Differences, Unread: f.Unread, Confirm: d.Confirm,
+		Differences: f.Differences, Unread: f.Unread, Confirm: d.Confirm, Drain: f.Host.Spec.Drain,
 	}
 	// The condition adds a command to the cause, which is noise while that command runs.
 	if p := f.problem(); p.Message != "" && p.Claim == nil && d.Annotation != "" {
