@@ -5,7 +5,6 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"os/exec"
 	"strings"
 	"testing"
 
@@ -73,11 +72,16 @@ func (w *hostWorld) killedPodsAndQuarantine(t *testing.T) {
 	}
 	w.checkNotAllocated(t)
 	w.sh(t, "rm "+tenantUnit+" "+tenantCron+" "+tenantKeys)
-	w.runRemedy(t, message)
+	runRemedy(t, pluginShell(t), message)
+	noError(t, w.WaitClean(ctx))
 }
 
 func (w *hostWorld) namespaceDeleted(t *testing.T) {
 	ctx := t.Context()
+	// Only the journal knows the first two, and only the baseline that the last is the owner's.
+	const owned = "cat /proc/sys/net/ipv4/ip_forward; ls /usr/local/bin; cat /var/log/pods/owner"
+	w.sh(t, "install -D /etc/hostname /var/log/pods/owner")
+	unclaimed := w.sh(t, owned)
 	_, err := w.Acquire(ctx, "orphaned")
 	noError(t, err)
 	const state = "cat /var/lib/guestcluster/claim && pidof kubelet containerd"
@@ -88,10 +92,19 @@ func (w *hostWorld) namespaceDeleted(t *testing.T) {
 	noError(t, w.CreatePool(ctx))
 	message := w.waitProblem(t, v1alpha1.HostUnavailable, v1alpha1.ReasonHostOccupied)
 	w.checkNotAllocated(t)
+	plugin := pluginShell(t)
+	if out, err := plugin(lastCommand(t, message)); err == nil || !strings.Contains(out, "a confirmation needs") {
+		t.Errorf("without a confirmation: %v", err)
+	}
 	if after := w.sh(t, state); after != before {
 		t.Errorf("claim and processes changed from %q to %q", before, after)
 	}
-	w.runRemedy(t, message)
+	runRemedy(t, plugin, message)
+	if after := w.sh(t, owned); after != unclaimed {
+		t.Errorf("the host had %q, and has %q after its reset", unclaimed, after)
+	}
+	w.sh(t, "rm /var/log/pods/owner && rmdir /var/log/pods")
+	noError(t, w.WaitClean(ctx))
 }
 
 func (w *hostWorld) unchangedPipeline(t *testing.T) {
@@ -172,28 +185,35 @@ func (w *hostWorld) checkNotAllocated(t *testing.T) {
 	noError(t, w.CreatePool(t.Context()))
 }
 
-// runRemedy runs the command at the end of a condition's message, and requires that it frees the host.
-func (w *hostWorld) runRemedy(t *testing.T, message string) {
+// pluginShell returns a function that runs a command line with the plugin on its path.
+func pluginShell(t *testing.T) func(command string) (string, error) {
 	t.Helper()
-	bin := t.TempDir()
-	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", rig.Root, "-o", bin, "./cmd/kubectl-guestcluster").CombinedOutput(); err != nil {
-		t.Fatalf("build the plugin: %v\n%s", err, out)
+	bin := buildPlugin(t)
+	return func(command string) (string, error) {
+		out, err := rig.Exec(t.Context(), "", "sh", "-c", "PATH=$1:$PATH; "+command+" 2>&1", "sh", bin)
+		t.Log(out, err)
+		return out, err
 	}
-	runLastCommand := func(text, flags string) string {
-		t.Helper()
-		start := strings.LastIndex(text, "kubectl guestcluster recover ")
-		if start < 0 {
-			t.Fatalf("no command in: %s", text)
-		}
-		command, _, _ := strings.Cut(text[start:], "\n")
-		out, err := rig.Exec(t.Context(), "", "sh", "-c", "PATH=$1:$PATH; "+command+flags+" 2>&1", "sh", bin)
-		t.Log(out)
-		noError(t, err)
-		return out
+}
+
+func lastCommand(t *testing.T, text string) string {
+	t.Helper()
+	start := strings.LastIndex(text, "kubectl guestcluster recover ")
+	if start < 0 {
+		t.Fatalf("no command in: %s", text)
 	}
+	command, _, _ := strings.Cut(text[start:], "\n")
+	return command
+}
+
+// runRemedy runs the command at the end of a condition's message, which must succeed.
+func runRemedy(t *testing.T, plugin func(string) (string, error), message string) {
+	t.Helper()
+	var err error
 	if strings.HasSuffix(message, "--force-reset") { // its dry run prints the command with the confirmation
-		message = runLastCommand(message, " --dry-run")
+		message, err = plugin(lastCommand(t, message) + " --dry-run")
+		noError(t, err)
 	}
-	runLastCommand(message, "")
-	noError(t, w.WaitClean(t.Context()))
+	_, err = plugin(lastCommand(t, message))
+	noError(t, err)
 }
