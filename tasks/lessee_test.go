@@ -18,7 +18,7 @@ func TestTasksAndCustomRunsAgree(t *testing.T) {
 	for name, want := range map[string]map[string]string{"acquire-cluster": lessee.AcquireParams(), "release-cluster": lessee.ReleaseParams()} {
 		got := map[string]string{}
 		for _, p := range tasks[name].Spec.Params {
-			if strings.HasPrefix(p.Name, "diagnostics-") { // they need a workspace, and so a pod
+			if strings.HasPrefix(p.Name, "diagnostics-") || p.Name == "kubeconfig-file" { // they need a workspace, and so a pod
 				continue
 			}
 			got[p.Name] = ""

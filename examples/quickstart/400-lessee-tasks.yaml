@@ -52,10 +52,14 @@ spec:
     - name: hold-on-failure
       description: How long to keep the cluster if the PipelineRun fails or times out, such as 2h, within the pool's limits; empty for no hold.
       default: ""
+    - name: kubeconfig-file
+      description: Name of the file in the workspace kubeconfig. Acquires that share the workspace need different names.
+      default: kubeconfig
   workspaces:
     - name: kubeconfig
       description: >-
-        Receives the file kubeconfig. The run's ServiceAccount then also needs
+        Receives the file that kubeconfig-file names, unless another lease still
+        uses it. The run's ServiceAccount then also needs
         ClusterRole guestcluster-lessee-kubeconfig. Bind a volumeClaimTemplate,
         because an emptyDir is not shared between tasks. To avoid a workspace,
         mount the Secret named in the result kubeconfig-secret.
@@ -104,6 +108,7 @@ spec:
         - --task-run-uid=$(TASK_RUN_UID)
         - --write-kubeconfig=$(workspaces.kubeconfig.bound)
         - --kubeconfig-dir=$(workspaces.kubeconfig.path)
+        - --kubeconfig-file=$(params.kubeconfig-file)
         - --lease-path=$(results.lease.path)
         - --kubeconfig-secret-path=$(results.kubeconfig-secret.path)
         - --api-endpoint-path=$(results.api-endpoint.path)

@@ -40,7 +40,8 @@ type Acquirer struct {
 	Secrets  Secrets
 	Progress io.Writer
 	// Grace is how much longer than AcquireTimeout the step waits: the
-	// controller ends the lease first and says why.
+	// controller ends the lease first and says why. It also limits the wait
+	// for another run's lease that has the workspace's file.
 	Grace time.Duration
 	// HintAfter is when an untouched lease makes the step doubt the controller.
 	HintAfter time.Duration
@@ -105,6 +106,9 @@ func (a *Acquirer) acquire(ctx context.Context) (*v1alpha1.ClusterLease, error) 
 	err := step.Retry(ctx, a.Pause, a.Progress, func(ctx context.Context) error {
 		lease, err := a.ensure(ctx)
 		if err != nil {
+			return err
+		}
+		if err := a.reserveFile(ctx, lease); err != nil {
 			return err
 		}
 		bound, err = a.follow(ctx, lease)

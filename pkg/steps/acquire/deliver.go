@@ -2,10 +2,6 @@ package acquire
 
 import (
 	"context"
-	"errors"
-	"io/fs"
-	"os"
-	"path/filepath"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -35,6 +31,10 @@ func (a *Acquirer) writeKubeconfig(ctx context.Context, lease *v1alpha1.ClusterL
 	}
 	var secret *corev1.Secret
 	err := step.Retry(ctx, a.Pause, a.Progress, func(ctx context.Context) (err error) {
+		// Another task may have emptied the workspace during the wait.
+		if err := a.reserveFile(ctx, lease); err != nil {
+			return err
+		}
 		secret, err = a.Secrets.Get(ctx, lease.AccessSecretName())
 		return kube.Classify("read the lease's Secret", err, "workspace kubeconfig needs ClusterRole guestcluster-lessee-kubeconfig bound to the ServiceAccount of this run")
 	})
@@ -45,12 +45,7 @@ func (a *Acquirer) writeKubeconfig(ctx context.Context, lease *v1alpha1.ClusterL
 	if err != nil {
 		return step.InfraError("%w", err)
 	}
-	path := filepath.Join(a.KubeconfigDir, "kubeconfig")
-	// A file that is there keeps its mode when it is written over.
-	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return step.InfraError("write kubeconfig: %w", err)
-	}
-	if err := os.WriteFile(path, content, 0o600); err != nil {
+	if err := a.replaceFile(content); err != nil {
 		return step.InfraError("write kubeconfig: %w", err)
 	}
 	return nil

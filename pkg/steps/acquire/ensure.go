@@ -27,9 +27,9 @@ func (a *Acquirer) ensure(ctx context.Context) (*v1alpha1.ClusterLease, error) {
 	switch {
 	case err != nil:
 		return nil, a.classify("read lease", err)
-	case a.WriteKubeconfig && a.Holder.PoolSuffix != "":
+	case a.Holder.PoolSuffix != "" && a.writesDefaultFile():
 		return nil, step.OfProblem(lessee.Invalid("the runs of this matrix would overwrite one file in workspace kubeconfig: " +
-			"remove the workspace from this task, and mount the Secrets in the result kubeconfig-secret"))
+			"give each its own param kubeconfig-file, or remove the workspace from this task and mount the Secrets in the result kubeconfig-secret"))
 	case lease == nil:
 		return a.create(ctx)
 	}

@@ -11,9 +11,11 @@ import (
 // Options are the step's flags.
 type Options struct {
 	lessee.Order
-	// WriteKubeconfig asks for file KubeconfigDir/kubeconfig.
+	// WriteKubeconfig asks for file KubeconfigDir/KubeconfigFile.
 	WriteKubeconfig bool
 	KubeconfigDir   string
+	// KubeconfigFile is "kubeconfig" if it is empty.
+	KubeconfigFile string
 	// Paths of the result files.
 	Paths ResultPaths
 }
@@ -47,6 +49,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	step.OptionalFunc(flags, "annotations", "annotations of the lease", func(value string) error { o.Annotations = value; return nil })
 	flags.BoolVar(&o.WriteKubeconfig, "write-kubeconfig", false, "write the kubeconfig to --kubeconfig-dir")
 	flags.StringVar(&o.KubeconfigDir, "kubeconfig-dir", "", "directory for file kubeconfig")
+	step.OptionalFunc(flags, "kubeconfig-file", "name of the file in --kubeconfig-dir", func(value string) error { o.KubeconfigFile = value; return nil })
 	flags.StringVar(&o.Paths.Lease, "lease-path", "", "result file")
 	flags.StringVar(&o.Paths.KubeconfigSecret, "kubeconfig-secret-path", "", "result file")
 	flags.StringVar(&o.Paths.APIEndpoint, "api-endpoint-path", "", "result file")
@@ -64,6 +67,9 @@ func (o *Options) validate() error {
 	}
 	if o.WriteKubeconfig && o.KubeconfigDir == "" {
 		return step.UserError("--write-kubeconfig needs --kubeconfig-dir")
+	}
+	if !kubeconfigFileName.MatchString(o.kubeconfigFile()) {
+		return step.UserError("kubeconfig-file %q is not a file name: use at most 63 letters, digits, dots, dashes and underscores, and start with a letter or digit", o.KubeconfigFile)
 	}
 	return nil
 }
