@@ -1,5 +1,7 @@
 # Leases a cluster, tests on it, releases it. Needs the Tasks of tasks/lessee in
 # this namespace: ko apply -f tasks/lessee -- -n ci
+#
+# Apply this file, then start a run: kubectl create -f examples/runs/ci-pipeline.yaml
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:
@@ -99,27 +101,3 @@ spec:
       taskRef:
         name: release-cluster
       timeout: 5m0s
----
-apiVersion: tekton.dev/v1
-kind: PipelineRun
-metadata:
-  name: test-on-a-cluster-1
-  namespace: ci
-spec:
-  pipelineRef:
-    name: test-on-a-cluster
-  # Set all three, so that finally also runs after a timeout. Otherwise the
-  # cluster is released only when the controller sees that the run has ended.
-  timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
-    finally: 10m0s
-  taskRunTemplate:
-    serviceAccountName: pipeline
-  params:
-    - name: pool
-      value: crc-pool
-    - name: pool-namespace
-      value: clusters
-    - name: image
-      value: ghcr.io/fluxcd/flux-cli:v2.7.2

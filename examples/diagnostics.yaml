@@ -1,5 +1,7 @@
 # The test fails on purpose. Diagnostics of its cluster are saved in the
 # PersistentVolumeClaim diagnostics before the cluster is released.
+#
+# Apply this file, then start a run: kubectl create -f examples/runs/diagnostics.yaml
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -113,29 +115,3 @@ spec:
       workspaces:
         - name: diagnostics
           workspace: diagnostics
----
-apiVersion: tekton.dev/v1
-kind: PipelineRun
-metadata:
-  name: diagnostics-1
-  namespace: ci
-spec:
-  pipelineRef:
-    name: diagnostics
-  timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
-    finally: 10m0s
-  taskRunTemplate:
-    serviceAccountName: pipeline
-  params:
-    - name: pool
-      value: crc-pool
-    - name: pool-namespace
-      value: clusters
-    - name: image
-      value: ghcr.io/fluxcd/flux-cli:v2.7.2
-  workspaces:
-    - name: diagnostics
-      persistentVolumeClaim:
-        claimName: diagnostics

@@ -1,5 +1,7 @@
 # The test fails on purpose, and its cluster is kept for two hours. The log of
 # the task release shows how to use the cluster and how to release it.
+#
+# Apply this file, then start a run: kubectl create -f examples/runs/hold-on-failure.yaml
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:
@@ -89,25 +91,3 @@ spec:
       taskRef:
         name: release-cluster
       timeout: 5m0s
----
-apiVersion: tekton.dev/v1
-kind: PipelineRun
-metadata:
-  name: hold-on-failure-1
-  namespace: ci
-spec:
-  pipelineRef:
-    name: hold-on-failure
-  timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
-    finally: 10m0s
-  taskRunTemplate:
-    serviceAccountName: pipeline
-  params:
-    - name: pool
-      value: crc-pool
-    - name: pool-namespace
-      value: clusters
-    - name: image
-      value: ghcr.io/fluxcd/flux-cli:v2.7.2

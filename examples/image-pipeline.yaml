@@ -1,6 +1,8 @@
 # Loads an image into a leased cluster, runs it on two nodes with a volume each, and calls
 # it through its Service's DNS name. Needs the pool of examples/pod, and the Tasks of
 # tasks/lessee in this namespace: ko apply -f tasks/lessee -- -n ci
+#
+# Apply this file, then start a run: kubectl create -f examples/runs/image-pipeline.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -183,28 +185,3 @@ spec:
       taskRef:
         name: release-cluster
       timeout: 5m0s
----
-apiVersion: tekton.dev/v1
-kind: PipelineRun
-metadata:
-  name: test-an-image-1
-  namespace: ci
-spec:
-  pipelineRef:
-    name: test-an-image
-  # Set all three, so that finally also runs after a timeout.
-  timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
-    finally: 10m0s
-  taskRunTemplate:
-    serviceAccountName: pipeline
-  params:
-    - name: pool
-      value: pod-pool
-    - name: pool-namespace
-      value: pod-clusters
-    - name: app
-      value: docker.io/library/busybox:1.37
-    - name: image
-      value: ghcr.io/fluxcd/flux-cli:v2.7.2

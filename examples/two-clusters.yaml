@@ -4,6 +4,8 @@
 # A run holds its hub while it waits for its spoke. Concurrent runs cannot
 # deadlock because the two pools differ and every run acquires in this order.
 # If the pools share a budget or hosts, the hubs must leave room for a spoke.
+#
+# Apply this file, then start a run: kubectl create -f examples/runs/two-clusters.yaml
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:
@@ -146,29 +148,3 @@ spec:
       params:
         - name: slot
           value: spoke
----
-apiVersion: tekton.dev/v1
-kind: PipelineRun
-metadata:
-  name: test-on-two-clusters-1
-  namespace: ci
-spec:
-  pipelineRef:
-    name: test-on-two-clusters
-  # Set all three, so that finally also runs after a timeout. Otherwise the
-  # cluster is released only when the controller sees that the run has ended.
-  timeouts:
-    pipeline: 1h20m0s
-    tasks: 1h10m0s
-    finally: 10m0s
-  taskRunTemplate:
-    serviceAccountName: pipeline
-  params:
-    - name: pool
-      value: crc-pool
-    - name: spoke-pool
-      value: hcp-pool
-    - name: pool-namespace
-      value: clusters
-    - name: image
-      value: ghcr.io/fluxcd/flux-cli:v2.7.2

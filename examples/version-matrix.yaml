@@ -3,6 +3,8 @@
 # The clusters are acquired one after the other, the oldest version first. With
 # a matrix over the pools, two runs could each hold what the other waits for.
 # If the pools share a budget or hosts, the old one must leave room for the new.
+#
+# Apply this file, then start a run: kubectl create -f examples/runs/version-matrix.yaml
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:
@@ -117,27 +119,3 @@ spec:
       params:
         - name: all
           value: "true"
----
-apiVersion: tekton.dev/v1
-kind: PipelineRun
-metadata:
-  name: version-matrix-1
-  namespace: ci
-spec:
-  pipelineRef:
-    name: version-matrix
-  timeouts:
-    pipeline: 1h20m0s
-    tasks: 1h10m0s
-    finally: 10m0s
-  taskRunTemplate:
-    serviceAccountName: pipeline
-  params:
-    - name: old-pool
-      value: crc-4-21
-    - name: new-pool
-      value: crc-4-22
-    - name: pool-namespace
-      value: clusters
-    - name: image
-      value: ghcr.io/fluxcd/flux-cli:v2.7.2

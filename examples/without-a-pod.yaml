@@ -1,5 +1,7 @@
 # Leases and releases a cluster with CustomRuns: acquire and release start no
 # pod, and the run's ServiceAccount needs no RBAC permissions on leases.
+#
+# Apply this file, then start a run: kubectl create -f examples/runs/without-a-pod.yaml
 apiVersion: tekton.dev/v1
 kind: Pipeline
 metadata:
@@ -83,27 +85,3 @@ spec:
         apiVersion: guestcluster.opdev.io/v1alpha1
         kind: ClusterRelease
       timeout: 5m0s
----
-apiVersion: tekton.dev/v1
-kind: PipelineRun
-metadata:
-  name: test-without-a-pod-1
-  namespace: ci
-spec:
-  pipelineRef:
-    name: test-without-a-pod
-  # Set all three, so that finally also runs after a timeout. Otherwise the
-  # cluster is released only when the controller sees that the run has ended.
-  timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
-    finally: 10m0s
-  taskRunTemplate:
-    serviceAccountName: pipeline
-  params:
-    - name: pool
-      value: crc-pool
-    - name: pool-namespace
-      value: clusters
-    - name: image
-      value: ghcr.io/fluxcd/flux-cli:v2.7.2

@@ -1,6 +1,8 @@
 # Rolls out a Deployment on two nodes of a leased cluster and calls it through
 # its Service's DNS name. Needs the pool of examples/host, and the Tasks of
 # tasks/lessee in this namespace: ko apply -f tasks/lessee -- -n ci
+#
+# Apply this file, then start a run: kubectl create -f examples/runs/workload-pipeline.yaml
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -173,26 +175,3 @@ spec:
       taskRef:
         name: release-cluster
       timeout: 5m0s
----
-apiVersion: tekton.dev/v1
-kind: PipelineRun
-metadata:
-  name: test-a-workload-1
-  namespace: ci
-spec:
-  pipelineRef:
-    name: test-a-workload
-  # Set all three, so that finally also runs after a timeout.
-  timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
-    finally: 10m0s
-  taskRunTemplate:
-    serviceAccountName: pipeline
-  params:
-    - name: pool
-      value: host-pool
-    - name: pool-namespace
-      value: clusters
-    - name: image
-      value: ghcr.io/fluxcd/flux-cli:v2.7.2

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	"knative.dev/pkg/apis"
 	strict "sigs.k8s.io/yaml"
@@ -34,7 +35,7 @@ type document struct {
 }
 
 // places are the directories with YAML for Tekton.
-var places = []string{".", "lessee", "../pipelines", "../examples", "../examples/custom-topology"}
+var places = []string{".", "lessee", "../pipelines", "../examples", "../examples/runs", "../examples/custom-topology"}
 
 func load(t *testing.T) *suite {
 	t.Helper()
@@ -90,12 +91,13 @@ func (s *suite) add(t *testing.T, file string, raw []byte) {
 	case "Pipeline":
 		s.pipelines[object.Metadata.Name] = decode(t, file, raw, &pipelinev1.Pipeline{})
 	case "PipelineRun":
-		s.runs[object.Metadata.Name] = decode(t, file, raw, &pipelinev1.PipelineRun{})
+		s.runs[file] = decode(t, file, raw, &pipelinev1.PipelineRun{})
 	}
 }
 
 // tekton is what Tekton's webhook does with an object.
 type tekton interface {
+	metav1.Object
 	SetDefaults(context.Context)
 	Validate(context.Context) *apis.FieldError
 }
@@ -105,6 +107,9 @@ func decode[T tekton](t *testing.T, file string, raw []byte, into T) T {
 	t.Helper()
 	if err := strict.UnmarshalStrict(raw, into); err != nil {
 		t.Fatalf("%s: %v", file, err)
+	}
+	if into.GetName() == "" { // the API server generates it before the webhook runs
+		into.SetName(into.GetGenerateName() + "abcde")
 	}
 	checked := into
 	checked.SetDefaults(context.Background())

@@ -1,7 +1,7 @@
 apiVersion: guestcluster.opdev.io/v1alpha1
 kind: ClusterLease
 metadata:
-  name: mine
+  generateName: mine-
   namespace: ci
 spec:
   poolRef: {name: crc-pool, namespace: clusters}

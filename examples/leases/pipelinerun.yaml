@@ -1,6 +1,6 @@
 apiVersion: tekton.dev/v1
 kind: PipelineRun
-metadata: {name: first-test, namespace: ci}
+metadata: {generateName: first-test-, namespace: ci}
 spec:
   timeouts: {pipeline: 1h, tasks: 50m, finally: 10m}
   taskRunTemplate: {serviceAccountName: pipeline}

@@ -8,24 +8,40 @@ import (
 )
 
 var (
-	namedRun = regexp.MustCompile(`(?m)^kind: (Pipeline|Task)Run\nmetadata:\s*\{?name:`)
-	creation = regexp.MustCompile("(kubectl|oc|ko) (apply|create|replace) [^`|\n]*")
-	filePath = regexp.MustCompile(`[\w/.-]+(\.yaml|/)`)
+	namedRun     = regexp.MustCompile(`(?m)^kind: (Pipeline|Task|Custom)Run\nmetadata:\s*\{?name:`)
+	generatedRun = regexp.MustCompile(`(?m)^kind: (Pipeline|Task|Custom)Run\nmetadata:\s*\{?generateName:`)
+	creation     = regexp.MustCompile("(kubectl|oc|ko) (apply|create|replace) [^`|\n]*")
+	filePath     = regexp.MustCompile(`[\w/.-]+(\.yaml|/)`)
 )
 
-// Applying or creating a finished run again starts nothing. And Tekton Results keeps deleted TaskRuns, which a
-// recreated run of the same name takes for its own, unless the deletion waited for them.
-func TestNoCommandShowsAnEarlierVerdict(t *testing.T) {
+// The commands of the quickstart without privileges delete this run, and wait for its TaskRuns, before they create it.
+const replacedRun = "examples/quickstart/first/first-run.yaml"
+
+// Applying a finished run again starts nothing. And Tekton Results keeps deleted TaskRuns, which a
+// recreated run of the same name takes for its own.
+func TestNoExampleShowsAnEarlierVerdict(t *testing.T) {
+	for name, text := range readFiles(t, ".yaml", "examples") {
+		if namedRun.MatchString(text) && name != replacedRun {
+			t.Errorf("%s has a run with a fixed name: use generateName", name)
+		}
+		// A second kubectl create would fail for the other objects, and run their old version.
+		if generatedRun.MatchString(text) && strings.Contains(text, "\n---\n") {
+			t.Errorf("%s has a run beside other objects: move it to examples/runs", name)
+		}
+	}
+}
+
+func TestCommandsKeepTheNameOfTheirRun(t *testing.T) {
 	examples := readFiles(t, ".yaml", "examples")
 	hasRun := func(argument string) bool {
 		for name, text := range examples {
-			if (name == argument || path.Base(name) == argument || path.Dir(name)+"/" == argument) && namedRun.MatchString(text) {
+			if (name == argument || path.Base(name) == argument || path.Dir(name)+"/" == argument) && generatedRun.MatchString(text) {
 				return true
 			}
 		}
 		return false
 	}
-	if !hasRun("examples/ci-pipeline.yaml") {
+	if !hasRun("examples/runs/ci-pipeline.yaml") {
 		t.Fatal("the test does not recognize a run")
 	}
 	for name, page := range readFiles(t, ".md", "README.md", "DEVELOPMENT.md", "docs", "examples") {
@@ -35,23 +51,13 @@ func TestNoCommandShowsAnEarlierVerdict(t *testing.T) {
 				if strings.Contains(command+" ", "-f - ") {
 					files = line
 				}
+				keepsName := strings.Contains(command, " create ") && strings.Contains(line, "=$(")
 				for _, file := range filePath.FindAllString(files, -1) {
-					if hasRun(file) && !strings.Contains(command, "replace --force --cascade=foreground") {
-						t.Errorf("%s: %s can report the verdict of an earlier run of %s", name, strings.TrimSpace(command), file)
+					if hasRun(file) && !keepsName {
+						t.Errorf("%s: %s: write run=$(kubectl create -f %s -o name), and wait for that run", name, strings.TrimSpace(command), file)
 					}
 				}
 			}
-		}
-	}
-}
-
-// The command that repeats a run deletes all objects of its file.
-func TestRepeatingARunWarnsOfItsVolume(t *testing.T) {
-	_, section, _ := strings.Cut(readFiles(t, ".md", "docs")["docs/leases.md"], "### Repeat a run")
-	section, _, _ = strings.Cut(section, "\n#")
-	for name, text := range readFiles(t, ".yaml", "examples") {
-		if namedRun.MatchString(text) && strings.Contains(text, "\nkind: PersistentVolumeClaim\n") && !strings.Contains(section, name) {
-			t.Errorf("docs/leases.md does not say how to repeat the run of %s and keep its volume", name)
 		}
 	}
 }

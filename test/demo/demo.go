@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"knative.dev/pkg/apis"
+	"sigs.k8s.io/yaml"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/rigtest"
@@ -22,8 +23,10 @@ import (
 const (
 	poolNamespace = "clusters"
 	ciNamespace   = "ci"
-	// examplePool is the pool that examples/ci-pipeline.yaml names.
+	// examplePool is the pool that examples/runs/ci-pipeline.yaml names.
 	examplePool = "crc-pool"
+	// demoLabel marks the runs that the next demo deletes.
+	demoLabel = "example.com/demo"
 )
 
 type demo struct {
@@ -33,6 +36,8 @@ type demo struct {
 	slow  bool
 	began time.Time
 	times []string
+	// run is the name of the PipelineRun that this demo created.
+	run   string
 	lease *v1alpha1.ClusterLease
 	// hosts is nil unless the topology is host or host-ha.
 	hosts *rigtest.HostPool
@@ -43,10 +48,10 @@ type demo struct {
 }
 
 func (d *demo) setUp(ctx context.Context) error {
-	foreground := metav1.DeletePropagationForeground
-	err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Delete(ctx, d.scene.run, metav1.DeleteOptions{PropagationPolicy: &foreground})
-	if err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("remove the run of an earlier demo: %w", err)
+	// An interrupted run would still hold its cluster.
+	err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{LabelSelector: demoLabel})
+	if err != nil {
+		return fmt.Errorf("remove the runs of earlier demos: %w", err)
 	}
 	if err := d.scene.setUp(ctx, d); err != nil {
 		return err
@@ -84,32 +89,40 @@ func (d *demo) waitForSpare(ctx context.Context) error {
 }
 
 func (d *demo) runPipeline(ctx context.Context) error {
-	text, err := os.ReadFile(filepath.Join(d.Root, d.scene.file))
-	if err != nil {
+	if err := d.startRun(ctx); err != nil {
 		return err
 	}
-	if err := rigtest.Wait(ctx, "the run of an earlier demo to be deleted", time.Minute, d.earlierRunGone); err != nil {
-		return err
-	}
-	site := strings.NewReplacer("value: "+examplePool, "value: "+d.scene.pool, rigtest.ExampleApp, rigtest.RigApp)
-	if err := d.ApplyText(ctx, "", site.Replace(string(text))); err != nil {
-		return err
-	}
-	d.mark("PipelineRun created")
+	d.mark("PipelineRun " + d.run + " created")
 	seen := map[string]string{}
-	return rigtest.Wait(ctx, "the end of PipelineRun "+d.scene.run, 15*time.Minute, func(ctx context.Context) (bool, string, error) {
+	return rigtest.Wait(ctx, "the end of PipelineRun "+d.run, 15*time.Minute, func(ctx context.Context) (bool, string, error) {
 		return d.follow(ctx, seen)
 	})
 }
 
-func (d *demo) earlierRunGone(ctx context.Context) (bool, string, error) {
-	_, err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Get(ctx, d.scene.run, metav1.GetOptions{})
-	return apierrors.IsNotFound(err), "it still exists", nil
+// startRun applies the scene's Pipeline and creates its run.
+func (d *demo) startRun(ctx context.Context) error {
+	pipeline, pipelineErr := os.ReadFile(filepath.Join(d.Root, d.scene.file))
+	text, runErr := os.ReadFile(filepath.Join(d.Root, "examples", "runs", filepath.Base(d.scene.file)))
+	site := strings.NewReplacer("value: "+examplePool, "value: "+d.scene.pool, rigtest.ExampleApp, rigtest.RigApp)
+	run := &pipelinev1.PipelineRun{}
+	if err := errors.Join(pipelineErr, runErr, yaml.UnmarshalStrict([]byte(site.Replace(string(text))), run)); err != nil {
+		return err
+	}
+	if err := d.ApplyText(ctx, "", string(pipeline)); err != nil {
+		return err
+	}
+	metav1.SetMetaDataLabel(&run.ObjectMeta, demoLabel, "true")
+	created, err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Create(ctx, run, metav1.CreateOptions{})
+	if err != nil {
+		return err
+	}
+	d.run = created.Name
+	return nil
 }
 
 // follow marks every change of the lease and of the run's tasks.
 func (d *demo) follow(ctx context.Context, seen map[string]string) (bool, string, error) {
-	run, err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Get(ctx, d.scene.run, metav1.GetOptions{})
+	run, err := d.Tekton.TektonV1().PipelineRuns(ciNamespace).Get(ctx, d.run, metav1.GetOptions{})
 	if err != nil {
 		return false, "", err
 	}
@@ -122,7 +135,7 @@ func (d *demo) follow(ctx context.Context, seen map[string]string) (bool, string
 	if err := d.followLease(ctx, run.UID, note); err != nil {
 		return false, "", err
 	}
-	tasks, err := d.Tekton.TektonV1().TaskRuns(ciNamespace).List(ctx, metav1.ListOptions{LabelSelector: "tekton.dev/pipelineRun=" + d.scene.run})
+	tasks, err := d.Tekton.TektonV1().TaskRuns(ciNamespace).List(ctx, metav1.ListOptions{LabelSelector: "tekton.dev/pipelineRun=" + d.run})
 	if err != nil {
 		return false, "", err
 	}

@@ -85,7 +85,7 @@ func (h *hostDemo) runWorkload(ctx context.Context) (err error) {
 	if err := group.Wait(); err != nil {
 		return err
 	}
-	if h.answered, err = h.WorkloadNodes(ctx, ciNamespace, h.scene.run); err != nil {
+	if h.answered, err = h.WorkloadNodes(ctx, ciNamespace, h.run); err != nil {
 		return err
 	}
 	h.mark("first lease: " + rigtest.WorkloadService + " answered from nodes " + strings.Join(h.answered, " and "))

@@ -24,7 +24,7 @@ func (d *demo) testImage(ctx context.Context) error {
 	if err := d.runPipeline(ctx); err != nil {
 		return err
 	}
-	nodes, err := d.WorkloadNodes(ctx, ciNamespace, d.scene.run)
+	nodes, err := d.WorkloadNodes(ctx, ciNamespace, d.run)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,8 @@ import (
 
 // scene is a topology to show the main job on.
 type scene struct {
-	pipeline
+	// file has the Pipeline. Its run has the same name in examples/runs.
+	file string
 	pool string
 	// namespace is the pool's, if it is not poolNamespace.
 	namespace string
@@ -23,21 +24,19 @@ type scene struct {
 
 func (s scene) poolNamespace() string { return cmp.Or(s.namespace, poolNamespace) }
 
-// pipeline is an example and the name of its PipelineRun.
-type pipeline struct{ file, run string }
-
-var (
-	ciPipeline       = pipeline{"examples/ci-pipeline.yaml", "test-on-a-cluster-1"}
-	workloadPipeline = pipeline{"examples/workload-pipeline.yaml", "test-a-workload-1"}
-	imagePipeline    = pipeline{"examples/image-pipeline.yaml", "test-an-image-1"}
+// The examples that the scenes run.
+const (
+	ciPipeline       = "examples/ci-pipeline.yaml"
+	workloadPipeline = "examples/workload-pipeline.yaml"
+	imagePipeline    = "examples/image-pipeline.yaml"
 )
 
 var scenes = map[string]scene{
-	"pod":     {pipeline: imagePipeline, pool: "pod-pool", namespace: rigtest.PodExampleNamespace, patience: 10 * time.Minute, setUp: setUpPods, test: podStages},
-	"crc":     {pipeline: ciPipeline, pool: examplePool, patience: 25 * time.Minute, setUp: setUpCRC},
-	"hcp":     {pipeline: ciPipeline, pool: "hcp-pool", patience: 10 * time.Minute, setUp: setUpHCP},
-	"custom":  {pipeline: ciPipeline, pool: "demo-pool", patience: 10 * time.Minute, setUp: setUpCustom},
-	"host":    {pipeline: workloadPipeline, pool: "host-pool", patience: 10 * time.Minute, setUp: setUpHosts, test: hostStages},
+	"pod":     {file: imagePipeline, pool: "pod-pool", namespace: rigtest.PodExampleNamespace, patience: 10 * time.Minute, setUp: setUpPods, test: podStages},
+	"crc":     {file: ciPipeline, pool: examplePool, patience: 25 * time.Minute, setUp: setUpCRC},
+	"hcp":     {file: ciPipeline, pool: "hcp-pool", patience: 10 * time.Minute, setUp: setUpHCP},
+	"custom":  {file: ciPipeline, pool: "demo-pool", patience: 10 * time.Minute, setUp: setUpCustom},
+	"host":    {file: workloadPipeline, pool: "host-pool", patience: 10 * time.Minute, setUp: setUpHosts, test: hostStages},
 	"host-ha": {test: hostHAStages},
 	"capi":    {test: capiStages},
 }
@@ -52,7 +51,7 @@ func setUpCRC(ctx context.Context, d *demo) error {
 }
 
 // okdScene replaces the scene of crc for the preset okd.
-var okdScene = scene{pipeline: ciPipeline, pool: "okd-pool", patience: 25 * time.Minute, setUp: setUpOKD}
+var okdScene = scene{file: ciPipeline, pool: "okd-pool", patience: 25 * time.Minute, setUp: setUpOKD}
 
 func setUpOKD(ctx context.Context, d *demo) error {
 	const namespace, pool = "examples/crc/namespace.yaml", "examples/crc/okd-pool.yaml"

@@ -139,6 +139,9 @@ func TestExamplesCannotDeadlock(t *testing.T) {
 			return err
 		}
 		text, err := fs.ReadFile(examples, file)
+		if run, missing := fs.ReadFile(examples, "runs/"+file); missing == nil {
+			text = slices.Concat(text, []byte("---\n"), run)
+		}
 		own := holdAndWait{}
 		t.Run(file, func(t *testing.T) { own.addFile(t, string(text)) })
 		for held, wanted := range own {

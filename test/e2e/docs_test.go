@@ -63,8 +63,10 @@ func documentedNamespace(t *testing.T) string {
 func documentedPipelineRuns(t *testing.T) {
 	t.Parallel()
 	ns := documentedNamespace(t)
-	manifest, _ := leaseDocs(t, "Lease from a pipeline", ns)
-	waitSucceeded(t, ns, runPipeline(t, ns, "first-test", manifest).Name)
+	manifest, script := leaseDocs(t, "Lease from a pipeline", ns)
+	dir := t.TempDir()
+	noError(t, os.WriteFile(filepath.Join(dir, "pipelinerun.yaml"), []byte(manifest), 0o600))
+	runScript(t, dir, strings.Replace(script, "--timeout=1h", "--timeout=6m", 1))
 	checkSCC(t, ns, "tekton.dev/pipelineTask=test", "pipelines-scc")
 	if logs := podLogs(t, ns); !strings.Contains(logs, "  namespace: default\n") {
 		t.Errorf("the ConfigMap was not created in default:\n%s", logs)

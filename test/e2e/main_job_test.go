@@ -23,6 +23,9 @@ func example(t *testing.T, file, namespace string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if run, err := os.ReadFile(rig.Root + "/examples/runs/" + file); err == nil {
+		text = append(append(text, "---\n"...), run...)
+	}
 	yaml := strings.ReplaceAll(string(text), "namespace: ci\n", "namespace: "+namespace+"\n")
 	return strings.ReplaceAll(yaml, "value: crc-pool", "value: "+poolName)
 }

@@ -7,6 +7,7 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -140,6 +141,7 @@ func ciNamespace(t *testing.T) string {
 // runPipeline creates a PipelineRun from YAML and returns it.
 func runPipeline(t *testing.T, namespace, name, yaml string) *pipelinev1.PipelineRun {
 	t.Helper()
+	yaml = generatedRunName.ReplaceAllString(yaml, "${1}name: "+name)
 	if err := rig.ApplyText(t.Context(), namespace, yaml); err != nil {
 		t.Fatal(err)
 	}
@@ -149,6 +151,9 @@ func runPipeline(t *testing.T, namespace, name, yaml string) *pipelinev1.Pipelin
 	}
 	return run
 }
+
+// generatedRunName lets a test name the run of an example, which is safe in a new namespace.
+var generatedRunName = regexp.MustCompile(`(kind: PipelineRun\nmetadata:\s+\{?)generateName: [\w-]+`)
 
 // waitRun waits for the end of a run.
 func waitRun(t *testing.T, namespace, name string) *pipelinev1.PipelineRun {

@@ -1,0 +1,24 @@
+# Each kubectl create starts a new run. Apply examples/without-a-pod.yaml first.
+apiVersion: tekton.dev/v1
+kind: PipelineRun
+metadata:
+  generateName: test-without-a-pod-
+  namespace: ci
+spec:
+  pipelineRef:
+    name: test-without-a-pod
+  # Set all three, so that finally also runs after a timeout. Otherwise the
+  # cluster is released only when the controller sees that the run has ended.
+  timeouts:
+    pipeline: 1h0m0s
+    tasks: 50m0s
+    finally: 10m0s
+  taskRunTemplate:
+    serviceAccountName: pipeline
+  params:
+    - name: pool
+      value: crc-pool
+    - name: pool-namespace
+      value: clusters
+    - name: image
+      value: ghcr.io/fluxcd/flux-cli:v2.7.2
