@@ -22,6 +22,8 @@ capi=infrastructure.cluster.x-k8s.io
 system=guestcluster-system
 pod_security=pod-security.kubernetes.io/enforce
 controller=deployment/guestcluster-controller
+# The admission policy guestcluster-deletion requires this annotation.
+confirmation=$group/confirm-deletion=true
 # In the order of deletion.
 kinds="clusterleases clusterpools clusterinstances crcbundles hostinventories hosts"
 # The other operator has CRDs of these names too.
@@ -112,6 +114,17 @@ find_other_operator() {
       found=$(owned_by other "$kind.$group")
     fi
     [ -z "$found" ] || others+=${others:+$'\n'}$found
+  done
+}
+
+# find_other_provider sets $other_crds to another Cluster API provider's CRDs of the same names, and removes them from $crds.
+# The rule is that of check-crds.sh.
+find_other_provider() {
+  local name found spec='.spec.versions[?(@.name=="v1alpha1")].schema.openAPIV3Schema.properties.spec.properties'
+  for name in {sshclusters,sshclustertemplates,sshmachines,sshmachinetemplates}.$capi; do
+    served "$name" || continue
+    found=$(k get crd "$name" --ignore-not-found -o "jsonpath={.kind} {$spec.inventoryRef.type}{$spec.template.properties.spec.properties.inventoryRef.type}")
+    [[ ! $found || $found == *object ]] || crds=" $crds" crds=${crds/ $name / } other_crds+=${other_crds:+$'\n'}$name
   done
 }
 
@@ -227,6 +240,31 @@ plan_namespace() {
   fi
 }
 
+deletable_crds() {
+  local name
+  for name in $crds; do
+    ! shared "$name" || continue
+    case $name in
+    *.$group | sshclusters.$capi | sshclustertemplates.$capi | sshmachines.$capi | sshmachinetemplates.$capi) echo "$name" ;;
+    esac
+  done
+}
+
+# crd_lines NAMES prints "apiVersion kind namespace name".
+crd_lines() {
+  local name
+  for name in $1; do echo "apiextensions.k8s.io/v1 CustomResourceDefinition - $name"; done
+}
+
+# plan_handover selects what OLM or clusterctl deletes next. Any other installation keeps its protection.
+plan_handover() {
+  case $deployment in
+  *ClusterServiceVersion* | *ClusterExtension*) protected=$(crd_lines "$(deletable_crds)") ;;
+  *infrastructure-guestcluster*) protected=$(crd_lines "$(deletable_crds)" && echo "v1 Namespace - $system") ;;
+  esac
+  section "Objects that get the annotation $confirmation, so that OLM or clusterctl can delete them" "$(describe "$protected")"
+}
+
 plan_installation() {
   local found version kind namespace name labelled rbac=rbac.authorization.k8s.io
   local namespaces="$system guestcluster-bundles guestcluster-pods guestcluster-quickstart"
@@ -248,15 +286,17 @@ plan_installation() {
   done <<<"$found"
   found=$(k api-resources --api-group=admissionregistration.k8s.io -o name) || true
   if [[ $found == *validatingadmissionpolicies* ]]; then
-    found=$(objects validatingadmissionpolicybindings,validatingadmissionpolicies --field-selector=metadata.name=guestcluster-claims)
-    [ -z "$found" ] || doomed+=${found// labelled/}$'\n'
+    for name in guestcluster-claims guestcluster-deletion; do
+      found=$(objects validatingadmissionpolicybindings,validatingadmissionpolicies --field-selector=metadata.name=$name)
+      [ -z "$found" ] || doomed+=${found// labelled/}$'\n'
+    done
   fi
-  for name in $crds; do
-    ! shared "$name" || continue
-    case $name in
-    *.$group | sshclusters.$capi | sshclustertemplates.$capi | sshmachines.$capi | sshmachinetemplates.$capi) own_crds+=${own_crds:+$'\n'}$name ;;
-    esac
+  own_crds=$(deletable_crds)
+  protected=$(crd_lines "$own_crds")$'\n'
+  for name in "Namespace - $system" "Namespace - guestcluster-bundles" "ConfigMap guestcluster-bundles trusted-ca"; do
+    [[ $doomed != *"v1 $name"$'\n'* ]] || protected+="v1 $name"$'\n'
   done
+  protected=${protected#$'\n'}
   # The other operator uses the same label.
   [ -n "$keep_opt_ins$others" ] || enabled=$(k get namespaces -l "$group/enabled" -o name)
   # Lines of "namespace [level]". A level that was changed after init is kept.
@@ -279,11 +319,11 @@ describe() {
   done <<<"$1"
 }
 
+# refuse_if_blocked sets $deployment to the controller's replicas and managers.
 refuse_if_blocked() {
-  local deployment
   [[ $listed != *sshclusters.* && $listed != *sshmachines.* ]] ||
     fail "Cluster API clusters exist, so nothing was removed; delete them first: kubectl delete clusters.cluster.x-k8s.io -n NAMESPACE NAME"
-  deployment=$(k get $controller -n $system --ignore-not-found -o 'jsonpath={.spec.replicas} {.metadata.ownerReferences[*].kind} {.metadata.labels.olm\.operatorframework\.io/owner-kind} helm={.metadata.annotations.meta\.helm\.sh/release-name}')
+  deployment=$(k get $controller -n $system --ignore-not-found -o 'jsonpath={.spec.replicas} {.metadata.ownerReferences[*].kind} {.metadata.labels.olm\.operatorframework\.io/owner-kind} {.metadata.labels.cluster\.x-k8s\.io/provider} helm={.metadata.annotations.meta\.helm\.sh/release-name}')
   [[ ($deployment != *ClusterServiceVersion* && $deployment != *ClusterExtension*) || $clusters_only ]] ||
     fail "OLM manages the controller, so nothing was removed; run with --clusters-only, remove the operator, then run again"
   [[ $deployment != *helm=?* || $clusters_only$purge ]] ||
@@ -300,14 +340,18 @@ confirm() {
   [ "${answer%$'\r'}" = yes ] || fail "not confirmed, so nothing was removed; in a script, pass --yes"
 }
 
-# delete_listed LINES ARGS... deletes the objects in lines of "apiVersion kind namespace name".
-delete_listed() {
+# on_listed LINES VERB ARGS... acts on the objects in lines of "apiVersion kind namespace name".
+on_listed() {
   local version kind namespace name
   [ -n "$1" ] || return 0
   while read -r version kind namespace name; do
     [ -z "$name" ] || printf '{"apiVersion":"%s","kind":"%s","metadata":{"namespace":"%s","name":"%s"}}\n' "$version" "$kind" "${namespace#-}" "$name"
-  done <<<"$1" | k delete -f - --ignore-not-found "${@:2}"
+  done <<<"$1" | k "${@:2}" -f -
 }
+
+delete_listed() { on_listed "$1" delete --ignore-not-found "${@:2}"; }
+
+confirm_deletion() { on_listed "$protected" annotate --overwrite "$confirmation" >/dev/null; }
 
 # delete_own RESOURCE ARGS... deletes all objects but those of the other operator.
 delete_own() {
@@ -370,6 +414,8 @@ disable_pod_nodes() {
 
 remove_installation() {
   say "removing the installation"
+  # A terminating CRD can vanish meanwhile. After any other error, the policy refuses the deletion.
+  confirm_deletion || true
   # The controller outlives the CRDs, to finalize leases that CI has created meanwhile.
   [ -z "$own_crds" ] || k delete crd $own_crds --ignore-not-found --timeout="$timeout"
   k delete $controller -n $system --cascade=foreground --ignore-not-found --timeout="$timeout"
@@ -380,22 +426,24 @@ remove_installation() {
 }
 
 main() {
-  own_crds='' enabled='' pod_nodes=''
+  own_crds='' other_crds='' protected='' enabled='' pod_nodes=''
   parse "$@"
   connect
   find_other_operator
   section "Objects of $other_operator that stay" "$(describe "$others")"
   [ -z "$others" ] || echo "So do the CRDs that it shares with Guestcluster, and all namespaces with their labels. See docs/install.md."
+  find_other_provider
+  section "CRDs of another Cluster API provider that stay" "$other_crds"
   list_clusters
   refuse_if_blocked
-  [ -n "$clusters_only" ] || plan_installation
+  if [ -n "$clusters_only" ]; then plan_handover; else plan_installation; fi
   echo
-  [ -n "$listed$own_crds$doomed$enabled$pod_nodes" ] || { say "nothing to remove"; return; }
+  [ -n "$listed$own_crds$protected$doomed$enabled$pod_nodes" ] || { say "nothing to remove"; return; }
   [ -z "$dry_run" ] || { say "dry run, nothing was removed"; return; }
   confirm
   destroy_clusters
   await_dependents
-  [ -n "$clusters_only" ] || remove_installation
+  if [ -n "$clusters_only" ]; then confirm_deletion; else remove_installation; fi
   say "done${others:+; the objects and CRDs of $other_operator were kept}"
 }
 

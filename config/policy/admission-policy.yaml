@@ -65,3 +65,76 @@ metadata:
 spec:
   policyName: guestcluster-claims
   validationActions: [Deny]
+---
+# Keeps "kubectl delete -f" from deleting what applying the manifests again cannot restore.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: guestcluster-deletion
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  failurePolicy: Fail
+  matchConstraints:
+    resourceRules:
+    # Without resourceNames, which the deletion of a collection does not match.
+    - apiGroups: [apiextensions.k8s.io]
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [customresourcedefinitions]
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [namespaces]
+      resourceNames: [guestcluster-system, guestcluster-bundles]
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [configmaps]
+      resourceNames: [trusted-ca]
+  matchConditions:
+  - name: not-confirmed
+    expression: dyn(oldObject).metadata.?annotations[?'guestcluster.opdev.io/confirm-deletion'].orValue('') != 'true'
+  - name: not-terminating
+    expression: "!has(dyn(oldObject).metadata.deletionTimestamp)"
+  variables:
+  - name: old
+    expression: dyn(oldObject)
+  # Other projects use the same CRD names. hack/check-crds.sh and hack/uninstall.sh apply the same two rules.
+  - name: ownKind
+    expression: >-
+      variables.old.spec.group == 'guestcluster.opdev.io' &&
+      'guestcluster' in variables.old.spec.names.?categories.orValue([])
+  - name: ownProviderKind
+    expression: >-
+      variables.old.spec.group == 'infrastructure.cluster.x-k8s.io' &&
+      variables.old.spec.names.plural in ['sshclusters', 'sshclustertemplates', 'sshmachines', 'sshmachinetemplates'] &&
+      variables.old.spec.versions.exists(v, v.name == 'v1alpha1' && (
+        v.?schema.?openAPIV3Schema.?properties.?spec.?properties.?inventoryRef.hasValue() ||
+        v.?schema.?openAPIV3Schema.?properties.?spec.?properties.?template.?properties.?spec.?properties.?inventoryRef.hasValue()))
+  # The confirmed deletion of its namespace includes the ConfigMap.
+  - name: filledCA
+    expression: >-
+      request.namespace == 'guestcluster-bundles' && has(variables.old.data) &&
+      !has(namespaceObject.metadata.deletionTimestamp)
+  - name: protected
+    expression: >-
+      request.resource.resource == 'namespaces' ||
+      (request.resource.resource == 'configmaps' ? variables.filledCA : variables.ownKind || variables.ownProviderKind)
+  validations:
+  - expression: "!variables.protected"
+    reason: Forbidden
+    message: >-
+      it holds data of Guestcluster's users. To undo "kubectl delete -f", apply the same manifests again.
+      To uninstall, run uninstall.sh (docs/uninstall.md).
+      To delete it with its contents, first annotate it with guestcluster.opdev.io/confirm-deletion=true
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: guestcluster-deletion
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  policyName: guestcluster-deletion
+  validationActions: [Deny]

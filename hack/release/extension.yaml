@@ -1,6 +1,6 @@
 # Installs Guestcluster with OLM v1. Apply resources.yaml first, and set the image of your catalog below.
-# Deleting the ClusterExtension deletes the CRDs and the controller together, which strands all clusters:
-# run "uninstall.sh --clusters-only" first.
+# Run "uninstall.sh --clusters-only" before you delete the ClusterExtension: it destroys the clusters
+# while the controller still runs, and lets OLM delete the CRDs.
 apiVersion: olm.operatorframework.io/v1
 kind: ClusterCatalog
 metadata: {name: guestcluster}

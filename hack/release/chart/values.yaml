@@ -29,7 +29,8 @@ proxy:
   httpsProxy: ""
   noProxy: ""
 
-# Lets only the controller assign clusters and hosts. Left out on Kubernetes 1.29.
+# Two policies: only the controller assigns clusters and hosts, and deleting the CRDs or namespaces needs a confirmation.
+# Left out on Kubernetes 1.29.
 admissionPolicy:
   enabled: true
 

@@ -223,16 +223,18 @@ func TestOnlyTheControllerChangesClaims(t *testing.T) {
 }
 
 func TestPolicyHasNoTypeErrors(t *testing.T) {
-	eventually(t, "the type check", func(ctx context.Context) (bool, error) {
-		policy, err := shared.Kube.AdmissionregistrationV1().ValidatingAdmissionPolicies().Get(ctx, "guestcluster-claims", metav1.GetOptions{})
-		if err != nil || policy.Status.TypeChecking == nil {
-			return false, err
-		}
-		for _, warning := range policy.Status.TypeChecking.ExpressionWarnings {
-			t.Errorf("%s: %s", warning.FieldRef, warning.Warning)
-		}
-		return true, nil
-	})
+	for _, name := range []string{"guestcluster-claims", "guestcluster-deletion"} {
+		eventually(t, "the type check", func(ctx context.Context) (bool, error) {
+			policy, err := shared.Kube.AdmissionregistrationV1().ValidatingAdmissionPolicies().Get(ctx, name, metav1.GetOptions{})
+			if err != nil || policy.Status.TypeChecking == nil {
+				return false, err
+			}
+			for _, warning := range policy.Status.TypeChecking.ExpressionWarnings {
+				t.Errorf("%s: %s: %s", name, warning.FieldRef, warning.Warning)
+			}
+			return true, nil
+		})
+	}
 }
 
 func TestGarbageCollectorDeletesAClaimedHost(t *testing.T) {
