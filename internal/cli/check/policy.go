@@ -11,38 +11,53 @@ import (
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 )
 
-const (
-	claimsPolicy     = "guestcluster-claims"
-	claimsPolicyFile = "admission-policy.yaml"
-)
+const policyFile = "admission-policy.yaml"
+
+// shippedPolicy is a policy of policyFile, with a binding of the same name.
+type shippedPolicy struct {
+	check, name string
+	// effect follows the reason why the policy is not in force.
+	effect string
+}
+
+var shippedPolicies = []shippedPolicy{
+	{"Admission policy", "guestcluster-claims", ", so whoever may update instances or Hosts can change their claims"},
+	{"Deletion policy", "guestcluster-deletion", ", so deleting Guestcluster's manifests also deletes all leases, bundles and hosts"},
+}
 
 var (
 	admissionPolicies = admissionv1.SchemeGroupVersion.WithResource("validatingadmissionpolicies")
 	admissionBindings = admissionv1.SchemeGroupVersion.WithResource("validatingadmissionpolicybindings")
 )
 
-// admissionPolicy reports whether the policy that reserves claims for the controller is in force.
+// admissionPolicy reports whether each shipped policy is in force.
 func (c *checker) admissionPolicy(ctx context.Context) {
-	const name, effect = "Admission policy", ", so whoever may update instances or Hosts can change their claims"
-	if err := c.served(ctx, admissionPolicies, admissionBindings); err != nil {
-		c.recommend(name, false, err, "it needs Kubernetes 1.30 or newer"+effect, "")
-		return
+	err := c.served(ctx, admissionPolicies, admissionBindings)
+	for _, policy := range shippedPolicies {
+		if err != nil {
+			c.recommend(policy.check, false, err, "it needs Kubernetes 1.30 or newer"+policy.effect, "")
+		} else {
+			c.policyInForce(ctx, policy)
+		}
 	}
-	policyErr := c.exists(ctx, admissionPolicies, "", claimsPolicy)
-	binding, bindingErr := kubeapi.Get[admissionv1.ValidatingAdmissionPolicyBinding](ctx, c.client, admissionBindings, "", claimsPolicy)
-	problem, fix := bindingProblem(binding.Spec), "kubectl replace -f "+claimsPolicyFile
-	switch {
-	case apierrors.IsNotFound(policyErr):
-		problem, fix = "it is not installed", "kubectl apply -f "+claimsPolicyFile
-	case apierrors.IsNotFound(bindingErr):
-		problem, fix = "its binding is missing", "kubectl apply -f "+claimsPolicyFile
-	}
-	c.recommend(name, problem == "", cmp.Or(policyErr, bindingErr), problem+effect, fix)
 }
 
-func bindingProblem(spec admissionv1.ValidatingAdmissionPolicyBindingSpec) string {
+func (c *checker) policyInForce(ctx context.Context, policy shippedPolicy) {
+	policyErr := c.exists(ctx, admissionPolicies, "", policy.name)
+	binding, bindingErr := kubeapi.Get[admissionv1.ValidatingAdmissionPolicyBinding](ctx, c.client, admissionBindings, "", policy.name)
+	problem, fix := bindingProblem(binding.Spec, policy.name), "kubectl replace -f "+policyFile
 	switch {
-	case spec.PolicyName != claimsPolicy:
+	case apierrors.IsNotFound(policyErr):
+		problem, fix = "it is not installed", "kubectl apply -f "+policyFile
+	case apierrors.IsNotFound(bindingErr):
+		problem, fix = "its binding is missing", "kubectl apply -f "+policyFile
+	}
+	c.recommend(policy.check, problem == "", cmp.Or(policyErr, bindingErr), problem+policy.effect, fix)
+}
+
+func bindingProblem(spec admissionv1.ValidatingAdmissionPolicyBindingSpec, policy string) string {
+	switch {
+	case spec.PolicyName != policy:
 		return "its binding names another policy"
 	case !slices.Contains(spec.ValidationActions, admissionv1.Deny):
 		return "its binding lacks the action Deny"

@@ -13,6 +13,7 @@ import (
 func TestCheckAdmissionPolicy(t *testing.T) {
 	f, _ := initialized(t)
 	const name, binding = "Admission policy", " validatingadmissionpolicybinding guestcluster-claims "
+	const deletion = "Deletion policy"
 	file := filepath.Join(server.Root(), "config", "policy", "admission-policy.yaml")
 	f.Cleanup(func() { f.shell("kubectl delete --ignore-not-found -f "+file, "") })
 	for _, step := range []struct{ command, message string }{
@@ -26,6 +27,10 @@ func TestCheckAdmissionPolicy(t *testing.T) {
 		f.match(f.result("-n $NS", name).Message, step.message)
 		f.repair("-n $NS", name, check.Warn, "admission-policy.yaml", file)
 	}
+	// An installation that was upgraded without the newer file has only the first policy.
+	f.shell("kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding guestcluster-deletion", "")
+	f.match(f.result("-n $NS", deletion).Message, "it is not installed, so deleting")
+	f.repair("-n $NS", deletion, check.Warn, "admission-policy.yaml", file)
 	if got := f.result("-n $NS"+f.user("admin", "$NS"), name); got.Status != check.Note {
 		t.Errorf("for a namespace's admin: got %+v, want a note", got)
 	}
@@ -40,6 +45,8 @@ func TestCheckAdmissionPolicy(t *testing.T) {
 		w.Header().Set("Content-Type", "application/json")
 		fmt.Fprint(w, `{"kind":"APIResourceList","resources":[{"name":"validatingwebhookconfigurations"}]}`)
 	})
-	got := f.result("-n $NS", name)
-	f.match(fmt.Sprint(got.Status, " ", got.Message, " fix=", got.Fix), "^warn it needs Kubernetes 1.30.* fix=$")
+	for _, policy := range []string{name, deletion} {
+		got := f.result("-n $NS", policy)
+		f.match(fmt.Sprint(got.Status, " ", got.Message, " fix=", got.Fix), "^warn it needs Kubernetes 1.30.* fix=$")
+	}
 }
