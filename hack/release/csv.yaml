@@ -20,9 +20,10 @@ spec:
     and other objects that a bundle cannot. The controller of a version starts only after that file is applied.
 
     OLM lets the role `edit` write all of these kinds. On Kubernetes 1.30 or newer, apply `admission-policy.yaml`
-    of the release, so that only the controller can assign clusters and hosts.
+    of the release, so that only the controller can assign clusters and hosts, and the CRDs are not deleted by accident.
 
-    Delete all leases and pools before you uninstall the operator.
+    Run `check-crds.sh` of the release before you install: other projects have CRDs of the same names.
+    Run its `uninstall.sh --clusters-only` before you uninstall the operator.
   keywords: [ci, tekton, openshift, kubevirt, hypershift]
   maturity: alpha
   provider:

@@ -32,7 +32,7 @@ var manifestSources = map[string][]string{
 
 // topLevelCopies are copied to the top of the release.
 var topLevelCopies = []string{
-	"LICENSE", "hack/uninstall.sh", "examples/quickstart-pods/first/first-pods-run.yaml",
+	"LICENSE", "hack/check-crds.sh", "hack/apply-policy.sh", "hack/uninstall.sh", "examples/quickstart-pods/first/first-pods-run.yaml",
 	"examples/quickstart/first/first-lease.yaml", "examples/quickstart/first/first-run.yaml",
 }
 

@@ -218,7 +218,7 @@ func (u chartUser) lifecycle() {
 
 	must(u.t, os.WriteFile(filepath.Join(u.dir, "values.yaml"), []byte(allValues), 0o644))
 	u.run(install("--values values.yaml --set monitoring.enabled=false"), "STATUS: deployed")
-	u.run("kubectl get validatingadmissionpolicybinding guestcluster-claims; "+addedField, `guestcluster-claims.*\n$`)
+	u.run(bothPolicies+"; "+addedField, `guestcluster-deletion.*\n$`)
 	u.expect(1, "", "bash uninstall.sh --yes", "Helm manages")
 	u.expect(0, `{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterInstance, metadata: {name: busy, namespace: default}, spec: {type: custom, template: {}, provisioning: {pipeline: up}}}`,
 		"(echo ---; cat) | kubectl create -f -")

@@ -17,6 +17,9 @@ const (
 	loginHeading = "Use a registry that needs a login"
 	bundleReady  = "kubectl wait -f examples/crc/bundle.yaml --for=condition=Ready --timeout=10m"
 	goldenVolume = "kubectl get persistentvolumeclaims -n guestcluster-bundles -o 'jsonpath={range .items[*]}{.metadata.uid} {.status.phase} {.metadata.deletionTimestamp}{end}'"
+	firstLease   = "kubectl get clusterlease first -n guestcluster-quickstart -o 'jsonpath={.status.phase} {.status.instanceRef.uid}'"
+	// The rig's mirror signs its lists with a key of its own.
+	trustRigMirror = `kubectl create configmap trusted-keys -n guestcluster-bundles --from-file="$RIG_STATE/bundle/signing-key.asc"`
 )
 
 // moveImages makes the files name a repository that needs a login, and saves that login.
@@ -80,16 +83,14 @@ func (u user) withHelm() {
 
 	u.run(strings.Replace(install, "--wait", values, 1))
 	u.addLogin("")
-	// The rig's mirror signs its lists with a key of its own.
-	u.run(`kubectl create configmap trusted-keys -n guestcluster-bundles --from-file="$RIG_STATE/bundle/signing-key.asc"`)
+	u.run(trustRigMirror)
 	u.run("kubectl rollout status -n guestcluster-system deployment/guestcluster-controller --timeout=5m; kubectl apply -f examples/crc/bundle.yaml")
 	u.leaseWithLogin()
 	u.run(bundleReady)
 	volume := u.run(goldenVolume, `^\S+ Bound $`)
-	const lease = "kubectl get clusterlease first -n guestcluster-quickstart -o 'jsonpath={.status.phase} {.status.instanceRef.uid}'"
-	bound := u.run(lease, `^Bound \S+$`)
+	bound := u.run(firstLease, `^Bound \S+$`)
 	stillLeased := func() {
-		u.run(lease, "^"+bound+"$")
+		u.run(firstLease, "^"+bound+"$")
 		u.run(u.doc(unprivileged, "Connect")[0], "kube-node-lease")
 	}
 

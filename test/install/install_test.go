@@ -97,10 +97,11 @@ func (u user) fromRelease() {
 	u.run(`kubectl create namespace ci; kubectl create namespace clusters
 		kubectl create serviceaccount pipeline -n ci; kubectl create secret generic mine -n clusters --from-literal=a=b`)
 	assertRestored := remember(u.t, u.rig)
-	verify, _, _ := strings.Cut(u.doc("install", "Install a release")[0], "\n")
-	u.run(strings.Replace(verify, "--quiet", "", 1), "release.yaml: OK", "admission-policy.yaml: OK", "quickstart.yaml: OK", "quickstart-pods.yaml: OK", "uninstall.sh: OK")
+	verify, _, _ := strings.Cut(u.doc("install", "Install a release")[0], " &&\n")
+	u.run(strings.Replace(verify, "--quiet", "", 1), "release.yaml: OK", "admission-policy.yaml: OK", "check-crds.sh: OK", "apply-policy.sh: OK",
+		"quickstart.yaml: OK", "quickstart-pods.yaml: OK", "uninstall.sh: OK")
 	u.run(u.doc(unprivileged, "Get a kubeconfig")[0])
-	u.run("kubectl apply -f admission-policy.yaml")
+	u.run(bothPolicies)
 	u.run("kubectl logs -n guestcluster-system deployment/guestcluster-controller", `Starting \S+ v0\.1\.0\n`)
 	u.connectThroughPortForward()
 	u.runPipeline(".")
@@ -143,6 +144,7 @@ func (u user) fromClone() {
 	assertRestored := remember(u.t, u.rig)
 	u.run("git clone --quiet 'file://" + u.rig.Root + "' .")
 	u.run(strings.Join(u.doc("install", "Install from a checkout"), ""))
+	u.run(bothPolicies)
 	u.run("kubectl wait -n guestcluster-quickstart pipelinerun/first-run --for=condition=Succeeded --timeout=15m")
 	u.runPipeline("examples/quickstart/first")
 	u.run("kubectl apply -f examples/crc/namespace.yaml -f examples/ci-namespace.yaml; kubectl apply -n ci -f tasks/lessee")
@@ -162,9 +164,32 @@ func (u user) recoverOnOpenShift() {
 	u.run(u.doc(unprivileged, "Clean up")[0])
 	u.run(u.doc(unprivileged, "Get a kubeconfig")[0])
 
+	recovery := u.doc("uninstall", "Recover from kubectl delete")
+	u.undoDeletion(recovery[0])
+
+	// Without the policy, as on Kubernetes 1.29, only an uninstallation remains.
+	u.run("kubectl delete -f admission-policy.yaml\n" + until("kubectl delete namespace guestcluster-system --dry-run=server"))
 	u.run("kubectl delete -f release.yaml --ignore-not-found --wait=false")
 	u.expect(1, "", "bash uninstall.sh --yes", "controller is not running")
 	u.run(u.doc(unprivileged, "Connect")[0], guestNamespaces)
-	u.expect(0, "yes\n", strings.Join(u.doc("uninstall", "Recover from kubectl delete"), ""))
+	u.expect(0, "yes\n", strings.Join(recovery[1:], ""))
 	assertRestored()
+}
+
+// undoDeletion deletes the release while the quickstart's lease is bound and a bundle is Ready.
+func (u user) undoDeletion(recovery string) {
+	u.run(trustRigMirror + "; kubectl apply -f examples/crc/bundle.yaml; " + bundleReady)
+	volume, bound := u.run(goldenVolume, `^\S+ Bound $`), u.run(firstLease, `^Bound \S+$`)
+
+	u.expect(1, "", "kubectl delete -f release.yaml", `"guestcluster-controller" deleted`, "apply the same manifests again")
+	u.run(until(`[ -z "$(kubectl get pods -n guestcluster-system -o name)" ]`))
+	u.run(u.doc(unprivileged, "Connect")[0], guestNamespaces)
+
+	u.run(recovery)
+	// A further lease shows that the new controller has started its work.
+	u.runPipeline(".")
+	u.run(firstLease, "^"+bound+"$")
+	u.run(u.doc(unprivileged, "Connect")[0], guestNamespaces)
+	u.run(goldenVolume, "^"+volume+"$")
+	u.run(bundleReady + "; kubectl delete -f examples/crc/bundle.yaml --timeout=5m")
 }

@@ -73,6 +73,7 @@ func (u user) podsFromClone() {
 	u.run("git clone --quiet 'file://" + u.rig.Root + "' .")
 	install := u.without(u.doc("quickstart", "Install on kind")[0], "kind create cluster", "infra.tekton.dev", "kind.local")
 	u.run(install+u.yourImage(), rigtest.AppGreeting)
+	u.run(bothPolicies)
 	u.run("hack/uninstall.sh --yes")
 	assertRestored()
 }

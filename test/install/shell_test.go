@@ -60,6 +60,11 @@ func (s shell) run(script string, patterns ...string) string {
 	return s.expect(0, "", script, patterns...)
 }
 
+// until returns a script that repeats a command until it succeeds, and fails after two minutes.
+func until(command string) string {
+	return "SECONDS=0; until " + command + "; do [ $SECONDS -lt 120 ]; sleep 0.2; done\n"
+}
+
 // onlyPrograms returns a directory for PATH with kubectl and the named programs.
 func onlyPrograms(t *testing.T, kubectl string, names ...string) string {
 	dir := t.TempDir()

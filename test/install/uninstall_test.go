@@ -58,7 +58,8 @@ func withoutNodes(t *testing.T) (*server.Server, shell) {
 func installedWithoutNodes(t *testing.T) shell {
 	_, s := withoutNodes(t)
 	s.run(`kubectl apply -f config -f tasks -f pipelines -f examples/quickstart -f examples/quickstart-pods -f examples/crc/namespace.yaml -f examples/host/namespace.yaml -f examples/ci-namespace.yaml
-		kubectl apply -n ci -f tasks/lessee; bash hack/apply-policy.sh`)
+		kubectl apply -n ci -f tasks/lessee; bash hack/apply-policy.sh
+		` + until(deletionRefused))
 	s.run("kubectl create -f examples/quickstart-pods/first")
 	s.expect(0, usersObjects, "kubectl create -f -")
 	return s
