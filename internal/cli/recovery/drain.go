@@ -28,6 +28,8 @@ func (c Change) decide(f Facts, all bool) Decision {
 		return Decision{Change: c, Wait: true, Text: "drain it"}
 	case f.Host.Spec.Drain:
 		return Decision{Change: c, Wait: true, Text: "return it to service"}
+	case f.InService() && f.reconciled():
+		return Decision{Text: "it is not drained"}
 	case f.OutOfService() && f.reconciled():
 		return Decision{Refused: !all, Text: "it is not drained, but out of service for another reason"}
 	}
