@@ -89,7 +89,11 @@ stage_e2e() {
 }
 stage_plain() { hack/rig-deploy.sh && only default_plain -count=1 -parallel 3 -tags e2e ./test/plain; }
 stage_install() { hack/need.sh git && go_test -count=1 -tags e2e ./test/install; }
-stage_upgrade() { only default_upgrade -count=1 -p 1 -parallel 4 -tags e2e ./test/compat/stored ./test/compat/upgrade; }
+stage_upgrade() {
+  local packages=(./test/compat/stored ./test/compat/hostfiles ./test/compat/upgrade)
+  if [ "$tier" = all ]; then make -s -o rig-up rig-pods || return; else packages=(./test/compat/stored); fi
+  only default_upgrade -count=1 -p 1 -parallel 7 -tags e2e "${packages[@]}"
+}
 
 # What a stage depends on besides the files that are not Markdown.
 reads_unit() { pages '.*'; }

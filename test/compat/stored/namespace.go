@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/util/jsonpath"
 	"sigs.k8s.io/yaml"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/test/rigtest"
 )
 
@@ -125,6 +126,9 @@ func (n Namespace) get(ctx context.Context, object, path string) (_ string, err 
 // list returns nothing for a kind that is not served.
 func (n Namespace) list(k kind) []unstructured.Unstructured {
 	n.T.Helper()
+	if k.name == bundleKind && n.Name != guestcluster.BundleNamespace {
+		return nil
+	}
 	client, _ := n.resource(k.name)
 	list, err := client.List(n.T.Context(), metav1.ListOptions{})
 	if apierrors.IsNotFound(err) {
@@ -136,7 +140,11 @@ func (n Namespace) list(k kind) []unstructured.Unstructured {
 
 func (n Namespace) resource(object string) (dynamic.ResourceInterface, string) {
 	kind, name, _ := strings.Cut(object, "/")
-	return n.Client.Resource(findKind(kind).gvr()).Namespace(n.Name), name
+	client := n.Client.Resource(findKind(kind).gvr())
+	if kind == bundleKind {
+		return client, name
+	}
+	return client.Namespace(n.Name), name
 }
 
 func (n Namespace) field(object runtime.Unstructured, path string) string {

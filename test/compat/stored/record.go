@@ -13,19 +13,24 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 )
 
-// These replace credentials in a recording. The server's URL follows redactedKubeconfig.
+// These replace credentials in a recording. The server's URL follows redactedKubeconfig,
+// and on further lines the kubeconfig without its credentials and CAs.
 const (
 	redacted           = "redacted"
 	redactedKubeconfig = "redacted kubeconfig of "
 )
 
 // publicKeys are the keys of Secrets that hold no credential.
-var publicKeys = []string{guestcluster.OCPVersionKey, guestcluster.RunUIDKey, hostjob.ProvisionKey, "sshUser"}
+var publicKeys = []string{guestcluster.OCPVersionKey, guestcluster.RunUIDKey, guestcluster.VMIUIDKey, guestcluster.HostedClusterUIDKey, hostjob.ProvisionKey, "sshUser"}
+
+// rigTrust are the ConfigMaps that the rig fills with its machine's CAs and its signing key. They are not recorded.
+var rigTrust = []string{"trusted-ca", "trusted-keys"}
 
 // Record writes the current time, then the namespaces and their objects, as one JSON value per line.
 func Record(file string, namespaces ...Namespace) {
@@ -48,7 +53,7 @@ func Record(file string, namespaces ...Namespace) {
 	first.must(os.WriteFile(file, text.Bytes(), 0o644))
 }
 
-// objects leaves out the pods of finished steps and of guests, which no controller reads.
+// objects leaves out the pods that no controller reads: all but running steps and nodes.
 func (n Namespace) objects() []unstructured.Unstructured {
 	namespace, err := n.Client.Resource(corev1.SchemeGroupVersion.WithResource("namespaces")).Get(n.T.Context(), n.Name, metav1.GetOptions{})
 	n.must(err)
@@ -58,7 +63,8 @@ func (n Namespace) objects() []unstructured.Unstructured {
 	}
 	return slices.DeleteFunc(all, func(o unstructured.Unstructured) bool {
 		runningStep := o.GetLabels()["tekton.dev/taskRun"] != "" && n.field(&o, "{.status.phase}") == string(corev1.PodRunning)
-		return managedByKubernetes(&o) || (o.GetKind() == "Pod" && !runningStep)
+		unreadPod := o.GetKind() == "Pod" && !runningStep && o.GetLabels()[guestcluster.NodeLabel] == ""
+		return managedByKubernetes(&o) || unreadPod || slices.Contains(rigTrust, o.GetName())
 	})
 }
 
@@ -68,10 +74,25 @@ func (n Namespace) redact(secret *unstructured.Unstructured) {
 			return value
 		}
 		if config, err := clientcmd.RESTConfigFromKubeConfig(value); err == nil {
-			return []byte(redactedKubeconfig + config.Host)
+			return append([]byte(redactedKubeconfig+config.Host+"\n"), n.withCredentials(value, nil, &clientcmdapi.AuthInfo{})...)
 		}
 		return []byte(redacted)
 	})
+}
+
+// withCredentials replaces the CA of every cluster and all users of a kubeconfig.
+func (n Namespace) withCredentials(kubeconfig, ca []byte, user *clientcmdapi.AuthInfo) []byte {
+	config, err := clientcmd.Load(kubeconfig)
+	n.must(err)
+	for _, cluster := range config.Clusters {
+		cluster.CertificateAuthorityData = ca
+	}
+	for name := range config.AuthInfos {
+		config.AuthInfos[name] = user
+	}
+	text, err := clientcmd.Write(*config)
+	n.must(err)
+	return text
 }
 
 func (n Namespace) editSecret(secret *unstructured.Unstructured, edit func(key string, value []byte) []byte) {

@@ -17,18 +17,25 @@ import (
 	"golang.org/x/crypto/ssh"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
-// rigDomain is the ingress domain in the recordings.
-const rigDomain = "apps.rig.test"
+const (
+	// rigDomain is the ingress domain in the recordings.
+	rigDomain = "apps.rig.test"
+	// pullSecret opens nothing. The hashes in the recordings were computed from it.
+	pullSecret = `{"auths":{"quay.io":{"auth":"cmlnOm9wZW5zLW5vdGhpbmc="}}}`
+)
 
 var timestamp = regexp.MustCompile(`\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d`)
 
 // restore stores a recording's objects as if they had been recorded just now, with
-// credentials for the simulated guests. It returns the namespaces.
-func restore(t *testing.T, file string, guests *broker.Guests) (pools, ci Namespace) {
+// credentials for the simulated guests. It returns the namespaces: that of the pools, that of CI, and any others.
+func restore(t *testing.T, file string, guests *broker.Guests) []Namespace {
 	n := Namespace{T: t, Client: shared.Dynamic, Patience: broker.Patience}
 	text, err := os.ReadFile(file)
 	n.must(err)
@@ -43,7 +50,12 @@ func restore(t *testing.T, file string, guests *broker.Guests) (pools, ci Namesp
 		case "Namespace":
 			n.Name = o.GetName()
 			namespaces = append(namespaces, n)
+		case "VirtualMachine", "VirtualMachineInstance", "DataVolume", "NodePool":
+			o.SetFinalizers(nil) // their controllers do not run here
 		case "Secret":
+			if owners := o.GetOwnerReferences(); len(owners) > 0 && owners[0].Kind == "HostedCluster" {
+				continue // broker.HyperShift writes one with the guest's new credentials
+			}
 			n.editSecret(o, func(key string, value []byte) []byte { return n.credential(key, string(value), guests) })
 		}
 		n.store(o)
@@ -51,7 +63,7 @@ func restore(t *testing.T, file string, guests *broker.Guests) (pools, ci Namesp
 			n.Await(o.GetKind()+"/"+o.GetName(), "{.metadata.uid}", string(o.GetUID()))
 		}
 	}
-	return namespaces[0], namespaces[1]
+	return namespaces
 }
 
 func (n Namespace) shiftTimes(text string, by time.Duration) string {
@@ -65,15 +77,30 @@ func (n Namespace) shiftTimes(text string, by time.Duration) string {
 
 func (n Namespace) credential(key, value string, guests *broker.Guests) []byte {
 	value = strings.ReplaceAll(value, rigDomain, broker.Domain)
-	if endpoint, ok := strings.CutPrefix(value, redactedKubeconfig); ok {
-		return guests.Kubeconfig(strings.TrimSuffix(endpoint, ":443")) // the token names the host of a request
+	if rest, ok := strings.CutPrefix(value, redactedKubeconfig); ok {
+		return n.kubeconfig(rest, guests)
 	}
-	if key == "sshKey" {
+	if key == guestcluster.DockerConfigKey {
+		return []byte(pullSecret)
+	}
+	if key == "sshKey" || key == guestcluster.BootKeyKey {
 		block, err := ssh.MarshalPrivateKey(ed25519.NewKeyFromSeed(make([]byte, ed25519.SeedSize)), "")
 		n.must(err)
 		return pem.EncodeToMemory(block)
 	}
 	return []byte(value)
+}
+
+// kubeconfig adds credentials to a redacted one. The recordings of 8c29f05 have only its server.
+func (n Namespace) kubeconfig(redacted string, guests *broker.Guests) []byte {
+	endpoint, recorded, _ := strings.Cut(redacted, "\n")
+	working := guests.Kubeconfig(strings.TrimSuffix(endpoint, ":443")) // the token names the host of a request
+	if recorded == "" {
+		return working
+	}
+	config, err := clientcmd.RESTConfigFromKubeConfig(working)
+	n.must(err)
+	return n.withCredentials([]byte(recorded), config.CAData, &clientcmdapi.AuthInfo{Token: config.BearerToken})
 }
 
 // store writes to the test's etcd. The API server would assign a new UID, from which the names of an object's children are derived.

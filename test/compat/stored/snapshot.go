@@ -38,9 +38,19 @@ func (n Namespace) Snapshot() Snapshot {
 	return snapshot
 }
 
-// expires reports whether the object is a finished run of an instance, which is deleted after some minutes.
+// Snapshots returns the Snapshot of each namespace, by its name.
+func Snapshots(namespaces []Namespace) map[string]Snapshot {
+	all := map[string]Snapshot{}
+	for _, n := range namespaces {
+		all[n.Name] = n.Snapshot()
+	}
+	return all
+}
+
+// expires reports whether the object is a finished run of an instance or a bundle, which is deleted after some minutes.
 func (n Namespace) expires(o *unstructured.Unstructured) bool {
-	return o.GetLabels()[guestcluster.InstanceLabel] != "" && n.field(o, "{.status.completionTime}") != ""
+	ofOurs := o.GetLabels()[guestcluster.InstanceLabel] != "" || o.GetLabels()[guestcluster.BundleLabel] != ""
+	return ofOurs && n.field(o, "{.status.completionTime}") != ""
 }
 
 func managedByKubernetes(o *unstructured.Unstructured) bool {

@@ -34,33 +34,41 @@ var shared *server.Server
 
 func TestMain(m *testing.M) { broker.Main(m, &shared) }
 
-// continuations use the objects of a recording after the upgrade, by the recording's name.
-var continuations = map[string]func(pools, ci Namespace){
-	"custom":  useLeasesAndSpare,
-	"host":    releaseHostCluster,
-	"reset":   finishResetAndRetry,
-	"machine": deleteMachine,
+// continuation uses the objects of a recording after the upgrade.
+type continuation func(pools, ci Namespace, guests *broker.Guests)
+
+// continuations are keyed by the recording's name.
+var continuations = map[string]continuation{
+	"03b45f7/crc":     leaseSpareAndCloneBundle,
+	"03b45f7/hcp":     finishHostedCluster,
+	"03b45f7/hosted":  releaseHostedCluster,
+	"8c29f05/custom":  useLeasesAndSpare,
+	"8c29f05/host":    releaseHostCluster,
+	"8c29f05/reset":   finishResetAndRetry,
+	"8c29f05/machine": deleteMachine,
 }
 
-// TestStoredObjects restores what TestUpgrade recorded from a release, and starts the current controllers.
+// TestStoredObjects restores what TestUpgrade recorded from releases, and starts the current controllers.
 func TestStoredObjects(t *testing.T) {
 	apply(t, "testdata/owner-crds.yaml", "../../../tasks/publish-kubeconfig.yaml",
-		"../../../examples/custom-topology/boot-kubernetes.yaml", "../../../examples/custom-topology/single-pod-kubernetes.yaml")
+		"../../../examples/custom-topology/boot-kubernetes.yaml", "../../../examples/custom-topology/single-pod-kubernetes.yaml",
+		"../../rig/standins/crds/datavolumes.yaml", "../../rig/standins/crds/virtualmachines.yaml", "../../rig/standins/crds/virtualmachineinstances.yaml")
 	guests := broker.NewGuests(t)
 	tests := map[string]func(*testing.T){}
 	for name, use := range continuations {
-		pools, ci := restore(t, filepath.Join("testdata", "8c29f05", name+".jsonl"), guests)
-		endCompletedPods(pools)
-		poolsBefore, ciBefore := pools.Snapshot(), ci.Snapshot()
-		if _, ok := ciBefore["ClusterLease/heartbeat"]; ok {
+		namespaces := restore(t, filepath.Join("testdata", name+".jsonl"), guests)
+		endCompletedPods(namespaces[0])
+		before := Snapshots(namespaces)
+		if ci := namespaces[1]; before[ci.Name]["ClusterLease/heartbeat"] != "" {
 			renew(ci, "heartbeat")
 		}
 		tests[name] = func(t *testing.T) {
 			t.Parallel()
-			pools.T, ci.T = t, t
-			pools.RequireKept(poolsBefore)
-			ci.RequireKept(ciBefore)
-			use(pools, ci)
+			for i, n := range namespaces {
+				namespaces[i].T = t
+				namespaces[i].RequireKept(before[n.Name])
+			}
+			use(namespaces[0], namespaces[1], guests)
 		}
 	}
 	broker.StartSet(t, shared.Config, broker.SetOptions{Guests: guests})
@@ -97,7 +105,7 @@ func endCompletedPods(n Namespace) {
 	}
 }
 
-func useLeasesAndSpare(pools, ci Namespace) {
+func useLeasesAndSpare(pools, ci Namespace, _ *broker.Guests) {
 	for lease, field := range map[string][2]string{"held": {"holdOnFailure", "heldUntil"}, "heartbeat": {"ttl", "expiresAt"}} {
 		end := "{.status." + field[1] + "}"
 		before := ci.Get("ClusterLease/"+lease, end)
@@ -108,11 +116,7 @@ func useLeasesAndSpare(pools, ci Namespace) {
 
 	pools.Await("ClusterPool/demo-pool", `{.status.conditions[?(@.type=="ProvisioningAllowed")].status}`, "True")
 	pools.Patch("ClusterPool/demo-pool", "spec: {paused: true}")
-	lease := &v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: "after"}}
-	lease.Spec.PoolRef.Namespace, lease.Spec.PoolRef.Name = pools.Name, "demo-pool"
-	_, err := shared.Guest.GuestclusterV1alpha1().ClusterLeases(ci.Name).Create(ci.T.Context(), lease, metav1.CreateOptions{})
-	ci.must(err)
-	ci.Await("ClusterLease/after", phase, string(v1alpha1.LeaseBound)) // nothing provisions here, so it has the old spare
+	leaseSpare(pools, ci, "demo-pool")
 
 	for _, name := range []string{"held", "heartbeat", "after"} {
 		release(ci, name)
@@ -120,13 +124,13 @@ func useLeasesAndSpare(pools, ci Namespace) {
 	pools.Await("ClusterInstance", names, "")
 }
 
-func releaseHostCluster(pools, ci Namespace) {
+func releaseHostCluster(pools, ci Namespace, _ *broker.Guests) {
 	release(ci, "job")
 	finishReset(pools, "Host/"+pools.Get("Host", names))
 	pools.Await("ClusterInstance", names, "")
 }
 
-func finishResetAndRetry(pools, _ Namespace) {
+func finishResetAndRetry(pools, _ Namespace, _ *broker.Guests) {
 	hostIn := func(phase v1alpha1.HostPhase) string {
 		return "Host/" + pools.AwaitChange("Host", `{.items[?(@.status.phase=="`+string(phase)+`")].metadata.name}`, "")
 	}
@@ -139,8 +143,17 @@ func finishResetAndRetry(pools, _ Namespace) {
 	finishReset(pools, host)
 }
 
-func deleteMachine(pools, _ Namespace) {
+func deleteMachine(pools, _ Namespace, _ *broker.Guests) {
 	pools.DeleteMachine("workload", func() { finishReset(pools, "Host/"+pools.Get("Host", names)) })
+}
+
+// leaseSpare creates the lease after. Nothing provisions here, so only an old spare can serve it.
+func leaseSpare(pools, ci Namespace, pool string) {
+	lease := &v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: "after"}}
+	lease.Spec.PoolRef.Namespace, lease.Spec.PoolRef.Name = pools.Name, pool
+	_, err := shared.Guest.GuestclusterV1alpha1().ClusterLeases(ci.Name).Create(ci.T.Context(), lease, metav1.CreateOptions{})
+	ci.must(err)
+	ci.Await("ClusterLease/after", phase, string(v1alpha1.LeaseBound))
 }
 
 func release(ci Namespace, lease string) {

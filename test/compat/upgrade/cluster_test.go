@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/compat/stored"
 	"opdev.io/guestcluster/test/rigtest"
 )
@@ -23,11 +24,13 @@ const (
 	plugin   = "kubectl-guestcluster"
 	phase    = "{.status.phase}"
 	uid      = "{.metadata.uid}"
+	// leaseReason says why a lease is in its phase.
+	leaseReason = `{.status.conditions[?(@.type=="Bound")].reason}`
 	// names lists the objects of a kind.
 	names = "{.items[*].metadata.name}"
 )
 
-var record = flag.Bool("record", false, "write the objects that the release stores to test/compat/stored/testdata")
+var record = flag.Bool("record", false, "write what the release stores to the testdata of test/compat/stored and test/compat/hostfiles")
 
 // cluster is the rig as one scenario sees it, with namespaces of its own.
 type cluster struct {
@@ -41,15 +44,17 @@ type cluster struct {
 
 func (c *cluster) start(t *testing.T, name string) {
 	c.t, c.name = t, name
-	c.pools = stored.Namespace{T: t, Client: c.head.Dynamic, Name: "upgrade-" + name, Patience: patience}
-	c.ci = c.pools
-	c.ci.Name += "-ci"
+	c.pools, c.ci = c.namespace("upgrade-"+name), c.namespace("upgrade-"+name+"-ci")
 	deleteNamespaces := func() {
 		c.kubectl("delete", "namespace", c.ci.Name, c.pools.Name, "--ignore-not-found", "--timeout=5m")
 	}
 	deleteNamespaces()
 	t.Cleanup(deleteNamespaces)
 	c.applyExample(c.release, "ci-namespace.yaml")
+}
+
+func (c *cluster) namespace(name string) stored.Namespace {
+	return stored.Namespace{T: c.t, Client: c.head.Dynamic, Name: name, Patience: patience}
 }
 
 // leave lets the other scenarios continue without this one.
@@ -65,22 +70,28 @@ func (c *cluster) awaitOthers() {
 	c.prepared.Wait()
 }
 
-// record saves the scenario's objects for the test in package stored, if -record is set.
-func (c *cluster) record() {
+// record saves the objects of the scenario's namespaces and of others for the test in package stored, if -record is set.
+func (c *cluster) record(others ...stored.Namespace) {
 	if *record {
-		stored.Record(filepath.Join("..", "stored", "testdata", c.commit[:7], c.name+".jsonl"), c.pools, c.ci)
+		stored.Record(filepath.Join("..", "stored", "testdata", c.commit[:7], c.name+".jsonl"), c.namespaces(others)...)
 	}
 }
 
-// upgrade installs the working tree when all scenarios are ready, and requires that it keeps this one's objects.
-func (c *cluster) upgrade() {
+func (c *cluster) namespaces(others []stored.Namespace) []stored.Namespace {
+	return append([]stored.Namespace{c.pools, c.ci}, others...)
+}
+
+// upgrade installs the working tree when all scenarios are ready, and requires
+// that it keeps the objects of this one's namespaces and of others.
+func (c *cluster) upgrade(others ...stored.Namespace) {
 	c.t.Helper()
-	pools, ci := c.pools.Snapshot(), c.ci.Snapshot()
+	before := stored.Snapshots(c.namespaces(others))
 	c.leave()
 	c.ready.Wait()
 	c.must(c.deployHead())
-	c.pools.RequireKept(pools)
-	c.ci.RequireKept(ci)
+	for _, n := range c.namespaces(others) {
+		n.RequireKept(before[n.Name])
+	}
 	c.t.Log(time.Now().Format(time.TimeOnly), "upgraded")
 }
 
@@ -134,6 +145,14 @@ func (c *cluster) plugin(command string, args ...string) string {
 	out, err := c.tryPlugin(command, args...)
 	c.must(err)
 	return out
+}
+
+// createPoolAndLease creates a pool without spares, and returns when its lease job is bound.
+func (c *cluster) createPoolAndLease(pool *rigtest.ExamplePool) {
+	pool.Pool.Spec.MinSize = 0
+	pool.Pool.Spec.AllowedNamespaces.MatchLabels["kubernetes.io/metadata.name"] = v1alpha1.LabelValue(c.ci.Name)
+	c.must(pool.CreatePool(c.t.Context()))
+	c.plugin("acquire", c.leaseFlags("job", pool.Pool.Name)...)
 }
 
 // leaseFlags are the plugin's flags for a new lease, followed by more.

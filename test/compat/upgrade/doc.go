@@ -1,2 +1,2 @@
-// Package upgrade tests an upgrade from each release on the rig (build tag e2e).
+// Package upgrade tests an upgrade from the newest release on the rig (build tag e2e).
 package upgrade

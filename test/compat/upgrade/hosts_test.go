@@ -4,10 +4,14 @@ package upgrade
 
 import (
 	"context"
+	"path/filepath"
 	"strings"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/test/compat/hostfiles"
 	"opdev.io/guestcluster/test/rig/hosts"
 	"opdev.io/guestcluster/test/rigtest"
 )
@@ -15,8 +19,14 @@ import (
 const (
 	// hostState prints the claim, the baseline, the journal and the kubelet's process ID.
 	hostState = "cd /var/lib/guestcluster && cat claim && md5sum baseline journal/*.entry && pidof kubelet"
-	// ownerData is in a storage directory, about which the release's baseline says nothing.
-	ownerData = "/var/lib/longhorn/replicas/data"
+	// ownerSetup creates data in an add-on's directory, and two files that a cloud-config changes. ownerFiles prints them.
+	ownerSetup = `set -e
+install -D /etc/hostname /var/lib/longhorn/replicas/data
+echo owner >/etc/owner.conf
+useradd --create-home owner
+install -d -o owner -m 700 /home/owner/.ssh
+echo ssh-ed25519 AAAA owner | install -o owner -m 600 /dev/stdin /home/owner/.ssh/authorized_keys`
+	ownerFiles = "cat /var/lib/longhorn/replicas/data /etc/owner.conf /home/owner/.ssh/authorized_keys"
 	// tenantFile is a change that a reset does not undo.
 	tenantFile = "/etc/cron.d/tenant"
 	// stallReset makes a reset wait at its first systemctl, while stallFile exists.
@@ -31,19 +41,20 @@ END`
 // leasedHostCluster keeps a cluster running. The new steps reset its host from the release's baseline, claim and journal.
 func leasedHostCluster(c *cluster) {
 	pool := c.startHosts(91)
-	c.sh(pool.Machines[0], "install -D /etc/hostname "+ownerData)
-	c.leaseHosts(pool)
+	requireOwnerFiles := c.setUpAsOwner(pool.Machines[0])
+	c.createPoolAndLease(&pool.ExamplePool)
 	c.onLeasedCluster("job", "create", "namespace", "before-upgrade")
 	c.awaitOthers()
 	before := c.sh(pool.Machines[0], hostState)
 	c.record()
+	c.recordHost(pool)
 
 	c.upgrade()
 	c.requireUntouched(pool.Machines[0], before)
 	c.onLeasedCluster("job", "get", "namespace", "before-upgrade")
 	c.plugin("release", "job")
 	c.awaitClean(pool)
-	c.sh(pool.Machines[0], "cmp /etc/hostname "+ownerData)
+	requireOwnerFiles()
 }
 
 // resetInFlightAndQuarantine releases two hosts before the upgrade. The release's step
@@ -52,7 +63,7 @@ func resetInFlightAndQuarantine(c *cluster) {
 	pool := c.startHosts(92, 93)
 	c.sh(pool.Machines[1], stallReset)
 	c.t.Cleanup(func() { _, _ = pool.Machines[1].Run(context.Background(), "rm -f "+stallFile) })
-	c.leaseHosts(pool)
+	c.createPoolAndLease(&pool.ExamplePool)
 	c.sh(pool.Machines[0], "echo '@daily root true' >"+tenantFile)
 	quarantined, resetting := c.hostOf(pool, 0), c.hostOf(pool, 1)
 	c.awaitOthers()
@@ -85,17 +96,35 @@ func resetInFlightAndQuarantine(c *cluster) {
 func (c *cluster) startHosts(numbers ...int) *rigtest.HostPool {
 	pool, err := c.release.HostPool(c.pools.Name, numbers...)
 	c.must(err)
+	pool.Inventory.Spec.Reset = nil // a reboot would hide what the reset leaves
 	c.t.Cleanup(func() { c.must(pool.Stop(c.t.Context())) })
 	c.must(pool.StartInventory(c.t.Context()))
 	return pool
 }
 
-// leaseHosts creates the lease job, on a cluster of all the pool's hosts.
-func (c *cluster) leaseHosts(pool *rigtest.HostPool) {
-	pool.Pool.Spec.MinSize = 0
-	pool.Pool.Spec.AllowedNamespaces.MatchLabels["kubernetes.io/metadata.name"] = v1alpha1.LabelValue(c.ci.Name)
-	c.must(pool.CreatePool(c.t.Context()))
-	c.plugin("acquire", c.leaseFlags("job", pool.Pool.Name)...)
+// setUpAsOwner runs ownerSetup. The returned function requires that its files have their content again.
+func (c *cluster) setUpAsOwner(host hosts.Host) (requireOwnerFiles func()) {
+	c.sh(host, ownerSetup)
+	before := c.sh(host, ownerFiles)
+	return func() {
+		c.t.Helper()
+		if after := c.sh(host, ownerFiles); after != before {
+			c.t.Errorf("the owner's files on %s changed from\n%s\nto\n%s", host.Name(), before, after)
+		}
+	}
+}
+
+// recordHost saves the scenario's only host for the test in package hostfiles, if -record is set.
+func (c *cluster) recordHost(pool *rigtest.HostPool) {
+	if !*record {
+		return
+	}
+	all, err := pool.Hosts(c.t.Context())
+	c.must(err)
+	state, err := c.head.Kube.CoreV1().ConfigMaps(c.pools.Name).Get(c.t.Context(), all[0].StateName(), metav1.GetOptions{})
+	c.must(err)
+	recording := hostfiles.Recording{Owner: ownerSetup, Claim: *all[0].Spec.Claim, State: *state}
+	c.must(recording.Save(c.t.Context(), pool.Machines[0], filepath.Join("..", "hostfiles", "testdata", c.commit[:7], c.name+".json")))
 }
 
 // hostOf names the Host of one of the pool's test hosts.

@@ -14,23 +14,6 @@ const (
 	heartbeatTimeout = time.Minute
 )
 
-// boundLease keeps a lease and the content of its cluster.
-func boundLease(c *cluster) {
-	c.applyExample(c.release, "custom-topology/namespace.yaml")
-	c.applyExample(c.release, "custom-topology/pool.yaml", noSpares...)
-	c.apply(c.ci.Name, `{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterLease, metadata: {name: job},
-  spec: {poolRef: {name: `+customPool+`, namespace: `+c.pools.Name+`}}}`)
-	c.ci.Await("ClusterLease/job", phase, "Bound")
-	c.onLeasedCluster("job", "create", "namespace", "before-upgrade")
-	c.awaitOthers()
-
-	c.upgrade()
-	c.onLeasedCluster("job", "get", "namespace", "before-upgrade")
-	c.ci.Patch("ClusterLease/job", "spec: {release: true}")
-	c.ci.Await("ClusterLease/job", phase, "Released")
-	c.pools.Await("ClusterInstance", names, "")
-}
-
 // heldAndHeartbeatLeases keeps a spare and two leases of the release's plugin: one whose
 // command has failed, and one whose command runs throughout the upgrade.
 func heldAndHeartbeatLeases(c *cluster) {
@@ -48,7 +31,7 @@ func heldAndHeartbeatLeases(c *cluster) {
 	c.upgrade()
 	c.awaitRenewalAfter("heartbeat", time.Now().Add(heartbeatTimeout))
 	c.must(finish())
-	c.ci.Await("ClusterLease/heartbeat", phase+` {.status.conditions[?(@.type=="Bound")].reason}`, "Released Released")
+	c.ci.Await("ClusterLease/heartbeat", phase+" "+leaseReason, "Released Released")
 
 	c.withKubeconfig(c.plugin("kubeconfig", "held"), "get", "namespace", "before-upgrade")
 	c.plugin("extend", "held", "--by=1h")

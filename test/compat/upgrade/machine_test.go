@@ -28,7 +28,8 @@ imageRepository: ` + hosts.ImageRepository + `
 networking: {serviceSubnet: ` + hosts.ServiceCIDR + `}
 `
 	cloudConfig = `#cloud-config
-write_files: [{path: /run/kubeadm/kubeadm.yaml, content: %q}]
+write_files: [{path: /run/kubeadm/kubeadm.yaml, content: %q}, {path: /etc/owner.conf, content: machine}]
+users: [{name: owner, ssh_authorized_keys: [ssh-ed25519 AAAA machine]}]
 runcmd: ["kubeadm init --config /run/kubeadm/kubeadm.yaml --skip-phases=addon && touch /run/cluster-api/bootstrap-success.complete"]
 `
 )
@@ -38,6 +39,7 @@ runcmd: ["kubeadm init --config /run/kubeadm/kubeadm.yaml --skip-phases=addon &&
 func runningMachine(c *cluster) {
 	pool := c.startHosts(94)
 	host := pool.Machines[0]
+	requireOwnerFiles := c.setUpAsOwner(host)
 	c.installOwnerCRDs()
 	c.createOwner("Cluster", "{infrastructureRef: {kind: SSHCluster, name: workload}}")
 	endpoint := c.pools.AwaitChange("SSHCluster/workload", "{.spec.controlPlaneEndpoint.host}", "")
@@ -55,6 +57,7 @@ func runningMachine(c *cluster) {
 	c.awaitOthers()
 	before := c.sh(host, hostState)
 	c.record()
+	c.recordHost(pool)
 
 	c.upgrade()
 	c.requireUntouched(host, before)
@@ -63,6 +66,7 @@ func runningMachine(c *cluster) {
 		c.t.Errorf("the Node has providerID %q, want %q", node, want)
 	}
 	c.pools.DeleteMachine("workload", func() { c.awaitClean(pool) })
+	requireOwnerFiles()
 }
 
 // installOwnerCRDs fails if Cluster API itself is installed, and deletes only its own CRDs.

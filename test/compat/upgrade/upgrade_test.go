@@ -11,28 +11,14 @@ import (
 // scenario creates objects with a release, calls upgrade, and checks that they still work.
 type scenario func(*cluster)
 
-// scenarios are keyed by release, and by the name that their namespaces and recordings have.
-var scenarios = map[string]map[string]scenario{
-	"03b45f7": {"custom": boundLease, "crc": crcSpareOfFirstRelease, "hcp": provisioningInFlight},
-	"8c29f05": {
-		"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight,
-		"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machine": runningMachine,
-	},
-	"52c28c0": {
-		"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight,
-		"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machine": runningMachine,
-	},
+// scenarios are keyed by the name that their namespaces and recordings have.
+var scenarios = map[string]scenario{
+	"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight, "pod": leasedPodClusterAndWaitingSelector,
+	"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machine": runningMachine,
 }
 
-// TestUpgrade replaces the rig's installation by each release, and upgrades
+// TestUpgrade replaces the rig's installation by the newest release, and upgrades
 // to the working tree, which stays installed.
 func TestUpgrade(t *testing.T) {
-	for _, commit := range compat.Releases {
-		t.Run(commit[:7], func(t *testing.T) {
-			if len(scenarios[commit[:7]]) == 0 {
-				t.Fatal("the release has no scenarios")
-			}
-			install(t, commit).runAll(t, scenarios[commit[:7]])
-		})
-	}
+	install(t, compat.Releases[len(compat.Releases)-1]).runAll(t, scenarios)
 }

@@ -1,0 +1,56 @@
+//go:build e2e
+
+package upgrade
+
+import (
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/test/rigtest"
+)
+
+// budgetOfOneNode has the cores of one node in examples/pod/pool.yaml.
+const budgetOfOneNode = `{apiVersion: v1, kind: ResourceQuota, metadata: {name: budget}, spec: {hard: {requests.guestcluster.opdev.io/cpu: "2"}}}`
+
+// leasedPodClusterAndWaitingSelector keeps a cluster that takes the whole budget, and a lease
+// with a selector that waits for it. That lease gets the instance that the release created for it.
+func leasedPodClusterAndWaitingSelector(c *cluster) {
+	c.applyExample(c.release, "pod/namespace.yaml", ": "+rigtest.PodExampleNamespace+"\n", ": "+c.pools.Name+"\n")
+	c.apply(c.pools.Name, budgetOfOneNode)
+	pool, err := c.release.PodPool(c.pools.Name, 0)
+	c.must(err)
+	pool.Pool.Labels = map[string]string{"tier": "small"}
+	c.createPoolAndLease(&pool.ExamplePool)
+	c.onLeasedCluster("job", "create", "namespace", "before-upgrade")
+	c.apply(c.ci.Name, `{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterLease, metadata: {name: waiting},
+  spec: {poolSelector: {namespace: `+c.pools.Name+`, matchLabels: {tier: small}}}}`)
+	second := "ClusterInstance/" + pool.Pool.Name + "-1"
+	awaitWaiting := func() {
+		c.ci.Await("ClusterLease/waiting", "{.status.poolRef.name} "+leaseReason, pool.Pool.Name+" "+string(v1alpha1.ReasonWaitingForBudget))
+		c.pools.Await(second, `{.status.conditions[?(@.type=="Ready")].reason}`, string(v1alpha1.ReasonWaitingForBudget))
+	}
+	awaitWaiting()
+	c.awaitOthers()
+	before, instance := c.nodePods(), c.pools.Get(second, uid)
+	c.record()
+
+	c.upgrade()
+	if after := c.nodePods(); after != before || before == "" {
+		c.t.Errorf("the upgrade changed the node pods from %q to %q", before, after)
+	}
+	c.onLeasedCluster("job", "get", "namespace", "before-upgrade")
+	awaitWaiting()
+	c.plugin("release", "job")
+	c.ci.Await("ClusterLease/waiting", phase+" {.status.instanceRef.uid}", string(v1alpha1.LeaseBound)+" "+instance)
+	c.onLeasedCluster("waiting", "create", "namespace", "after-upgrade")
+	c.plugin("release", "waiting")
+	c.pools.Await("ClusterInstance", names, "")
+	if left := c.nodePods(); left != "" {
+		c.t.Errorf("the instances are gone, but not the node pods: %s", left)
+	}
+}
+
+// nodePods lists the UIDs of the node pods and of their containers.
+func (c *cluster) nodePods() string {
+	return c.kubectl("get", "pods", "--namespace", c.pools.Name, "--selector", guestcluster.NodeLabel,
+		"--output=jsonpath={.items[*].metadata.uid}{.items[*].status.containerStatuses[*].containerID}")
+}
