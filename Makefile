@@ -57,7 +57,7 @@ test: $(TEST_RIG) ## start the rig and run the default tier of tests; STAGES="a 
 test-all: $(TEST_RIG) ## run all test stages that have not passed on this tree, with slow tests, fuzzing and the race detector; AFRESH=1 repeats all
 	STAGES="$(STAGES)" hack/test.sh all
 
-test-compat: $(TEST_RIG) ## compare the APIs with each release, then upgrade from it on the rig; STAGES=compat needs no rig
+test-compat: $(TEST_RIG) ## compare the APIs with each release, then upgrade from the newest on the rig; STAGES=compat needs no rig
 	STAGES="$(or $(STAGES),compat upgrade)" hack/test.sh all
 
 .PHONY: test-install

@@ -50,7 +50,7 @@ func (c *cluster) start(t *testing.T, name string) {
 	}
 	deleteNamespaces()
 	t.Cleanup(deleteNamespaces)
-	c.applyExample(c.release, "ci-namespace.yaml")
+	c.applyExample("ci-namespace.yaml")
 }
 
 func (c *cluster) namespace(name string) stored.Namespace {
@@ -95,10 +95,10 @@ func (c *cluster) upgrade(others ...stored.Namespace) {
 	c.t.Log(time.Now().Format(time.TimeOnly), "upgraded")
 }
 
-// applyExample applies an example in the scenario's namespaces, with more replacements as pairs of old and new text.
-func (c *cluster) applyExample(tree *rigtest.Rig, file string, replacements ...string) {
+// applyExample applies an example of the release in the scenario's namespaces, with more replacements as pairs of old and new text.
+func (c *cluster) applyExample(file string, replacements ...string) {
 	c.t.Helper()
-	text, err := os.ReadFile(filepath.Join(tree.Root, "examples", file))
+	text, err := os.ReadFile(filepath.Join(c.release.Root, "examples", file))
 	c.must(err)
 	replacements = append([]string{": clusters\n", ": " + c.pools.Name + "\n", ": ci\n", ": " + c.ci.Name + "\n"}, replacements...)
 	c.apply("", strings.NewReplacer(replacements...).Replace(string(text)))

@@ -5,8 +5,6 @@ package upgrade
 import (
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -46,9 +44,7 @@ func install(t *testing.T, commit string) *installation {
 	for _, tree := range []*rigtest.Rig{i.head, i.release} {
 		run(t, tree, "go", "build", "./cmd/...", "./examples/...")
 	}
-	if _, err := os.Stat(filepath.Join(release.Root, "cmd", plugin)); err == nil {
-		run(t, i.release, "go", "build", "-o", i.bin, "./cmd/"+plugin)
-	}
+	run(t, i.release, "go", "build", "-o", i.bin, "./cmd/"+plugin)
 	t.Cleanup(func() { must(t, i.deployHead()) })
 	run(t, head, "env", "ON="+head.Program()+" exec --", "hack/undeploy.sh")
 	run(t, i.release, "hack/rig-deploy.sh")

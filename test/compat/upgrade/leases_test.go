@@ -17,8 +17,8 @@ const (
 // heldAndHeartbeatLeases keeps a spare and two leases of the release's plugin: one whose
 // command has failed, and one whose command runs throughout the upgrade.
 func heldAndHeartbeatLeases(c *cluster) {
-	c.applyExample(c.release, "custom-topology/namespace.yaml")
-	c.applyExample(c.release, "custom-topology/pool.yaml")
+	c.applyExample("custom-topology/namespace.yaml")
+	c.applyExample("custom-topology/pool.yaml")
 	finish := c.runUntilFinished("heartbeat")
 	_, err := c.tryPlugin("run", c.leaseFlags("held", customPool, "--hold-on-failure=1h", "--", "sh", "-c", "kubectl create namespace before-upgrade && false")...)
 	c.t.Log(err)

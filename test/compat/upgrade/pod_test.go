@@ -14,7 +14,7 @@ const budgetOfOneNode = `{apiVersion: v1, kind: ResourceQuota, metadata: {name: 
 // leasedPodClusterAndWaitingSelector keeps a cluster that takes the whole budget, and a lease
 // with a selector that waits for it. That lease gets the instance that the release created for it.
 func leasedPodClusterAndWaitingSelector(c *cluster) {
-	c.applyExample(c.release, "pod/namespace.yaml", ": "+rigtest.PodExampleNamespace+"\n", ": "+c.pools.Name+"\n")
+	c.applyExample("pod/namespace.yaml", ": "+rigtest.PodExampleNamespace+"\n", ": "+c.pools.Name+"\n")
 	c.apply(c.pools.Name, budgetOfOneNode)
 	pool, err := c.release.PodPool(c.pools.Name, 0)
 	c.must(err)

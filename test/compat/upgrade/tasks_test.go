@@ -9,19 +9,16 @@ import (
 )
 
 const (
-	crcPool    = "crc-pool"
-	crcVersion = "4.22.7"
-	hcpPool    = "hcp-pool"
+	crcPool = "crc-pool"
+	hcpPool = "hcp-pool"
 	// stall keeps the HyperShift simulator from creating control planes in a namespace.
 	stall = "rig.guestcluster.opdev.io/stall"
 )
 
-var noSpares = []string{"minSize: 1", "minSize: 0", "warmSpares: 1", "warmSpares: 0"}
-
 // crcSpare keeps a spare and its bundle. The release's Tasks lease the spare afterwards.
 func crcSpare(c *cluster) {
 	c.prepareOpenShift("crc")
-	c.applyExample(c.release, "crc/pool.yaml", "4.19.3", crcVersion)
+	c.applyExample("crc/pool.yaml")
 	c.pools.Await("ClusterPool/"+crcPool, "{.status.availableInstances}", "1")
 	c.awaitOthers()
 	bundles, spare := c.namespace(guestcluster.BundleNamespace), c.pools.Get("ClusterInstance/"+crcPool+"-0", uid)
@@ -29,17 +26,17 @@ func crcSpare(c *cluster) {
 
 	c.upgrade(bundles)
 	c.pools.Patch("ClusterPool/"+crcPool, "spec: {paused: true}")
-	c.startCIRun(c.head, crcPool) // needs a namespace in the old spare's kubeconfig
+	c.startCIRun(crcPool)
 	c.awaitCIRun(spare)
 }
 
 // provisioningInFlight upgrades during an hcp provisioning run that the release's Tasks wait for.
 func provisioningInFlight(c *cluster) {
 	c.prepareOpenShift("hcp")
-	c.applyExample(c.release, "hcp/pool.yaml", noSpares...)
+	c.applyExample("hcp/pool.yaml", "warmSpares: 1", "warmSpares: 0")
 	c.kubectl("annotate", "namespace", c.pools.Name, stall+"=true")
 	c.awaitOthers()
-	c.startCIRun(c.release, hcpPool)
+	c.startCIRun(hcpPool)
 	c.pools.AwaitChange("HostedCluster", names, "")
 	instance := c.pools.Get("ClusterInstance/"+hcpPool+"-0", uid)
 	c.record()
@@ -51,17 +48,13 @@ func provisioningInFlight(c *cluster) {
 
 // prepareOpenShift creates the pools' namespace with a pull secret, and installs the release's Tasks.
 func (c *cluster) prepareOpenShift(topology string) {
-	if c.commit[:7] == "03b45f7" {
-		topology = "custom-topology"
-	}
-	c.applyExample(c.release, topology+"/namespace.yaml")
+	c.applyExample(topology + "/namespace.yaml")
 	c.apply(c.pools.Name, rigtest.PullSecret(guestcluster.DefaultPullSecret))
 	c.apply(c.ci.Name, c.lesseeTasks)
 }
 
-// startCIRun removes the fixed user of 03b45f7's example, as its comment tells OpenShift users to.
-func (c *cluster) startCIRun(tree *rigtest.Rig, pool string) {
-	c.applyExample(tree, "ci-pipeline.yaml", "value: crc-pool", "value: "+pool, "runAsUser: 65532", "")
+func (c *cluster) startCIRun(pool string) {
+	c.applyExample("ci-pipeline.yaml", "value: crc-pool", "value: "+pool)
 }
 
 // awaitCIRun requires that the run succeeds on the instance with a UID, and releases it itself.
