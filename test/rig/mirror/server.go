@@ -40,9 +40,6 @@ func URL(o Options) string {
 	return "https://" + publicHost + tree + o.Version + "/" + o.File()
 }
 
-// DirectURL serves the same file as URL without a redirect.
-func DirectURL(o Options) string { return strings.Replace(URL(o), publicHost, rigHost, 1) }
-
 // DiskURL is where the mirror has a version's disk by itself.
 func DiskURL(version string) string { return "http://" + rigHost + "/crc-" + version + ".qcow2" }
 

@@ -163,11 +163,11 @@ func TestPublicDownloadsEndOnAThirdHost(t *testing.T) {
 	}
 	o := Options{Version: "4.22.7"}
 	last := ask(ask(URL(o)).Header().Get("Location")).Header().Get("Location")
-	if !strings.HasPrefix(last, DirectURL(o)+"?expires=") {
+	if !strings.HasPrefix(last, directURL(o)+"?expires=") {
 		t.Fatalf("the second redirect leads to %q", last)
 	}
 	for url, want := range map[string]int{
-		last: 200, DirectURL(o): 200, DirectURL(o) + "?expires=1": 403,
+		last: 200, directURL(o): 200, directURL(o) + "?expires=1": 403,
 		strings.Replace(URL(o), "cgw", "openshift-v4/clients", 1): 404,
 	} {
 		if got := ask(url).Code; got != want {
@@ -175,3 +175,6 @@ func TestPublicDownloadsEndOnAThirdHost(t *testing.T) {
 		}
 	}
 }
+
+// directURL serves the same file as URL without a redirect.
+func directURL(o Options) string { return strings.Replace(URL(o), publicHost, rigHost, 1) }

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 
 	"opdev.io/guestcluster/test/rig/guest/certs"
-	"opdev.io/guestcluster/test/rig/guest/faults"
 )
 
 const (
@@ -32,7 +31,7 @@ func (c *Cluster) startDaemon(ctx context.Context) (rendered, error) {
 		}
 	}
 	_, legacyErr := os.Stat(legacyKeys)
-	if _, err := os.Stat(ignitionKeys); err == nil || legacyErr != nil || c.faults.Has(faults.MCOKeepsKeyFiles) {
+	if _, err := os.Stat(ignitionKeys); err == nil || legacyErr != nil {
 		return current, nil
 	}
 	return current, c.updateKeys(current.Keys)
@@ -74,7 +73,7 @@ func (c *Cluster) update(ctx context.Context, current, wanted rendered) error {
 func (c *Cluster) updateKeys(keys string) error {
 	files, err := filepath.Glob(filepath.Dir(ignitionKeys) + "/*")
 	for _, file := range append(files, legacyKeys) {
-		if file != ignitionKeys && !c.faults.Has(faults.MCOKeepsKeyFiles) {
+		if file != ignitionKeys {
 			err = errors.Join(err, os.RemoveAll(file))
 		}
 	}

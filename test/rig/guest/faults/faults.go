@@ -32,12 +32,11 @@ const (
 	OperatorsDownAfterReboot = "operators-down-after-reboot" // from the second boot on, only etcd and the API server run
 	IngressExpired           = "ingress-expired"             // the bundle's ingress certificate has expired
 	NeedsProxy               = "needs-proxy"                 // operator image-registry is degraded until proxy/cluster is set
-	MCOKeepsKeyFiles         = "mco-keeps-key-files"         // unlike upstream, authorized_keys is never migrated or deleted; for the upgrade test only
 )
 
 var all = []string{
 	SSHRefuse, SSHHang, SSHDrop, SSHNewHostKey, SSHOtherKey, SudoDenied, NoOVS, TwoXFS, KubeletFails, APINever, CSRNever,
-	CSRForeign, OperatorsNever, MCONever, Certs, Version, Slow, OperatorsDownAfterReboot, IngressExpired, NeedsProxy, MCOKeepsKeyFiles,
+	CSRForeign, OperatorsNever, MCONever, Certs, Version, Slow, OperatorsDownAfterReboot, IngressExpired, NeedsProxy,
 }
 
 // Set is what a guest was told, by name.
