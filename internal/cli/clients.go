@@ -21,10 +21,8 @@ import (
 type clients struct {
 	// namespace comes from --namespace, the context or the pod's ServiceAccount.
 	namespace string
-	// flags select the same cluster. The output's filter adds them to a command that lacks them.
-	flags  string
-	config *rest.Config
-	http   *http.Client
+	config    *rest.Config
+	http      *http.Client
 
 	guest         guestclient.GuestclusterV1alpha1Interface
 	core          coreclient.CoreV1Interface
@@ -34,12 +32,12 @@ type clients struct {
 
 // clients reads the kubeconfig. It sends no request.
 func (o *options) clients() (*clients, error) {
-	target := o.selectTarget()
+	o.selectTarget()
 	config, err := o.restConfig()
 	if err != nil {
 		return nil, err
 	}
-	c := &clients{config: config, flags: target.Flags()}
+	c := &clients{config: config}
 	if c.namespace, _, err = o.kube.ToRawKubeConfigLoader().Namespace(); err != nil {
 		return nil, err
 	}

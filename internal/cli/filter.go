@@ -20,12 +20,11 @@ type filter struct {
 }
 
 // selectTarget makes all later output name the cluster that the flags select.
-func (o *options) selectTarget() suggest.Target {
+func (o *options) selectTarget() {
 	flags := pflag.NewFlagSet("", pflag.ContinueOnError)
 	o.kube.AddFlags(flags) // keeps the parsed values
 	target := suggest.NewTarget(flags)
 	o.Out, o.ErrOut = filter{unfiltered(o.Out), target}, filter{unfiltered(o.ErrOut), target}
-	return target
 }
 
 func (f filter) Write(p []byte) (int, error) {

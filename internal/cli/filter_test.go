@@ -81,6 +81,11 @@ func TestPrintedCommandsHaveTheFlags(t *testing.T) {
 		"recover h --dry-run":           {ours},
 		"recover h --dry-run -o json":   {ours},
 		"release ended -o json":         {ours, theirs},
+		"kubeconfig none":               {"'kubectl guestcluster status " + flag + " -n ci'"},
+		"describe none":                 {"'kubectl guestcluster status " + flag + " -n ci'"},
+		"recover none":                  {"'kubectl guestcluster status " + flag + " -n ci'"},
+		"release":                       {"See 'kubectl guestcluster release --help'"},
+		"drain none":                    {"'kubectl guestcluster status " + flag + " -n ci'"},
 		"release --help":                {"kubectl guestcluster release dev"},
 	} {
 		got := relayed(t, line)

@@ -81,7 +81,7 @@ func TestOutputPassesTheFilter(t *testing.T) {
 	// Whether a stream is a terminal may be asked anywhere.
 	terminalTest := regexp.MustCompile(`unfiltered\([\w.]+\)\.\(\*os\.File\)`)
 	for way, allowed := range map[string][]string{
-		`\bos\.Std(out|err)\b|\b(fmt|log)\.Print|\bprintln\(|(Out|Err)OrStd|\.Print(Err)?(ln)?\(|[cC]ommand\.Print`: {"root.go"},
+		`\bos\.Std(out|err)\b|\b(fmt|log)\.Print|\bprintln\(|(Out|Err)OrStd|\.Print(Err)?(ln)?\(|[cC]ommand\.Print`: nil,
 		`\bunfiltered\(`:   {"filter.go", "kubeconfig.go", "progress.go", "run.go"},
 		`\bwithoutFlags\(`: {"describe.go", "filter.go", "init.go", "kubeconfig.go", "lease.go", "output.go"},
 	} {

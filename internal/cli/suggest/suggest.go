@@ -122,14 +122,10 @@ func (t Target) rewriteLine(line string) string {
 
 // forPlugin also passes on the namespace if the command would take it from the context.
 func (t Target) forPlugin(command, arguments string) string {
-	flags := t.Flags()
-	if strings.HasSuffix(strings.TrimSpace(arguments), flags) { // it has them already
-		flags = ""
-	}
 	if command == "init" || namesNamespace.MatchString(arguments) {
-		return flags
+		return t.Flags()
 	}
-	return flags + t.namespace.String()
+	return t.Flags() + t.namespace.String()
 }
 
 // forKubectl adds no namespace: kubectl apply would refuse a file with objects of another.

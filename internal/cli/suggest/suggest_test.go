@@ -42,7 +42,6 @@ func TestRewrite(t *testing.T) {
 		"the namespace, if none is named": "run 'kubectl guestcluster check<F><N>' with -n, or 'kubectl guestcluster status<F> -A'",
 		"not another command's namespace": "kubectl guestcluster check<F><N> && kubectl<F> get x -n a",
 		"no subject for a RoleBinding":    "kubectl<C> create rolebinding b --user=USER && kubectl<C> create clusterrolebinding b",
-		"a command that has the flags":    "kubectl guestcluster recover -n a h --context=hub --user=admin\n",
 		"a command for a leased cluster":  "kubectl --kubeconfig dev get nodes\nkubectl guestcluster release<F> -n a dev",
 		"the words of a setup Task":       "see kubectl<F> get x; SetupFailed in run r: kubectl apply -f app.yaml failed\nkubectl<F> get y",
 		"a sentence about commands":       "so kubectl logs and exec would fail; use ko, not kubectl",
