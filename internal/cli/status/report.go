@@ -72,6 +72,8 @@ type Host struct {
 	Phase    v1alpha1.HostPhase `json:"phase"`
 	Consumer string             `json:"consumer,omitempty"`
 	Problem  string             `json:"problem,omitempty"`
+	// Draining is true until the host is drained, which Problem then reports.
+	Draining bool `json:"draining,omitempty"`
 }
 
 // summarize sorts the most urgent rows first, because the text shows only the first ones.
@@ -176,6 +178,7 @@ func hostProblem(h *v1alpha1.Host, inventories []*v1alpha1.HostInventory) string
 func hostRow(h *v1alpha1.Host, inventories []*v1alpha1.HostInventory) Host {
 	row := Host{Name: h.Namespace + "/" + h.Name, Address: plaintext.Line(h.Spec.Address), Phase: cmp.Or(h.Status.Phase, v1alpha1.HostChecking),
 		Problem: hostProblem(h, inventories)}
+	row.Draining = h.Spec.Drain && row.Phase != v1alpha1.HostUnavailable
 	if h.Spec.ConsumerRef != nil {
 		row.Consumer = plaintext.Line(h.Spec.ConsumerRef.Name)
 		if h.Spec.ConsumerRef.Kind == infrav1.MachineKind {

@@ -170,7 +170,11 @@ func (s Style) queued(l Lease) []string {
 }
 
 func (s Style) host(h Host) []string {
-	return []string{s.name(h.Name), h.Address, string(h.Phase), h.Consumer, plaintext.Shorten(h.Problem, cellWidth)}
+	phase := string(h.Phase)
+	if h.Draining {
+		phase += ",Draining"
+	}
+	return []string{s.name(h.Name), h.Address, phase, h.Consumer, plaintext.Shorten(h.Problem, cellWidth)}
 }
 
 func (r *Report) footer(namespace string) (text string) {
