@@ -159,6 +159,7 @@ bench-demo: ## time the first make demo of COMMIT=HEAD in a new clone with empty
 
 deploy: ## install on the current cluster
 	@$(ON) bash -c 'command -v $(KO)' >/dev/null || { echo "deploy: ko is missing: go install github.com/google/ko@v0.19.1; for the rig use make rig-deploy"; exit 2; }
+	$(ON) hack/check-crds.sh
 	$(ON) $(KO) apply $(MANIFESTS)
 	$(ON) hack/apply-policy.sh
 

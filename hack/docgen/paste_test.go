@@ -56,6 +56,13 @@ func TestKindBlockTouchesNoOtherCluster(t *testing.T) {
 	}
 }
 
+func TestMakeDeployChecksTheCRDsFirst(t *testing.T) {
+	out, err := exec.Command("make", "--dry-run", "--directory=../..", "deploy", "ON=", "KO=ko").CombinedOutput()
+	if err != nil || !regexp.MustCompile(`hack/check-crds\.sh\s+ko apply`).Match(out) {
+		t.Errorf("got %v, want the check before ko apply:\n%s", err, out)
+	}
+}
+
 func TestInstallationsStopAtOtherCRDsAndApplyThePolicies(t *testing.T) {
 	found := 0
 	for name, page := range readFiles(t, ".md", "README.md", "docs/install.md", "docs/quickstart.md", "docs/quickstart-unprivileged.md") {
