@@ -190,7 +190,7 @@ ours() {
   ClusterRole*/*) [[ $4 && $3 == guestcluster-* ]] ;;
   Task/boot-kubernetes | Pipeline/single-pod-kubernetes | Lease/*) [ "$2" = $system ] ;;
   PipelineRun/first-run) [ "$2" = guestcluster-quickstart ] ;;
-  PipelineRun/first-run-*) [ "$2" = guestcluster-pods ] ;;
+  PipelineRun/first-run-*) [[ $2 == guestcluster-pods || $2 == guestcluster-quickstart ]] ;;
   Task/* | Pipeline/*) [[ $4 && $shipped == *" $3 "* ]] ;;
   *) [ -n "$4" ] ;;
   esac

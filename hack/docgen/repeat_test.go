@@ -14,14 +14,11 @@ var (
 	filePath     = regexp.MustCompile(`[\w/.-]+(\.yaml|/)`)
 )
 
-// The commands of the quickstart without privileges delete this run, and wait for its TaskRuns, before they create it.
-const replacedRun = "examples/quickstart/first/first-run.yaml"
-
 // Applying a finished run again starts nothing. And Tekton Results keeps deleted TaskRuns, which a
 // recreated run of the same name takes for its own.
 func TestNoExampleShowsAnEarlierVerdict(t *testing.T) {
 	for name, text := range readFiles(t, ".yaml", "examples") {
-		if namedRun.MatchString(text) && name != replacedRun {
+		if namedRun.MatchString(text) {
 			t.Errorf("%s has a run with a fixed name: use generateName", name)
 		}
 		// A second kubectl create would fail for the other objects, and run their old version.

@@ -145,7 +145,7 @@ func (u user) fromClone() {
 	u.run("git clone --quiet 'file://" + u.rig.Root + "' .")
 	u.run(strings.Join(u.doc("install", "Install from a checkout"), ""))
 	u.run(bothPolicies)
-	u.run("kubectl wait -n guestcluster-quickstart pipelinerun/first-run --for=condition=Succeeded --timeout=15m")
+	u.run("kubectl wait -n guestcluster-quickstart pipelinerun --all --for=condition=Succeeded --timeout=0")
 	u.runPipeline("examples/quickstart/first")
 	u.run("kubectl apply -f examples/crc/namespace.yaml -f examples/ci-namespace.yaml; kubectl apply -n ci -f tasks/lessee")
 	u.run("make undeploy ON=", boundLease, `namespace "guestcluster-system" deleted`, `namespace "guestcluster-bundles" deleted`)

@@ -60,7 +60,7 @@ func installedWithoutNodes(t *testing.T) shell {
 	s.run(`kubectl apply -f config -f tasks -f pipelines -f examples/quickstart -f examples/quickstart-pods -f examples/crc/namespace.yaml -f examples/host/namespace.yaml -f examples/ci-namespace.yaml
 		kubectl apply -n ci -f tasks/lessee; bash hack/apply-policy.sh
 		` + until(deletionRefused))
-	s.run("kubectl create -f examples/quickstart-pods/first")
+	s.run("kubectl create -f examples/quickstart-pods/first -f examples/quickstart/first/first-run.yaml")
 	s.expect(0, usersObjects, "kubectl create -f -")
 	return s
 }

@@ -1,6 +1,6 @@
 apiVersion: tekton.dev/v1
 kind: PipelineRun
-metadata: {name: first-run, namespace: guestcluster-quickstart}
+metadata: {generateName: first-run-, namespace: guestcluster-quickstart}
 spec:
   taskRunTemplate: {serviceAccountName: quickstart}
   pipelineSpec:
