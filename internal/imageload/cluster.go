@@ -25,7 +25,8 @@ const requestTimeout = 30 * time.Second
 // ErrOpenShift says what to do instead on a cluster with CRI-O.
 var ErrOpenShift = errors.New("images cannot be loaded into OpenShift (types crc and hcp), because CRI-O has no import: " +
 	"push the image to a registry that the cluster reaches, and give its pods a pull secret; " +
-	"or build it in the cluster with oc new-build --binary --name app and oc start-build app --from-dir . --follow")
+	"or build it in the cluster with oc new-build --kubeconfig LEASE_KUBECONFIG --binary --name app " +
+	"and oc start-build --kubeconfig LEASE_KUBECONFIG app --from-dir . --follow")
 
 // cluster is a client of the leased cluster. The typed clients are too large for the steps' image.
 type cluster struct {

@@ -50,9 +50,9 @@ func TestEverySuggestedCommandGetsTheFlags(t *testing.T) {
 		target  = targetOf(t, "--context=hub")
 		program = regexp.MustCompile(`\b(kubectl|oc|tkn|helm|virtctl|clusterctl) \S.*`)
 		// selected commands name their cluster.
-		selected = regexp.MustCompile(`^\w+ (guestcluster [a-z-]+ --context=hub|--context=hub|--kubeconfig)`)
+		selected = regexp.MustCompile(`^\w+ (guestcluster [a-z-]+ --context=hub|--context=hub|([a-z]+-build )?--kubeconfig)`)
 		// harmless text reaches no cluster as it stands.
-		harmless = regexp.MustCompile(`^(kubectl (guestcluster$|kustomize|logs and|plugin)|helm template|virtctl console\)|oc login|oc (new|start)-build)`)
+		harmless = regexp.MustCompile(`^(kubectl (guestcluster$|kustomize|logs and|plugin)|helm template|virtctl console\)|oc login)`)
 		// A verb may be an argument of Sprintf, or be appended.
 		computed = regexp.MustCompile(`(kubectl (?:guestcluster )?)(%s|%\[\d\]s|$)`)
 		checked  int
