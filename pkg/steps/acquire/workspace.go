@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -28,8 +29,23 @@ func (o *Options) writesDefaultFile() bool {
 	return o.WriteKubeconfig && o.kubeconfigFile() == defaultKubeconfigFile
 }
 
-// markerPrefix starts the names of the empty files .FILE@LEASE@UID, each of which reserves FILE for a lease.
+// markerPrefix starts the names of the files .FILE@LEASE@UID, each of which reserves FILE for a lease.
+// A marker is empty until its lease's kubeconfig is written.
 func (o *Options) markerPrefix() string { return "." + o.kubeconfigFile() + "@" }
+
+func (o *Options) marker(lease *v1alpha1.ClusterLease) string {
+	return o.markerPrefix() + lease.Name + "@" + string(lease.UID)
+}
+
+// follows reports whether another pipeline task of this run has finished acquiring a lease.
+// A Pipeline may use several clusters in turn, and release them all at its end.
+func (o *Options) follows(other *v1alpha1.ClusterLease) bool {
+	task := other.Annotations[guestcluster.PipelineTaskAnnotation]
+	otherTask := task != "" && task != o.Holder.PipelineTask
+	marker, err := os.Stat(filepath.Join(o.KubeconfigDir, o.marker(other)))
+	written := err == nil && marker.Size() > 0
+	return o.Holder.Holds(other) && otherTask && written
+}
 
 // mayBeInUse reports whether a job can still read a lease's kubeconfig. The run of a held lease has ended.
 func mayBeInUse(lease *v1alpha1.ClusterLease) bool { return lease.Wanted() && !lease.Held() }
@@ -65,7 +81,7 @@ func (a *Acquirer) reserveFile(ctx context.Context, lease *v1alpha1.ClusterLease
 // tryReserve returns the other lease that has the file, if there is one. It writes its own marker before it
 // lists the others, so two steps never both succeed, and no lock outlives a killed pod.
 func (a *Acquirer) tryReserve(ctx context.Context, lease *v1alpha1.ClusterLease) (*v1alpha1.ClusterLease, error) {
-	own := a.markerPrefix() + lease.Name + "@" + string(lease.UID)
+	own := a.marker(lease)
 	marker, err := os.OpenFile(filepath.Join(a.KubeconfigDir, own), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	created := err == nil
 	if created {
@@ -83,7 +99,7 @@ func (a *Acquirer) tryReserve(ctx context.Context, lease *v1alpha1.ClusterLease)
 	return other, err
 }
 
-// otherUser returns a lease in use that has a marker other than own. It removes the markers of ended leases.
+// otherUser returns a lease in use that has a marker other than own. It removes those of ended leases, and of those that this task follows.
 func (a *Acquirer) otherUser(ctx context.Context, own string) (*v1alpha1.ClusterLease, error) {
 	entries, err := os.ReadDir(a.KubeconfigDir)
 	if err != nil {
@@ -100,7 +116,10 @@ func (a *Acquirer) otherUser(ctx context.Context, own string) (*v1alpha1.Cluster
 		case apierrors.IsNotFound(err):
 		case err != nil:
 			return nil, a.classify("read lease "+name, err)
-		case string(lease.UID) == uid && mayBeInUse(lease):
+		case string(lease.UID) != uid || !mayBeInUse(lease):
+		case a.follows(lease):
+			a.say("warning: this task replaces the kubeconfig of lease %s in file %s; if a job still needs that cluster, set the param kubeconfig-file", name, a.kubeconfigFile())
+		default:
 			return lease, nil
 		}
 		_ = os.Remove(filepath.Join(a.KubeconfigDir, entry.Name())) // one that stays is only checked again
@@ -110,7 +129,7 @@ func (a *Acquirer) otherUser(ctx context.Context, own string) (*v1alpha1.Cluster
 
 // replaceFile writes the kubeconfig with mode 0600. A job of the same lease never finds it missing or empty,
 // which would make kubectl fall back to the management cluster.
-func (a *Acquirer) replaceFile(content []byte) error {
+func (a *Acquirer) replaceFile(lease *v1alpha1.ClusterLease, content []byte) error {
 	file, err := os.CreateTemp(a.KubeconfigDir, "."+a.kubeconfigFile()+"-*")
 	if err != nil {
 		return err
@@ -120,5 +139,8 @@ func (a *Acquirer) replaceFile(content []byte) error {
 	if err := errors.Join(err, file.Close()); err != nil {
 		return err
 	}
-	return os.Rename(file.Name(), filepath.Join(a.KubeconfigDir, a.kubeconfigFile()))
+	if err := os.Rename(file.Name(), filepath.Join(a.KubeconfigDir, a.kubeconfigFile())); err != nil {
+		return err
+	}
+	return os.WriteFile(filepath.Join(a.KubeconfigDir, a.marker(lease)), []byte("written\n"), 0o644)
 }

@@ -177,3 +177,26 @@ func TestWhoeverSucceedsKeepsItsKubeconfig(t *testing.T) {
 		}
 	}
 }
+
+func TestALaterTaskOfARunMayReplaceTheFile(t *testing.T) {
+	b := newBench(t)
+	inTask := func(task, slot string) sharer {
+		b.step.Holder.PipelineTask = task
+		return b.sharer(runUID, slot, "")
+	}
+	first, sibling, later := inTask("acquire-old", "a"), inTask("acquire-old", "b"), inTask("acquire-new", "c")
+	if err := first.step.reserveFile(t.Context(), first.own); err != nil {
+		t.Fatal(err)
+	}
+	later.start() // beside the first
+	later.ends(step.ExitUser, "belongs to lease "+first.own.Name)
+	first.succeeds()
+	sibling.start()
+	sibling.ends(step.ExitUser, "belongs to lease "+first.own.Name)
+
+	later = inTask("acquire-new", "c")
+	later.succeeds()
+	if want := "replaces the kubeconfig of lease " + first.own.Name; strings.Count(later.out.String(), want) != 1 {
+		t.Errorf("the log does not say once that it %s:\n%s", want, later.out)
+	}
+}
