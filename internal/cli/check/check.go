@@ -54,7 +54,7 @@ func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interfa
 	if err := c.kubernetes(ctx); err != nil {
 		return nil, err
 	}
-	if c.otherOperator(ctx) {
+	if c.otherOperator(ctx) || c.otherProvider(ctx) {
 		return &c.Report, nil // the other checks would advise installing over its CRDs
 	}
 	c.namespace, c.namespaceErr = kubeapi.Get[corev1.Namespace](ctx, c.client, kubeapi.Namespaces, "", c.Namespace)

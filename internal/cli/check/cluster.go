@@ -66,7 +66,7 @@ func (c *checker) installation(ctx context.Context) {
 	}
 	c.require("Controller", c.controller.Status.AvailableReplicas > 0, c.controllerErr, problem, fix)
 	if c.controller.Labels["olm.operatorframework.io/owner-kind"] == "ClusterExtension" {
-		c.add(Note, "OLM v1", "deleting the ClusterExtension strands all clusters, so run 'uninstall.sh --clusters-only' before that", "")
+		c.add(Note, "OLM v1", "deleting the ClusterExtension leaves all clusters without a controller, so first destroy them with the options --clusters-only and --context of uninstall.sh", "")
 	}
 }
 

@@ -97,7 +97,10 @@ func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 		"OKD":                     {preset: "okd", want: "KubeVirt and CDI", absent: "pull-secret"},
 		"OpenShift beside OKD":    {objects: objects{poolsPath: crcPool("crcPreset: okd")}, preset: "openshift", want: "fail +Secret pull-secret"},
 		"OKD that names a Secret": {objects: objects{poolsPath: crcPool("crcPreset: okd, pullSecretRef: {name: mine}")}, want: "fail +Secret mine"},
-		"OLM v1":                  {objects: objects{controllerPath: "metadata: {labels: {olm.operatorframework.io/owner-kind: ClusterExtension}}"}, want: "note +OLM v1: .*--clusters-only"},
+		"our SSHMachines":         {objects: objects{machinesCRD: "spec: {versions: [{schema: {inventoryRef: {}}}]}"}, want: "KubeVirt and CDI", absent: "another"},
+		"another provider's SSHMachines": {objects: objects{machinesCRD: "spec: {versions: [{schema: {address: {}}}]}"},
+			want: "fail +No conflicting provider: .*sshmachines", absent: "release.yaml"},
+		"OLM v1": {objects: objects{controllerPath: "metadata: {labels: {olm.operatorframework.io/owner-kind: ClusterExtension}}"}, want: "note +OLM v1: .*--clusters-only"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			all := maps.Clone(openShift)
@@ -139,3 +142,5 @@ func TestStrictIgnoresOnlyNotes(t *testing.T) {
 		}
 	}
 }
+
+const machinesCRD = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/sshmachines.infrastructure.cluster.x-k8s.io"

@@ -1,8 +1,10 @@
 package check
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"encoding/json"
 	"fmt"
 	"path"
 	"slices"
@@ -46,6 +48,28 @@ func (c *checker) otherOperator(ctx context.Context) (itsCRDs bool) {
 		c.add(Pass, name, "", "")
 	}
 	return len(crds) > 0
+}
+
+// definition is the part of a CRD that has its schemas.
+type definition struct {
+	Spec struct {
+		Versions json.RawMessage `json:"versions"`
+	} `json:"spec"`
+}
+
+// otherProvider reports another Cluster API provider's CRDs that have the names of ours. It needs the permission to read CRDs, as installing does.
+func (c *checker) otherProvider(ctx context.Context) (itsCRDs bool) {
+	crds := schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
+	for _, resource := range []string{"sshclusters", "sshmachines"} {
+		name := resource + ".infrastructure.cluster.x-k8s.io"
+		crd, _ := kubeapi.Get[definition](ctx, c.client, crds, "", name) // empty after an error
+		// Ours have this field in every release.
+		if versions := crd.Spec.Versions; len(versions) > 0 && !bytes.Contains(versions, []byte(`"inventoryRef"`)) {
+			c.add(Fail, "No conflicting provider", "CRD "+name+" belongs to another Cluster API provider. Do not install Guestcluster, which would replace it; use another cluster", "")
+			return true
+		}
+	}
+	return false
 }
 
 // foreignCRDs uses discovery, which needs no permission.

@@ -176,5 +176,5 @@ func (c *checker) hosts(v v1alpha1.HostInventory) {
 		return
 	}
 	c.recommend("Hosts of "+v.Name, v.Status.UnavailableHosts+v.Status.QuarantinedHosts == 0, nil,
-		"some are unavailable or quarantined", "kubectl guestcluster recover --all -n "+c.Namespace)
+		"some are unavailable, quarantined or drained; a drained host needs uncordon instead", "kubectl guestcluster recover --all -n "+c.Namespace)
 }
