@@ -54,6 +54,11 @@ func (b *bootstrapper) bootstrap(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	passwords, err := sshhost.NewPasswordGuard(env.Config, b.namespace, b.progress)
+	if err != nil {
+		return err
+	}
+	ctx = passwords.For(ctx, b.job.Host)
 	b.host, err = sshhost.New(b.job.Host, sshconn.Options{Credentials: b.credentialsDir, Dial: env.Dial, Reconnect: b.reconnect, Progress: b.progress})
 	if err != nil {
 		return err

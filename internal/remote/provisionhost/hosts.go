@@ -100,7 +100,7 @@ func (p *provisioner) connect(ctx context.Context, n *node) (err error) {
 	if n.shell != nil || ctx.Err() != nil {
 		return ctx.Err()
 	}
-	n.host, err = sshhost.New(n.Target, sshconn.Options{Credentials: p.credentialsDir, Dial: p.env.Dial, Reconnect: p.reconnect, Progress: p.progress})
+	n.host, err = sshhost.New(n.Target, sshconn.Options{Credentials: p.credentialsDir, Dial: p.env.Dial, Reconnect: p.reconnect, Progress: p.progress, Bastions: &p.bastions})
 	if err == nil {
 		n.shell = n.host
 	}

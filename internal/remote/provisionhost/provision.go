@@ -16,6 +16,7 @@ import (
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/remote/hostinstall"
+	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/internal/remote/sshhost"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/redact"
@@ -29,6 +30,7 @@ type provisioner struct {
 	began    time.Time
 	env      sshhost.Env
 	store    *sshhost.Store
+	bastions sshconn.Bastions
 	// status is what this and earlier attempts have reported to the controller.
 	status hostjob.Progress
 
@@ -68,6 +70,15 @@ func (p *provisioner) run(ctx context.Context, load func() error, work phase) (e
 }
 
 func (p *provisioner) provision(ctx context.Context) error {
+	passwords, err := sshhost.NewPasswordGuard(p.env.Config, p.namespace, p.progress)
+	if err != nil {
+		return err
+	}
+	var targets []hostjob.Target
+	for _, n := range p.nodes {
+		targets = append(targets, n.Target)
+	}
+	ctx = passwords.For(ctx, targets...)
 	if err := p.loadStatus(ctx); err != nil {
 		return err
 	}
@@ -108,6 +119,7 @@ func (p *provisioner) close() {
 	for _, n := range p.nodes {
 		n.disconnect()
 	}
+	p.bastions.Close()
 	if p.api != nil {
 		p.api.Client.CloseIdleConnections()
 	}

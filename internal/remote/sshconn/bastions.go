@@ -1,53 +1,63 @@
 package sshconn
 
 import (
-	"errors"
+	"context"
+	"io"
+	"net"
 	"sync"
 
-	"golang.org/x/crypto/ssh"
-
 	"opdev.io/guestcluster/internal/host/hostjob"
-	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// Bastions lets clients share the outcome of the first login to each bastion.
-// A failed login per host would lock the account or block the source address.
-// The zero value is ready for use.
+// Bastions lets the clients of a run share one connection to each bastion, with a channel
+// for each host. Hosts that pin different keys for it do not share. The zero value is ready for use.
 type Bastions struct {
-	mu     sync.Mutex
-	logins map[hostjob.Server]*firstLogin
+	mu    sync.Mutex
+	links map[hostjob.Server]*link
 }
 
-func (b *Bastions) firstLogin(bastion hostjob.Server) *firstLogin {
+func (b *Bastions) link(bastion hostjob.Server, credentials string) (*link, error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if b.logins == nil {
-		b.logins = map[hostjob.Server]*firstLogin{}
+	if shared := b.links[bastion]; shared != nil {
+		return shared, nil
 	}
-	if b.logins[bastion] == nil {
-		b.logins[bastion] = &firstLogin{}
+	s, err := newServer(bastion, credentials)
+	if err != nil {
+		return nil, err
 	}
-	return b.logins[bastion]
+	s.isBastion = true
+	if b.links == nil {
+		b.links = map[hostjob.Server]*link{}
+	}
+	b.links[bastion] = newLink(s)
+	return b.links[bastion], nil
 }
 
-type firstLogin struct {
-	once    sync.Once
-	refusal error
+// Close closes the connections.
+func (b *Bastions) Close() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for _, shared := range b.links {
+		shared.close()
+	}
 }
 
-// guard holds back logins until the first has ended, and skips them if it was refused.
-func (f *firstLogin) guard(login func() (*ssh.Client, error)) (client *ssh.Client, err error) {
-	f.once.Do(func() {
-		client, err = login()
-		if p, ok := errors.AsType[*v1alpha1.HostProblem](err); ok && p.Reason != v1alpha1.ReasonHostUnreachable {
-			f.refusal = err
+// detachable returns tunnels whose Close ends their reads and writes at once. Those of a bare
+// channel last until the bastion confirms, which it does not while it has data for a dead host.
+func detachable(dial DialFunc) DialFunc {
+	return func(ctx context.Context, network, address string) (net.Conn, error) {
+		channel, err := dial(ctx, network, address)
+		if err != nil {
+			return nil, err
 		}
-	})
-	switch {
-	case client != nil || err != nil:
-		return client, err
-	case f.refusal != nil:
-		return nil, f.refusal
+		near, far := net.Pipe()
+		relay := func(to, from net.Conn) {
+			_, _ = io.Copy(to, from) // the host's connection reports the loss
+			to.Close()
+		}
+		go relay(channel, far)
+		go relay(far, channel)
+		return near, nil
 	}
-	return login()
 }

@@ -3,14 +3,13 @@
 package sshconn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"net"
 	"time"
-
-	"golang.org/x/crypto/ssh"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -22,11 +21,6 @@ const (
 	maxSessions = 6
 	// maxAttempts ends a command that breaks the connection every time.
 	maxAttempts = 10
-
-	keepaliveInterval = 10 * time.Second
-	keepaliveTimeout  = 30 * time.Second
-	firstRedial       = 250 * time.Millisecond
-	slowestRedial     = 5 * time.Second
 )
 
 // errLost means that a command may or may not have run.
@@ -45,7 +39,7 @@ type Options struct {
 	Reconnect time.Duration
 	// Progress receives a line for each outage. It may be nil.
 	Progress io.Writer
-	// Bastions is shared by the clients of one run. It may be nil.
+	// Bastions is shared by the clients of one run. Without it, a client has its own connection to its bastion.
 	Bastions *Bastions
 }
 
@@ -53,17 +47,8 @@ type Options struct {
 type Client struct {
 	name          string
 	options       Options
-	host, bastion *server
+	host, bastion *link
 	sessions      chan struct{}
-	// current holds the connection, or nil. Receiving from it acts as a lock that a context can abandon.
-	current chan *connection
-}
-
-type connection struct {
-	*ssh.Client
-	// done is closed by close, and when the peer is gone.
-	done  <-chan struct{}
-	close func()
 }
 
 // New reads the target's credentials. The first command connects.
@@ -71,23 +56,21 @@ func New(target hostjob.Target, options Options) (*Client, error) {
 	if options.Progress == nil {
 		options.Progress = io.Discard
 	}
-	c := &Client{name: target.Name, options: options, sessions: make(chan struct{}, maxSessions), current: make(chan *connection, 1)}
-	c.current <- nil
-	var err error
-	if c.host, err = newServer(target.Server, options.Credentials); err != nil {
+	host, err := newServer(target.Server, options.Credentials)
+	if err != nil {
 		return nil, err
 	}
+	c := &Client{name: target.Name, options: options, host: newLink(host), sessions: make(chan struct{}, maxSessions)}
 	if target.Bastion != nil {
-		if c.bastion, err = newServer(*target.Bastion, options.Credentials); err != nil {
+		if c.bastion, err = cmp.Or(options.Bastions, &Bastions{}).link(*target.Bastion, options.Credentials); err != nil {
 			return nil, err
-		}
-		c.bastion.isBastion = true
-		if options.Bastions != nil {
-			c.bastion.first = options.Bastions.firstLogin(*target.Bastion)
 		}
 	}
 	return c, nil
 }
+
+// ExpectBoot says that the host may be booting, although this client has not seen it go down.
+func (c *Client) ExpectBoot() { c.host.mayBeBooting.Store(true) }
 
 // User returns the login name on the host.
 func (c *Client) User() string { return c.host.credentials.User }
@@ -100,12 +83,12 @@ func (c *Client) HostKeys() (host, bastion string) {
 	return c.host.acceptedKey(), bastion
 }
 
-// Close closes the connection.
+// Close closes the connection, but not a shared one to the bastion.
 func (c *Client) Close() {
-	if conn := <-c.current; conn != nil {
-		conn.close()
+	c.host.close()
+	if c.bastion != nil && c.options.Bastions == nil {
+		c.bastion.close()
 	}
-	c.current <- nil
 }
 
 // Run runs a command and returns its standard output. After a lost connection
@@ -137,77 +120,32 @@ func (c *Client) Run(ctx context.Context, command Command) (string, error) {
 	}
 }
 
-func (c *Client) connection(ctx context.Context) (conn *connection, err error) {
-	select {
-	case conn = <-c.current:
-		defer func() { c.current <- conn }()
-	case <-ctx.Done():
-		return nil, context.Cause(ctx)
-	}
-	if conn != nil {
-		select {
-		case <-conn.done:
-		default:
-			return conn, nil
-		}
-	}
+// connection returns the open connection, or dials for as long as Reconnect allows.
+func (c *Client) connection(ctx context.Context) (*connection, error) {
 	deadline := time.Now().Add(c.options.Reconnect)
 	for pause := firstRedial; ; pause = min(2*pause, slowestRedial) {
-		if conn, err = c.connect(ctx); err == nil {
+		conn, failure := c.connect(ctx)
+		switch {
+		case failure == nil:
 			return conn, nil
-		}
-		if ctx.Err() != nil {
+		case ctx.Err() != nil:
 			return nil, context.Cause(ctx)
+		case !hasReason(failure.err, v1alpha1.ReasonHostUnreachable) || !time.Now().Before(deadline):
+			return nil, failure.err
+		case pause == firstRedial:
+			fmt.Fprintf(c.options.Progress, "%s: %v (retrying for %s)\n", c.name, failure.err, c.options.Reconnect)
 		}
-		if p, ok := errors.AsType[*v1alpha1.HostProblem](err); !ok || p.Reason != v1alpha1.ReasonHostUnreachable || !time.Now().Before(deadline) {
-			return nil, err
-		}
-		if pause == firstRedial {
-			fmt.Fprintf(c.options.Progress, "%s: %v (retrying for %s)\n", c.name, err, c.options.Reconnect)
-		}
-		step.Pause(ctx, pause)
+		step.Pause(ctx, min(pause, time.Until(failure.retryAt)))
 	}
 }
 
-func (c *Client) connect(ctx context.Context) (*connection, error) {
-	lifetime, closeAll := context.WithCancel(context.Background())
-	dial := c.options.Dial
-	var client *ssh.Client
-	for _, hop := range []*server{c.bastion, c.host} {
-		if hop == nil {
-			continue
-		}
-		var err error
-		client, err = hop.first.guard(func() (*ssh.Client, error) { return hop.connect(ctx, dial, lifetime, closeAll) })
-		if err != nil {
-			closeAll()
-			return nil, err
-		}
-		dial = hop.tunnel(client)
+func (c *Client) connect(ctx context.Context) (*connection, *loginFailure) {
+	if c.bastion == nil {
+		return c.host.connection(ctx, c.options.Dial)
 	}
-	conn := &connection{Client: client, done: lifetime.Done(), close: closeAll}
-	go conn.keepAlive()
-	go func() {
-		_ = client.Wait() // the commands in flight report the cause
-		closeAll()
-	}()
-	return conn, nil
-}
-
-// keepAlive closes the connection to a silent peer. Nothing else unblocks its sessions.
-func (c *connection) keepAlive() {
-	defer c.close()
-	for {
-		select {
-		case <-c.done:
-			return
-		case <-time.After(keepaliveInterval):
-		}
-		late := time.AfterFunc(keepaliveTimeout, c.close)
-		_, _, err := c.SendRequest("keepalive@openssh.com", true, nil)
-		late.Stop()
-		if err != nil {
-			return
-		}
+	via, failure := c.bastion.connection(ctx, c.options.Dial)
+	if failure != nil {
+		return nil, failure
 	}
+	return c.host.connection(ctx, detachable(c.bastion.tunnel(via.Client)))
 }

@@ -58,15 +58,20 @@ func (p peer) config(t *testing.T) *ssh.ServerConfig {
 	return config
 }
 
-func (p peer) dial(t *testing.T) (net.Conn, error) {
-	if p == refusing {
-		return nil, errors.New("connection refused")
-	}
-	// The relay buffers, because both sides of SSH begin by writing.
+// bufferedPipe has a relay, because both sides of SSH begin by writing.
+func bufferedPipe() (net.Conn, net.Conn) {
 	client, near := net.Pipe()
 	far, server := net.Pipe()
 	go func() { io.Copy(near, far); near.Close() }()
 	go func() { io.Copy(far, near); far.Close() }()
+	return client, server
+}
+
+func (p peer) dial(t *testing.T) (net.Conn, error) {
+	if p == refusing {
+		return nil, errors.New("connection refused")
+	}
+	client, server := bufferedPipe()
 	if p == mute {
 		go io.Copy(io.Discard, server)
 	} else {
@@ -81,7 +86,11 @@ func (p peer) serve(socket net.Conn, config *ssh.ServerConfig) {
 		return
 	}
 	go ssh.DiscardRequests(requests)
-	channel, requests, err := (<-channels).Accept()
+	opened, ok := <-channels
+	if !ok {
+		return
+	}
+	channel, requests, err := opened.Accept()
 	if err != nil || p == hanging {
 		return
 	}
@@ -111,7 +120,7 @@ func TestRunEndsWhateverThePeerDoes(t *testing.T) {
 		"reboot":               {[]peer{dropping, refusing, booting, healthy}, "done<nil>", 4},
 		"silent power cut":     {[]peer{frozen, healthy}, "done<nil>", 2},
 		"no SSH server":        {[]peer{mute}, "no SSH handshake within 30s", 2},
-		"host stays down":      {[]peer{refusing}, "HostUnreachable", 17},
+		"host stays down":      {[]peer{refusing}, "HostUnreachable", 10},
 		"always cut":           {[]peer{dropping}, "connection was lost", maxAttempts},
 		"stuck command":        {[]peer{hanging}, "no result within 2m", 1},
 		"wrong password":       {[]peer{rejecting}, "AuthenticationFailed", 1},

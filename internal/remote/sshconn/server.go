@@ -33,7 +33,6 @@ type server struct {
 	secret      string
 	credentials *sshcreds.Credentials
 	known       sshcreds.KnownKeys
-	first       *firstLogin
 
 	// attempt is full while the password is in use, and guards passwordRejected.
 	attempt          chan struct{}
@@ -64,7 +63,7 @@ func newServer(spec hostjob.Server, directory string) (*server, error) {
 	spec.Port = cmp.Or(spec.Port, 22)
 	s := &server{
 		address: net.JoinHostPort(spec.Address, strconv.Itoa(int(spec.Port))),
-		secret:  spec.Credentials, credentials: credentials, known: credentials.KnownKeys(spec.SSHAddress), first: &firstLogin{},
+		secret:  spec.Credentials, credentials: credentials, known: credentials.KnownKeys(spec.SSHAddress),
 	}
 	s.attempt = make(chan struct{}, 1)
 	if spec.HostKey != "" {
@@ -84,7 +83,7 @@ func (s *server) String() string {
 }
 
 // connect opens a connection that lasts until lifetime ends. A stuck handshake
-// calls abort: a tunnel has no deadlines, and only closing the bastion ends it.
+// calls abort: a tunnel has no deadlines.
 func (s *server) connect(ctx context.Context, dial DialFunc, lifetime context.Context, abort func()) (_ *ssh.Client, err error) {
 	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()

@@ -19,6 +19,8 @@ const (
 	// RebootTimeout allows for a server's shutdown, memory test and boot.
 	RebootTimeout = 20 * time.Minute
 	rebootPause   = 2 * time.Second
+	// sudoPause lets a shutdown that has broken sudo end. sudo gets one more try, because each may count against the account.
+	sudoPause = 15 * time.Second
 )
 
 // wantsReboot decides by the outcome of cleaning and verifying. OnDifference does
@@ -62,21 +64,28 @@ func (r *reset) resumeReboot(ctx context.Context) error {
 func (r *reset) leaveBoot(ctx context.Context, bootID string) error {
 	fmt.Fprintf(r.log, "%s: rebooting\n", r.target.Name)
 	r.rebooted = true
+	r.client.ExpectBoot()
 	wait, cancel := context.WithTimeout(ctx, RebootTimeout)
 	defer cancel()
-	last := errors.New("it has not shut down")
+	last, sudoFailed := errors.New("it has not shut down"), false
 	for {
 		out, err := r.Run(wait, sshconn.Command{Name: "reboot", Script: rebootScript, Vars: map[string]string{"boot_id": bootID}, Timeout: cleanTimeout})
 		problem, _ := errors.AsType[*v1alpha1.HostProblem](err)
+		pause := rebootPause
 		switch {
 		case err == nil && out == "":
 			return nil
 		case errors.Is(err, ErrFenced), problem != nil && (problem.Reason == v1alpha1.ReasonAuthenticationFailed || problem.Reason == v1alpha1.ReasonHostKeyChanged):
 			return err
+		case problem != nil && problem.Reason == v1alpha1.ReasonSudoFailed:
+			if sudoFailed {
+				return err
+			}
+			last, sudoFailed, pause = err, true, sudoPause
 		case err != nil && wait.Err() == nil:
 			last = err
 		}
-		if !step.Pause(wait, rebootPause) {
+		if !step.Pause(wait, pause) {
 			return cmp.Or(context.Cause(ctx), error(sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
 				"the host did not finish its reboot within %s (%s); check its console, and retry", RebootTimeout, bounded(last.Error(), maxListLength)))))
 		}

@@ -14,7 +14,7 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-// parallel is OpenSSH's default MaxStartups, above which a bastion drops connections.
+// parallel is how many hosts are checked at once.
 const parallel = 10
 
 // Command returns the step.
