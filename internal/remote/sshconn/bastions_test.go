@@ -234,3 +234,20 @@ func TestTunnelEndsWithoutTheBastion(t *testing.T) {
 		}
 	})
 }
+
+// Each reset is a run, with a connection of its own.
+func TestSimultaneousRunsLetABastionsBlockExpire(t *testing.T) {
+	withBastion(t, func(t *testing.T, b *limitedBastion) {
+		var group sync.WaitGroup
+		for range 12 {
+			group.Go(func() {
+				target := hostjob.Target{Bastion: &hostjob.Server{SSHAddress: v1alpha1.SSHAddress{Address: "bastion.invalid"}}}
+				target.Address = string(healthy)
+				client := must(New(target, Options{Credentials: b.credentials, Dial: b.dial, Reconnect: 2 * time.Minute}))
+				defer client.Close()
+				b.wantRun(client, "done<nil>")
+			})
+		}
+		group.Wait()
+	})
+}

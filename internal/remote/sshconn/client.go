@@ -72,6 +72,13 @@ func New(target hostjob.Target, options Options) (*Client, error) {
 // ExpectBoot says that the host may be booting, although this client has not seen it go down.
 func (c *Client) ExpectBoot() { c.host.mayBeBooting.Store(true) }
 
+// AwaitDisconnect returns when the connection to the host has ended, or after the limit.
+func (c *Client) AwaitDisconnect(ctx context.Context, limit time.Duration) {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	c.host.awaitDisconnect(ctx)
+}
+
 // User returns the login name on the host.
 func (c *Client) User() string { return c.host.credentials.User }
 

@@ -18,6 +18,8 @@ const (
 	// slowestRedial lets a block by "ufw limit" expire. That rule refuses a source
 	// with six connections in 30 seconds, and counts a refused one twice.
 	slowestRedial = 15 * time.Second
+	// slowestBastionRedial does so for several runs, which share the bastion but no connection.
+	slowestBastionRedial = 32 * time.Second
 )
 
 // keyPauses separate the logins to a booting server that rejects the key, as it does until
@@ -86,7 +88,11 @@ func (l *link) judge(err error) *loginFailure {
 		l.rejections++
 		return &loginFailure{err: l.unreachable(errors.New("it rejects the key, and may still be booting")), retryAt: time.Now().Add(pause)}
 	}
-	l.pause = min(max(2*l.pause, firstRedial), slowestRedial)
+	slowest := slowestRedial
+	if l.isBastion {
+		slowest = slowestBastionRedial
+	}
+	l.pause = min(max(2*l.pause, firstRedial), slowest)
 	return &loginFailure{err: err, retryAt: time.Now().Add(l.pause), final: rejected || hasReason(err, v1alpha1.ReasonHostKeyChanged)}
 }
 
@@ -97,7 +103,7 @@ func (l *link) mayRetryKey() bool {
 
 func (l *link) login(ctx context.Context, dial DialFunc) (*connection, error) {
 	lifetime, end := context.WithCancel(context.Background())
-	client, err := l.connect(ctx, dial, lifetime, end)
+	client, err := l.connect(ctx, dial, l.mayRetryKey(), lifetime, end)
 	if err != nil {
 		end()
 		return nil, err
@@ -109,6 +115,19 @@ func (l *link) login(ctx context.Context, dial DialFunc) (*connection, error) {
 		end()
 	}()
 	return conn, nil
+}
+
+func (l *link) awaitDisconnect(ctx context.Context) {
+	l.busy <- struct{}{}
+	conn := l.conn
+	<-l.busy
+	if conn == nil {
+		return
+	}
+	select {
+	case <-conn.done:
+	case <-ctx.Done():
+	}
 }
 
 func (l *link) close() {

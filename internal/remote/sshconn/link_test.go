@@ -32,7 +32,7 @@ func TestBootingServerGetsTheKeyAgainButNoPassword(t *testing.T) {
 	}{
 		"an expected boot":            {key: key, expected: true, mounted: 10 * time.Second, want: "done<nil>", logins: 2},
 		"a boot that the client saw":  {key: key, seen: true, mounted: 170 * time.Second, want: "done<nil>", logins: 4},
-		"a key and a password":        {key: key, password: "x", expected: true, mounted: time.Minute / 2, want: "done<nil>", logins: 3, passwords: 1},
+		"a key and a password":        {key: key, password: "x", expected: true, mounted: time.Minute / 2, want: "done<nil>", logins: 3},
 		"a server that needs both":    {key: key, password: "x", expected: true, twoFactors: true, mounted: time.Second, want: "done<nil>", logins: 2, passwords: 1},
 		"a revoked key":               {key: key, expected: true, mounted: never, want: "AuthenticationFailed", logins: 4},
 		"a revoked key with password": {key: key, password: "x", expected: true, mounted: never, want: "AuthenticationFailed", logins: 4, passwords: 1},
@@ -88,4 +88,19 @@ func TestBootingServerGetsTheKeyAgainButNoPassword(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestAwaitDisconnectEndsWithTheConnectionOrItsLimit(t *testing.T) {
+	withBastion(t, func(t *testing.T, b *limitedBastion) {
+		client := b.client(healthy, 0, "")
+		defer client.Close()
+		b.wantRun(client, "done<nil>")
+		began := time.Now()
+		time.AfterFunc(90*time.Second, func() { b.become(refusing) })
+		for _, want := range []time.Duration{time.Minute, 90 * time.Second, 90 * time.Second} {
+			if client.AwaitDisconnect(t.Context(), time.Minute); time.Since(began) != want {
+				t.Errorf("the wait ended after %s, want %s", time.Since(began), want)
+			}
+		}
+	})
 }

@@ -67,6 +67,9 @@ var errChallenge = errors.New("unable to authenticate: the server asks for more 
 // its methods lead to PAM, which would count a failure for each.
 type passwordLogin struct {
 	server *server
+	// awaitKey keeps the password from standing in for a key that a booting server rejects.
+	// The server would reject it too, and sudo could then not have it.
+	awaitKey bool
 	// end is set once a method has begun.
 	end func(passwordlog.Outcome)
 	// asked is true once the server has got the password or has prompted for anything.
@@ -80,9 +83,10 @@ func (l *passwordLogin) next(ctx context.Context, state *ssh.ClientAuthContext) 
 	credentials := l.server.credentials
 	allowed := func(method string) bool { return slices.Contains(state.AllowedMethods, method) }
 	keysLeft := len(credentials.Signers) > 0 && allowed("publickey") && !slices.Contains(state.TriedMethods, "publickey")
+	keyIsLate := l.awaitKey && len(state.PartialSuccessMethods) == 0 && !l.server.passwordLogsIn.Load()
 	var method ssh.AuthMethod
 	switch {
-	case keysLeft, credentials.Password == "", l.end != nil:
+	case keysLeft, keyIsLate, credentials.Password == "", l.end != nil:
 		return nil, nil
 	case allowed("password"):
 		method, l.asked = ssh.Password(credentials.Password), true
@@ -114,6 +118,7 @@ func (l *passwordLogin) finish(err error) {
 	switch {
 	case l.end == nil:
 	case l.asked && err == nil:
+		l.server.passwordLogsIn.Store(true)
 		l.end(passwordlog.Accepted)
 	case l.asked && problem != nil && problem.Reason == v1alpha1.ReasonAuthenticationFailed:
 		l.end(passwordlog.Rejected)

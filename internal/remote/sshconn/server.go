@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/crypto/ssh"
@@ -37,6 +38,8 @@ type server struct {
 	// attempt is full while the password is in use, and guards passwordRejected.
 	attempt          chan struct{}
 	passwordRejected bool
+	// passwordLogsIn is set once a login has needed the password.
+	passwordLogsIn atomic.Bool
 
 	mu sync.Mutex
 	// pin is nil before the first contact.
@@ -83,8 +86,8 @@ func (s *server) String() string {
 }
 
 // connect opens a connection that lasts until lifetime ends. A stuck handshake
-// calls abort: a tunnel has no deadlines.
-func (s *server) connect(ctx context.Context, dial DialFunc, lifetime context.Context, abort func()) (_ *ssh.Client, err error) {
+// calls abort: a tunnel has no deadlines. awaitKey is true while a rejected key will be tried again.
+func (s *server) connect(ctx context.Context, dial DialFunc, awaitKey bool, lifetime context.Context, abort func()) (_ *ssh.Client, err error) {
 	dialing, cancel := context.WithTimeout(ctx, dialTimeout)
 	defer cancel()
 	socket, err := dial(dialing, "tcp", s.address)
@@ -97,7 +100,7 @@ func (s *server) connect(ctx context.Context, dial DialFunc, lifetime context.Co
 	context.AfterFunc(lifetime, func() { socket.Close() })
 	ctx, cancel = context.WithTimeout(ctx, handshakeTimeout)
 	defer cancel()
-	login := &passwordLogin{server: s}
+	login := &passwordLogin{server: s, awaitKey: awaitKey}
 	defer func() { login.finish(err) }() // after the handshake's time limit has ended
 	defer context.AfterFunc(ctx, abort)()
 

@@ -21,6 +21,8 @@ const (
 	rebootPause   = 2 * time.Second
 	// sudoPause lets a shutdown that has broken sudo end. sudo gets one more try, because each may count against the account.
 	sudoPause = 15 * time.Second
+	// shutdownPatience is how long the host has to end the connection before it is asked again.
+	shutdownPatience = time.Minute
 )
 
 // wantsReboot decides by the outcome of cleaning and verifying. OnDifference does
@@ -75,6 +77,9 @@ func (r *reset) leaveBoot(ctx context.Context, bootID string) error {
 		switch {
 		case err == nil && out == "":
 			return nil
+		case err == nil:
+			// A host that is shutting down may reject a correct password, which is then not sent again.
+			r.client.AwaitDisconnect(wait, shutdownPatience)
 		case errors.Is(err, ErrFenced), problem != nil && (problem.Reason == v1alpha1.ReasonAuthenticationFailed || problem.Reason == v1alpha1.ReasonHostKeyChanged):
 			return err
 		case problem != nil && problem.Reason == v1alpha1.ReasonSudoFailed:
