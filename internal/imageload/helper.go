@@ -1,7 +1,6 @@
 package imageload
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"errors"
@@ -9,14 +8,12 @@ import (
 	"io"
 	"net/http"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
-	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/client-go/util/exec"
 
 	"opdev.io/guestcluster/internal/base/podexec"
@@ -43,9 +40,6 @@ ctr snapshots --snapshotter "${BASH_REMATCH[1]}" list`
 
 // With --local, ctr needs no layer whose snapshot exists, and unpacks through the service that syncs.
 const importScript = `ctr images import --local --all-platforms --snapshotter "$1" - >/dev/null`
-
-// finished ends the output of a script, because a broken connection can look like success.
-const finished = "finished"
 
 // helperPod runs the node's own programs with the node's libraries, so its image only has to be present.
 func helperPod(n *node, image, load string) *corev1.Pod {
@@ -174,24 +168,15 @@ func (c *cluster) trouble(ctx context.Context, pod *corev1.Pod) string {
 
 // run runs a script with one argument in the node's helper, and returns its output.
 func (c *cluster) run(ctx context.Context, n *node, script, arg string, stdin io.Reader) (string, error) {
-	request := c.pods(http.MethodPost).Name(n.pod).SubResource("exec").Timeout(0).
-		Param("container", helperContainer).Param("stdin", strconv.FormatBool(stdin != nil)).Param("stdout", "true").Param("stderr", "true")
-	for _, word := range []string{"/usr/bin/bash", "-ec", script + "\necho " + finished, "bash", arg} {
-		request.Param("command", word)
-	}
-	var stdout, stderr bytes.Buffer
-	err := podexec.Stream(ctx, c.config, request.URL(), remotecommand.StreamOptions{Stdin: stdin, Stdout: &stdout, Stderr: &stderr})
+	out, err := podexec.Run(ctx, c.config, c.pods(http.MethodPost).Name(n.pod).SubResource("exec").URL(),
+		podexec.Command{Container: helperContainer, Args: []string{"/usr/bin/bash", "-ec", script, "bash", arg}, Stdin: stdin})
 	if _, exited := errors.AsType[exec.CodeExitError](err); exited {
-		return "", fmt.Errorf("containerd's client failed: %s", cmp.Or(strings.TrimSpace(stderr.String()), err.Error()))
+		return "", fmt.Errorf("containerd's client failed: %s", cmp.Or(strings.TrimSpace(out.Stderr), err.Error()))
 	}
 	if err != nil {
 		return "", fmt.Errorf("run a command in the helper pod: %w", err)
 	}
-	out, complete := strings.CutSuffix(stdout.String(), finished+"\n")
-	if !complete {
-		return "", errors.New("the connection to the helper pod broke: try again")
-	}
-	return out, nil
+	return out.Stdout, nil
 }
 
 func (c *cluster) deleteHelpers(ctx context.Context, load string, report Reporter) {

@@ -2,6 +2,7 @@ package imageload
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,7 +10,12 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	"k8s.io/apimachinery/pkg/util/rand"
+
+	"opdev.io/guestcluster/internal/base/podexec"
 )
+
+// maxAttempts limits how often a load starts again after a broken connection.
+const maxAttempts = 3
 
 // Load puts the images on the named nodes, or on all. After a failure, a second Load sends only what is still missing.
 func (s *Images) Load(ctx context.Context, kubeconfig []byte, nodeNames []string, report Reporter) error {
@@ -31,7 +37,20 @@ func (s *Images) Load(ctx context.Context, kubeconfig []byte, nodeNames []string
 			n.contents = append(n.contents, content)
 		}
 	}
+	for attempt := 1; ; attempt++ {
+		layers, err := c.deliver(ctx, nodes, report)
+		if err == nil {
+			s.summarize(report, len(nodes), layers, time.Since(start))
+		}
+		if !errors.Is(err, podexec.ErrCut) || attempt == maxAttempts {
+			return err
+		}
+		report.Printf("Warning: %v; trying again", err)
+	}
+}
 
+// deliver sends the layers that the nodes lack through new helper pods, and returns those layers.
+func (c *cluster) deliver(ctx context.Context, nodes []*node, report Reporter) ([]*transfer, error) {
 	load := rand.String(10)
 	defer c.deleteHelpers(ctx, load, report)
 	surveys, surveying := errgroup.WithContext(ctx)
@@ -39,14 +58,10 @@ func (s *Images) Load(ctx context.Context, kubeconfig []byte, nodeNames []string
 		surveys.Go(func() error { return n.failed(c.survey(surveying, n, load)) })
 	}
 	if err := surveys.Wait(); err != nil {
-		return err
+		return nil, err
 	}
 	layers := missingLayers(nodes)
-	if err := c.send(ctx, nodes, layers, report); err != nil {
-		return err
-	}
-	s.summarize(report, len(nodes), layers, time.Since(start))
-	return nil
+	return layers, c.send(ctx, nodes, layers, report)
 }
 
 func (n *node) failed(err error) error {

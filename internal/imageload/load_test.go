@@ -1,6 +1,7 @@
 package imageload
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -38,6 +40,20 @@ func TestSendsOnlyWhatANodeLacks(t *testing.T) {
 	}
 	if want := "Loaded " + appName + " on 2 nodes\nSent no layers: the nodes have them\n"; w.output.String() != want {
 		t.Errorf("got the output %q, want %q", &w.output, want)
+	}
+}
+
+func TestABrokenConnectionIsRepeated(t *testing.T) {
+	t.Parallel()
+	w, image := newWorld(t, "amd64"), sample("linux/amd64", "base", "one")
+	var imports atomic.Int32
+	w.onExec = func(stdin bool) bool { return !stdin || imports.Add(1) > 1 }
+	if err := w.load(Sources{Args: []string{"-"}, Stdin: bytes.NewReader(dockerSave(image, "app:dev").tar())}); err != nil {
+		t.Fatal(err)
+	}
+	w.wantImage("n0", appName, image)
+	if got := w.output.String(); strings.Count(got, "trying again") != 1 {
+		t.Errorf("got the output %q", got)
 	}
 }
 
@@ -116,7 +132,7 @@ func TestClusterFaults(t *testing.T) {
 		},
 		"^node n1: .*no space left on device$": func(w *world) { put(w.dir, "n1", "fault", "no space left on device") },
 		"ctr: command not found":               func(w *world) { check(os.Remove(filepath.Join(w.dir, "ctr"))) },
-		"connection to the helper pod broke":   func(w *world) { w.onExec = func(stdin bool) bool { return !stdin } },
+		"helper pod: the connection broke":     func(w *world) { w.onExec = func(stdin bool) bool { return !stdin } },
 		"SPDY was tried":                       func(w *world) { w.noWebSockets = true },
 		"cannot be parsed":                     func(w *world) { w.kubeconfig = []byte("{") },
 	} {

@@ -1,4 +1,4 @@
-// Package podexec streams a request for pods/exec with whichever protocol reaches the API server.
+// Package podexec runs a command through pods/exec, with whichever protocol reaches the API server.
 package podexec
 
 import (
@@ -16,10 +16,10 @@ import (
 	"k8s.io/client-go/util/exec"
 )
 
-// Stream tries a WebSocket, which needs the verb get, and then SPDY, which needs only create.
+// stream tries a WebSocket, which needs the verb get, and then SPDY, which needs only create.
 // It tries the second only if the first did not connect, so the command runs at most once.
 // A command that fails returns an exec.CodeExitError, and a missing permission is Forbidden.
-func Stream(ctx context.Context, config *rest.Config, request *url.URL, streams remotecommand.StreamOptions) error {
+func stream(ctx context.Context, config *rest.Config, request *url.URL, streams remotecommand.StreamOptions) error {
 	webSocket, err := remotecommand.NewWebSocketExecutor(config, http.MethodGet, request.String())
 	if err != nil {
 		return err

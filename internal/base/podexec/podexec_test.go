@@ -84,7 +84,7 @@ func TestStreamUsesTheProtocolThatPasses(t *testing.T) {
 		server := httptest.NewServer(mux)
 		var got strings.Builder
 		request := &url.URL{Scheme: "http", Host: server.Listener.Addr().String(), Path: "/exec"}
-		err := Stream(t.Context(), &rest.Config{Host: server.URL}, request, remotecommand.StreamOptions{Stdout: &got})
+		err := stream(t.Context(), &rest.Config{Host: server.URL}, request, remotecommand.StreamOptions{Stdout: &got})
 		server.Close()
 		switch exit, exited := errors.AsType[exec.CodeExitError](err); {
 		case apierrors.IsForbidden(err):

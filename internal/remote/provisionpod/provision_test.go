@@ -20,6 +20,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/internal/base/podexec"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/internal/remote/provisionhost"
 	"opdev.io/guestcluster/internal/remote/sshconn"
@@ -30,6 +31,10 @@ import (
 const (
 	bootedConsole = "[\x1b[0;32m  OK  \x1b[0m] Reached target \x1b[0;1;39mmulti-user.target\x1b[0m - Multi-User System.\r\n"
 	storageClass  = "\napiVersion: storage.k8s.io/v1\nkind: StorageClass\nmetadata: {name: standard}\n"
+
+	cutAbruptly = -1
+	// cutCleanly ends the streams without a status, which is how every cut of SPDY looks.
+	cutCleanly = -2
 )
 
 // management simulates the pods a and b of a management cluster.
@@ -38,7 +43,7 @@ type management struct {
 	job     *podjob.Job
 	pods    map[string]*corev1.Pod
 	console string
-	// exec returns a command's output and exit code. A negative code cuts the connection.
+	// exec returns a command's output and exit code. The codes cutAbruptly and cutCleanly end the connection instead.
 	exec   func(pod, input string) (string, int)
 	inputs map[string]string
 	denied string
@@ -108,9 +113,14 @@ func (m *management) serveExec(w http.ResponseWriter, r *http.Request, pod strin
 	}
 	out, code := m.exec(pod, m.inputs[pod])
 	stream, status := "\x01", `{"status":"Success"}`
-	if code < 0 {
+	switch code {
+	case cutAbruptly:
 		return
-	} else if code > 0 {
+	case cutCleanly:
+		status = ""
+	case 0:
+		out += podexec.EndMark
+	default:
 		stream, status = "\x02", fmt.Sprintf(`{"status":"Failure","reason":"NonZeroExitCode","details":{"causes":[{"reason":"ExitCode","message":"%d"}]}}`, code)
 	}
 	_ = conn.WriteMessage(websocket.BinaryMessage, []byte(stream+out))
@@ -211,7 +221,7 @@ func TestOnlyACutConnectionRepeatsACommand(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	codes := []int{-1, 3, 0}
+	codes := []int{cutAbruptly, cutCleanly, 3, 0}
 	m.exec = func(string, string) (_ string, code int) {
 		code, codes = codes[0], codes[1:]
 		return "refused", code

@@ -1,7 +1,6 @@
 package provisionpod
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"crypto/sha256"
@@ -12,7 +11,6 @@ import (
 	"strings"
 	"time"
 
-	"k8s.io/client-go/tools/remotecommand"
 	"k8s.io/client-go/util/exec"
 
 	"opdev.io/guestcluster/internal/base/podexec"
@@ -42,10 +40,11 @@ func (n *node) Run(ctx context.Context, command sshconn.Command) (out string, re
 	ctx, cancel := context.WithTimeout(ctx, cmp.Or(command.Timeout, commandTimeout))
 	defer cancel()
 	err = n.poll(ctx, func(ctx context.Context) error {
-		var stdout, stderr bytes.Buffer
-		err := n.exec(ctx, remotecommand.StreamOptions{Stdin: strings.NewReader(input), Stdout: &stdout, Stderr: &stderr})
+		output, err := podexec.Run(ctx, n.Config, n.request("exec").URL(), podexec.Command{
+			Container: podjob.Container, Args: []string{"/usr/bin/env", "LC_ALL=C", "/bin/bash", "-c", sshconn.Loader}, Stdin: strings.NewReader(input),
+		})
 		if err == nil {
-			out = stdout.String()
+			out = output.Stdout
 			return nil
 		}
 		exit, exited := errors.AsType[exec.CodeExitError](err)
@@ -57,7 +56,7 @@ func (n *node) Run(ctx context.Context, command sshconn.Command) (out string, re
 		if !exited {
 			return kube.Classify("exec in pod "+n.pod, err, roleHint)
 		}
-		result = &sshconn.ExitError{Name: command.Name, Code: exit.Code, Stderr: stderr.String()}
+		result = &sshconn.ExitError{Name: command.Name, Code: exit.Code, Stderr: output.Stderr}
 		return nil
 	})
 	if err != nil {
@@ -78,12 +77,4 @@ func (n *node) Change(ctx context.Context, command sshconn.Command) (string, err
 func (n *node) Unit(ctx context.Context, _ string, command sshconn.Command) (string, error) {
 	command.Timeout = cmp.Or(command.Timeout, unitTimeout)
 	return n.Change(ctx, command)
-}
-
-func (n *node) exec(ctx context.Context, streams remotecommand.StreamOptions) error {
-	request := n.request("exec").Timeout(0).Param("container", podjob.Container).Param("stdin", "true").Param("stdout", "true").Param("stderr", "true")
-	for _, word := range []string{"/usr/bin/env", "LC_ALL=C", "/bin/bash", "-c", sshconn.Loader} {
-		request.Param("command", word)
-	}
-	return podexec.Stream(ctx, n.Config, request.URL(), streams)
 }
