@@ -42,8 +42,12 @@ spec:
           steps:
             - name: test
               image: ghcr.io/fluxcd/flux-cli:v2.7.2
-              # The files belong to the user of acquire-cluster, and the rig's volumes ignore fsGroup.
-              securityContext: {runAsUser: 65532}
+              # With the securityContext of acquire-cluster, the SCC assigns the user that owns the files.
+              securityContext:
+                runAsNonRoot: true
+                allowPrivilegeEscalation: false
+                capabilities: {drop: [ALL]}
+                seccompProfile: {type: RuntimeDefault}
               command: [kubectl]
               args: ["--kubeconfig=$(workspaces.shared.path)/$(params.slot).kubeconfig", create, namespace, demo]
     finally:
