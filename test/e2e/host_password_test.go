@@ -43,6 +43,7 @@ func TestHostPasswordIsChangedDuringADrain(t *testing.T) {
 	if out, err := run("recover"); err == nil || !strings.Contains(out, "sudo rejected the password") {
 		t.Fatalf("recover: %v", err)
 	}
+	wantFailures("2") // this check has the name of one that has only just ended
 	setPassword("right")
 	_, err = w.WaitHosts(ctx, v1alpha1.HostAvailable)
 	noError(t, err)

@@ -70,6 +70,15 @@ func Delete(ctx context.Context, c kit.Clients, run *pipelinev1.PipelineRun) err
 	return deleteRun(ctx, c, run, nil)
 }
 
+// DeleteForReuse deletes a run whose name the next one has. Tekton would take a remaining TaskRun's success
+// for that of the next run, so a run that succeeded stays until its TaskRuns are gone. Another may have a stuck pod.
+func DeleteForReuse(ctx context.Context, c kit.Clients, run *pipelinev1.PipelineRun) error {
+	if run.IsSuccessful() && len(run.Status.ChildReferences) > 0 {
+		return deleteRun(ctx, c, run, new(metav1.DeletePropagationForeground))
+	}
+	return Delete(ctx, c, run)
+}
+
 func deleteRun(ctx context.Context, c kit.Clients, run *pipelinev1.PipelineRun, propagation *metav1.DeletionPropagation) error {
 	if run.DeletionTimestamp != nil {
 		return nil

@@ -109,7 +109,7 @@ func (r *dependencies) finishCheck(ctx context.Context, inventory *v1alpha1.Host
 	if err := r.recordCheck(ctx, inventory, job, &v1alpha1.HostProblem{Reason: v1alpha1.ReasonCheckFailed, Message: noReportCause(ended)}); err != nil {
 		return err
 	}
-	return driver.Delete(ctx, r.Clients, run)
+	return driver.DeleteForReuse(ctx, r.Clients, run)
 }
 
 // recordCheck writes each host's report to its Host, or the fallback if it has none.
