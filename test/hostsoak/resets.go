@@ -8,10 +8,6 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/wear"
 	"opdev.io/guestcluster/test/rigtest"
@@ -48,9 +44,7 @@ func (s *soak) repair(ctx context.Context, host *wear.Host, h v1alpha1.Host, act
 	if err := host.Repair(ctx, action); err != nil {
 		return h, err
 	}
-	patch := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, guestcluster.RetryResetAnnotation, h.Spec.MachineID)
-	_, err := s.rig.Guest.GuestclusterV1alpha1().Hosts(h.Namespace).Patch(ctx, h.Name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
-	if err != nil {
+	if err := s.pool.RetryReset(ctx, h); err != nil {
 		return h, err
 	}
 	return s.awaitReset(ctx, host, h.Generation)
@@ -69,7 +63,7 @@ func (s *soak) awaitReset(ctx context.Context, host *wear.Host, after int64) (h 
 			return false, "it has no Host", err
 		}
 		h = all[i]
-		current := h.Generation > after && h.Status.ObservedGeneration == h.Generation
+		current := h.Generation > after && rigtest.HostReady(h).ObservedGeneration == h.Generation
 		ended := h.Status.Phase == v1alpha1.HostAvailable || h.Status.Phase == v1alpha1.HostQuarantined
 		return current && ended, state(h), nil
 	})

@@ -7,6 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -42,6 +43,13 @@ func (p *HostPool) WaitHosts(ctx context.Context, phase v1alpha1.HostPhase) (all
 		return len(others) == 0, strings.Join(others, "; "), nil
 	})
 	return all, err
+}
+
+// RetryReset repeats the reset of a Quarantined Host.
+func (p *HostPool) RetryReset(ctx context.Context, h v1alpha1.Host) error {
+	patch := fmt.Sprintf(`{"metadata":{"annotations":{%q:%q}}}`, guestcluster.RetryResetAnnotation, h.Spec.MachineID)
+	_, err := p.api.Hosts(p.Namespace).Patch(ctx, h.Name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	return err
 }
 
 // HostReady returns a Host's condition Ready, or an empty one.
