@@ -194,7 +194,7 @@ func (r *recoverer) advise(cases []*hostCase) {
 	if len(cases) == 0 {
 		return
 	}
-	r.printf("\nUndo the differences, or list harmless ones in spec.reset.ignoreDifferences of the inventory, and retry.")
+	r.printf("\nUndo the differences, or list harmless ones in spec.reset.ignoreDifferences of the inventory, and run recover without --accept.")
 	if slices.ContainsFunc(cases, func(c *hostCase) bool { return !plan.MayReboot(c.Inventory) }) {
 		r.printf("If a reboot would remove them, set spec.reset.reboot: OnDifference there.")
 	}

@@ -63,6 +63,9 @@ func (r *recoverer) await(ctx context.Context) error {
 	if err := ctx.Err(); err != nil {
 		return err
 	}
+	if r.request.Change == recovery.Drain { // it mostly waits for a lease, as the lines above say
+		return fmt.Errorf("no result within %s for %s; the drain continues, and the same command waits for it again", &r.timeout, strings.Join(r.names(w.pending), ", "))
+	}
 	return fmt.Errorf("no result within %s for %s; the work continues. If the controller does not act, run '%s check -n %s'",
 		&r.timeout, strings.Join(r.names(w.pending), ", "), displayName, w.pending[0].Host.Namespace)
 }

@@ -25,7 +25,7 @@ func TestDrainAndUncordon(t *testing.T) {
 	w.run("drain -l rack=none", 1, `matches "rack=none"`)
 
 	// A lease keeps its cluster, and a drain that waits can be cancelled.
-	w.run("drain --timeout 300ms "+hostA, 1, "no result within 300ms")
+	w.run("drain --timeout 300ms "+hostA, 1, "no result within 300ms", "the drain continues")
 	w.hostIs(hostA, v1alpha1.ReasonHostDraining)
 	waiting := w.plugin("drain " + hostA).start().prints("waits for the end of lease " + w.namespace + "/job")
 	w.run("uncordon "+hostA, 0).shows("is InUse")

@@ -26,6 +26,8 @@ func (c Change) decide(f Facts, all bool) Decision {
 	switch {
 	case c == Drain:
 		return Decision{Change: c, Wait: true, Text: "drain it"}
+	case f.Host.Spec.Drain && f.phase() == v1alpha1.HostQuarantined:
+		return Decision{Change: c, Wait: true, Text: "end its drain; it stays out of service until you recover it"}
 	case f.Host.Spec.Drain:
 		return Decision{Change: c, Wait: true, Text: "return it to service"}
 	case f.InService() && f.reconciled():
