@@ -124,7 +124,7 @@ func (h *host) extract(files []file) {
 		h.must(err)
 	}
 	h.must(w.Close())
-	extract := h.Command(h.t.Context(), "tar", "--extract", "--directory=/")
+	extract := h.Command(h.t.Context(), "tar", "--extract", "--touch", "--directory=/") // an archive has only whole seconds
 	extract.Stdin = &archive
 	if out, err := extract.CombinedOutput(); err != nil {
 		h.t.Fatalf("write the recorded files: %v\n%s", err, out)
