@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -28,7 +29,7 @@ func Read(ctx context.Context, kube kubernetes.Interface, i *v1alpha1.ClusterIns
 	case i.Status.Run == nil || string(secret.Data[guestcluster.RunUIDKey]) != string(i.Status.Run.UID):
 		return nil, "it was written for another run", nil
 	}
-	delivered, err := deliver(i, secret.Data[guestcluster.KubeconfigKey])
+	delivered, err := kubeconfig.Deliver(i, secret.Data[guestcluster.KubeconfigKey])
 	switch {
 	case err != nil:
 		return nil, err.Error(), nil
