@@ -66,6 +66,8 @@ func BuildHostRun(in HostInput) (*pipelinev1.PipelineRun, error) {
 }
 
 // HasOneStep reports whether a Pipeline runs a single step. Tasks has those that it refers to, by name.
+//
+// Deprecated: The controller treats all Pipelines alike, whatever their number of steps.
 func HasOneStep(pipeline *pipelinev1.Pipeline, tasks map[string]*pipelinev1.Task) bool {
 	if len(pipeline.Spec.Tasks) != 1 || len(pipeline.Spec.Finally) > 0 {
 		return false

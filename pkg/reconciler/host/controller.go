@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/util/flowcontrol"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 
@@ -90,15 +89,10 @@ type dependencies struct {
 	hostrun.Runner
 	instances listers.ClusterInstanceLister
 	leases    listers.ClusterLeaseLister
-
-	reportPolls flowcontrol.PassiveRateLimiter
 }
 
 func newDependencies(ctx context.Context) *dependencies {
-	return &dependencies{
-		Runner: hostrun.New(ctx), instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister(),
-		reportPolls: flowcontrol.NewTokenBucketPassiveRateLimiter(reportPollsPerSecond, reportPollsPerSecond),
-	}
+	return &dependencies{Runner: hostrun.New(ctx), instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister()}
 }
 
 // gather returns a function that enqueues an inventory after a part of the time for which its events gather.

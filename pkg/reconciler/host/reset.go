@@ -20,10 +20,6 @@ import (
 // resetTimeout allows for a reboot. The step has shorter limits of its own.
 const resetTimeout = 40 * time.Minute
 
-// reportPollsPerSecond bounds the polls of all running resets. Each makes up to three requests.
-// A reset that gets no turn waits for an event of its run, or for follow.PollInterval.
-const reportPollsPerSecond = 50
-
 // resetRunName is also the ID of the run's job; empty for a Host without a reset.
 func resetRunName(h *v1alpha1.Host) string {
 	if h.Spec.Reset == nil {
@@ -37,11 +33,10 @@ func (r *dependencies) reset(ctx context.Context, facts plan.HostFacts) (ended *
 	h := facts.Host
 	var report *hostjob.Report
 	job := hostJob(h, resetTimeout, func(time.Duration) (*pipelinev1.PipelineRun, error) { return r.buildReset(ctx, facts) })
-	var polling bool
 	job.Inspect = func(a *driver.Attempt) (err error) {
 		// A report is the step's last act, and counts even if Tekton is not there to end the run.
-		polling = a.State == plan.RunRunning && a.Cause == "" && r.resetHasOneStep() && r.reportPolls.TryAccept()
-		if polling || a.Run.IsDone() || !a.DeletedAt.IsZero() || r.Clock.Since(a.CreatedAt) >= plan.StartLimit {
+		over := a.Run.IsDone() || !a.DeletedAt.IsZero()
+		if over || r.Clock.Since(a.CreatedAt) >= plan.StartLimit {
 			report, err = r.readReport(ctx, h, a.Name)
 		}
 		a.HandedOff = report != nil
@@ -49,18 +44,9 @@ func (r *dependencies) reset(ctx context.Context, facts plan.HostFacts) (ended *
 	}
 	next, err := driver.Drive(ctx, r.Clients, job, v1alpha1.RunStatus{Name: resetRunName(h)})
 	if err != nil || next.Step == plan.RunWait {
-		if polling {
-			next.After = min(next.After, plan.ReportPause(next.CreatedAt, r.Clock.Now()))
-		}
 		return nil, next.After, cmp.Or(err, blockage(next))
 	}
 	return facts.EndReset(report, noReportCause(next), next.Reason == v1alpha1.ReasonProvisioningTimeout, r.Clock.Now()), 0, nil
-}
-
-// resetHasOneStep is false if an administrator has added work to the Pipeline, which may follow the report.
-func (r *dependencies) resetHasOneStep() bool {
-	pipeline, tasks, err := r.Catalog.Lookup(runs.ResetHost)
-	return err == nil && runs.HasOneStep(pipeline, tasks)
 }
 
 // buildReset waits while a run or pod of the last consumer could still reach the host (invariant 19).
