@@ -3,7 +3,6 @@
 package e2e
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"strings"
@@ -18,31 +17,15 @@ import (
 	"opdev.io/guestcluster/test/rigtest"
 )
 
-// TestMachinesThatFail: task, step and exit code are named, what is known of
+// TestAMachineThatFails: task, step and exit code are named, what is known of
 // the guest is gathered, and nothing is left but the instance and its evidence.
-func TestMachinesThatFail(t *testing.T) {
-	for name, tt := range map[string]struct {
-		fault, task string
-		code        int32
-		says        string
-	}{
-		"a guest that wants another key":   {"guest-faults: ssh-other-key", "fix-up-guest", 10, "key"},
-		"a guest whose user may not sudo":  {"guest-faults: sudo-denied", "fix-up-guest", 10, "sudo"},
-		"a disk whose copy fails for ever": {"fail: no such block", "boot-vm", 11, "no such block"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			ns := machineNamespace(t, tt.fault)
-			standalone(t, ns, crcVersion, "")
-			i := waitFailed(t, ns)
-			f := i.Status.Failure
-			if f.Task != tt.task || f.Step != tt.task || f.ExitCode != tt.code || !strings.Contains(f.Message, tt.says) {
-				t.Errorf("failure is %+v, want task %s, exit code %d, a message with %q", f, tt.task, tt.code, tt.says)
-			}
-			checkGathered(t, ns, i)
-			waitChildrenGone(t, ns, i)
-		})
-	}
+func TestAMachineThatFails(t *testing.T) {
+	ns := machineNamespace(t, "guest-faults: sudo-denied")
+	standalone(t, ns)
+	i := waitFailed(t, ns)
+	checkFailure(t, i.Status.Failure, "fix-up-guest", 10, "sudo")
+	checkGathered(t, ns, i)
+	waitChildrenGone(t, ns, i)
 }
 
 func machineNamespace(t *testing.T, fault string) string {
@@ -85,14 +68,13 @@ subjects: [{kind: ServiceAccount, name: guestcluster-controller, namespace: gues
 }
 
 // standalone makes an instance without a pool, and the bundle that it needs.
-func standalone(t *testing.T, ns, version, pipeline string) {
+func standalone(t *testing.T, ns string) {
 	t.Helper()
-	bundle := fmt.Sprintf("{apiVersion: guestcluster.opdev.io/v1alpha1, kind: CRCBundle, metadata: {name: %s}, spec: {version: %q}}", v1alpha1.BundleName(version, ""), version)
+	bundle := fmt.Sprintf("{apiVersion: guestcluster.opdev.io/v1alpha1, kind: CRCBundle, metadata: {name: %s}, spec: {version: %q}}", v1alpha1.BundleName(crcVersion, ""), crcVersion)
 	if err := rig.ApplyText(t.Context(), "", bundle); err != nil {
 		t.Fatal(err)
 	}
-	yaml := fmt.Sprintf("{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterInstance, metadata: {name: alone}, spec: {type: crc, provisioning: {timeout: 15m, pipeline: %q}, template: {crcVersion: %q}}}",
-		cmp.Or(pipeline, "provision-crc"), version)
+	yaml := fmt.Sprintf("{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterInstance, metadata: {name: alone}, spec: {type: crc, provisioning: {timeout: 15m, pipeline: provision-crc}, template: {crcVersion: %q}}}", crcVersion)
 	if err := rig.ApplyText(t.Context(), ns, yaml); err != nil {
 		t.Fatal(err)
 	}

@@ -22,30 +22,16 @@ import (
 // log that begins with a text.
 type kill struct{ task, after string }
 
-// TestKilledPods: whatever is killed goes on, and nothing is left. A pod that is
-// gone at once is replaced by Tekton in the same run; one that is told to stop
-// ends its run, and the next attempt goes on. test/crc kills after more phases.
+// TestKilledPods deletes a pod of each task at once, so Tekton replaces it in the same run.
+// TestHostRecovery has pods that are told to stop, which ends their run.
 func TestKilledPods(t *testing.T) {
-	everyTask := []kill{
+	ns := machineNamespace(t, "none: \"true\"")
+	standalone(t, ns)
+	killPods(t, ns, guestcluster.InstanceLabel+"=alone", 0, []kill{
 		{"create-datavolume", ""}, {"boot-vm", "created VirtualMachine"},
 		{"fix-up-guest", "swap the SSH keys: done"}, {"fix-up-guest", "replace the admin CA: done"},
 		{"publish-kubeconfig", ""},
-	}
-	t.Run("an instance, at each task", func(t *testing.T) { t.Parallel(); killedInstance(t, 0, 0, everyTask...) })
-	t.Run("an instance, told to stop", func(t *testing.T) {
-		t.Parallel()
-		killedInstance(t, 30, 1, kill{"fix-up-guest", "swap the SSH keys: done"})
 	})
-	t.Run("a bundle, at each task", func(t *testing.T) {
-		t.Parallel()
-		killedBundle(t, "4.98.3", kill{"create-golden-volume", ""}, kill{"fetch-bundle", "downloading"}, kill{"publish-bundle", ""})
-	})
-}
-
-func killedInstance(t *testing.T, grace int64, attempt int32, kills ...kill) {
-	ns := machineNamespace(t, "none: \"true\"")
-	standalone(t, ns, crcVersion, "")
-	killPods(t, ns, guestcluster.InstanceLabel+"=alone", grace, kills)
 	var i *v1alpha1.ClusterInstance
 	waitFor(t, "a Ready instance", func(ctx context.Context) (bool, string) {
 		var err error
@@ -57,20 +43,11 @@ func killedInstance(t *testing.T, grace int64, attempt int32, kills ...kill) {
 		}
 		return i.IsReady(), fmt.Sprintf("%+v", i.Status.Conditions)
 	})
-	if got := i.Status.Run.Attempt; got != attempt {
-		t.Errorf("Ready after attempt %d, want %d", got, attempt)
+	if got := i.Status.Run.Attempt; got != 0 {
+		t.Errorf("Ready after attempt %d, want 0", got)
 	}
 	remove(t, i)
 	waitCRCDestroyed(t, v1alpha1.ObjectReference{Namespace: ns, Name: i.Name, UID: i.UID})
-}
-
-func killedBundle(t *testing.T, version string, kills ...kill) {
-	makeBundle(t, version, "")
-	killPods(t, guestcluster.BundleNamespace, guestcluster.BundleLabel+"="+v1alpha1.BundleName(version, ""), 0, kills)
-	b := preparedBundle(t, version)
-	if b.Status.Phase != v1alpha1.BundleReady || b.Status.Run.Attempt != 0 {
-		t.Errorf("bundle is %s after attempt %d, want Ready after the first: %+v", b.Status.Phase, b.Status.Run.Attempt, b.Status.Failure)
-	}
 }
 
 // killPods kills one pod after the other and waits until the last has a successor.

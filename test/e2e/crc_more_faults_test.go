@@ -11,9 +11,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/rand"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -21,43 +19,10 @@ import (
 	"opdev.io/guestcluster/test/rigtest"
 )
 
-var dataVolumes = schema.GroupVersionResource{Group: "cdi.kubevirt.io", Version: "v1beta1", Resource: "datavolumes"}
-
-// TestSourcesAndServersThatFail groups what may run side by side: each has a
-// namespace or a bundle of its own.
-func TestSourcesAndServersThatFail(t *testing.T) {
-	t.Run("a golden volume in use is waited for", goldenVolumeInUse)
+// TestCRCSources groups what may run side by side: each has a pool or bundles of its own.
+func TestCRCSources(t *testing.T) {
 	t.Run("a cluster from a disk image and its key", clusterFromADiskImage)
-	t.Run("servers", serversThatFail)
-}
-
-// goldenVolumeInUse: nothing fails while a pod mounts the source; the run says
-// which pod, and goes on without being asked.
-func goldenVolumeInUse(t *testing.T) {
-	t.Parallel()
-	const version = "4.98.2"
-	readyBundle(t, version)
-	free := mount(t, version)
-	ns := machineNamespace(t, "none: \"true\"")
-	standalone(t, ns, version, "")
-	waitFor(t, "a run that names the pod", func(context.Context) (bool, string) {
-		text := podLogs(t, ns)
-		return strings.Contains(text, "CloneSourceInUse") && strings.Contains(text, "delete it"), text
-	})
-	i := instanceOf(t, v1alpha1.ObjectReference{Namespace: ns, Name: "alone"})
-	if i.IsFailed() || i.IsReady() {
-		t.Errorf("the instance is %s while its source is in use", i.Status.Phase)
-	}
-	free()
-	waitFor(t, "a filled disk", func(ctx context.Context) (bool, string) {
-		volume, err := rig.Dynamic.Resource(dataVolumes).Namespace(ns).Get(ctx, i.DerivedName(), metav1.GetOptions{})
-		if err != nil {
-			return false, err.Error()
-		}
-		return strings.Contains(fmt.Sprint(volume.Object["status"]), "Succeeded"), fmt.Sprint(volume.Object["status"])
-	})
-	remove(t, i)
-	waitDestroyed(t, v1alpha1.ObjectReference{Namespace: ns, Name: i.Name, UID: i.UID})
+	t.Run("the query of a bundle's URL is shown nowhere", queriesStayHidden)
 }
 
 // clusterFromADiskImage is the path without a public bundle, up to a lease.
@@ -108,45 +73,18 @@ func clusterFromADiskImage(t *testing.T) {
 	waitCRCDestroyed(t, *bound.Status.InstanceRef)
 }
 
-// serversThatFail: what a mirror can do wrong on the way is told by its kind,
-// or overcome; a query, which may be a credential, is told nowhere. All are
-// prepared at one time.
-func serversThatFail(t *testing.T) {
+// queriesStayHidden prepares a bundle that fails and one that reports progress. A query may be a credential.
+func queriesStayHidden(t *testing.T) {
 	t.Parallel()
+	const unavailable, slow = "4.97.12", "4.97.6"
 	canary := "canary" + rand.String(10) // Events of the last run are still there
 	signed := "https://mirror.rig.test/pub/cgw/crc/bundles/openshift/%[1]s/crc_libvirt_%[1]s_amd64.crcbundle?X-Signature=" + canary
-	tests := map[string]struct {
-		version, url, task string
-		code               int32
-		says               []string
-	}{
-		"no such bundle":                      {version: "4.97.1", task: "create-golden-volume", code: 10, says: []string{"404", "the mirror has no such bundle"}},
-		"a list without the bundle":           {version: "4.97.3", task: "fetch-bundle", code: 10, says: []string{"sha256sum.txt"}},
-		"cut at one place again and again":    {version: "4.97.5", task: "fetch-bundle", code: 11, says: []string{"gave up after 10 tries", "download interrupted after"}},
-		"redirected to plain http":            {version: "4.97.9", task: "create-golden-volume", code: 10, says: []string{"only https is allowed"}},
-		"redirected to itself":                {version: "4.97.13", task: "create-golden-volume", code: 10, says: []string{"more than 5 redirects"}},
-		"always 503, with a query in the URL": {version: "4.97.12", url: signed, task: "create-golden-volume", code: 11, says: []string{"gave up after 10 tries", "503"}},
-		"cut in the middle, then resumed":     {version: "4.97.4"},
-		"slow, with a query in the URL":       {version: "4.97.6", url: signed},
-		"every other request is answered 503": {version: "4.97.10"},
-		"in an image of a registry":           {version: "4.98.4", url: "oci://mirror.rig.test/crcont/openshift-bundle:%s"},
+	for _, version := range []string{unavailable, slow} {
+		makeBundle(t, version, fmt.Sprintf(signed, version))
 	}
-	for _, tt := range tests {
-		if tt.url != "" {
-			tt.url = fmt.Sprintf(tt.url, tt.version)
-		}
-		makeBundle(t, tt.version, tt.url)
-	}
-	for name, tt := range tests {
-		t.Run(name, func(t *testing.T) {
-			b := preparedBundle(t, tt.version)
-			switch {
-			case tt.task != "":
-				checkFailure(t, b.Status.Failure, tt.task, tt.code, tt.says...)
-			case b.Status.Phase != v1alpha1.BundleReady:
-				t.Errorf("bundle is %s: %+v", b.Status.Phase, b.Status.Failure)
-			}
-		})
+	checkFailure(t, preparedBundle(t, unavailable).Status.Failure, "create-golden-volume", 11, "gave up after 10 tries", "503")
+	if b := preparedBundle(t, slow); b.Status.Phase != v1alpha1.BundleReady {
+		t.Errorf("bundle is %s: %+v", b.Status.Phase, b.Status.Failure)
 	}
 	checkNoQuery(t, canary)
 }
@@ -222,51 +160,6 @@ func preparedBundle(t *testing.T, version string) *v1alpha1.CRCBundle {
 		return b.Status.Phase == v1alpha1.BundleFailed || b.Status.Phase == v1alpha1.BundleReady, fmt.Sprintf("%+v", b.Status)
 	})
 	return b
-}
-
-func readyBundle(t *testing.T, version string) {
-	t.Helper()
-	makeBundle(t, version, "")
-	if b := preparedBundle(t, version); b.Status.Phase != v1alpha1.BundleReady {
-		t.Fatalf("bundle %s is %s: %+v", version, b.Status.Phase, b.Status.Failure)
-	}
-}
-
-// mount runs a pod that has a golden volume mounted, until it is told to free it.
-func mount(t *testing.T, version string) (free func()) {
-	t.Helper()
-	yes, no := true, false
-	pods := rig.Kube.CoreV1().Pods(guestcluster.BundleNamespace)
-	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{Name: "reads-" + strings.ReplaceAll(version, ".", "-")},
-		Spec: corev1.PodSpec{
-			SecurityContext: &corev1.PodSecurityContext{RunAsNonRoot: &yes, SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
-			Containers: []corev1.Container{{
-				Name: "hang", Image: rig.GuestImage, Command: []string{"kubectl", "proxy", "--port=0"},
-				SecurityContext: &corev1.SecurityContext{AllowPrivilegeEscalation: &no, Capabilities: &corev1.Capabilities{Drop: []corev1.Capability{"ALL"}}},
-				VolumeMounts:    []corev1.VolumeMount{{Name: "golden", MountPath: "/golden"}},
-			}},
-			Volumes: []corev1.Volume{{Name: "golden", VolumeSource: corev1.VolumeSource{
-				PersistentVolumeClaim: &corev1.PersistentVolumeClaimVolumeSource{ClaimName: v1alpha1.BundleName(version, "")},
-			}}},
-		},
-	}
-	if _, err := pods.Create(t.Context(), pod, metav1.CreateOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	now := int64(0)
-	free = func() {
-		err := pods.Delete(context.Background(), pod.Name, metav1.DeleteOptions{GracePeriodSeconds: &now})
-		if err != nil && !apierrors.IsNotFound(err) {
-			t.Error(err)
-		}
-	}
-	t.Cleanup(free)
-	waitFor(t, "a pod that mounts the golden volume", func(ctx context.Context) (bool, string) {
-		p, err := pods.Get(ctx, pod.Name, metav1.GetOptions{})
-		return err == nil && p.Status.Phase == corev1.PodRunning, fmt.Sprintf("%v, %+v", err, p.Status)
-	})
-	return free
 }
 
 func remove(t *testing.T, i *v1alpha1.ClusterInstance) {

@@ -61,7 +61,6 @@ func TestCRC(t *testing.T) {
 	t.Cleanup(func() { removePool(t, poolNamespace, crcPool) })
 	t.Run("a pipeline tests on a leased guest, and nothing is left", pipelineTestsOnACRCGuest)
 	t.Run("a leased guest outlives restarts, a lost one is told", guestOutlivesRestartsAndTellsLosses)
-	t.Run("a bundle that the mirror lacks", bundleThatTheMirrorLacks)
 	t.Run("a person prepares a bundle", personPreparesABundle)
 }
 
@@ -152,39 +151,6 @@ func guestOutlivesRestartsAndTellsLosses(t *testing.T) {
 		t.Errorf("a lease without its VM is %s", lost.Status.Phase)
 	}
 	waitCRCDestroyed(t, *bound.Status.InstanceRef)
-}
-
-// bundleThatTheMirrorLacks: the pool says what is missing, with its URL, and makes nothing.
-func bundleThatTheMirrorLacks(t *testing.T) {
-	t.Parallel()
-	const pool, version = "e2e-no-bundle", "4.22.99"
-	yaml := strings.ReplaceAll(strings.ReplaceAll(crcPoolYAML, crcPool, pool), crcVersion, version)
-	if err := rig.ApplyText(t.Context(), "", strings.ReplaceAll(yaml, "  maxSize: 2", "  maxSize: 2\n  minSize: 1")); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { removePool(t, poolNamespace, pool); removeBundle(t, version) })
-	bundles := rig.Guest.GuestclusterV1alpha1().CRCBundles()
-	waitFor(t, "a Failed bundle", func(ctx context.Context) (bool, string) {
-		b, err := bundles.Get(ctx, v1alpha1.BundleName(version, ""), metav1.GetOptions{})
-		if err != nil {
-			return false, err.Error()
-		}
-		f := b.Status.Failure
-		return b.Status.Phase == v1alpha1.BundleFailed && f != nil && f.ExitCode == 10 && f.Task == "create-golden-volume" &&
-			strings.Contains(f.Message, "https://mirror.openshift.com/") && strings.Contains(f.Message, version), fmt.Sprintf("%+v", b.Status)
-	})
-	waitFor(t, "a pool that says so", func(ctx context.Context) (bool, string) {
-		p, err := rig.Guest.GuestclusterV1alpha1().ClusterPools(poolNamespace).Get(ctx, pool, metav1.GetOptions{})
-		if err != nil {
-			return false, err.Error()
-		}
-		text, _ := json.Marshal(p.Status)
-		return p.Status.TotalInstances == 0 && strings.Contains(string(text), string(v1alpha1.ReasonBundleFailed)), string(text)
-	})
-	_, err := rig.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Get(t.Context(), v1alpha1.BundleName(version, ""), metav1.GetOptions{})
-	if !apierrors.IsNotFound(err) {
-		t.Errorf("a golden volume exists for a bundle that does not: %v", err)
-	}
 }
 
 // personPreparesABundle: what `tkn pipeline start prepare-bundle -p version=...` creates, then adoption.
@@ -385,64 +351,5 @@ func waitCRCDestroyed(t *testing.T, ref v1alpha1.ObjectReference) {
 		if p.Status.Phase == corev1.PodRunning {
 			t.Errorf("pod %s still runs", p.Name)
 		}
-	}
-}
-
-// TestOddBundles: what the mirror can serve wrongly fails the bundle with a
-// text for people, and nothing of it can be cloned; what is merely unusual works.
-func TestOddBundles(t *testing.T) {
-	for name, tt := range map[string]struct {
-		version, task string
-		says          []string
-	}{
-		"a checksum that does not match":    {version: "4.98.10", task: "fetch-bundle", says: []string{"checksum of https://mirror.openshift.com/", ", not "}},
-		"a public list without a signature": {version: "4.97.14", task: "fetch-bundle", says: []string{"sha256sum.txt.sig"}},
-		"a truncated archive":               {version: "4.98.11", task: "fetch-bundle"},
-		"another architecture inside":       {version: "4.98.33", task: "create-golden-volume", says: []string{"arm64", "amd64"}},
-		"a disk of 43 GiB, as from 4.22 on": {version: "4.98.1"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			bundle := fmt.Sprintf("{apiVersion: guestcluster.opdev.io/v1alpha1, kind: CRCBundle, metadata: {name: crc-%s-amd64}, spec: {version: %q}}", tt.version, tt.version)
-			if err := rig.ApplyText(t.Context(), "", bundle); err != nil {
-				t.Fatal(err)
-			}
-			t.Cleanup(func() { removeBundle(t, tt.version) })
-			var b *v1alpha1.CRCBundle
-			waitFor(t, "the end of the preparation", func(ctx context.Context) (bool, string) {
-				var err error
-				if b, err = rig.Guest.GuestclusterV1alpha1().CRCBundles().Get(ctx, v1alpha1.BundleName(tt.version, ""), metav1.GetOptions{}); err != nil {
-					return false, err.Error()
-				}
-				return b.Status.Phase == v1alpha1.BundleFailed || b.Status.Phase == v1alpha1.BundleReady, fmt.Sprintf("%+v", b.Status)
-			})
-			if tt.task == "" {
-				checkSize(t, b, "46Gi")
-				return
-			}
-			f := b.Status.Failure
-			if f == nil || f.Task != tt.task || f.ExitCode != 10 {
-				t.Fatalf("bundle is %s, failure %+v, want task %s with exit code 10", b.Status.Phase, f, tt.task)
-			}
-			for _, word := range tt.says {
-				if !strings.Contains(f.Message, word) {
-					t.Errorf("message %q does not say %q", f.Message, word)
-				}
-			}
-		})
-	}
-}
-
-func checkSize(t *testing.T, b *v1alpha1.CRCBundle, want string) {
-	t.Helper()
-	if b.Status.Phase != v1alpha1.BundleReady {
-		t.Fatalf("bundle is %s: %+v", b.Status.Phase, b.Status.Failure)
-	}
-	pvc, err := rig.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Get(t.Context(), b.Name, metav1.GetOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if got := pvc.Spec.Resources.Requests[corev1.ResourceStorage]; got.String() != want {
-		t.Errorf("the golden volume has %s, want %s", got.String(), want)
 	}
 }

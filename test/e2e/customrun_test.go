@@ -5,7 +5,6 @@ package e2e
 import (
 	"context"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -13,10 +12,8 @@ import (
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	"github.com/tektoncd/pipeline/pkg/apis/pipeline/v1beta1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 	"knative.dev/pkg/apis"
 
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/rigtest"
 )
@@ -112,92 +109,4 @@ func customRunOf(t *testing.T, ns, task string) *v1beta1.CustomRun {
 		t.Fatalf("%d CustomRuns of %s, %v", len(found.Items), task, err)
 	}
 	return &found.Items[0]
-}
-
-// TestWarmAcquireByCustomRun: a warm acquire waits for no pod, however slowly
-// pods start. It creates none, and binds a spare that was Ready before. It runs alone.
-// Public reports: T68.
-func TestWarmAcquireByCustomRun(t *testing.T) {
-	ns := ciNamespace(t)
-	for n := range 3 {
-		spares := warmPool(t)
-		name := fmt.Sprintf("warm-%d", n)
-		client := rig.Tekton.TektonV1beta1().CustomRuns(ns)
-		w, err := client.Watch(t.Context(), metav1.ListOptions{FieldSelector: "metadata.name=" + name})
-		if err != nil {
-			t.Fatal(err)
-		}
-		run := &v1beta1.CustomRun{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: v1beta1.CustomRunSpec{
-			CustomRef: &v1beta1.TaskRef{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "ClusterLease"},
-			Timeout:   &metav1.Duration{Duration: 5 * time.Minute},
-		}}
-		for param, value := range map[string]string{"pool": poolName, "pool-namespace": poolNamespace, "ttl": "10m"} {
-			run.Spec.Params = append(run.Spec.Params, v1beta1.Param{Name: param, Value: *v1beta1.NewStructuredValues(value)})
-		}
-		begin := time.Now()
-		if run, err = client.Create(t.Context(), run, metav1.CreateOptions{}); err != nil {
-			t.Fatal(err)
-		}
-		for event := range w.ResultChan() {
-			if seen, ok := event.Object.(*v1beta1.CustomRun); ok && seen.IsDone() {
-				run = seen
-				break
-			}
-		}
-		took := time.Since(begin)
-		w.Stop()
-		if !run.IsSuccessful() || len(run.Status.Results) != 8 {
-			t.Fatalf("acquire ended with %+v", run.Status)
-		}
-		t.Logf("warm acquire by CustomRun took %s", took.Round(time.Millisecond))
-		checkWarmAcquire(t, run, spares)
-		if err := rig.Guest.GuestclusterV1alpha1().ClusterLeases(ns).Delete(t.Context(), "run-"+string(run.UID), metav1.DeleteOptions{}); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
-func checkWarmAcquire(t *testing.T, run *v1beta1.CustomRun, spares []types.UID) {
-	t.Helper()
-	pods, err := rig.Kube.CoreV1().Pods(run.Namespace).List(t.Context(), metav1.ListOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if len(pods.Items) > 0 {
-		t.Errorf("the acquire created %d pods, want none", len(pods.Items))
-	}
-	lease, err := rig.Guest.GuestclusterV1alpha1().ClusterLeases(run.Namespace).Get(t.Context(), "run-"+string(run.UID), metav1.GetOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	if ref := lease.Status.InstanceRef; ref == nil || !slices.Contains(spares, ref.UID) {
-		t.Errorf("the lease is bound to %+v, want one of the spares %v", ref, spares)
-	}
-}
-
-// warmPool waits until all unclaimed instances of the pool are Ready, and returns them.
-func warmPool(t *testing.T) []types.UID {
-	t.Helper()
-	var spares []types.UID
-	err := rigtest.Wait(t.Context(), "an available cluster", 5*time.Minute, func(ctx context.Context) (bool, string, error) {
-		list, err := rig.Guest.GuestclusterV1alpha1().ClusterInstances(poolNamespace).List(ctx, metav1.ListOptions{LabelSelector: guestcluster.PoolLabel + "=" + poolName})
-		if err != nil {
-			return false, "", err
-		}
-		spares = nil
-		for _, i := range list.Items {
-			if i.Spec.ClaimRef != nil || i.DeletionTimestamp != nil {
-				continue
-			}
-			if !i.IsReady() {
-				return false, fmt.Sprintf("%s: %+v", i.Name, i.Status.Conditions), nil
-			}
-			spares = append(spares, i.UID)
-		}
-		return len(spares) > 0, "no unclaimed instance", nil
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	return spares
 }

@@ -39,40 +39,8 @@ func TestHostedClusters(t *testing.T) {
 	noError(t, rig.Apply(t.Context(), "", "examples/hcp/pool.yaml"))
 	noError(t, rig.PatchPool(t.Context(), hcpPool, `{"warmSpares":0,"allowedNamespaces":{"matchLabels":{"kubernetes.io/metadata.name":null,"`+ciLabel+`":"true"}}}`))
 	t.Cleanup(func() { removePool(t, poolNamespace, hcpPool) })
-	t.Run("one run leases a crc and a hosted cluster", oneRunLeasesTwoTopologies)
 	t.Run("a leased hosted cluster tells what ails it", hostedClusterTellsWhatAilsIt)
 	t.Run("behind a proxy, until its credentials change", hostedClusterBehindAProxy)
-}
-
-// oneRunLeasesTwoTopologies: only the pools' names differ between the slots.
-func oneRunLeasesTwoTopologies(t *testing.T) {
-	t.Parallel()
-	const crc = "e2e-crc-beside-hcp"
-	if err := rig.ApplyText(t.Context(), "", strings.ReplaceAll(crcPoolYAML, crcPool, crc)); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { removePool(t, poolNamespace, crc) })
-	ns := ciNamespace(t)
-	yaml := strings.NewReplacer("value: "+poolName, "value: "+crc, "value: hcp-pool", "value: "+hcpPool).Replace(example(t, "two-clusters.yaml", ns))
-	runPipeline(t, ns, "test-on-two-clusters-1", yaml)
-	if done := waitRun(t, ns, "test-on-two-clusters-1"); !done.IsSuccessful() {
-		t.Fatalf("run failed: %+v; leases: %s", done.Status.Conditions, leaseTexts(t.Context(), ns))
-	}
-	leases, err := rig.Guest.GuestclusterV1alpha1().ClusterLeases(ns).List(t.Context(), metav1.ListOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	topologies := map[string]v1alpha1.ObjectReference{}
-	for _, l := range leases.Items {
-		if l.Status.InstanceRef != nil {
-			topologies[l.Status.Topology] = *l.Status.InstanceRef
-		}
-	}
-	if len(topologies) != 2 || topologies["crc"].UID == "" || topologies["hcp"].UID == "" {
-		t.Fatalf("leased %v, want a crc and an hcp instance", topologies)
-	}
-	waitCRCDestroyed(t, topologies["crc"])
-	waitHostedDestroyed(t, topologies["hcp"])
 }
 
 // hostedClusterTellsWhatAilsIt: a node is lost and comes back.

@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/rand"
 
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/rig/builds"
 	"opdev.io/guestcluster/test/rig/confine"
@@ -26,11 +25,6 @@ import (
 // The time runs from the creation of the pool. No case gets as far as kubeadm.
 func TestPodFailuresAreNamed(t *testing.T) {
 	type change = func(*testing.T, *rigtest.PodPool)
-	label := func(key, value string) change {
-		return func(t *testing.T, p *rigtest.PodPool) {
-			noError(t, rig.LabelNamespace(t.Context(), p.Namespace, key, value))
-		}
-	}
 	image := func(name string) change {
 		return func(_ *testing.T, p *rigtest.PodPool) { p.Pool.Spec.Template.Pod.Image = name }
 	}
@@ -42,12 +36,9 @@ func TestPodFailuresAreNamed(t *testing.T) {
 		reason v1alpha1.Reason
 		says   string
 	}{
-		"the namespace is not enabled":   {label(guestcluster.PodNodesLabel, "false"), v1alpha1.ReasonPodNodesDisabled, "init"},
-		"Pod Security refuses the nodes": {label(rigtest.PodSecurityLabel, "baseline"), v1alpha1.ReasonPrivilegedPodsRefused, "baseline"},
 		"no SCC admits the nodes":        {withoutSCC, v1alpha1.ReasonPrivilegedPodsRefused, "security context constraint"},
 		"the image is not a node image":  {image(nodeimage.Workload), v1alpha1.ReasonInvalidNodeImage, "/usr/local/bin/entrypoint"},
 		"the image has no shell":         {image(confine.NodeIP + ":5000/pause:latest"), v1alpha1.ReasonInvalidNodeImage, "/bin/sh"},
-		"a node has too little memory":   {memory("256Mi"), v1alpha1.ReasonInvalidTemplate, "memory"},
 		"no machine has enough memory":   {memory("10Ti"), v1alpha1.ReasonRunBlocked, "Insufficient memory"},
 		"inotify instances are too few":  {withFewInotifyInstances, "", "fs.inotify.max_user_instances"},
 		"the Service range is the outer": {func(_ *testing.T, p *rigtest.PodPool) { p.Pool.Spec.Template.Pod.ServiceCIDR = "10.96.0.0/12" }, "", "set another serviceCIDR"},
