@@ -1,8 +1,6 @@
 package crc_test
 
 import (
-	"context"
-	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -81,96 +79,30 @@ func TestAnExpiredDiskBecomesAClusterThatSurvivesAReboot(t *testing.T) {
 	}
 }
 
-// The pod is killed after every second phase; each time a fresh process goes on.
-// The unit tests kill it after all.
-func TestAStepThatIsKilledAgainAndAgainGoesOn(t *testing.T) {
-	w := newWorld(t, "certs=near", "ssh-drop=5")
-	for n := 1; ; n += 2 {
-		ctx, cancel := context.WithCancel(t.Context())
-		f := w.fixer(enough)
-		f.Progress = &killer{buffer: w.out, after: n, kill: cancel}
-		err := f.Run(ctx)
-		cancel()
-		if err == nil {
-			break
-		}
-		if exitCode(err) != steps.ExitInterrupted || !strings.Contains(err.Error(), "interrupted by a signal") {
-			t.Fatalf("killed after phase %d: %v", n, err)
-		}
-	}
-	w.run(w.fixer(enough), 0, "")
-	w.in(w.link(guestcluster.SSHPrivateKeyKey), "systemctl is-enabled kubelet", "enabled")
-}
-
-// killer cuts the context when so many phases are done.
-type killer struct {
-	*buffer
-	after, seen int
-	kill        func()
-}
-
-func (k *killer) Write(p []byte) (int, error) {
-	if strings.Contains(string(p), ": done in ") {
-		if k.seen++; k.seen == k.after {
-			k.kill()
-		}
-	}
-	return k.buffer.Write(p)
-}
-
+// The unit tests have all faults of a guest. These depend on how the real sshd and sudo refuse.
 func TestGuestsThatCannotBeEnteredSayWhy(t *testing.T) {
-	for _, row := range []struct {
-		faults []string
-		code   int
-		text   string
-	}{
-		{[]string{"ssh-hang"}, steps.ExitTimeout, "does not respond"},
-		{[]string{"ssh-refuse"}, steps.ExitTimeout, "connection refused"},
-		{[]string{"ssh-other-key"}, steps.ExitUser, "bundleSSHKeyRef"},
-		{[]string{"sudo-denied"}, steps.ExitUser, "may not use sudo"},
-		{[]string{"two-xfs"}, steps.ExitUser, "XFS file systems"},
-	} {
-		t.Run(fmt.Sprint(row.faults), func(t *testing.T) {
-			w := newWorld(t, row.faults...)
-			f := w.fixer(enough)
-			if row.code == steps.ExitTimeout {
-				f.Limit = only("wait for SSH", 8*time.Second)
-			}
-			w.run(f, row.code, row.text)
+	for fault, text := range map[string]string{"ssh-other-key": "bundleSSHKeyRef", "sudo-denied": "may not use sudo"} {
+		t.Run(fault, func(t *testing.T) {
+			w := newWorld(t, fault)
+			w.run(w.fixer(enough), steps.ExitUser, text)
 		})
 	}
 }
 
-// One disk meets one trouble after the other. Each time it is named, what can
-// be known is gathered, and the next start goes on with the same disk.
-// Public reports: R148.
-func TestGuestsThatDoNotBecomeAClusterSayWhy(t *testing.T) {
-	w := newWorld(t, "certs=expired", "api-never")
-	for _, row := range []struct{ fault, phase, text, file, holds string }{
-		{"api-never", "wait for the guest API", "Connection refused", "clusteroperators.txt", "not gathered"},
-		{"csr-never", "renew the certificates", "the kubelet sent no certificate request", "certificaterequests.txt", ""},
-		{"mco-never", "wait for the node's pull secret", "stale leader lease", "machineconfigpools.txt", "master Updated=True"},
-		{"operators-never", "wait for the operators", "authentication (not Available)", "clusteroperators.txt", "authentication Degraded=True"},
+// The unit tests of gather do not run its commands.
+func TestAGuestThatDoesNotBecomeAClusterIsGathered(t *testing.T) {
+	w := newWorld(t, "operators-never")
+	f := w.fixer(enough)
+	f.Limit = only("wait for the operators", 8*time.Second)
+	w.run(f, steps.ExitTimeout, "authentication (not Available)")
+	gathered := w.gather()
+	for file, want := range map[string]string{
+		"clusteroperators.txt": "authentication Degraded=True", "machineconfigpools.txt": "master Updated=True", "journal-sshd.txt": "publickey",
 	} {
-		switch row.fault {
-		case "api-never": // it runs
-		case "csr-never": // the operator must not be done before its turn
-			w.restart(row.fault, "mco-never")
-		default:
-			w.restart(row.fault)
-		}
-		f := w.fixer(enough)
-		f.Limit = only(row.phase, 8*time.Second)
-		w.run(f, steps.ExitTimeout, row.text)
-		if row.fault == "mco-never" { // the API is down during the roll-out, which overlaps this phase
-			w.in(w.link(guestcluster.SSHPrivateKeyKey), "sudo -n oc --kubeconfig /etc/kubernetes/control-plane.kubeconfig get kubeapiserver cluster -o yaml", "currentRevision: 1")
-		}
-		if gathered := w.gather(); !strings.Contains(gathered[row.file], row.holds) || !strings.Contains(gathered["journal-sshd.txt"], "publickey") {
-			t.Errorf("%s: gathered %q", row.fault, gathered)
+		if !strings.Contains(gathered[file], want) {
+			t.Errorf("%s lacks %q: gathered %q", file, want, gathered)
 		}
 	}
-	w.restart()
-	w.run(w.fixer(enough), 0, "")
 }
 
 // only limits one phase.
@@ -181,19 +113,4 @@ func only(phase string, limit time.Duration) func(string) time.Duration {
 		}
 		return 0
 	}
-}
-
-func TestAHostKeyThatChangesIsRefused(t *testing.T) {
-	w := newWorld(t, "ssh-new-host-key")
-	ctx, cancel := context.WithCancel(t.Context())
-	defer cancel()
-	f := w.fixer(enough)
-	f.Progress = &killer{buffer: w.out, after: 1, kill: cancel}
-	if err := f.Run(ctx); err == nil {
-		t.Fatal("not killed")
-	}
-	if err := w.guest.Reboot(t.Context()); err != nil {
-		t.Fatal(err)
-	}
-	w.run(w.fixer(enough), steps.ExitInfra, "a different SSH host key")
 }

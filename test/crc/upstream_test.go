@@ -57,7 +57,7 @@ func TestTheNodeAdminCredentialOfTheBundleStaysValid(t *testing.T) {
 }
 
 func TestHealthyStatusFromBeforeARebootIsNotReady(t *testing.T) {
-	w := newWorld(t, "certs=valid", "operators-down-after-reboot")
+	w := newWorld(t, "certs=near", "operators-down-after-reboot")
 	w.run(w.fixer(enough), 0, "")
 	if err := w.guest.Reboot(t.Context()); err != nil {
 		t.Fatal(err)

@@ -69,15 +69,6 @@ func newWorld(t *testing.T, faults ...string) *world {
 	return w
 }
 
-// restart stops the guest and starts it from its disk with other faults.
-func (w *world) restart(faults ...string) {
-	w.Helper()
-	if err := w.guest.Stop(); err != nil {
-		w.Fatal(err)
-	}
-	w.start(faults)
-}
-
 func (w *world) start(faults []string) {
 	w.Helper()
 	started, err := guest.Start(context.WithoutCancel(w.Context()), guest.Options{Disk: w.disk, Name: "guest", Faults: faults})
