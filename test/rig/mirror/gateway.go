@@ -13,14 +13,12 @@ const linkLifetime = 30 * time.Second
 // The hop to developers.redhat.com has the path in crc-org/crc
 // pkg/crc/machine/bundle/metadata_test.go. The hop to a third host with an
 // expiring link is an assumption: the gateway has no public source.
-func forward(w http.ResponseWriter, r *http.Request, fault string) bool {
+func forward(w http.ResponseWriter, r *http.Request) bool {
 	next := *r.URL
 	next.Scheme = "https"
 	query := next.Query()
 	expires, err := strconv.ParseInt(query.Get("expires"), 10, 64)
 	switch {
-	case fault == "redirect", fault == "elsewhere", fault == "loop":
-		return false
 	case r.Host == publicHost:
 		next.Host, next.Path = otherHost, otherTree+next.Path
 	case r.Host == otherHost:

@@ -113,21 +113,7 @@ func (r *recipe) describe(dir string) ([]byte, error) {
 	if isOKD(o.Version) {
 		doc.Type = "okd"
 	}
-	return r.edited(doc)
-}
-
-// edited applies the recipe's changes, which may break every type.
-func (r *recipe) edited(doc info) ([]byte, error) {
-	text, err := json.MarshalIndent(doc, "", "  ")
-	if err != nil || r.edit == nil {
-		return text, err
-	}
-	var loose map[string]any
-	if err := json.Unmarshal(text, &loose); err != nil {
-		return nil, err
-	}
-	r.edit(loose)
-	return json.MarshalIndent(loose, "", "  ")
+	return json.MarshalIndent(doc, "", "  ")
 }
 
 // measure returns a file's size and checksum as text.

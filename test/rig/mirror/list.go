@@ -69,7 +69,7 @@ func writeLists(dir string, o Options, signer *openpgp.Entity) error {
 		os.WriteFile(filepath.Join(dir, PublicKeyName), public, 0o644))
 }
 
-// signAgain signs the list in dir, which may have been edited, with the key in keys.
+// signAgain signs the list in dir with the key in keys.
 func signAgain(dir, keys string) error {
 	text, err := os.ReadFile(filepath.Join(dir, listName))
 	if err != nil {

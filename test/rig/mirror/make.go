@@ -26,14 +26,6 @@ type recipe struct {
 	members members
 	// tar and compress are the packers' arguments.
 	tar, compress []string
-	// laid changes the folder before its metadata is written, edit the metadata,
-	// unpacked the folder before it is packed, packed the bundle before its
-	// checksum is taken, and published the result.
-	laid      func(dir string) error
-	edit      func(info map[string]any)
-	unpacked  func(dir string) error
-	packed    func(bundle string) error
-	published func(dir string) error
 }
 
 func newRecipe(o Options) *recipe {
@@ -110,7 +102,7 @@ func (r *recipe) unpack(dir, disk string, parts Parts) error {
 		copyFile(filepath.Join(dir, r.members.key), parts.SSHPrivateKey, 0o400),
 		copyFile(filepath.Join(dir, r.members.kubeconfig), parts.Kubeconfig, 0o644),
 		copyFile(filepath.Join(dir, r.members.oc), parts.OC, 0o755))
-	if err = errors.Join(err, change(r.laid, dir)); err != nil {
+	if err != nil {
 		return err
 	}
 	text, err := r.describe(dir)
@@ -120,25 +112,15 @@ func (r *recipe) unpack(dir, disk string, parts Parts) error {
 	if err := os.WriteFile(filepath.Join(dir, infoName), text, 0o644); err != nil {
 		return fmt.Errorf("write the metadata: %w", err)
 	}
-	return change(r.unpacked, dir)
-}
-
-func change(how func(string) error, name string) error {
-	if how == nil {
-		return nil
-	}
-	return how(name)
+	return nil
 }
 
 func (r *recipe) publish(dir, bundle string, signer *openpgp.Entity) error {
-	if err := change(r.packed, bundle); err != nil {
-		return err
-	}
 	if err := writeLists(dir, r.Options, signer); err != nil {
 		return err
 	}
 	if isOKD(r.Version) {
 		return signBundle(bundle, signer)
 	}
-	return change(r.published, dir)
+	return nil
 }

@@ -19,24 +19,16 @@ type Odd struct {
 	Arch string
 	// What is odd about it.
 	What string
-	// Refused tells that it must not become a golden volume.
-	Refused bool
-	// VirtualSize of the disk: 31 GiB unless told.
-	VirtualSize int64
-	// Fault of the server when it sends the bundle (faults.go).
+	// Fault of the server when it sends the bundle: 503 or slow.
 	Fault string
 
 	change func(*recipe)
-	// unsigned leaves out the signed list; keys is the folder of the signing key.
-	unsigned bool
-	keys     string
+	// keys is the folder of the signing key.
+	keys string
 }
 
-// Virtual sizes of published disks: until 4.21, and since.
-const (
-	Size31 = 31 << 30
-	Size43 = 43 << 30
-)
+// Size31 is the virtual size of published disks until 4.21.
+const Size31 = 31 << 30
 
 // OddOf returns the odd bundle of a version.
 func OddOf(version string) (Odd, bool) {
@@ -58,11 +50,7 @@ func (o Odd) options() Options {
 // Make returns the folder of the odd bundle below cacheDir, which must be
 // removed when this program changes: nothing else tells of a change.
 func (o Odd) Make(ctx context.Context, cacheDir string) (string, error) {
-	size := o.VirtualSize
-	if size == 0 {
-		size = Size31
-	}
-	parts, err := tinyParts(cacheDir, size)
+	parts, err := tinyParts(cacheDir, Size31)
 	if err != nil {
 		return "", err
 	}
@@ -73,9 +61,6 @@ func (o Odd) Make(ctx context.Context, cacheDir string) (string, error) {
 	dir, err := ensure(filepath.Join(cacheDir, o.Version), func(tmp string) error {
 		if err := recipe.build(ctx, cacheDir, parts, tmp); err != nil {
 			return err
-		}
-		if o.unsigned {
-			return os.RemoveAll(filepath.Join(tmp, signatureName))
 		}
 		return signAgain(tmp, cmp.Or(o.keys, cacheDir))
 	})

@@ -19,16 +19,12 @@ import (
 	"opdev.io/guestcluster/test/rig/pki"
 )
 
-// TestTheProductRefusesWhatItMust meets every odd bundle with the code of
-// prepare-bundle. The silent server is left to the rig: that takes a minute.
-func TestTheProductRefusesWhatItMust(t *testing.T) {
+// The unit tests of prepare-bundle make their bundles in Go. These are made by tar, zstd and qemu-img.
+func TestTheProductFetchesOddBundles(t *testing.T) {
 	made := t.TempDir()
 	address, authority := listen(t, made)
 	keys := trustedKeys(t, made)
 	for _, odd := range mirror.Odds {
-		if odd.Fault == "stall" {
-			continue
-		}
 		t.Run(odd.Version+" "+odd.What, func(t *testing.T) {
 			t.Parallel()
 			arch := odd.Arch
@@ -44,8 +40,8 @@ func TestTheProductRefusesWhatItMust(t *testing.T) {
 				t.Fatal(err)
 			}
 			err = fetch(t, client)
-			if t.Log(err); (err != nil) != odd.Refused {
-				t.Errorf("refused is to be %v: %v", odd.Refused, err)
+			if refused := odd.Fault == "503"; (err != nil) != refused {
+				t.Errorf("refused is to be %v: %v", refused, err)
 			}
 		})
 	}

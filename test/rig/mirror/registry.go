@@ -3,8 +3,6 @@ package mirror
 import (
 	"archive/tar"
 	"bytes"
-	"context"
-	"fmt"
 	"io"
 	"log"
 	"net/http"
@@ -14,19 +12,13 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/registry"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
-	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 	"github.com/google/go-containerregistry/pkg/v1/types"
 )
-
-// Repository has an image for each odd bundle, as quay.io/crcont has them for
-// the published ones: the version is the tag.
-const Repository = "crcont/openshift-bundle"
 
 // images is a registry whose images are made when first asked for.
 type images struct {
@@ -41,13 +33,6 @@ func newImages() *images {
 
 func (s *Server) serveImage(w http.ResponseWriter, r *http.Request) {
 	s.once.Do(func() { s.images = newImages() })
-	tag, found := strings.CutPrefix(r.URL.Path, "/v2/"+Repository+"/manifests/")
-	if odd, known := OddOf(tag); found && known {
-		if err := s.images.make(r.Context(), s, odd); err != nil {
-			s.fail(w, r, err)
-			return
-		}
-	}
 	if tag, found := strings.CutPrefix(r.URL.Path, "/v2/"+okdRepository+"/manifests/"); found && isOKD(tag) {
 		if err := s.images.makeOKD(r.Context(), s, tag); err != nil {
 			s.fail(w, r, err)
@@ -57,33 +42,8 @@ func (s *Server) serveImage(w http.ResponseWriter, r *http.Request) {
 	s.images.handler.ServeHTTP(w, r)
 }
 
-func (i *images) make(ctx context.Context, s *Server, odd Odd) error {
-	i.mu.Lock()
-	defer i.mu.Unlock()
-	if i.made[odd.Version] {
-		return nil
-	}
-	dir, err := s.folder(ctx, odd.Version)
-	if err != nil {
-		return err
-	}
-	image, err := pack(v1.Platform{OS: "linux", Architecture: odd.options().Arch}, filepath.Join(dir, odd.options().File()))
-	if err != nil {
-		return fmt.Errorf("make an image of bundle %s: %w", odd.Version, err)
-	}
-	ref, err := name.NewTag("registry.invalid/" + Repository + ":" + odd.Version)
-	if err != nil {
-		return fmt.Errorf("name the image: %w", err)
-	}
-	if err := remote.Write(ref, image, remote.WithTransport(local{i.handler})); err != nil {
-		return fmt.Errorf("push bundle %s: %w", odd.Version, err)
-	}
-	i.made[odd.Version] = true
-	return nil
-}
-
 // pack makes an image whose one layer holds some files.
-// Upstream: crc-org/crc pkg/crc/image/image.go, PullBundle. Odd bundles have no signature beside them.
+// Upstream: crc-org/crc pkg/crc/image/image.go, PullBundle.
 func pack(platform v1.Platform, files ...string) (v1.Image, error) {
 	var layer bytes.Buffer
 	w := tar.NewWriter(&layer)

@@ -40,9 +40,6 @@ func URL(o Options) string {
 	return "https://" + publicHost + tree + o.Version + "/" + o.File()
 }
 
-// DiskURL is where the mirror has a version's disk by itself.
-func DiskURL(version string) string { return "http://" + rigHost + "/crc-" + version + ".qcow2" }
-
 // Server serves bundles as the public mirror does.
 type Server struct {
 	// Published holds a folder or link for each version.
@@ -51,9 +48,6 @@ type Server struct {
 	Made string
 	// Keys is the folder of the key that signs the odd bundles' lists; default Made.
 	Keys string
-
-	mu    sync.Mutex
-	asked map[string]int
 
 	once   sync.Once
 	images *images
@@ -106,16 +100,19 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, version, file str
 		s.fail(w, r, err)
 		return
 	}
-	fault := s.fault(r, version, file)
-	if forward(w, r, fault) {
+	if forward(w, r) {
 		return
 	}
 	w.Header().Set("ETag", fmt.Sprintf(`"%x-%x"`, about.Size(), about.ModTime().UnixNano()))
 	w.Header().Set("Content-Type", "application/octet-stream")
-	w, r, answered := s.faulty(w, r, fault, about.Size())
-	if !answered {
-		http.ServeContent(w, r, "", about.ModTime(), f)
+	switch s.fault(r, version, file) {
+	case "503":
+		http.Error(w, http.StatusText(http.StatusServiceUnavailable), http.StatusServiceUnavailable)
+		return
+	case "slow":
+		w = &slow{w, r}
 	}
+	http.ServeContent(w, r, "", about.ModTime(), f)
 }
 
 func (s *Server) fault(r *http.Request, version, file string) string {

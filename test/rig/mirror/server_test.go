@@ -2,7 +2,6 @@ package mirror
 
 import (
 	"bytes"
-	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -83,74 +82,6 @@ func TestTheMirrorsLayout(t *testing.T) {
 	}
 	if other, _, _ := get(t, url, "Range", "bytes=100-", "If-Range", `"other"`); other.StatusCode != 200 {
 		t.Errorf("a range of another content: %d", other.StatusCode)
-	}
-}
-
-func TestFaults(t *testing.T) {
-	server, content := serve(t)
-	half := len(content) / 2
-	rest := []string{"Range", fmt.Sprintf("bytes=%d-", half)}
-	for _, test := range []struct {
-		name   string
-		fault  string
-		header []string
-		code   int
-		bytes  int
-		cut    bool
-	}{
-		{"not there", "404", nil, 404, len("Not Found\n"), false},
-		{"cut in the middle", "cut", nil, 200, half, true},
-		{"the rest after a cut", "cut", rest, 206, half, false},
-		{"stuck in the middle", "stuck", nil, 200, half, true},
-		{"nothing comes after the middle", "stuck", rest, 206, 0, true},
-		{"slow but complete", "slow", nil, 200, len(content), false},
-		{"changed meanwhile: all of it again", "changed", rest, 200, len(content), false},
-		{"changed meanwhile: cut before", "changed", nil, 200, half, true},
-		{"no fault that is known", "other", nil, 200, len(content), false},
-	} {
-		t.Run(test.name, func(t *testing.T) {
-			response, body, err := get(t, server.URL+tree+"4.22.7/"+testFile+"?fault="+test.fault, test.header...)
-			if response.StatusCode != test.code || len(body) != test.bytes || (err != nil) != test.cut {
-				t.Errorf("got %d with %d bytes, %v", response.StatusCode, len(body), err)
-			}
-		})
-	}
-}
-
-func TestEveryOtherRequestFails(t *testing.T) {
-	server, _ := serve(t)
-	for i, want := range []int{503, 200, 503} {
-		if response, _, _ := get(t, server.URL+tree+"4.22.7/"+testFile+"?fault=flaky"); response.StatusCode != want {
-			t.Errorf("request %d: %d", i, response.StatusCode)
-		}
-	}
-}
-
-func TestRedirects(t *testing.T) {
-	server, _ := serve(t)
-	path := tree + "4.22.7/" + testFile
-	for fault, want := range map[string]string{
-		"redirect": "https://developers.redhat.com/content-gateway/file" + path, "elsewhere": "http://mirror.rig.test" + path, "loop": path,
-	} {
-		response, _, _ := get(t, server.URL+path+"?fault="+fault)
-		if got := response.Header.Get("Location"); response.StatusCode != 302 || got != want {
-			t.Errorf("%s: %d to %s", fault, response.StatusCode, got)
-		}
-	}
-}
-
-func TestAnOddBundleIsMadeWhenAskedFor(t *testing.T) {
-	server, _ := serve(t)
-	base := server.URL + tree + "4.97.4/"
-	response, body, err := get(t, base+"crc_libvirt_4.97.4_amd64.crcbundle")
-	if response.StatusCode != 200 || len(body) == 0 || err == nil {
-		t.Errorf("4.97.4 is to be cut: %d with %d bytes, %v", response.StatusCode, len(body), err)
-	}
-	if response, body, err := get(t, base+listName); response.StatusCode != 200 || !strings.Contains(string(body), "crc_libvirt_4.97.4_amd64.crcbundle\n") || err != nil {
-		t.Errorf("its list: %d %s, %v", response.StatusCode, body, err)
-	}
-	if response, _, _ := get(t, base+"crc_libvirt_4.97.4_arm64.crcbundle"); response.StatusCode != 404 {
-		t.Errorf("another architecture: %d", response.StatusCode)
 	}
 }
 
