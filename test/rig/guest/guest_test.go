@@ -164,57 +164,6 @@ func (m *machine) config() *rest.Config {
 	return config
 }
 
-func TestLoginFaults(t *testing.T) {
-	t.Run("a guest that refuses closes the port", func(t *testing.T) {
-		m := boot(t, "ssh-refuse")
-		m.eventually("wait for the boot", func() error {
-			if !strings.Contains(m.Console(), "booted") {
-				return fmt.Errorf("not booted yet")
-			}
-			return nil
-		})
-		if _, err := m.dial(m.signer); err == nil || !strings.Contains(err.Error(), "connection refused") {
-			t.Errorf("got %v, want connection refused", err)
-		}
-	})
-	t.Run("sudo can be denied, and a reset brings new host keys", func(t *testing.T) {
-		m := boot(t, "sudo-denied", "ssh-new-host-key")
-		client := m.login()
-		if out, err := m.run(client, "sudo -n id"); err == nil {
-			t.Errorf("sudo worked: %s", out)
-		}
-		before := m.must(client, "cat /etc/ssh/ssh_host_ed25519_key.pub")
-		if err := m.Reboot(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		m.hostKey = nil
-		if after := m.must(m.login(), "cat /etc/ssh/ssh_host_ed25519_key.pub"); after == before {
-			t.Error("the host key is the same after the reset")
-		}
-	})
-	t.Run("another key is authorized", func(t *testing.T) {
-		m := boot(t, "ssh-other-key")
-		m.eventually("be refused by sshd", func() error {
-			_, err := m.dial(m.signer)
-			if err == nil || !strings.Contains(err.Error(), "unable to authenticate") {
-				return fmt.Errorf("got %w", err)
-			}
-			return nil
-		})
-	})
-	t.Run("sessions end with their first command", func(t *testing.T) {
-		m := boot(t, "ssh-drop=60")
-		client := m.login()
-		m.must(client, "sleep 0.2")
-		m.eventually("lose the connection", func() error {
-			if _, err := m.run(client, "true"); err != nil {
-				return nil
-			}
-			return fmt.Errorf("it still works")
-		})
-	})
-}
-
 func TestDiskGrows(t *testing.T) {
 	m := boot(t)
 	client := m.login()

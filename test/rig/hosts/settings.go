@@ -6,7 +6,6 @@ import "opdev.io/guestcluster/test/rig/builds"
 const (
 	Bridge      = "hosts0"
 	GatewayIPv4 = prefixIPv4 + "1"
-	GatewayIPv6 = prefixIPv6 + "1"
 	Domain      = "hosts.rig.test"
 
 	prefixIPv4 = "10.88.0."

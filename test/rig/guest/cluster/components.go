@@ -97,7 +97,7 @@ func (c *Cluster) syncComponents(ctx context.Context) error {
 		return err
 	}
 	wanted, s := wantedComponents(configs.Items[0].Spec), c.now()
-	if wanted == s.components || wanted != parkedComponents && time.Since(s.podsAt) < c.faults.Delay(routeDelay) {
+	if wanted == s.components || wanted != parkedComponents && time.Since(s.podsAt) < routeDelay {
 		return nil
 	}
 	if err := errors.Join(c.checkComponent(ctx, wanted.console), c.checkComponent(ctx, wanted.oauth)); err != nil {

@@ -36,10 +36,6 @@ func (c *Cluster) RunKubelet(ctx context.Context) {
 		return
 	}
 	c.retry(ctx, "mark the node", func(ctx context.Context) error { return c.setNode(ctx, c.api, "Unknown", "NodeStatusUnknown") })
-	if c.faults.Has(faults.CSRNever) && !fresh(c.root.KubeletClient(), 0) {
-		<-ctx.Done()
-		return
-	}
 	if c.faults.Has(faults.CSRForeign) {
 		c.retry(ctx, "let strangers ask", c.askAsStranger)
 	}
@@ -88,7 +84,7 @@ func (c *Cluster) renewClient(ctx context.Context) error {
 		config, rounds = c.nodeConfig(), 1
 	}
 	for range rounds {
-		pause(ctx, c.faults.Delay(requestDelay))
+		pause(ctx, requestDelay)
 		pair, err := c.request(ctx, config, clientSigner, subject, usages)
 		if err != nil {
 			return err
@@ -105,7 +101,7 @@ func (c *Cluster) renewServing(ctx context.Context) error {
 	if fresh(c.root.KubeletServer(), rotateBefore) {
 		return nil
 	}
-	pause(ctx, c.faults.Delay(requestDelay))
+	pause(ctx, requestDelay)
 	subject := certs.Leaf{
 		User: "system:node:" + NodeName, Groups: []string{"system:nodes"},
 		Names: []string{NodeName}, IPs: []net.IP{net.ParseIP(NodeIP)},

@@ -15,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"opdev.io/guestcluster/test/rig/guest/certs"
-	"opdev.io/guestcluster/test/rig/guest/faults"
 )
 
 const (
@@ -42,9 +41,6 @@ func (c *Cluster) syncMachineConfig() func(context.Context) error {
 			}
 			started = true
 		}
-		if c.faults.Has(faults.MCONever) {
-			return nil
-		}
 		if leading, err := c.leadMachineConfig(ctx); err != nil || !leading {
 			return err
 		}
@@ -56,7 +52,7 @@ func (c *Cluster) syncMachineConfig() func(context.Context) error {
 			if err := c.setPool(ctx, current, wanted); err != nil {
 				return err
 			}
-			pause(ctx, c.faults.Delay(renderDelay))
+			pause(ctx, renderDelay)
 			if err := c.update(ctx, current, wanted); err != nil {
 				return err
 			}

@@ -64,8 +64,8 @@ func (c *Cluster) syncOperators(ctx context.Context) error {
 
 // judge says what an operator would report.
 func (c *Cluster) judge(name string, s state) verdict {
-	settling := time.Since(s.podsAt) < c.faults.Delay(settleDelay)
-	rolled := time.Since(s.rolledAt) < c.faults.Delay(rolledDelay)
+	settling := time.Since(s.podsAt) < settleDelay
+	rolled := time.Since(s.rolledAt) < rolledDelay
 	needsPods := slices.Contains([]string{"authentication", "console", "image-registry", "ingress", "openshift-apiserver"}, name)
 	switch {
 	case name == "authentication" && c.faults.Has(faults.OperatorsNever):
@@ -78,7 +78,7 @@ func (c *Cluster) judge(name string, s state) verdict {
 		return verdict{available: true, degraded: true, reason: "Unreachable", message: "dial tcp: i/o timeout"}
 	case needsPods && settling:
 		return verdict{available: true, progressing: true, reason: "Deploying", message: "pods are starting"}
-	case name == "authentication" && (rolled || time.Since(s.loginAt) < c.faults.Delay(rolledDelay)):
+	case name == "authentication" && (rolled || time.Since(s.loginAt) < rolledDelay):
 		return verdict{available: true, progressing: true, reason: "OAuthServerDeployment_PodsUpdating", message: "a new OAuth server is starting"}
 	}
 	return good

@@ -52,7 +52,7 @@ func (c *Cluster) syncRotated(ctx context.Context) error {
 	if fresh(c.root.Secret(aggregatorClient)+"/tls.crt", rotateBefore) || cannotRegenerate.MatchString(c.version()) {
 		return nil
 	}
-	if !pause(ctx, c.faults.Delay(regenerationDelay)) {
+	if !pause(ctx, regenerationDelay) {
 		return ctx.Err()
 	}
 	return c.root.issueRotated(time.Now().Add(-time.Minute), time.Now().Add(30*day))

@@ -65,11 +65,6 @@ func New(set faults.Set) (*Cluster, error) {
 // RunStaticPods starts etcd, API server and controller manager, and the
 // operators with them. It returns when the context ends.
 func (c *Cluster) RunStaticPods(ctx context.Context) {
-	if c.faults.Has(faults.APINever) {
-		c.logf("static pods: etcd does not come up")
-		<-ctx.Done()
-		return
-	}
 	var all sync.WaitGroup
 	etcd := &pod{binary: "/usr/bin/etcd", log: podLog("etcd"), logf: c.logf, args: func() []string { return c.root.EtcdArgs(DefaultPorts) }}
 	c.kas = &pod{binary: "/usr/bin/kube", log: podLog("kube-apiserver"), logf: c.logf, args: c.apiServerArgs}

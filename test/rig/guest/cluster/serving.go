@@ -98,7 +98,7 @@ func (c *Cluster) roll(ctx context.Context, wanted revision) error {
 	}
 	c.set(func(s *state) { s.rolling = true })
 	defer c.set(func(s *state) { s.rolling, s.rolledAt = false, time.Now() })
-	pause(ctx, c.faults.Delay(rollDelay))
+	pause(ctx, rollDelay)
 	data, err := json.Marshal(wanted)
 	if err != nil {
 		return err

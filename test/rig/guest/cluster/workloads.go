@@ -48,7 +48,7 @@ func (c *Cluster) syncWorkloads() func(context.Context) error {
 			registered = err == nil
 			return err
 		}
-		if s := c.now(); !s.podsAt.IsZero() || s.readyAt.IsZero() || time.Since(s.readyAt) < c.faults.Delay(podDelay) {
+		if s := c.now(); !s.podsAt.IsZero() || s.readyAt.IsZero() || time.Since(s.readyAt) < podDelay {
 			return nil
 		}
 		return c.startPods(ctx)

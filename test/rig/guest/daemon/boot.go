@@ -87,11 +87,9 @@ func (d *daemon) prepare() error {
 func (d *daemon) hostKeys() error {
 	for _, kind := range []string{"ed25519", "ecdsa"} {
 		file := "/etc/ssh/ssh_host_" + kind + "_key"
-		_, err := os.Stat(file)
-		if err == nil && !d.faults.Has(faults.SSHNewHostKey) {
+		if _, err := os.Stat(file); err == nil {
 			continue
 		}
-		_ = os.Remove(file)
 		if out, err := exec.CommandContext(d.ctx, "ssh-keygen", "-q", "-t", kind, "-N", "", "-C", "", "-f", file).CombinedOutput(); err != nil {
 			return fmt.Errorf("make the %s host key: %w: %s", kind, err, out)
 		}

@@ -60,7 +60,7 @@ func (d *daemon) boot() error {
 	if d.cluster, err = cluster.New(d.faults); err != nil {
 		return err
 	}
-	d.network = &manager{faults: d.faults}
+	d.network = &manager{}
 	d.units = newUnits(d)
 	if err := errors.Join(d.firstBoot(), d.prepare()); err != nil {
 		return err

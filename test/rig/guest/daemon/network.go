@@ -11,8 +11,6 @@ import (
 	"strings"
 	"sync"
 	"time"
-
-	"opdev.io/guestcluster/test/rig/guest/faults"
 )
 
 const (
@@ -31,8 +29,6 @@ const (
 
 // manager is NetworkManager: it owns addresses and resolv.conf.
 type manager struct {
-	faults faults.Set
-
 	mu  sync.Mutex
 	up  bool
 	ovs bool
@@ -92,7 +88,7 @@ func (m *manager) startOVS(ctx context.Context) error {
 	select {
 	case <-ctx.Done():
 		return ctx.Err()
-	case <-time.After(m.faults.Delay(ovsDelay)):
+	case <-time.After(ovsDelay):
 	}
 	hardware, err := os.ReadFile("/sys/class/net/" + nic + "/address")
 	if err != nil {

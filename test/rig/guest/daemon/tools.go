@@ -12,8 +12,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"opdev.io/guestcluster/test/rig/guest/faults"
 )
 
 const (
@@ -29,19 +27,13 @@ func blkid(args []string) int {
 			_, want, _ = strings.Cut(args[i+1], "=")
 		}
 	}
-	set, _ := faults.Read("/etc/rig/faults", "/run/rig/faults")
-	devices := []string{"/dev/vda4"}
-	if set.Has(faults.TwoXFS) {
-		devices = append(devices, "/dev/vdb1")
-	}
 	if want != "" && want != "xfs" {
 		return 2
 	}
-	for _, device := range devices {
-		if slices.Contains(args, "device") {
-			fmt.Println(device)
-			continue
-		}
+	const device = "/dev/vda4"
+	if slices.Contains(args, "device") {
+		fmt.Println(device)
+	} else {
 		fmt.Printf("%s: LABEL=\"root\" TYPE=\"xfs\" PARTLABEL=\"root\"\n", device)
 	}
 	return 0

@@ -10,8 +10,6 @@ import (
 	"sync"
 	"syscall"
 	"time"
-
-	"opdev.io/guestcluster/test/rig/guest/faults"
 )
 
 const (
@@ -44,24 +42,12 @@ func newUnits(d *daemon) *units {
 	}
 	nothing := func() {}
 	add("NetworkManager.service", "Network Manager", d.network.start, nothing)
-	// Upstream: crc-org/crc, pkg/crc/network/nameservers.go, UpdateResolvFileOnInstance: old bundles lack the unit, which creates ovs-if-br-ex.
-	if !d.faults.Has(faults.NoOVS) {
-		add("ovs-configuration.service", "Configures OVS with proper host networking configuration", d.network.startOVS, nothing)
-	}
+	add("ovs-configuration.service", "Configures OVS with proper host networking configuration", d.network.startOVS, nothing)
 	add("chronyd.service", "NTP client/server", func(context.Context) error { return nil }, nothing)
 	dnsmasq := &program{args: []string{"/usr/sbin/dnsmasq", "--keep-in-foreground", "--log-facility=-"}, check: []string{"/usr/sbin/dnsmasq", "--test"}}
 	u.addProgram("dnsmasq.service", "DNS caching server.", dnsmasq)
-	switch {
-	case d.faults.Has(faults.SSHRefuse):
-	case d.faults.Has(faults.SSHHang):
-		add("sshd.service", "OpenSSH server daemon", d.hangSSH, nothing)
-	default:
-		sshd := &program{args: []string{"/usr/sbin/sshd", "-D", "-e"}, check: []string{"/usr/sbin/sshd", "-t"}}
-		u.addProgram("sshd.service", "OpenSSH server daemon", sshd)
-		if d.faults.Has(faults.SSHDrop) {
-			go d.dropSessions()
-		}
-	}
+	sshd := &program{args: []string{"/usr/sbin/sshd", "-D", "-e"}, check: []string{"/usr/sbin/sshd", "-t"}}
+	u.addProgram("sshd.service", "OpenSSH server daemon", sshd)
 	var stopKubelet context.CancelFunc
 	add("kubelet.service", "Kubernetes Kubelet", func(context.Context) (err error) {
 		stopKubelet, err = d.startKubelet()

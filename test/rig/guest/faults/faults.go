@@ -4,40 +4,24 @@ import (
 	"fmt"
 	"os"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 )
 
 // Names of faults. Those with a value are written NAME=VALUE.
 const (
-	SSHRefuse      = "ssh-refuse"       // nothing listens on port 22
-	SSHHang        = "ssh-hang"         // port 22 accepts and stays silent
-	SSHDrop        = "ssh-drop"         // cuts each session after its first command; =SECONDS after boot, default 30
-	SSHNewHostKey  = "ssh-new-host-key" // new host keys at every boot but the first
-	SSHOtherKey    = "ssh-other-key"    // the bundle's key is not authorized
-	SudoDenied     = "sudo-denied"      // core may not use sudo
-	NoOVS          = "no-ovs"           // ovs-configuration.service does not exist
-	TwoXFS         = "two-xfs"          // blkid shows a second xfs file system
-	KubeletFails   = "kubelet-fails"    // systemctl start kubelet fails
-	APINever       = "api-never"        // the API server never starts
-	CSRNever       = "csr-never"        // the kubelet asks for no certificate
-	CSRForeign     = "csr-foreign"      // strangers ask for certificates too
-	OperatorsNever = "operators-never"  // operator authentication stays degraded
-	MCONever       = "mco-never"        // no new machine config is applied
-	Certs          = "certs"            // =valid, near or expired: set at the first boot
-	Version        = "version"          // =4.20.5: the version that the cluster reports
-	Slow           = "slow"             // =N: every delay N times longer
+	SSHOtherKey    = "ssh-other-key"   // the bundle's key is not authorized
+	SudoDenied     = "sudo-denied"     // core may not use sudo
+	CSRForeign     = "csr-foreign"     // strangers ask for certificates too
+	OperatorsNever = "operators-never" // operator authentication stays degraded
+	Certs          = "certs"           // =valid, near or expired: set at the first boot
+	Version        = "version"         // =4.20.5: the version that the cluster reports
 
 	OperatorsDownAfterReboot = "operators-down-after-reboot" // from the second boot on, only etcd and the API server run
 	IngressExpired           = "ingress-expired"             // the bundle's ingress certificate has expired
 	NeedsProxy               = "needs-proxy"                 // operator image-registry is degraded until proxy/cluster is set
 )
 
-var all = []string{
-	SSHRefuse, SSHHang, SSHDrop, SSHNewHostKey, SSHOtherKey, SudoDenied, NoOVS, TwoXFS, KubeletFails, APINever, CSRNever,
-	CSRForeign, OperatorsNever, MCONever, Certs, Version, Slow, OperatorsDownAfterReboot, IngressExpired, NeedsProxy,
-}
+var all = []string{SSHOtherKey, SudoDenied, CSRForeign, OperatorsNever, Certs, Version, OperatorsDownAfterReboot, IngressExpired, NeedsProxy}
 
 // Set is what a guest was told, by name.
 type Set map[string]string
@@ -79,17 +63,4 @@ func Read(files ...string) (Set, error) {
 func (s Set) Has(name string) bool {
 	_, ok := s[name]
 	return ok
-}
-
-// Number is the value of a fault, or the default.
-func (s Set) Number(name string, otherwise int) int {
-	if n, err := strconv.Atoi(s[name]); err == nil && n > 0 {
-		return n
-	}
-	return otherwise
-}
-
-// Delay is d, longer on a slow guest.
-func (s Set) Delay(d time.Duration) time.Duration {
-	return d * time.Duration(s.Number(Slow, 1))
 }

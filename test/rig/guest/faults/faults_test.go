@@ -4,18 +4,17 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
-	"time"
 )
 
 func TestParseRefusesUnknownNames(t *testing.T) {
-	if _, err := Parse([]string{"ssh-refuse", "ssh-refused"}); err == nil {
+	if _, err := Parse([]string{"sudo-denied", "sudo-deny"}); err == nil {
 		t.Error("a misspelt fault passed")
 	}
 }
 
 func TestLaterFilesWin(t *testing.T) {
 	dir := t.TempDir()
-	for name, text := range map[string]string{"disk": "# a comment with words\nslow=2\ncerts=near", "start": "slow=3,mco-never\n"} {
+	for name, text := range map[string]string{"disk": "# a comment with words\nversion=4.20.1\ncerts=near", "start": "version=4.20.2,sudo-denied\n"} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
@@ -24,7 +23,7 @@ func TestLaterFilesWin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if set[Certs] != "near" || !set.Has(MCONever) || set.Delay(time.Second) != 3*time.Second {
+	if set[Certs] != "near" || !set.Has(SudoDenied) || set[Version] != "4.20.2" {
 		t.Errorf("got %v", set)
 	}
 }

@@ -6,7 +6,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/test/rig/standins/faults"
 	"opdev.io/guestcluster/test/rig/standins/objects"
 )
 
@@ -57,8 +56,6 @@ func (d *decision) ready(f facts, running objects.Condition) objects.Condition {
 func (d *decision) running(f facts) objects.Condition {
 	c := objects.Condition{Type: Running, Status: metav1.ConditionFalse}
 	switch {
-	case f.faults.Has(faults.FailFinally) && d.status.Phase == Failed:
-		c.Reason, c.Message = "Error", f.faults[faults.FailFinally]
 	case f.transfer.state == failed:
 		c.Reason, c.Message = "Error", f.transfer.message
 	case d.status.Phase == Succeeded || d.status.Phase == RebindInProgress:

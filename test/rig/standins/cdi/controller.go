@@ -144,9 +144,6 @@ func (c *Controller) observe(volume *DataVolume) (facts, error) {
 		}
 	}
 	f.populator = volume.clones()
-	if flow := f.faults[faults.Population]; flow != "" {
-		f.populator = flow == "populator"
-	}
 	if f.claim != nil {
 		f.populator = f.claim.Spec.DataSourceRef != nil
 		f.waits = c.waits(volume, f.claim)

@@ -25,7 +25,6 @@ const writeChunk = 64 << 10
 const (
 	cannotConnect = "Unable to connect to http data source"
 	cannotInspect = "Unable to obtain information about data source"
-	noSpace       = "Unable to write to file: no space left on device"
 )
 
 var qcow2Magic = []byte("QFI\xfb")

@@ -137,14 +137,8 @@ func (c *Controller) start(ctx context.Context, f facts) error {
 	if err != nil {
 		return err
 	}
-	if extra, err := time.ParseDuration(f.faults[faults.Slow]); err == nil {
-		work = slowly(work, extra)
-	}
 	size := usable(requested(&f.claim.Spec))
 	c.transfers.start(ctx, f.volume.UID, f.volume.Status.RestartCount, func(ctx context.Context, report func(done, total int64)) error {
-		if err := c.fault(f.volume); err != nil {
-			return err
-		}
 		if err := errors.Join(os.MkdirAll(dir, 0o777), os.Chmod(dir, 0o777)); err != nil {
 			return fmt.Errorf("make the volume's directory: %w", err)
 		}
@@ -153,23 +147,6 @@ func (c *Controller) start(ctx context.Context, f facts) error {
 		}
 		return settleImage(dir, size, !f.volume.clones() || !f.faults.Has(faults.NoExpansion))
 	})
-	return nil
-}
-
-// fault is asked before each attempt, so that lifting a fault heals.
-func (c *Controller) fault(volume *DataVolume) error {
-	current := c.faults(volume)
-	if object, err := c.dataVolumes.ByNamespace(volume.Namespace).Get(volume.Name); err == nil {
-		if newer, err := objects.Read[DataVolume](object); err == nil {
-			current = c.faults(newer)
-		}
-	}
-	switch {
-	case current.Has(faults.Fail):
-		return importError(current[faults.Fail])
-	case current.Has(faults.NoSpace):
-		return importError(noSpace)
-	}
 	return nil
 }
 
@@ -275,8 +252,3 @@ func (c *Controller) sweep(alive map[types.UID]bool) error {
 	}
 	return err
 }
-
-// importError is a message in CDI's own words.
-type importError string
-
-func (e importError) Error() string { return string(e) }

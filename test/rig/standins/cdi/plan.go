@@ -65,9 +65,6 @@ func decide(f facts, now metav1.Time) decision {
 	case !metav1.IsControlledBy(f.claim, f.volume):
 		d.warn("ErrResourceExists", fmt.Sprintf("Resource %q already exists and is not managed by DataVolume", f.claim.Name))
 		d.status.Phase = Pending
-	case f.faults.Has(faults.FailFinally):
-		d.status.Phase, d.status.ClaimName = Failed, f.claim.Name
-		d.inform(verb(f)+"Failed", message(f, "failed"))
 	default:
 		d.withClaim(f)
 	}
@@ -126,8 +123,6 @@ func (d *decision) transfer(f facts) {
 			message: fmt.Sprintf("pod %s using PersistentVolumeClaim %s", f.users[0], f.source.Name),
 		}
 		d.do = lookAgain
-	case idle && f.faults.Has(faults.Stall):
-		d.enter(f)
 	case idle:
 		d.enter(f)
 		d.do = startTransfer

@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/test/rig/standins/faults"
 	"opdev.io/guestcluster/test/rig/standins/objects"
 )
 
@@ -50,9 +49,6 @@ type row struct {
 }
 
 func TestDecide(t *testing.T) {
-	fault := func(name, value string) func(*facts) {
-		return func(f *facts) { f.faults, f.source = faults.Faults{name: value}, golden }
-	}
 	moves := func(s transferState) func(*facts) {
 		return func(f *facts) { f.transfer, f.source = s, golden }
 	}
@@ -97,20 +93,12 @@ func TestDecide(t *testing.T) {
 			change: func(f *facts) { f.source = larger }, do: lookAgain, event: "ErrIncompatiblePVC",
 		},
 		{
-			name: "a stalled clone seems to run", phase: CloneScheduled, source: cloning, claim: boundClaim, change: fault(faults.Stall, "true"),
-			want: CloneInProgress, event: "CloneInProgress", running: "Pod is running",
-		},
-		{
 			name: "a failed attempt is no failed phase", phase: ImportInProgress, source: importing, claim: boundClaim,
 			change: moves(transferState{state: failed, message: "no route", restarts: 3}), want: ImportInProgress, event: "Error", running: "Error",
 		},
 		{
 			name: "a wrong checksum is", phase: ImportInProgress, source: importing, claim: boundClaim,
 			change: moves(transferState{state: failed, message: "checksum mismatch", fatal: true}), want: Failed, event: "Error", running: "Error",
-		},
-		{
-			name: "a fault may fail for good", phase: Pending, source: cloning, claim: pendingClaim, change: fault(faults.FailFinally, "broken"),
-			want: Failed, event: "CloneFailed", running: "Error",
 		},
 		{
 			name: "a filled claim is handed over", phase: CloneInProgress, source: cloning, claim: pendingClaim,

@@ -1,9 +1,6 @@
 package cdi
 
 import (
-	"context"
-	"time"
-
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
 )
@@ -38,21 +35,5 @@ func noteCopy(claim *corev1.PersistentVolumeClaim, populator bool) {
 	claim.Annotations[annotationCloneType] = "copy"
 	if !populator {
 		claim.Annotations[annotationFallback] = "In tree storage class does not support snapshot/clone"
-	}
-}
-
-// slowly lengthens an attempt by a duration, during which progress grows steadily.
-func slowly(work attempt, extra time.Duration) attempt {
-	return func(ctx context.Context, report func(done, total int64)) error {
-		const steps = 100
-		for i := range int64(steps) {
-			report(i, steps)
-			select {
-			case <-ctx.Done():
-				return ctx.Err()
-			case <-time.After(extra / steps):
-			}
-		}
-		return work(ctx, func(int64, int64) {})
 	}
 }

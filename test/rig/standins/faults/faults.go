@@ -4,35 +4,16 @@ import "strings"
 
 const prefix = "rig.guestcluster.opdev.io/"
 
-// What a DataVolume may be told.
+// NoExpansion leaves a DataVolume's clone at the size of its source, as KubeVirt before 1.9 does without the gate ExpandDisks.
+const NoExpansion = prefix + "no-expansion"
+
+// Guest is a list that a VirtualMachine's launcher hands to the guest.
+const Guest = prefix + "guest-faults"
+
+// What a HostedCluster may be told.
 const (
-	// Stall stops before any byte moves.
+	// Stall keeps the control plane from being created.
 	Stall = prefix + "stall"
-	// Slow lengthens a transfer by the duration that is its value.
-	Slow = prefix + "slow"
-	// Fail ends every attempt with the message that is its value.
-	Fail = prefix + "fail"
-	// FailFinally makes the phase Failed with the message that is its value.
-	FailFinally = prefix + "fail-finally"
-	// NoSpace ends every attempt for lack of space.
-	NoSpace = prefix + "no-space"
-	// NoExpansion leaves a clone at the size of its source, as KubeVirt before 1.9 does without the gate ExpandDisks.
-	NoExpansion = prefix + "no-expansion"
-	// Population is "populator" or "legacy": how volumes that wait for a
-	// consumer are filled, and so which phase tells that they wait.
-	Population = prefix + "population"
-)
-
-// What a VirtualMachine may be told, besides Stall.
-const (
-	// NoAddress keeps the interfaces of a running instance empty.
-	NoAddress = prefix + "no-address"
-	// Guest is a list that the launcher hands to the guest.
-	Guest = prefix + "guest-faults"
-)
-
-// What a HostedCluster may be told, besides Stall.
-const (
 	// InvalidRelease is the message with which the release image is refused,
 	// by a NodePool too.
 	InvalidRelease = prefix + "invalid-release"
@@ -48,8 +29,6 @@ const (
 
 // What a NodePool may be told besides.
 const (
-	// AvailableBeforeNodes keeps the nodes away.
-	AvailableBeforeNodes = prefix + "available-before-nodes"
 	// LoseNode makes the first node NotReady.
 	LoseNode = prefix + "lose-node"
 	// PrivateCA keeps nodes from joining unless their cluster has a trust bundle.

@@ -136,7 +136,7 @@ func (d *poolDecision) conditions(f poolFacts, now metav1.Time) {
 // plane gives them at once, where real machines need ten minutes.
 func nodesOf(p *nodePool, cluster *hostedCluster, told faults.Faults) []node {
 	available := objects.Is(cluster.Status.Conditions, "Available", metav1.ConditionTrue) || p.Status.Version != ""
-	if !available || !canJoin(p, cluster, told) || told.Has(faults.AvailableBeforeNodes) || p.Status.Version == "" && told.Has(faults.InvalidRelease) {
+	if !available || !canJoin(p, cluster, told) || p.Status.Version == "" && told.Has(faults.InvalidRelease) {
 		return nil
 	}
 	var nodes []node

@@ -60,7 +60,6 @@ func TestNodesOf(t *testing.T) {
 	}{
 		{"no control plane, no nodes", clusterWith(same), "", 0, 0},
 		{"an available one has them all", available, "", 2, 2},
-		{"they can be kept away", available, faults.AvailableBeforeNodes, 0, 0},
 		{"one can be lost", available, faults.LoseNode, 2, 1},
 		{"a refused release gives none", available, faults.InvalidRelease, 0, 0},
 	} {

@@ -72,7 +72,7 @@ func (f instanceFacts) action() instanceAction {
 		return deleteTemporary
 	case f.instance.final() || !f.instance.unprocessed() || f.launcher != nil || f.temporary != nil || f.missing != "":
 		return leaveInstance
-	case f.faults.Has(faults.Stall) || !f.ready():
+	case !f.ready():
 		return leaveInstance
 	case waits:
 		return createTemporary
@@ -140,9 +140,6 @@ func started(pod *corev1.Pod) bool {
 // the pod's address stands for the guest's.
 // Upstream: pkg/network/setup/netstat.go, updateIfacesStatusFromPodCache.
 func (f instanceFacts) addresses() []address {
-	if f.faults.Has(faults.NoAddress) {
-		return nil
-	}
 	var all []address
 	for _, i := range f.instance.Spec.Domain.Devices.Interfaces {
 		a := address{

@@ -7,7 +7,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/test/rig/standins/cdi"
-	"opdev.io/guestcluster/test/rig/standins/faults"
 	"opdev.io/guestcluster/test/rig/standins/objects"
 )
 
@@ -48,7 +47,6 @@ func TestDecideInstance(t *testing.T) {
 		{"it goes when the disk is bound", instanceFacts{instance: instanceIn(pending), volumes: clones, temporary: podIn(corev1.PodRunning)}, deleteTemporary, pending},
 		{"a disk that is being filled keeps the launcher back", instanceFacts{instance: instanceIn(pending), volumes: clones}, leaveInstance, pending},
 		{"so does a missing claim", instanceFacts{instance: instanceIn(pending), missing: "disk"}, leaveInstance, pending},
-		{"and a stall", instanceFacts{instance: instanceIn(pending), volumes: ready, faults: faults.Faults{faults.Stall: "true"}}, leaveInstance, pending},
 		{"a disk that failed for good fails the instance", instanceFacts{instance: instanceIn(pending), volumes: []*cdi.DataVolume{dataVolume(cdi.Failed)}}, leaveInstance, failed},
 		{"a launcher is being scheduled", instanceFacts{instance: instanceIn(pending), launcher: podIn(corev1.PodPending)}, leaveInstance, scheduling},
 		{"a started launcher is handed to the node", instanceFacts{instance: instanceIn(scheduling), launcher: podIn(corev1.PodRunning)}, leaveInstance, scheduled},
@@ -81,10 +79,6 @@ func TestAddressIsThePodsWhileTheGuestRuns(t *testing.T) {
 	got := decideInstance(f, start).status.Interfaces
 	if len(got) != 1 || got[0].IP != "10.244.0.9" || got[0].Source != "domain" || got[0].Name != "default" {
 		t.Errorf("got %+v", got)
-	}
-	f.faults = faults.Faults{faults.NoAddress: "true"}
-	if got := decideInstance(f, start).status.Interfaces; got != nil {
-		t.Errorf("got %+v in spite of the fault", got)
 	}
 	f = runningFacts()
 	f.instance.Status.Phase = scheduling

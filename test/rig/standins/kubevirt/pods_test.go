@@ -24,7 +24,7 @@ func templated() *instance {
 }
 
 func TestLauncherPod(t *testing.T) {
-	pod := buildPod(templated(), Images{Launcher: "launcher", Pause: "pause"}, faults.Faults{faults.Guest: "ssh-refuse"}, false)
+	pod := buildPod(templated(), Images{Launcher: "launcher", Pause: "pause"}, faults.Faults{faults.Guest: "sudo-denied"}, false)
 	for name, want := range map[string]string{
 		"guestcluster.opdev.io/endpoint": "uid", labelApp: "virt-launcher", labelCreatedBy: "instance",
 		"vm.kubevirt.io/name": "disk", "vmi.kubevirt.io/id": "disk",
@@ -34,7 +34,7 @@ func TestLauncherPod(t *testing.T) {
 		}
 	}
 	compute := pod.Spec.Containers[0]
-	want := []string{"/launcher", "--name=disk", "--disk=" + disks + "/root/disk.img", "--faults=ssh-refuse"}
+	want := []string{"/launcher", "--name=disk", "--disk=" + disks + "/root/disk.img", "--faults=sudo-denied"}
 	if !slices.Equal(compute.Command, want) || !*compute.SecurityContext.Privileged {
 		t.Errorf("got command %v, security context %v", compute.Command, compute.SecurityContext)
 	}
