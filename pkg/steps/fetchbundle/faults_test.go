@@ -12,7 +12,6 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
@@ -136,29 +135,6 @@ func TestAProxyIsUsed(t *testing.T) {
 	}
 	if got := <-asked; got != "CONNECT mirror.openshift.com:443" {
 		t.Errorf("the proxy was asked for %q", got)
-	}
-}
-
-func TestVolumesWithoutRoom(t *testing.T) {
-	for name, tt := range map[string]struct {
-		size int
-		text string
-	}{
-		"too small": {1 << 20, "the golden volume's file system only 1048576: set a larger goldenVolumeSize"},
-		"full":      {8 << 20, "no space left on device: set a larger goldenVolumeSize"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			b := newBench(t)
-			b.step.SHA256 = bundletest.SHA256(bundletest.Default())
-			command, out := b.alone(t.TempDir(), fmt.Sprintf("ALONE_SIZE=%d", tt.size))
-			command.SysProcAttr = &syscall.SysProcAttr{
-				Cloneflags:  syscall.CLONE_NEWUSER | syscall.CLONE_NEWNS,
-				UidMappings: []syscall.SysProcIDMap{{HostID: os.Getuid(), Size: 1}}, GidMappings: []syscall.SysProcIDMap{{HostID: os.Getgid(), Size: 1}},
-			}
-			if err := command.Run(); err == nil || !strings.Contains(out.String(), tt.text) || strings.Contains(out.String(), "the volume holds") {
-				t.Errorf("%v: %s", err, out)
-			}
-		})
 	}
 }
 

@@ -1,10 +1,6 @@
 package fetchbundle
 
-import (
-	"os"
-
-	"golang.org/x/sys/unix"
-)
+import "os"
 
 // flushSize is how much is written between two flushes; twice as much can be dirty. Dirty pages count toward
 // the step's memory limit, and the kernel may kill it before slow storage has taken them. Only tests change it.
@@ -41,13 +37,11 @@ func (f *flusher) wait() error {
 	return <-running
 }
 
-// flush syncs, because sync_file_range leaves pages of NFS uncommitted, and then drops the clean pages.
 func flush(files []*os.File) error {
 	for _, file := range files {
-		if err := unix.Fdatasync(int(file.Fd())); err != nil {
-			return os.NewSyscallError("fdatasync", err)
+		if err := flushFile(file); err != nil {
+			return err
 		}
-		_ = unix.Fadvise(int(file.Fd()), 0, 0, unix.FADV_DONTNEED) // clean pages can be reclaimed anyway
 	}
 	return nil
 }

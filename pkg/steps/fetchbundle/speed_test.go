@@ -1,3 +1,5 @@
+//go:build integration && linux
+
 package fetchbundle
 
 import (
@@ -5,8 +7,6 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
-	"math"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -17,54 +17,8 @@ import (
 	"testing"
 	"time"
 
-	"golang.org/x/sys/unix"
-
 	"opdev.io/guestcluster/pkg/steps/bundle/bundletest"
 )
-
-// publicMirror stands for the URL that a bundle has if nobody gives one.
-const publicMirror = "public"
-
-// TestAlone is the step in a process of its own, for BenchmarkBundle and for
-// tests that end it: where the mirror is, and what for, stands in the environment.
-func TestAlone(t *testing.T) {
-	address := os.Getenv("ALONE_MIRROR")
-	if address == "" {
-		return
-	}
-	b := newBench(t)
-	b.step.Dial = (&net.Dialer{}).DialContext
-	if b.step.SHA256 = os.Getenv("ALONE_SHA256"); address != publicMirror {
-		b.step.BundleURL = address
-	}
-	b.step.CABundle, b.step.VolumeDir = os.Getenv("ALONE_CA"), os.Getenv("ALONE_DIR")
-	b.step.KeysDir = os.Getenv("ALONE_KEYS")
-	b.step.Timeout, b.step.MaxBundleSize = time.Hour, "100Gi"
-	if os.Getenv("ALONE_UNFLUSHED") != "" {
-		flushSize = math.MaxInt64
-	}
-	if size, err := strconv.Atoi(os.Getenv("ALONE_SIZE")); err == nil {
-		mountSmall(t, b.step.VolumeDir, size)
-	}
-	if err := b.step.Run(t.Context()); err != nil {
-		if left, _ := filepath.Glob(filepath.Join(b.step.VolumeDir, "disk*")); len(left) > 0 {
-			t.Errorf("the volume holds %q", left)
-		}
-		t.Fatal(err)
-	}
-}
-
-// mountSmall gives the step a file system of its own with two pages free.
-func mountSmall(t *testing.T, dir string, size int) {
-	t.Helper()
-	err := unix.Mount("volume", dir, "tmpfs", 0, fmt.Sprintf("size=%d", size))
-	if err == nil {
-		err = os.WriteFile(filepath.Join(dir, "other"), make([]byte, size-2*os.Getpagesize()), 0o600)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-}
 
 // cost is what one way of preparing a bundle takes.
 type cost struct {

@@ -100,7 +100,7 @@ func (d *disk) fits(virtual int64) error {
 	if err := unix.Fstatfs(int(d.raw.Fd()), &all); err != nil {
 		return explain("inspect golden volume", err)
 	}
-	if has := int64(all.Blocks) * all.Bsize; has < virtual {
+	if has := int64(all.Blocks) * int64(all.Bsize); has < virtual {
 		d.failed = syscall.ENOSPC
 		return step.UserError("the disk has %d bytes, the golden volume's file system only %d: set a larger goldenVolumeSize, or another storage class", virtual, has)
 	}
@@ -203,8 +203,8 @@ func (t *target) ReadAt(p []byte, offset int64) (int, error) {
 // Punch implements qcow2.Spool. Where a file system has no holes, the space is
 // free when the file is closed.
 func (t *target) Punch(offset, length int64) error {
-	err := unix.Fallocate(int(t.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, offset, length)
-	if errors.Is(err, unix.EOPNOTSUPP) || errors.Is(err, unix.ENOSYS) {
+	err := punchHole(t.File, offset, length)
+	if errors.Is(err, errors.ErrUnsupported) {
 		return nil
 	}
 	if err != nil {
