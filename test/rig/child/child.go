@@ -6,7 +6,6 @@ import (
 	"net"
 	"os"
 	"os/exec"
-	"runtime"
 	"syscall"
 	"time"
 )
@@ -29,7 +28,7 @@ func Start(binary, log string, args []string) (*Process, error) {
 	defer f.Close()
 	p := &Process{Name: args[0], log: log, done: make(chan struct{}), cmd: &exec.Cmd{
 		Path: binary, Args: args, Stdout: f, Stderr: f,
-		SysProcAttr: &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL, Setpgid: true},
+		SysProcAttr: &syscall.SysProcAttr{Setpgid: true},
 	}}
 	started := make(chan error)
 	go p.own(started)
@@ -39,17 +38,22 @@ func Start(binary, log string, args []string) (*Process, error) {
 	return p, nil
 }
 
-// own keeps its thread until the end: the kernel sends the parent-death signal
-// when the starting thread exits, not the process.
 func (p *Process) own(started chan<- error) {
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	err := p.cmd.Start()
+	defer close(p.done)
+	wait, err := startTied(p.cmd, syscall.SIGKILL)
 	started <- err
 	if err == nil {
-		_ = p.cmd.Wait()
+		_ = wait()
 	}
-	close(p.done)
+}
+
+// Run is cmd.Run, and the command gets the signal if this process ends first.
+func Run(cmd *exec.Cmd, signal syscall.Signal) error {
+	wait, err := startTied(cmd, signal)
+	if err != nil {
+		return err
+	}
+	return wait()
 }
 
 // PID is the child's process ID.
