@@ -16,6 +16,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"opdev.io/guestcluster/test/rig/child"
 )
 
 // GoFlags is the Makefile's GOFLAGS. A build with other compiler flags would compile every package again.
@@ -50,6 +52,9 @@ func New() (Builder, error) {
 // Ensure returns the directory that holds the program and its links, and
 // compiles it first when no earlier result has the same key.
 func (b Builder) Ensure(ctx context.Context, p Program) (string, error) {
+	if err := RequireTag("compile "+p.Name, "integration", "e2e"); err != nil {
+		return "", err
+	}
 	key, err := b.key(p)
 	if err != nil {
 		return "", err
@@ -87,12 +92,11 @@ func (b Builder) build(ctx context.Context, p Program, dir string) error {
 	cmd.Dir = b.moduleDir(p)
 	cmd.Env = append(os.Environ(), "GOFLAGS="+GoFlags, "GOWORK=off", "CGO_ENABLED="+map[bool]string{true: "1", false: "0"}[p.Cgo])
 	// A test that is killed would leave its build behind, and the next one starts
-	// the same beside it. The kernel watches the thread that starts it.
-	cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
-	runtime.LockOSThread()
-	defer runtime.UnlockOSThread()
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("compile %s in %s: %w\n%s", p.Name, cmd.Dir, err, out)
+	// the same beside it.
+	var out strings.Builder
+	cmd.Stdout, cmd.Stderr = &out, &out
+	if err := child.Run(cmd, syscall.SIGTERM); err != nil {
+		return fmt.Errorf("compile %s in %s: %w\n%s", p.Name, cmd.Dir, err, &out)
 	}
 	for _, link := range p.Links {
 		if err := os.Symlink(p.Name, filepath.Join(tmp, link)); err != nil {

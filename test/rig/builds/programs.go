@@ -33,6 +33,9 @@ var Kube = Program{
 	Links: []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"},
 }
 
+// ControllerManager is for a KUBEBUILDER_ASSETS that lacks it.
+var ControllerManager = kubernetes("cmd/kube-controller-manager")
+
 // Etcd is the etcd server.
 var Etcd = Program{Name: "etcd", Module: "third_party/etcd", Package: ".", Flags: []string{"-ldflags=-s -w"}}
 

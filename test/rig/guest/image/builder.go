@@ -1,3 +1,5 @@
+//go:build linux
+
 package image
 
 import (
@@ -30,6 +32,9 @@ type builder struct {
 
 // Build makes what is missing in the cache. Processes take turns.
 func Build(ctx context.Context, programs builds.Builder, cache string) (Parts, error) {
+	if err := builds.RequireTag("install packages and build a guest's disk", "e2e"); err != nil {
+		return Parts{}, err
+	}
 	b := &builder{programs: programs, cache: cache, log: programs.Log}
 	if b.log == nil {
 		b.log = func(string, ...any) {}
