@@ -1,12 +1,13 @@
+//go:build (integration || e2e) && linux
+
 package install
 
 import (
 	"context"
-	"path/filepath"
 	"testing"
 
 	"opdev.io/guestcluster/test/internal/server"
-	"opdev.io/guestcluster/test/rig/builds"
+	"opdev.io/guestcluster/test/rig/apiserver"
 )
 
 const uninstall = "bash hack/uninstall.sh "
@@ -47,11 +48,9 @@ func withoutNodes(t *testing.T) (*server.Server, shell) {
 	api, err := server.Start(context.Background(), server.Options{Tekton: true, ControllerManager: true})
 	must(t, err)
 	t.Cleanup(func() { must(t, api.Stop()) })
-	builder, err := builds.New()
+	kubectl, err := apiserver.Kubectl(t.Context())
 	must(t, err)
-	kube, err := builder.Ensure(t.Context(), builds.Kube)
-	must(t, err)
-	return api, inRepository(t, "-i", "KUBECONFIG="+api.Kubeconfig, "HOME="+t.TempDir(), "PATH="+onlyPrograms(t, filepath.Join(kube, "kubectl"), "bash", "sleep"))
+	return api, inRepository(t, "-i", "KUBECONFIG="+api.Kubeconfig, "HOME="+t.TempDir(), "PATH="+onlyPrograms(t, kubectl, "bash", "sleep"))
 }
 
 // installedWithoutNodes returns a shell for an API server on which the controller never runs.

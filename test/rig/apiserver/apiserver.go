@@ -12,7 +12,6 @@ import (
 
 	"k8s.io/client-go/rest"
 
-	"opdev.io/guestcluster/test/rig/builds"
 	"opdev.io/guestcluster/test/rig/child"
 	"opdev.io/guestcluster/test/rig/controlplane"
 	"opdev.io/guestcluster/test/rig/pki"
@@ -54,16 +53,20 @@ type Server struct {
 
 	ids       controlplane.Identities
 	plan      controlplane.Plan
-	kube      string
+	log       func(format string, args ...any)
 	token     string
 	processes []*process
 	temporary bool
 }
 
 // Start runs a control plane and returns when it answers. The programs come
-// from the rig's cache; the first call ever compiles them.
+// from KUBEBUILDER_ASSETS, or else from the rig's cache, for which the first call ever compiles them.
 func Start(ctx context.Context, options Options) (*Server, error) {
-	kube, etcd, err := programs(ctx, options)
+	etcd, err := find(ctx, Etcd, options.Log)
+	if err != nil {
+		return nil, err
+	}
+	kube, err := find(ctx, APIServer, options.Log)
 	if err != nil {
 		return nil, err
 	}
@@ -116,22 +119,8 @@ func (s *Server) Stop() error {
 	return os.RemoveAll(s.Dir)
 }
 
-func programs(ctx context.Context, options Options) (kube, etcd string, err error) {
-	builder, err := builds.New()
-	if err != nil {
-		return "", "", err
-	}
-	builder.Log = options.Log
-	etcd, err = builder.Ensure(ctx, builds.Etcd)
-	if err != nil {
-		return "", "", err
-	}
-	kube, err = builder.Ensure(ctx, builds.Kube)
-	return kube, etcd, err
-}
-
 func start(ctx context.Context, options Options, kube, etcd string) (_ *Server, err error) {
-	server := &Server{Dir: options.Dir, temporary: options.Dir == ""}
+	server := &Server{Dir: options.Dir, log: options.Log, temporary: options.Dir == ""}
 	if server.temporary {
 		if server.Dir, err = os.MkdirTemp("", "rig-apiserver-"); err != nil {
 			return nil, fmt.Errorf("make a state directory: %w", err)
@@ -155,11 +144,10 @@ func start(ctx context.Context, options Options, kube, etcd string) (_ *Server, 
 	if options.Watcher { // a watch that has seen nothing for long goes on from where it was
 		etcdArgs, apiArgs = append(etcdArgs, "--auto-compaction-retention=0"), append(apiArgs, uncompacted)
 	}
-	if err := server.run(Etcd, filepath.Join(etcd, "etcd"), etcdArgs); err != nil {
+	if err := server.run(Etcd, etcd, etcdArgs); err != nil {
 		return nil, err
 	}
-	kube = filepath.Join(kube, "kube")
-	server.plan, server.kube = plan, kube
+	server.plan = plan
 	if err := server.run(APIServer, kube, apiArgs); err != nil {
 		return nil, err
 	}
@@ -174,7 +162,7 @@ func start(ctx context.Context, options Options, kube, etcd string) (_ *Server, 
 	if !options.ControllerManager {
 		return server, nil
 	}
-	return server, server.runControllerManager()
+	return server, server.runControllerManager(ctx)
 }
 
 // runWatcher starts the second kube-apiserver after the first has made what
@@ -221,18 +209,22 @@ func (s *Server) identify(plan controlplane.Plan) (err error) {
 // StartControllerManager is Options.ControllerManager for a test that first installs CRDs: garbage
 // collection and quotas find a later kind only after up to 30 s. It returns when the controllers work.
 func (s *Server) StartControllerManager(ctx context.Context) error {
-	if err := s.runControllerManager(); err != nil {
+	if err := s.runControllerManager(ctx); err != nil {
 		return err
 	}
 	return s.waitAnswer(ctx, s.Config, "/api/v1/namespaces/default/serviceaccounts/default")
 }
 
 // runControllerManager lifts the rate limit, at which parallel tests would share 20 deletions a second.
-func (s *Server) runControllerManager() error {
+func (s *Server) runControllerManager(ctx context.Context) error {
+	binary, err := find(ctx, controllerManager, s.log)
+	if err != nil {
+		return err
+	}
 	file := filepath.Join(s.Dir, "controllers.kubeconfig")
 	if err := s.ids.WriteKubeconfig(file, "controllers", s.plan.URL()); err != nil {
 		return err
 	}
 	args := append(s.plan.ControllerManagerArgs(file), "--secure-port=0", "--kube-api-qps=1000", "--kube-api-burst=2000")
-	return s.run("kube-controller-manager", s.kube, args)
+	return s.run(controllerManager, binary, args)
 }

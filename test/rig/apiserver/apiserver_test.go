@@ -1,3 +1,5 @@
+//go:build integration
+
 package apiserver_test
 
 import (
@@ -13,9 +15,6 @@ import (
 )
 
 func TestStart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd and kube-apiserver")
-	}
 	ctx := context.Background()
 	server, err := apiserver.Start(ctx, apiserver.Options{Log: t.Logf})
 	if err != nil {
@@ -42,9 +41,6 @@ func TestStart(t *testing.T) {
 }
 
 func TestRestart(t *testing.T) {
-	if testing.Short() {
-		t.Skip("starts etcd and kube-apiserver")
-	}
 	t.Parallel()
 	ctx := context.Background()
 	server, err := apiserver.Start(ctx, apiserver.Options{Watcher: true, Log: t.Logf})
