@@ -11,6 +11,8 @@ import (
 	"regexp"
 	"strings"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // unwatched matches the paths that are not compared, with all below them.
@@ -34,7 +36,7 @@ var releaseRecord = regexp.MustCompile(`^/var/lib/guestcluster(/released)?$`)
 // fileVersion changes whenever the content of a file does.
 type fileVersion struct {
 	path    string
-	changed syscall.Timespec
+	changed unix.Timespec
 }
 
 // addFiles adds the files below root whose paths have a prefix.
@@ -71,7 +73,11 @@ func (in *Inspector) describe(outside, path string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	stat, content := info.Sys().(*syscall.Stat_t), ""
+	var stat unix.Stat_t
+	if err := unix.Lstat(outside, &stat); err != nil {
+		return "", &fs.PathError{Op: "lstat", Path: outside, Err: err}
+	}
+	content := ""
 	switch {
 	case info.Mode()&fs.ModeSymlink != 0:
 		content, err = os.Readlink(outside)

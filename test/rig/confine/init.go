@@ -1,9 +1,10 @@
+//go:build linux
+
 package confine
 
 import (
 	"errors"
 	"fmt"
-	"io"
 	"net"
 	"os"
 	"os/exec"
@@ -153,22 +154,4 @@ func forward(listener net.Listener, target string) {
 			Splice(outside, inside)
 		}()
 	}
-}
-
-// Splice copies both ways until both ends are done, and closes both.
-func Splice(a, b net.Conn) {
-	done := make(chan struct{})
-	pipe := func(to, from net.Conn) {
-		_, _ = io.Copy(to, from)
-		if half, ok := to.(interface{ CloseWrite() error }); ok {
-			_ = half.CloseWrite()
-		}
-		done <- struct{}{}
-	}
-	go pipe(a, b)
-	go pipe(b, a)
-	<-done
-	<-done
-	_ = a.Close()
-	_ = b.Close()
 }

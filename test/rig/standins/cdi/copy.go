@@ -35,7 +35,7 @@ func clone(ctx context.Context, from, to string, report func(done, total int64))
 		return fmt.Errorf("create the target image: %w", err)
 	}
 	defer target.Close()
-	if unix.IoctlFileClone(int(target.Fd()), int(source.Fd())) == nil {
+	if shareBlocks(target, source) == nil {
 		return nil
 	}
 	if err := target.Truncate(info.Size()); err != nil {
@@ -91,8 +91,7 @@ func nextData(f *os.File, offset, size int64) (start, end int64, err error) {
 }
 
 func copyRange(target, source *os.File, offset, length int64) (int64, error) {
-	from, to := offset, offset
-	n, err := unix.CopyFileRange(int(source.Fd()), &from, int(target.Fd()), &to, int(length), 0)
+	n, err := copyInKernel(target, source, offset, length)
 	if err == nil && n > 0 {
 		return int64(n), nil
 	}

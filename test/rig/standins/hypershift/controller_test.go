@@ -1,3 +1,5 @@
+//go:build integration
+
 package hypershift
 
 import (
@@ -69,9 +71,6 @@ type world struct {
 }
 
 func newWorld(t *testing.T) world {
-	if testing.Short() {
-		t.Skip("starts etcd and kube-apiserver")
-	}
 	server, err := apiserver.Start(t.Context(), apiserver.Options{ControllerManager: true, Log: t.Logf})
 	if err != nil {
 		t.Fatal(err)

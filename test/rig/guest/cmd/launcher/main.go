@@ -1,3 +1,5 @@
+//go:build linux
+
 // Command launcher runs one guest from a disk image, as virt-launcher does: it
 // forwards ports 22, 80, 443 and 6443 while the guest listens on them. SIGTERM
 // presses the power button, SIGHUP the reset button; it ends with the guest.
