@@ -4,6 +4,8 @@ if [ "$(uname -sm)" != "Linux x86_64" ]; then
   problem="needs Linux on x86_64, and this is $(uname -sm)"
 elif ! command -v apt-get >/dev/null; then
   problem="installs Debian packages, and this system has no apt-get"
+elif ! grep -qsx ID=debian "${OS_RELEASE:-/etc/os-release}" && ! apt-cache show linux-image-cloud-amd64 >/dev/null 2>&1; then
+  problem="needs Debian's kernel package linux-image-cloud-amd64 for its guests, and this system does not offer it"
 elif [ "$(id -u)" != 0 ]; then
   problem="needs root, because it runs a kubelet and installs packages"
 else
@@ -14,7 +16,8 @@ fi
 cat >&2 <<EOF
 The test cluster $problem.
 Use a Debian machine or VM as root. These work here:
-  make unit            the tests that need no cluster
+  go test ./...        the tests that need only Go, as does make unit
+  make test            those, and the tests on a real API server
   docs/quickstart.md   a first lease on any cluster with Tekton, such as kind
 EOF
 exit 2

@@ -1,3 +1,5 @@
+//go:build integration && linux
+
 package main
 
 import (
@@ -7,11 +9,6 @@ import (
 	"strings"
 	"testing"
 )
-
-// debianRoot returns programs that pass hack/preflight.sh, with these scripts as make and go.
-func debianRoot(makeScript, goScript string) map[string]string {
-	return map[string]string{"uname": "echo Linux x86_64", "id": "echo 0", "apt-get": "exit 9", "make": makeScript, "go": goScript}
-}
 
 func TestBenchRefuses(t *testing.T) {
 	dir := t.TempDir()

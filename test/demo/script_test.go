@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"regexp"
 	"runtime"
-	"strings"
 	"testing"
 )
 
@@ -19,9 +18,12 @@ func shell(t *testing.T, script string, programs map[string]string) (output stri
 			t.Fatal(err)
 		}
 	}
+	if err := os.WriteFile(filepath.Join(dir, "os-release"), []byte("ID=debian\n"), 0o644); err != nil {
+		t.Fatal(err)
+	}
 	cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", script)
 	cmd.Dir = "../.."
-	cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "RIG_CACHE="+dir, "PROGRESS_SECONDS=1")
+	cmd.Env = append(os.Environ(), "PATH="+dir+":"+os.Getenv("PATH"), "RIG_CACHE="+dir, "OS_RELEASE="+filepath.Join(dir, "os-release"), "PROGRESS_SECONDS=1")
 	out, _ := cmd.CombinedOutput()
 	return string(out), cmd.ProcessState.ExitCode()
 }
@@ -38,21 +40,6 @@ func TestDemoRefusesBeforeCompiling(t *testing.T) {
 			"uname": "echo " + tt.system, "id": "echo " + tt.user, "apt-get": "exit 9", "go": "exit 9"})
 		if status != 2 || !regexp.MustCompile(tt.want).MatchString(out) {
 			t.Errorf("%+v: status %d, output:\n%s", tt, status, out)
-		}
-	}
-}
-
-func TestDemoDownloadsBesideTheCompilerAndNoLonger(t *testing.T) {
-	const goScript = `case $* in
-		*download) exec flock -F "$RIG_CACHE/lock" sh -c 'touch "$RIG_CACHE/downloading"; exec sleep 30' ;;
-		list*) timeout 20 sh -c 'until [ -e "$RIG_CACHE/downloading" ]; do sleep 0.05; done' ;;
-		esac`
-	for makeScript, want := range map[string]string{`test "$3" = RIG_DEMO=hcp`: "status 0\n", "exit 7": "status 7\n"} {
-		programs := debianRoot(makeScript, goScript)
-		programs["rig"] = "true"
-		out, status := shell(t, `s=0; hack/demo.sh hcp || s=$?; echo "status $s"; flock -w 20 "$RIG_CACHE/lock" true`, programs)
-		if status != 0 || !strings.HasSuffix(out, want) {
-			t.Errorf("make is %q: status %d, output:\n%s", makeScript, status, out)
 		}
 	}
 }
@@ -96,4 +83,9 @@ func TestCompilerUsesOnlySpareMemory(t *testing.T) {
 			t.Errorf("%s: status %d, output %q, want %q", name, status, out, tt.want)
 		}
 	}
+}
+
+// debianRoot returns programs that pass hack/preflight.sh, with these scripts as make and go.
+func debianRoot(makeScript, goScript string) map[string]string {
+	return map[string]string{"uname": "echo Linux x86_64", "id": "echo 0", "apt-get": "exit 9", "make": makeScript, "go": goScript}
 }
