@@ -8,7 +8,7 @@ trap 'rm -f "$log"' EXIT
 grep -rHo --include='*_test.go' '^func Fuzz[A-Za-z0-9_]*' pkg internal | while IFS=: read -r file func; do
   name=${func#func }
   echo "== $name"
-  if ! go test -run '^$' -fuzz "^$name\$" -fuzztime "${TIME:-5s}" -fuzzminimizetime 10x "./$(dirname "$file")" </dev/null >"$log" 2>&1; then
+  if ! go test -tags integration -run '^$' -fuzz "^$name\$" -fuzztime "${TIME:-5s}" -fuzzminimizetime 10x "./$(dirname "$file")" </dev/null >"$log" 2>&1; then
     # Go itself fails a target whose time is over at a bad moment.
     if grep -q 'Failing input' "$log" || ! grep -q 'context deadline exceeded' "$log"; then
       cat "$log"

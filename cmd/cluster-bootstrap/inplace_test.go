@@ -10,7 +10,6 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -91,9 +90,6 @@ func TestInPlaceOutputUnpacksToTheAssets(t *testing.T) {
 	must(t, os.Symlink("../../outside", dir+"/tls/link"))
 	inPlace(t, dir, 0, "and root can read it (mode 0600)")
 
-	if out, err := exec.Command("ignition-validate", dir+"/master.ign").CombinedOutput(); err != nil || len(out) > 0 {
-		t.Errorf("ignition-validate: %v\n%s", err, out)
-	}
 	info, err := os.Stat(dir + "/master.ign")
 	must(t, err)
 	if info.Mode() != 0o600 || info.Size() > 20<<20 {

@@ -146,7 +146,7 @@ func (w *world) exec(out http.ResponseWriter, r *http.Request) {
 	}
 	defer conn.Close()
 	args := r.URL.Query()["command"]
-	command := exec.Command(args[0], args[1:]...)
+	command := exec.Command(filepath.Base(args[0]), args[1:]...) // this machine may have bash elsewhere
 	for _, variable := range pod.Spec.Containers[0].Env {
 		command.Env = append(command.Env, variable.Name+"="+variable.Value)
 	}

@@ -1,9 +1,7 @@
 package butane
 
 import (
-	"bytes"
 	"io/fs"
-	"os/exec"
 	"regexp"
 	"strings"
 	"testing"
@@ -101,16 +99,6 @@ var refused = map[string]string{
 	"systemd: {units: [{name: a.service, dropins: [{name: b}]}]}":                       `drop-in "b" of unit "a.service": name must`,
 }
 
-// validate runs Ignition's own validator, which hack/test.sh installs.
-func validate(t *testing.T, config []byte) {
-	t.Helper()
-	validator := exec.Command("ignition-validate", "-")
-	validator.Stdin = bytes.NewReader(config)
-	if out, err := validator.CombinedOutput(); err != nil || bytes.Contains(out, []byte("nused key")) {
-		t.Errorf("ignition-validate: %v\n%s\n%s", err, out, config)
-	}
-}
-
 func TestTranslation(t *testing.T) {
 	for input, want := range accepted {
 		for version, ignition := range map[string]string{"1.1.0": "3.1.0", "1.2.0": "3.2.0", "1.3.0": "3.2.0", "1.4.0": "3.3.0"} {
@@ -118,7 +106,6 @@ func TestTranslation(t *testing.T) {
 			if want := `{"ignition":{"version":"` + ignition + `"},` + want + "}\n"; string(got) != want {
 				t.Fatalf("%s: %v\n got %swant %s", input, err, got, want)
 			}
-			validate(t, got)
 		}
 	}
 }
@@ -139,20 +126,4 @@ func TestRefusals(t *testing.T) {
 			t.Errorf("%s: got %s%v, want %q", input, out, err, want)
 		}
 	}
-}
-
-// FuzzTranslate requires that Ignition accepts every output.
-func FuzzTranslate(f *testing.F) {
-	for _, inputs := range []map[string]string{accepted, refused} {
-		for input := range inputs {
-			f.Add(header + input)
-		}
-	}
-	f.Fuzz(func(t *testing.T, input string) {
-		if out, err := Translate([]byte(input), assets, true); err == nil {
-			validate(t, out)
-		} else if goType.MatchString(err.Error()) && !goType.MatchString(input) {
-			t.Error(err)
-		}
-	})
 }

@@ -4,12 +4,9 @@ import (
 	"bytes"
 	"context"
 	"encoding/base64"
-	"net"
 	"net/netip"
-	"os/exec"
 	"strings"
 	"testing"
-	"time"
 
 	"golang.org/x/net/dns/dnsmessage"
 
@@ -24,18 +21,6 @@ func (f shellFunc) Run(ctx context.Context, c sshconn.Command) (string, error)  
 func (f shellFunc) Change(ctx context.Context, c sshconn.Command) (string, error) { return f(ctx, c) }
 func (f shellFunc) Unit(ctx context.Context, _ string, c sshconn.Command) (string, error) {
 	return f(ctx, c)
-}
-
-// runLocally suits only scripts that change nothing.
-func runLocally(ctx context.Context, c sshconn.Command) (string, error) {
-	input, err := c.Encode()
-	if err != nil {
-		return "", err
-	}
-	bash := exec.CommandContext(ctx, "bash", "--norc", "-c", sshconn.Loader)
-	bash.Env, bash.Stdin = []string{"LC_ALL=C"}, strings.NewReader(input)
-	out, err := bash.Output()
-	return string(out), err
 }
 
 // answer replies as a server that knows only the record, and only to a whole query.
@@ -57,30 +42,6 @@ func (r dnsRecord) answer(query []byte) []byte {
 
 func dnsService(domain string) dnsRecord {
 	return dnsRecord{"kube-dns.kube-system.svc." + domain + ".", netip.MustParseAddr("10.96.0.10")}
-}
-
-func TestQueryIsOneDatagramForAnyDomain(t *testing.T) {
-	for _, domain := range []string{"cluster.local", "kubernetes.example", "a.tenletters"} {
-		record := dnsService(domain)
-		server, err := net.ListenUDP("udp4", &net.UDPAddr{IP: net.IPv4(127, 0, 0, 1)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer server.Close()
-		go func() {
-			datagram := make([]byte, 512)
-			if n, client, err := server.ReadFrom(datagram); err == nil {
-				_, _ = server.WriteTo(record.answer(datagram[:n]), client)
-			}
-		}()
-		reply, err := record.ask(t.Context(), shellFunc(runLocally), netip.MustParseAddrPort(server.LocalAddr().String()), time.Minute)
-		if err == nil {
-			err = record.check(reply)
-		}
-		if err != nil {
-			t.Errorf("%s: %v", domain, err)
-		}
-	}
 }
 
 func TestDNSReplyMustHaveTheAddress(t *testing.T) {

@@ -4,8 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -20,47 +18,6 @@ const (
 	unknownFlag  = "2026-01-01T00:00:00.2Z stderr F Error: unknown flag: --typo"
 	etcdDeadline = "2026-01-01T00:00:20.2Z stderr F Error creating leases"
 )
-
-func TestCrashesAreReadFromTheLatestLog(t *testing.T) {
-	dir := t.TempDir()
-	for file, text := range map[string]string{
-		"kubeadm.started": "",
-		"kube-system_kube-scheduler-a_1/kube-scheduler/9.log":  firstLine + etcdDeadline + "\n",
-		"kube-system_kube-scheduler-a_1/kube-scheduler/10.log": firstLine + unknownFlag + "\n",
-		"kube-system_kube-scheduler-a_2/kube-scheduler/0.log":  firstLine,
-		"kube-system_coredns-a_3/coredns/4.log":                firstLine,
-	} {
-		path := filepath.Join(dir, file)
-		if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	for _, tt := range []struct {
-		started time.Duration
-		running string
-		want    string
-	}{
-		{-time.Hour, "kubelet", "[kube-scheduler keeps exiting: starting Error: unknown flag: --typo]"},
-		{-time.Hour, "kube-scheduler", "[]"},
-		{time.Hour, "kubelet", "[]"},
-	} {
-		if err := os.Chtimes(dir+"/kubeadm.started", time.Time{}, time.Now().Add(tt.started)); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(dir+"/comm", []byte(tt.running+"\n"), 0o600); err != nil {
-			t.Fatal(err)
-		}
-		// This machine may run a control plane of its own.
-		script := strings.Replace(crashesScript, "/proc/[0-9]*", `"$logs"`, 1)
-		out, err := runLocally(t.Context(), sshconn.Command{Script: script, Vars: map[string]string{"logs": dir, "work_dir": dir}})
-		if got := fmt.Sprint(parseCrashes(out)); err != nil || got != tt.want {
-			t.Errorf("%+v: got %s: %v", tt, got, err)
-		}
-	}
-}
 
 func TestKubeadmEndsWhenAStaticPodCannotStart(t *testing.T) {
 	for name, tt := range map[string]struct {

@@ -194,11 +194,10 @@ func TestBastionRefusesAllHostsAtOnce(t *testing.T) {
 }
 
 func TestSharedBastionDoesNotBypassAPin(t *testing.T) {
-	d := newKeyDirectory(t)
-	d.generate("other", "-t ed25519")
+	other := strings.TrimSpace(string(ssh.MarshalAuthorizedKey(must(ssh.NewPublicKey(newKey().Public())))))
 	withBastion(t, func(t *testing.T, b *limitedBastion) {
 		b.runAll(0, "done<nil>")
-		b.wantRun(b.client(healthy, 0, d.public("other")), "HostKeyChanged")
+		b.wantRun(b.client(healthy, 0, other), "HostKeyChanged")
 	})
 }
 

@@ -2,6 +2,7 @@ package sshconn
 
 import (
 	"context"
+	"encoding/pem"
 	"errors"
 	"fmt"
 	"net"
@@ -19,7 +20,7 @@ import (
 // Until its home directory is mounted, the server rejects the key. It rejects every password.
 func TestBootingServerGetsTheKeyAgainButNoPassword(t *testing.T) {
 	const never = time.Hour
-	key := newKeyDirectory(t).generate("key", "-t ed25519")
+	key := string(pem.EncodeToMemory(must(ssh.MarshalPrivateKey(newKey(), ""))))
 	for name, c := range map[string]struct {
 		key, password string
 		// expected calls ExpectBoot, and seen logs in before the boot.

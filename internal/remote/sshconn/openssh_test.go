@@ -1,3 +1,5 @@
+//go:build integration
+
 package sshconn
 
 import (
@@ -23,19 +25,6 @@ import (
 
 // The tests named ...LikeOpenSSH give the same files to our client and to ssh, and let both log in to a server on loopback.
 
-func must[T any](value T, err error) T {
-	if err != nil {
-		panic(err)
-	}
-	return value
-}
-
-// keyDirectory is a folder in which ssh-keygen runs.
-type keyDirectory struct {
-	t    *testing.T
-	path string
-}
-
 func newKeyDirectory(t *testing.T) keyDirectory {
 	t.Helper()
 	if _, err := exec.LookPath("ssh-keygen"); err != nil {
@@ -55,15 +44,6 @@ func (d keyDirectory) keygen(args ...string) {
 
 func (d keyDirectory) read(name string) string {
 	return string(must(os.ReadFile(filepath.Join(d.path, name))))
-}
-
-func (d keyDirectory) write(name, content string) string {
-	d.t.Helper()
-	path := filepath.Join(d.path, name)
-	if err := os.WriteFile(path, []byte(content), 0o600); err != nil {
-		d.t.Fatal(err)
-	}
-	return path
 }
 
 // generate writes NAME and NAME.pub, and returns the private key.
