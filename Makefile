@@ -18,6 +18,10 @@ PRESET ?=
 MANIFESTS := -f config/ -f tasks/ -f pipelines/
 # A benchmark that prints a table of its own needs none of go test's lines.
 FIGURES := grep --line-buffered -vE '^(goos:|goarch:|pkg:|cpu:|PASS|ok |Benchmark)|ns/op'
+# The tags of the tests that need other programs, and of those that also need root or the rig.
+INTEGRATION := -tags integration
+E2E := -tags integration,e2e
+ALL_TAGS := -tags integration,e2e,kubevirt
 TOOL := go tool -modfile=hack/tools.mod
 
 .PHONY: help build generate fmt lint test unit faults soak fuzz e2e verify bench bench-bind bench-bundle test-qcow2 test-slow-volume demo deploy undeploy rig-deploy test-kubevirt tekton-bundle
@@ -34,30 +38,38 @@ generate: ## regenerate clients, deep copies, CRDs and docs/reference
 fmt: ## format the sources
 	gofmt -w $$(git ls-files '*.go')
 
-lint: ## run gofmt, go vet and staticcheck
+lint: ## run gofmt, go vet (also for macOS) and staticcheck
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "lint: run make fmt"; exit 1; }
-	go vet -tags e2e,kubevirt ./...
-	$(TOOL) staticcheck -tags e2e,kubevirt $$(go list -tags e2e,kubevirt ./... | grep -v /pkg/client/)
-	staticcheck=$$($(TOOL) -n staticcheck) && cd hack/release && go vet ./... && "$$staticcheck" ./...
+	go vet $(ALL_TAGS) ./...
+	GOOS=darwin GOARCH=arm64 go vet ./...
+	$(TOOL) staticcheck $(ALL_TAGS) $$(go list $(ALL_TAGS) ./... | grep -v /pkg/client/)
+	staticcheck=$$($(TOOL) -n staticcheck) && cd hack/release && go vet $(ALL_TAGS) ./... && "$$staticcheck" $(ALL_TAGS) ./...
 
 verify: ## check generated files, lint, shell scripts and API compatibility
 	hack/verify.sh
 
-# STAGES="unit faults" runs only those stages of test or test-all; not all need the rig.
+# STAGES="unit faults" runs only those stages of test, test-e2e or test-all. These need the rig, as does upgrade in test-all.
 STAGES ?=
-TEST_RIG := $(if $(filter-out unit fuzz promql release compat,$(or $(STAGES),all)),rig-hosts)
+RIG_STAGES := rig guests network hosts vm conformance capi e2e plain install
+E2E_STAGES := $(or $(STAGES),hosts e2e plain)
+# rig_for is the target that starts the rig, if a stage of its argument needs it.
+rig_for = $(if $(filter $(RIG_STAGES),$(1)),rig-hosts)
+ALL_RIG := $(if $(filter $(RIG_STAGES) upgrade,$(or $(STAGES),upgrade)),rig-hosts)
 
-.PHONY: test-all test-compat
-test test-all test-compat e2e: KUBEVIRT := played
-test test-all test-compat e2e: TEKTON := go.mod
-test test-all test-compat e2e: OPENSHIFT := yes
-test: $(TEST_RIG) ## start the rig and run the default tier of tests; STAGES="a b" selects stages
+.PHONY: test-e2e test-all test-compat
+test test-e2e test-all test-compat e2e: KUBEVIRT := played
+test test-e2e test-all test-compat e2e: TEKTON := go.mod
+test test-e2e test-all test-compat e2e: OPENSHIFT := yes
+test: $(call rig_for,$(STAGES)) ## run the default tier of tests, which needs no rig; STAGES="a b" selects stages
 	STAGES="$(STAGES)" hack/test.sh
 
-test-all: $(TEST_RIG) ## run all test stages that have not passed on this tree, with slow tests, fuzzing and the race detector; AFRESH=1 repeats all
+test-e2e: $(call rig_for,$(E2E_STAGES)) ## start the rig and run a lease of each type and the main tests of hosts; needs root
+	STAGES="$(E2E_STAGES)" hack/test.sh
+
+test-all: $(ALL_RIG) ## run all test stages that have not passed with their inputs, with slow tests, fuzzing and the race detector; AFRESH=1 repeats all
 	STAGES="$(STAGES)" hack/test.sh all
 
-test-compat: $(TEST_RIG) ## compare the APIs with each release, then upgrade from the newest on the rig; STAGES=compat needs no rig
+test-compat: $(ALL_RIG) ## compare the APIs with each release, then upgrade from the newest on the rig; STAGES=compat needs no rig
 	STAGES="$(or $(STAGES),compat upgrade)" hack/test.sh all
 
 .PHONY: test-install
@@ -72,36 +84,36 @@ faults: ## inject a fault at every API write and watch event, then test the muta
 	hack/faults.sh
 
 soak: ## run random fault traces for SOAK, 10m by default
-	FAULTS=all SOAK=$(or $(SOAK),10m) go test -count=1 -timeout 24h -run TestRandomTraces ./test/faults
+	FAULTS=all SOAK=$(or $(SOAK),10m) go test -count=1 $(INTEGRATION) -timeout 24h -run TestFaultsInRandomTraces ./test/broker
 
 fuzz: ## run each fuzz target for TIME, 10m by default
 	TIME=$(or $(TIME),10m) hack/fuzz.sh
 
 e2e: rig-hosts rig-pods rig-deploy ## run the end-to-end tests on the rig
-	$(TOOL) gotestsum --format-hide-empty-pkg -- -count=1 -p 1 -parallel 6 -tags e2e -timeout 90m ./test/conformance ./test/e2e/...
+	$(TOOL) gotestsum --format-hide-empty-pkg -- -count=1 -p 1 -parallel 6 $(E2E) -timeout 90m ./test/conformance ./test/e2e/...
 
 bench: ## benchmark pkg/plan and pkg/runs
 	go test -run '^$$' -bench . -benchmem ./pkg/plan/... ./pkg/runs/...
 
 bench-bind: ## benchmark binding against releases, plain writes and other brokers; CASE=burst or selector selects a case, ROUNDS=1 is a quick run
 	@set -o pipefail; CASE="$(CASE)" SIZES="$(SIZES)" ROUNDS="$(ROUNDS)" AGAINST="$(AGAINST)" PROFILES="$(abspath $(PROFILES))" \
-		go test -run '^$$' -bench 'Bind/$(CASE)' -benchtime 1x -timeout 6h ./test/bind | $(FIGURES)
+		go test $(INTEGRATION) -run '^$$' -bench 'Bind/$(CASE)' -benchtime 1x -timeout 6h ./test/bind | $(FIGURES)
 
 .PHONY: bench-growth
 bench-growth: ## compare the controller's costs for 100 and 1,000 Hosts, and for 20 and 200 runs; CASE=hosts or runs selects a case, ROUNDS=1 is a quick run
 	@set -o pipefail; SIZE="$(SIZE)" ROUNDS="$(ROUNDS)" PROFILES="$(abspath $(PROFILES))" \
-		go test -run '^$$' -bench 'Growth/$(CASE)' -benchtime 1x -timeout 3h ./test/growth | $(FIGURES)
+		go test $(INTEGRATION) -run '^$$' -bench 'Growth/$(CASE)' -benchtime 1x -timeout 3h ./test/growth | $(FIGURES)
 
 bench-bundle: ## benchmark bundle preparation against curl, sha256sum, tar and qemu-img
 	@hack/need.sh curl zstd qemu-img:qemu-utils
-	@set -o pipefail; SIZES="$(SIZES)" go test -run '^$$' -bench Bundle -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle | $(FIGURES)
+	@set -o pipefail; SIZES="$(SIZES)" go test $(INTEGRATION) -run '^$$' -bench Bundle -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle | $(FIGURES)
 
 .PHONY: cluster-bootstrap bench-bootstrap
 cluster-bootstrap: ## build bin/cluster-bootstrap, for an OpenShift bootstrap node
 	GOOS=linux go build -ldflags "-s -w -X opdev.io/guestcluster/internal/version.version=$$(git describe --tags --always --dirty 2>/dev/null)" -o bin/ ./cmd/cluster-bootstrap
 
 bench-bootstrap: ## benchmark cluster-bootstrap against kubectl create, with 500 manifests
-	@set -o pipefail; go test -run '^$$' -bench Manifests -benchtime 1x -timeout 60m ./test/bootstrap | $(FIGURES)
+	@set -o pipefail; go test $(INTEGRATION) -run '^$$' -bench Manifests -benchtime 1x -timeout 60m ./test/bootstrap | $(FIGURES)
 
 .PHONY: kubectl-guestcluster bench-cli
 kubectl-guestcluster: ## build the kubectl plugin and its completion link into bin/
@@ -109,11 +121,11 @@ kubectl-guestcluster: ## build the kubectl plugin and its completion link into b
 	ln -sf kubectl-guestcluster bin/kubectl_complete-guestcluster
 
 bench-cli: ## benchmark kubectl guestcluster run against a plain lease and kubectl
-	@set -o pipefail; go test -run '^$$' -bench Run -benchtime $(or $(ROUNDS),15)x ./test/cli | $(FIGURES)
+	@set -o pipefail; go test $(INTEGRATION) -run '^$$' -bench Run -benchtime $(or $(ROUNDS),15)x ./test/cli | $(FIGURES)
 
 .PHONY: bench-fixup
 bench-fixup: ## benchmark the crc fix-up against a serial one; CASE=plain or egress selects a case
-	@set -o pipefail; go test -run '^$$' -bench 'FixUp/$(CASE)' -benchtime 1x -timeout 60m ./pkg/steps/fixupguest | $(FIGURES)
+	@set -o pipefail; go test $(E2E) -run '^$$' -bench 'FixUp/$(CASE)' -benchtime 1x -timeout 60m ./pkg/steps/fixupguest | $(FIGURES)
 
 .PHONY: conformance
 conformance: rig-hosts $(if $(filter pod,$(TOPOLOGY)),rig-pods) rig-deploy ## run Kubernetes conformance tests on a leased cluster; TOPOLOGY=host (the default) or pod, FOCUS=REGEXP selects tests
@@ -144,11 +156,11 @@ bench-capi: rig-capi-prepare rig-deploy ## benchmark the bootstrap of Cluster AP
 
 test-slow-volume: ## convert an 8 GiB disk onto a throttled device within fetch-bundle's memory limit; needs root
 	@hack/need.sh zstd qemu-img:qemu-utils mkfs.ext4:e2fsprogs
-	go test -run '^$$' -bench SlowVolume -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle
+	go test $(INTEGRATION) -run '^$$' -bench SlowVolume -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle
 
 test-qcow2: ## compare disk conversion with qemu-img for all image variants
 	@hack/need.sh qemu-img:qemu-utils
-	QCOW2=all go test -count=1 -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
+	QCOW2=all go test -count=1 $(INTEGRATION) -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
 
 demo: ## run a pipeline on a leased cluster; TOPOLOGY=pod (the default), crc, hcp, host, host-ha, capi or custom
 	@hack/demo.sh "$(TOPOLOGY)" $(PRESET)
@@ -171,14 +183,14 @@ undeploy: ## delete ALL pools and clusters, including leased ones, and uninstall
 
 test-kubevirt: KUBEVIRT := real
 test-kubevirt: rig-deploy ## test VMs and a lease on real KubeVirt; run make rig-down before and after
-	go test -count=1 -tags e2e,kubevirt -timeout 40m ./test/conformance
-	go test -count=1 -tags e2e -timeout 40m -run '^TestCRC$$/^a_leased_guest' ./test/e2e
+	go test -count=1 $(ALL_TAGS) -timeout 40m ./test/conformance
+	go test -count=1 $(E2E) -timeout 40m -run '^TestCRC$$/^a_leased_guest' ./test/e2e
 
 .PHONY: test-tekton
 test-tekton: KUBEVIRT := played
 test-tekton: TEKTON := v1.3.1
 test-tekton: rig-deploy ## test leases on the oldest supported Tekton, or TEKTON=VERSION; run make rig-down before and after
-	$(TOOL) gotestsum --format testname -- -count=1 -parallel 6 -tags e2e -timeout 60m \
+	$(TOOL) gotestsum --format testname -- -count=1 -parallel 6 $(E2E) -timeout 60m \
 		-run '^TestCRC$$/^a_pipeline|^TestLeases$$|^TestKilledPods$$|^TestReleaseNeedsNoTekton$$' ./test/e2e
 
 .PHONY: clusterctl-layout

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2154 # the caller of hack/stages.sh sets tier, and that sets results and stage
-# Sourced by hack/stages.sh: records which stages have passed on which tree, so that a run can resume.
+# Sourced by hack/stages.sh: records which stages have passed with which inputs, so that a run can resume.
 
 # open_records STAGES... sets records, unless this is no git checkout. All worktrees of a clone share them.
 open_records() {
@@ -14,7 +14,7 @@ open_records() {
   mkdir -p "$records" "$results/objects" || return
   find "$records" -mindepth 1 -maxdepth 1 -mtime +30 -exec rm -rf {} +
   read_tree || return
-  [ "${AFRESH:-}" != 1 ] || for stage; do rm -rf "$(record)"; done
+  [[ ${AFRESH:-} != 1 || -n ${SHOW:-} ]] || for stage; do rm -rf "$(record)"; done
 }
 
 # scratch_git leaves the repository's index alone, and copies no untracked file into its objects.
@@ -24,17 +24,6 @@ scratch_git() {
 
 # read_tree sets tree to the id that git would give the working tree, with all files that it does not ignore.
 read_tree() { scratch_git read-tree HEAD && scratch_git add --all && tree=$(scratch_git write-tree); }
-
-# code_of TREE lists all files but Markdown and its pictures. pages PATTERN lists those whose path matches, without the suffix.
-code_of() { scratch_git ls-tree -r "$1" | grep -vE $'(\\.md|\tdocs/.*\\.svg)$'; }
-pages() { scratch_git ls-tree -r "$tree" | grep -E $'\t'"($1)\.(md|svg)\$"; }
-
-# inputs lists what the result of the current stage depends on. A function reads_STAGE adds to it.
-inputs() {
-  code_of "$tree"
-  ! declare -F "reads_$stage" >/dev/null || "reads_$stage"
-  echo "$(go version) ${GOFLAGS:-} ${TEKTON:-} ${KUBEVIRT:-} ${OPENSHIFT:-}"
-}
 
 record() { echo "$records/$stage-$(inputs | git hash-object --stdin)"; }
 
@@ -53,9 +42,9 @@ resume() {
   local passed=true
   "$1" || passed=false
   if ! read_tree || [ "$(record)" != "$record" ] || [ "$(modified)" != "$times" ]; then
-    sed -i 's/$/; not recorded: the tree changed meanwhile/' "$line"
+    sed -i 's/$/; not recorded: its inputs changed meanwhile/' "$line"
   elif $passed; then
-    [ ! -f "$record.failed" ] || sed -i "s/\$/; failed runs on this tree: $(wc -l <"$record.failed")/" "$line"
+    [ ! -f "$record.failed" ] || sed -i "s/\$/; failed runs with these inputs: $(wc -l <"$record.failed")/" "$line"
     save_results "$record" "$commit"
   else
     rm -rf "$record"

@@ -1,6 +1,9 @@
 # shellcheck shell=bash
-# Sourced by hack/test.sh: runs its stage_NAME functions, selects tests and reports.
-# A stage leaves its results in files named $results/$stage.*.
+# Sourced by hack/test.sh and hack/faults.sh: runs their stages, selects tests and reports. Stage NAME has these functions:
+#   prepare_NAME  optional: installs or deploys what the stage needs
+#   stage_NAME    runs the tests, and leaves its results in files named $results/$stage.*
+#   reads_NAME    optional: lists the stage's inputs with the functions of hack/inputs.sh; without it, all code counts
+source hack/inputs.sh
 source hack/records.sh
 
 # go_test ARGS... runs go test for the current stage and fails if no test ran. make verify runs go vet.
@@ -12,35 +15,51 @@ go_test() {
 # only LIST ARGS... runs the tests that array LIST names, or all if it is empty.
 only() {
   local -n names=$1
-  local name code=0
   shift
-  go_test -run "$(pattern "${names[@]}")" "$@" || return
-  for name in "${names[@]}"; do
+  go_test -run "$(pattern "${names[@]}")" "$@" && have_run "${names[@]}"
+}
+
+# except LIST ARGS... runs all tests but those that array LIST names.
+except() {
+  local -n names=$1
+  shift
+  are_declared "${names[@]}" && go_test -skip "$(pattern "${names[@]}")" "$@"
+}
+
+have_run() {
+  local name code=0
+  for name; do
     grep -qF "\"Test\":\"$name\"" "$results/$stage.json" || no_such_test "$name" || code=1
     [[ $name != */* ]] || echo "${name%%/*}" >>"$results/partial"
   done
   return "$code"
 }
 
-# except LIST ARGS... runs all tests but those that array LIST names.
-except() {
-  local -n names=$1
+are_declared() {
   local name
-  shift
-  for name in "${names[@]}"; do
-    grep -q " $name\$" "$results/declared" || no_such_test "$name" || return
+  for name; do
+    grep -qE "$(pattern "$name")" <(cut -d' ' -f2 "$results/declared") || no_such_test "$name" || return
   done
-  go_test -skip "$(pattern "${names[@]}")" "$@"
 }
+
+# instead_of_tests COMMAND calls the function of the current stage, with the command in place of go_test.
+# shellcheck disable=SC2317 # the stage calls these functions
+instead_of_tests() (
+  replacement=$1
+  go_test() { "$replacement" "$@"; }
+  have_run() { :; }
+  are_declared() { :; }
+  "stage_$stage"
+)
 
 no_such_test() {
   echo "test: $1 matches no test: correct the list in hack/test.sh" >&2
   return 1
 }
 
-# pattern NAMES... prints a value for -run or -skip that matches exactly those tests.
+# pattern NAMES... prints a value for -run or -skip that matches exactly those tests. In the list of except, NAME* is a prefix.
 pattern() {
-  [ $# -eq 0 ] || printf '%s\n' "$@" | sed 's/[][().*+?|^$\\{}]/\\&/g; s|/|$/^|g; s/.*/^&$/' | paste -sd'|'
+  [ $# -eq 0 ] || printf '%s\n' "$@" | sed 's/[][().*+?|^$\\{}]/\\&/g; s|/|$/^|g; s/.*/^&$/; s/\\\*\$$//' | paste -sd'|'
 }
 
 # declared_tests prints "FOLDER TEST" for every top-level test in the sources.
@@ -91,11 +110,13 @@ report() { # the selected stages
 # cpu_ticks prints how long the machine's CPUs have been idle, and the sum of all their times.
 cpu_ticks() { awk '{ for (i = 2; i <= 9; i++) all += $i; printf "%.0f %.0f\n", $5 + $6, all; exit }' /proc/stat; }
 
+prepare() { ! declare -F "prepare_$stage" >/dev/null || "prepare_$stage"; }
+
 # run_stage runs the current stage and writes its line of the report.
 run_stage() {
   local began=$SECONDS outcome=ok code=0 before after
   read -ra before < <(cpu_ticks)
-  "stage_$stage" || outcome=FAILED code=1
+  prepare && "stage_$stage" || outcome=FAILED code=1
   read -ra after < <(cpu_ticks)
   printf -v outcome '%3d%% idle  %s' $((100 * (after[0] - before[0]) / (after[1] - before[1] + 1))) "$outcome"
   finished_tests >"$results/$stage.tests"
@@ -104,22 +125,24 @@ run_stage() {
   return "$code"
 }
 
-# run_beside OTHER runs the current stage and another at once, and adds those that fail to failed.
-# This is a pipeline because a background job would ignore Ctrl-C.
-run_beside() {
-  stage=$1 run_stage >"$results/$1.log" 2>&1 | run_stage
-  local codes=("${PIPESTATUS[@]}")
-  [ "${codes[1]}" -eq 0 ] || failed+=" $stage"
-  [ "${codes[0]}" -eq 0 ] || failed+=" $1"
-  echo "== $1, beside $stage"
-  cat "$results/$1.log" "$results/$1.line"
+# show STAGES... prints lines of a stage's name and either a folder with the arguments of go test, or an input. Tabs separate them.
+show() {
+  local stage
+  for stage; do
+    case $SHOW,${records:+recorded} in
+    tests,*) ! grep -qE '\b(go_test|only|except)\b' <(declare -f "stage_$stage") || instead_of_tests print_arguments ;;
+    inputs,recorded) inputs | cut -sf2 | sort -u | sed "s/^/$stage\t/" ;;
+    *) echo "test: SHOW is '$SHOW': use SHOW=tests, or SHOW=inputs with tier all in a git checkout" >&2; return 2 ;;
+    esac || return
+  done
 }
 
+print_arguments() (IFS=$'\t' && echo "$stage$IFS$PWD$IFS$*")
+
 # run_stages ALL... runs the stages that STAGES names, or else all. Every tier but the default one resumes.
-# The whole default tier runs stage $beside_NAME together with stage NAME.
 # The caller's function last_lines sums up.
 run_stages() {
-  local stage other selected=("$@") failed='' code=0
+  local stage selected=("$@") failed='' code=0
   [ -z "${STAGES:-}" ] || read -ra selected <<<"$STAGES"
   for stage in "${selected[@]:-}"; do
     declare -F "stage_$stage" >/dev/null || { echo "test: unknown stage '$stage': choose from $(all_stages | xargs)" >&2; return 2; }
@@ -128,16 +151,13 @@ run_stages() {
   trap 'rm -rf "$results"' EXIT
   records=
   [ "$tier" = default ] || open_records "${selected[@]}" || return
+  [ -z "${SHOW:-}" ] || { show "${selected[@]}"; return; }
   gotestsum=$(go tool -modfile=hack/tools.mod -n gotestsum) || return
   declared_tests >"$results/declared"
   for stage in "${selected[@]}"; do
-    [ -n "${STAGES:-}" ] || [ ! -f "$results/$stage.line" ] || continue
     echo "== $stage"
-    other=beside_$stage
     if [ -n "$records" ]; then
       resume run_stage || failed+=" $stage"
-    elif [[ $tier == default && -z ${STAGES:-} && -n ${!other:-} ]]; then
-      run_beside "${!other}"
     else
       run_stage || failed+=" $stage"
     fi

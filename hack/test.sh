@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Runs the stages of a test tier: hack/test.sh [default|all].
-# STAGES="a b" runs only those stages. Otherwise tier all skips those that have passed on
-# this tree, unless AFRESH=1. The last line counts the tests.
+# STAGES="a b" runs only those stages. Otherwise tier all skips those that have passed with
+# the same inputs, unless AFRESH=1. The last line counts the tests.
+# SHOW=tests prints the arguments of each stage's go test instead, and SHOW=inputs the files that it depends on.
 # shellcheck disable=SC2034 # only and except read the lists by name
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
@@ -9,15 +10,12 @@ source hack/test-env.sh
 
 tier=${1:-default}
 case $tier in
-default) stages=(unit promql apiserver faults hosts e2e plain upgrade) ;;
+default) stages=(unit promql apiserver faults upgrade) ;;
 all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm conformance capi e2e plain install upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
-# In the default tier, a stage that mostly waits runs beside an earlier one that shares nothing with it.
-beside_unit=hosts beside_plain=upgrade
-
-# The default tier runs only these end-to-end tests: full names, as go test -v prints them.
+# make test-e2e runs only these tests of the stages e2e, hosts and plain: full names, as go test -v prints them.
 default_e2e=(
   'TestCRC/a_pipeline_tests_on_a_leased_guest,_and_nothing_is_left'
   TestHostedClusters/a_leased_hosted_cluster_tells_what_ails_it
@@ -37,69 +35,134 @@ default_hosts=(
   TestResetDeletesNothingThroughMountsOrLinks
 )
 default_plain=(TestPlainKubernetes/custom)
-default_upgrade=(TestStoredObjects)
-# The default tier leaves out these top-level tests.
-slow_apiserver=(
+# make test leaves out these top-level tests of test/broker.
+slow_broker=(
   TestBudgetSurvivesFaults
   TestNewCredentials
   TestHostPivotWithoutProbes
-  TestBundleCrashBetweenAnyTwoWrites
-  TestCRCCrashBetweenAnyTwoWrites
   TestEveryDeniedWriteByType
-  TestHCPCrashBetweenAnyTwoWrites
-  TestExposureCrashBetweenAnyTwoWrites
-  TestCustomRunCrashes
-  TestKilledRunLosesItsLease
-  TestStatusWith5000Leases
 )
-slow_faults=(TestRealController TestMemoryWith1000LargeLeases TestReconcilesPerBind)
-[ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() default_upgrade=() slow_apiserver=() slow_faults=()
+slow_cli=(TestKilledRunLosesItsLease TestStatusWith5000Leases)
+slow_faults=('TestRealController*')
+[ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() slow_broker=() slow_cli=() slow_faults=()
 
+# Stages that need no rig.
+
+prepare_unit() { hack/need.sh qemu-img:qemu-utils ssh:openssh-client ignition-validate:ignition; }
 stage_unit() {
-  hack/need.sh qemu-img:qemu-utils ssh:openssh-client ignition-validate:ignition &&
-    go_test -p $(($(nproc) + 1)) ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat ./test/demo ./test/hostconformance
+  local flags=(-p $(($(nproc) + 1)) -tags integration)
+  [ "$tier" = default ] || flags+=(-count=1) # Go's cache does not know what the programs of a test have read
+  go_test "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/compat ./test/hostconformance
 }
+# Its tests search the manual, the sources and the untagged tests, and follow links to any file.
+reads_unit() { tested && file_names && entries | grep -vFf <(tagged_tests); }
+
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
-stage_promql() { (cd test/promql && go_test -vet= ./...); } # a module of its own, which make verify does not vet
-stage_release() { (cd hack/release && go_test -count=1 ./...); } # a module of its own
-stage_compat() { go_test -count=1 ./test/compat/static; }
-stage_rig() { hack/need.sh qemu-img:qemu-utils && go_test ./test/rig/... ./test/stages; }
-# The other packages should end while test/broker runs its serial tests, which leave the CPUs idle.
-stage_apiserver() { except slow_apiserver -count=1 -p 3 -parallel 12 ./test/broker/... ./test/cel/... ./test/cli/... ./test/bootstrap ./test/diagnostics; }
-stage_faults() { except slow_faults -count=1 -parallel 8 ./test/faults/... ./test/bind; }
-stage_race() {
-  local not_race=("${slow_apiserver[@]}" TestMemory) # the detector's own memory would count against its limit
-  hack/need.sh gcc ssh:openssh-client ignition-validate:ignition /usr/include/stdlib.h:libc6-dev &&
-    CGO_ENABLED=1 GOGC=100 PATIENCE=10m except not_race -race -count=1 -parallel 4 -timeout 3h ./pkg/reconciler/... ./internal/... ./test/broker/...
+reads_fuzz() {
+  local packages
+  mapfile -t packages < <(grep -rl --include='*_test.go' '^func Fuzz' ./pkg ./internal | xargs dirname | sort -u)
+  built -test -tags integration "${packages[@]}" && manifests && files hack/fuzz.sh
 }
-stage_network() { hack/need.sh ip:iproute2 iptables nft:nftables && go_test -count=1 -tags e2e ./test/podnetwork ./internal/host/podnode; }
-stage_guests() { go_test -count=1 ./test/crc/...; }
+
+stage_promql() { (cd test/promql && go_test -vet= ./...); } # a module of its own, which make verify does not vet
+reads_promql() { tested && files config/monitoring test/broker/testdata/metrics.txt; }
+
+stage_release() { (cd hack/release && go_test -count=1 -tags integration ./...); } # a module of its own
+reads_release() { tested && manifests && shipped hack LICENSE; }
+
+stage_compat() { go_test -count=1 -tags integration ./test/compat/static; }
+reads_compat() { tested && manifests && shipped pkg internal cmd Makefile test/rig/rig.mk && files 'test/compat/(testdata|static)' test/broker/testdata/metrics.txt; }
+
+# apiserver and faults have the same tags and flags, so they share compiled packages.
+stage_apiserver() {
+  local others=('TestFault*' 'TestRealController*' "${slow_broker[@]}" "${slow_cli[@]}")
+  except others -count=1 -p 3 -parallel 12 -tags integration ./test/broker/... ./test/cli/... ./test/cel ./test/bootstrap ./test/diagnostics
+}
+reads_apiserver() {
+  tested && control_plane && manifests && built ./cmd/controller ./cmd/kubectl-guestcluster ./cmd/cluster-bootstrap &&
+    files 'pkg/steps/.*/testdata' docs/security.md
+}
+
+stage_faults() {
+  local slow=("${slow_broker[@]}" "${slow_faults[@]}") packages=(./test/broker)
+  [ "$tier" = default ] || packages+=(./test/faults/memory ./test/bind)
+  except slow -run '^TestFault|^TestRealController|^TestMemoryWith|^TestReconcilesPerBind' -count=1 -p 3 -parallel 12 -tags integration "${packages[@]}"
+}
+reads_faults() { tested && control_plane && manifests && built ./cmd/controller && files 'pkg/steps/.*/testdata'; }
+
+prepare_race() { hack/need.sh gcc /usr/include/stdlib.h:libc6-dev; }
+stage_race() {
+  local not_race=(TestMemory) # the detector's own memory would count against its limit
+  CGO_ENABLED=1 GOGC=100 PATIENCE=10m except not_race -race -count=1 -parallel 4 -timeout 40m ./pkg/reconciler/... ./internal/... ./test/broker
+}
+reads_race() { tested && manifests && shipped pkg internal cmd && files 'pkg/steps/.*/testdata'; }
+
+# Only in tier all does upgrade need the rig.
+prepare_upgrade() { [ "$tier" = default ] || make -s -o rig-up rig-pods; }
+stage_upgrade() {
+  if [ "$tier" = default ]; then
+    go_test -count=1 -parallel 7 -tags integration ./test/compat/stored
+  else
+    go_test -count=1 -p 1 -parallel 7 -tags integration,e2e ./test/compat/stored ./test/compat/hostfiles ./test/compat/upgrade
+  fi
+}
+reads_upgrade() { tested && deployed; }
+
+# Stages for which the Makefile starts the rig: RIG_STAGES.
+
+prepare_rig() { hack/need.sh qemu-img:qemu-utils zstd xz:xz-utils; }
+stage_rig() {
+  local packages
+  mapfile -t packages < <(declared_tests | cut -d' ' -f1 | grep ^test/rig/ | grep -vx test/rig/hosts | sort -u) # stage hosts has that one
+  go_test -count=1 -tags integration,e2e "${packages[@]/#/./}" ./test/stages ./test/demo
+}
+reads_rig() { tested && rig && shipped 'hack/[^/]*\.sh'; }
+
+prepare_network() { hack/need.sh ip:iproute2 iptables nft:nftables; }
+stage_network() { go_test -count=1 -tags integration,e2e ./test/podnetwork ./internal/host/podnode; }
+reads_network() { tested; }
+
+stage_guests() { go_test -count=1 -tags integration,e2e ./test/crc/...; }
+reads_guests() { tested && rig; }
+
+prepare_hosts() { [ "$tier" = default ] || { hack/need.sh ipset sysctl:procps && make -s -o rig-up rig-pods; }; }
 stage_hosts() {
   local packages=(./test/rig/hosts ./test/internal/inspect ./test/hosts ./test/bootstrap)
-  if [ "$tier" = all ]; then hack/need.sh ipset sysctl:procps && make -s -o rig-up rig-pods || return; else packages=(./test/hosts); fi
-  only default_hosts -count=1 -p 1 -tags e2e "${packages[@]}"
+  [ "$tier" = all ] || packages=(./test/hosts)
+  only default_hosts -count=1 -p 1 -tags integration,e2e "${packages[@]}"
 }
-stage_vm() { hack/need.sh qemu-system-x86_64:qemu-system-x86 mkfs.ext4:e2fsprogs && hack/rig-deploy.sh && go_test -count=1 -tags e2e ./test/vm; }
-stage_conformance() { hack/rig-deploy.sh && go_test -count=1 -parallel 6 -tags e2e ./test/conformance; }
-stage_capi() { hack/rig-deploy.sh && go_test -count=1 -tags e2e ./test/capi; }
+reads_hosts() { tested && rig && built ./cmd/cluster-bootstrap && files internal/host/cloudconfig/testdata; }
+
+prepare_vm() { hack/need.sh qemu-system-x86_64:qemu-system-x86 mkfs.ext4:e2fsprogs && hack/rig-deploy.sh; }
+stage_vm() { go_test -count=1 -tags integration,e2e ./test/vm; }
+reads_vm() { tested && deployed; }
+
+prepare_conformance() { hack/rig-deploy.sh; }
+stage_conformance() { go_test -count=1 -parallel 6 -tags integration,e2e ./test/conformance; }
+reads_conformance() { tested && deployed; }
+
+prepare_capi() { hack/rig-deploy.sh; }
+stage_capi() { go_test -count=1 -tags integration,e2e ./test/capi; }
+reads_capi() { tested && deployed; }
+
+prepare_e2e() { make -s -o rig-up rig-pods && hack/rig-deploy.sh; }
 stage_e2e() {
   local overlap=true
   [ "$tier" = default ] || overlap=false
-  make -s -o rig-up rig-pods && hack/rig-deploy.sh && only default_e2e -count=1 -parallel 6 -tags e2e ./test/e2e -overlap=$overlap
+  only default_e2e -count=1 -parallel 6 -tags integration,e2e ./test/e2e -overlap=$overlap
 }
-stage_plain() { hack/rig-deploy.sh && only default_plain -count=1 -parallel 3 -tags e2e ./test/plain; }
-stage_install() { hack/need.sh git && go_test -count=1 -tags e2e ./test/install; }
-stage_upgrade() {
-  local packages=(./test/compat/stored ./test/compat/hostfiles ./test/compat/upgrade)
-  if [ "$tier" = all ]; then make -s -o rig-up rig-pods || return; else packages=(./test/compat/stored); fi
-  only default_upgrade -count=1 -p 1 -parallel 7 -tags e2e "${packages[@]}"
-}
+reads_e2e() { tested && deployed && files docs/leases.md test/crc/testdata; }
 
-# What a stage depends on besides the files that are not Markdown.
-reads_unit() { pages '.*'; }
-reads_apiserver() { pages docs/security; }
-reads_e2e() { pages docs/leases; }
-reads_install() { pages 'docs/(quickstart.*|install|uninstall)' && code_of HEAD; } # it also installs a clone
+prepare_plain() { hack/rig-deploy.sh; }
+stage_plain() { only default_plain -count=1 -parallel 3 -tags integration,e2e ./test/plain; }
+reads_plain() { tested && deployed; }
+
+prepare_install() { hack/need.sh git; }
+stage_install() { go_test -count=1 -tags integration,e2e ./test/install; }
+reads_install() {
+  tested && deployed && files 'docs/(quickstart.*|install|uninstall).md' LICENSE &&
+    tree=HEAD shipped cmd internal pkg config tasks pipelines examples hack test/rig Makefile .ko.yaml 'go.(mod|sum)' # it also installs a clone
+}
 
 last_lines() { count_tests "$results/finished"; }
 

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Regenerates, tidies and lints; any difference to what is committed is an error.
-# So is an incompatible change since a release.
+# So is an incompatible change since a release, a test that no stage runs, and an input that its stage does not declare.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -14,7 +14,7 @@ before=$(git status --porcelain)
 hack/update-codegen.sh
 go mod tidy
 make --no-print-directory lint
-go test -count=1 -timeout 30m ./test/compat/static
+go test -count=1 -tags integration -timeout 30m ./test/compat/static ./test/stages/declared
 after=$(git status --porcelain)
 if [ "$before" != "$after" ]; then
   git --no-pager diff --stat

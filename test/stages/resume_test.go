@@ -1,12 +1,12 @@
+//go:build integration && linux
+
 package stages
 
 import (
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 
@@ -25,9 +25,9 @@ play() {
 stage_unit() { play; }
 stage_rig() { play; }
 stage_install() { play; }
-reads_unit() { pages '.*'; }
-reads_install() { pages docs/install && code_of HEAD; }
-beside_unit=install
+prepare_rig() { eval "${BEFORE_rig:-}"; }
+reads_unit() { files '.*'; }
+reads_install() { files docs/install.md && shipped '[^/]*' | grep -v svg && tree=HEAD files a.go; }
 last_lines() { count_tests "$results/finished"; }
 source hack/stages.sh
 run_stages unit rig install`
@@ -45,7 +45,7 @@ func newCheckout(t *testing.T) checkout {
 	for name, text := range files {
 		c.write(name, text)
 	}
-	c.copy("hack/stages.sh", "hack/records.sh")
+	c.copy("hack/stages.sh", "hack/inputs.sh", "hack/records.sh")
 	c.sh(0, "git init -q; git config user.name a; git config user.email a@example.com; git add .; git commit -qm a")
 	return c
 }
@@ -103,8 +103,6 @@ func (c checkout) expect(status int, script, stages string, patterns ...string) 
 const (
 	all   = " bash tier.sh all"
 	every = "unit rig install"
-	// overlapped is the order of the default tier.
-	overlapped = "unit install rig"
 )
 
 func TestWhatAChangeRepeats(t *testing.T) {
@@ -139,14 +137,14 @@ func TestResumeAfterAFailure(t *testing.T) {
 	c.expect(1, "DURING_rig=false"+all, every, `rig .* FAILED`, "not yet passed: rig\n", "failed in: rig\n$")
 	c.expect(0, all, "rig", `== stages
 unit .* ok: 1 passed, 0 failed, 0 skipped; earlier, .* at `+commit+`
-rig .* ok: 1 passed, 0 failed, 0 skipped; failed runs on this tree: 1
+rig .* ok: 1 passed, 0 failed, 0 skipped; failed runs with these inputs: 1
 install .* earlier, .*
 total .*
 commit `+commit+`, tree `+tree+`: all 3 stages have passed
 3 passed, 0 failed, 0 skipped
 $`)
 	c.expect(1, "STAGES=unit DURING_unit=false"+all, "unit")
-	c.expect(0, all, "unit", `rig .* failed runs on this tree: 1; earlier`)
+	c.expect(0, all, "unit", `rig .* failed runs with these inputs: 1; earlier`)
 }
 
 func TestResumeAfterAKill(t *testing.T) {
@@ -177,17 +175,14 @@ func TestChangeDuringAStage(t *testing.T) {
 
 func TestDefaultTierNeitherSkipsNorRecords(t *testing.T) {
 	c := newCheckout(t)
-	c.expect(0, "bash tier.sh default", overlapped)
+	c.expect(0, "bash tier.sh default", every)
 	c.expect(0, all, every)
-	c.expect(0, "bash tier.sh default", overlapped, "\n3 passed, 0 failed, 0 skipped\n$")
+	c.expect(0, "bash tier.sh default", every, "\n3 passed, 0 failed, 0 skipped\n$")
 }
 
-func TestDefaultTierOverlapsStages(t *testing.T) {
+func TestAFailedPreparationFailsItsStage(t *testing.T) {
 	c := newCheckout(t)
-	c.expect(0, `mkfifo bin/meet; DURING_unit='timeout 60 cat bin/meet' DURING_install='echo | timeout 60 tee bin/meet' bash tier.sh default`, overlapped)
-	c.expect(1, "DURING_unit=false bash tier.sh default", overlapped, "failed in: unit\n")
-	c.expect(1, "DURING_install=false bash tier.sh default", overlapped, `install .* FAILED`, "failed in: install\n")
-	c.expect(0, "STAGES=unit bash tier.sh default", "unit")
+	c.expect(1, "BEFORE_rig=false"+all, "unit install", "not yet passed: rig\n", "failed in: rig\n$")
 }
 
 func TestRecordsLeaveTheRepositoryAlone(t *testing.T) {
@@ -201,25 +196,6 @@ func TestUnusualStarts(t *testing.T) {
 	c := newCheckout(t)
 	c.expect(2, "AFRESH=yes"+all, "", "use AFRESH=1")
 	c.expect(2, "STAGES=rigs"+all, "", "unknown stage 'rigs': choose from install rig unit")
+	c.expect(2, "SHOW=all"+all, "", "use SHOW=tests")
 	c.expect(0, "rm -rf .git;"+all, every, "no git checkout")
-}
-
-// A stage whose tests read a page must name it, or a change of that page would not repeat the stage.
-func TestStagesNameTheirPages(t *testing.T) {
-	page, root := regexp.MustCompile(`"[./]*(docs"|docs/[a-z-]+\.md")|Root.*"/?README\.md"`), os.DirFS("../..")
-	var readers []string
-	err := fs.WalkDir(root, "test", func(name string, _ fs.DirEntry, err error) error {
-		if err != nil || filepath.Ext(name) != ".go" {
-			return err
-		}
-		text, err := fs.ReadFile(root, name)
-		if page.Match(text) {
-			readers = append(readers, filepath.Dir(name))
-		}
-		return err
-	})
-	want := []string{"test/cli/inspect", "test/deps", "test/e2e", "test/install", "test/stages"}
-	if diff := cmp.Diff(want, slices.Compact(readers)); err != nil || diff != "" {
-		t.Errorf("other packages read pages: update the reads_ functions of hack/test.sh, then this test: %v\n%s", err, diff)
-	}
 }
