@@ -61,12 +61,12 @@ func TestPodStepRecoversHalfBuiltNodes(t *testing.T) {
 		}
 		return true, "", nil
 	}))
-	// On each node, the first join, or the first init up to its tokens, does all its work and then fails.
+	// On each node, the first init or join does all its work and then fails.
 	for _, name := range job.Pods {
 		_, err := pool.OnNode(ctx, name, `cat >/usr/local/bin/kubeadm <<'END'
 #!/bin/bash
 /usr/bin/kubeadm "$@" || exit
-[[ $1 != init && $1 != join || $* == *skip-phases=bootstrap-token* ]] || { rm "$0"; echo "error: interrupted"; exit 1; }
+[[ $1 != init && $1 != join ]] || { rm "$0"; echo "error: interrupted"; exit 1; }
 END
 chmod +x /usr/local/bin/kubeadm`)
 		noError(t, err)

@@ -21,7 +21,7 @@ var coldPhases = []timeline.Phase{
 	{Name: "controller: create the nodes and the run", Until: `^PipelineRun .*: created`},
 	{Name: "Tekton: create the step's pod", Until: `^Pod .*-provision-.*: created`},
 	{Name: "kubelet: start the pods; nodes boot", Until: `all nodes have booted`},
-	{Name: "step: start the control plane", Until: `kubeadm init \(addons\) starts`},
+	{Name: "step: start the control plane", Until: `control plane started`},
 	{Name: "step: join", Until: `: joined`},
 	{Name: "step: Nodes are Ready", Until: `all nodes are Ready`},
 	{Name: "step: kubelets and DNS answer", Until: `the cluster is ready`},

@@ -125,8 +125,6 @@ func (c *Cluster) clusterConfiguration(in Init) (configuration, error) {
 	if c.Bridge { // the hosts are configured with NodeCIDR before their Nodes exist
 		cluster.ControllerManager.setDefault("allocate-node-cidrs", "false")
 	}
-	// Before any controller runs, the manager makes about 130 requests for their ServiceAccounts. The default burst of 30 stretches those to 5 seconds.
-	cluster.ControllerManager.setDefault("kube-api-burst", "300")
 	return cluster, err
 }
 

@@ -11,10 +11,7 @@ import (
 var imageScript string
 
 // ConfigureImage returns the change that replaces Install on a node that has booted from kind's node image.
-// apiServer is the address and port of the only control plane.
-func ConfigureImage(node Node, apiServer string, outside egress.Config) sshconn.Command {
+func ConfigureImage(node Node, outside egress.Config) sshconn.Command {
 	s := Software{ca: string(outside.TrustedCA), proxy: outside.Proxy}
-	vars := s.variables(node)
-	vars["api_service"], vars["api_server"] = node.ServiceCIDR.Addr().Next().String(), apiServer
-	return sshconn.Command{Name: "configure", Script: configureScript + imageScript, Vars: vars, Args: node.podNetworkFiles()}
+	return sshconn.Command{Name: "configure", Script: configureScript + imageScript, Vars: s.variables(node), Args: node.podNetworkFiles()}
 }

@@ -82,9 +82,8 @@ func (p *imageProvisioner) provision(ctx context.Context) error {
 	first, others := p.nodes[:1], p.nodes[1:]
 	return inOrder(
 		p.planTunnel,
-		together(inOrder(p.each(first, p.configure), p.each(first, p.initPart(initCore))), p.each(others, p.configure)),
-		p.each(first, p.connectAPI),
-		p.completeCluster(p.joinOthers),
+		together(inOrder(p.each(first, p.configure), p.each(first, p.startControlPlane)), p.each(others, p.configure)),
+		together(p.joinOthers, p.applyManifests),
 		p.waitForNodes,
 		together(p.each(p.nodes, p.verifyNode), p.polled(p.allowLoadBalancers), p.deleteTokens),
 		p.publish,
@@ -104,8 +103,16 @@ func (p *imageProvisioner) adopt(b *Booted) {
 }
 
 func (p *imageProvisioner) configure(ctx context.Context, n *node) error {
-	_, err := n.shell.Change(ctx, hostinstall.ConfigureImage(p.installSpec(n), p.nodeEndpoint(), p.egress))
+	_, err := n.shell.Change(ctx, hostinstall.ConfigureImage(p.installSpec(n), p.egress))
 	return err
+}
+
+func (p *imageProvisioner) startControlPlane(ctx context.Context, n *node) error {
+	if err := p.kubeadmInit(ctx, n, initWhole); err != nil {
+		return err
+	}
+	p.report(n.title() + ": control plane started")
+	return p.connectAPI(ctx, n)
 }
 
 // allowLoadBalancers removes a label of kubeadm's from the control plane, which runs pods and may be the only node.

@@ -29,11 +29,10 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-// imageLab simulates the booted nodes a and b. The add-ons are not installed before the worker's join has begun.
+// imageLab simulates the booted nodes a and b.
 type imageLab struct {
 	guest
 	adminConf []byte
-	joining   chan struct{}
 	joinError error
 	commands  sync.Map
 	balanced  atomic.Bool
@@ -50,14 +49,7 @@ func (l *imageLab) shell(name string) Shell {
 		case c.Name == "read admin.conf":
 			return string(l.adminConf), nil
 		case c.Name == "kubeadm join":
-			close(l.joining)
 			return "", l.joinError
-		case c.Vars["part"] == string(initAddons):
-			select {
-			case <-l.joining:
-			case <-ctx.Done():
-			}
-			return "", ctx.Err()
 		}
 		return l.run(ctx, c)
 	})
@@ -82,7 +74,6 @@ func (l *imageLab) provision(t *testing.T) (string, error) {
 	certificate := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw})
 	admin := credentials{certificate, clientcmdv1.AuthInfo{ClientCertificateData: certificate, ClientKeyData: pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key})}}
 	l.adminConf, _ = admin.kubeconfig("admin", "https://192.0.2.1:6443")
-	l.joining = make(chan struct{})
 
 	const secretPath = "/api/v1/namespaces/ci/secrets/kubeconfig"
 	api := fakeapi.Start(t)
@@ -120,8 +111,6 @@ func TestBootedNodesFormACluster(t *testing.T) {
 	for _, want := range []struct{ command, variable, text string }{
 		{"a kubeadm init init", "config", "taints: []"},
 		{"a configure", "tunnel_mtu", "1350"},
-		{"b configure", "api_service", "10.96.0.1"},
-		{"b configure", "api_server", "192.0.2.1:6443"},
 		{"b configure", "subnet", "10.244.1.0/24"},
 		{"b kubeadm join", "discovery", "server: https://192.0.2.1:6443"},
 	} {

@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 	"regexp"
-	"slices"
 	"strconv"
 	"strings"
 	"time"
 
-	"opdev.io/guestcluster/internal/host/hostfit"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -67,11 +65,10 @@ func (p *provisioner) repeatKubeadm(ctx context.Context, n *node, run func() err
 type initPart string
 
 const (
+	initWhole initPart = "init"
+	// A temporary control plane has two parts.
 	initRender initPart = "render"
 	initStart  initPart = "start"
-	// Nodes can join after initCore, during initAddons.
-	initCore   initPart = "init"
-	initAddons initPart = "addons"
 )
 
 func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) error {
@@ -94,7 +91,7 @@ func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) e
 }
 
 func (p *provisioner) initControlPlane(ctx context.Context, n *node) error {
-	if err := p.kubeadmInit(ctx, n, initCore); err != nil {
+	if err := p.kubeadmInit(ctx, n, initWhole); err != nil {
 		return err
 	}
 	if err := p.connectAPI(ctx, n); err != nil {
@@ -105,28 +102,6 @@ func (p *provisioner) initControlPlane(ctx context.Context, n *node) error {
 	}
 	p.report("host " + n.Name + ": control plane started")
 	return p.poll(ctx, p.api.reachable)
-}
-
-func (p *provisioner) initPart(part initPart) func(context.Context, *node) error {
-	return func(ctx context.Context, n *node) error {
-		p.report(fmt.Sprintf("%s: kubeadm init (%s) starts", n.title(), part))
-		return p.kubeadmInit(ctx, n, part)
-	}
-}
-
-// completeCluster follows initCore. The manifests follow the add-ons, which they may change, and the control plane's taint.
-func (p *provisioner) completeCluster(join phase) phase {
-	addons := p.each(p.nodes[:1], p.initPart(initAddons))
-	manifests := func(ctx context.Context) error { return p.withPodProblem(ctx, p.applyManifests(ctx)) }
-	// Only the first host must be able to run CoreDNS, so that has to be scheduled before an unfit one is Ready.
-	dns := hostfit.Needs{Ranges: hostfit.Ranges{Pods: p.cluster.PodCIDR, Services: p.cluster.ServiceCIDR}}
-	dns.Resolver = true
-	return func(ctx context.Context) error {
-		if slices.ContainsFunc(p.nodes[1:], func(n *node) bool { return len(dns.Lacks(&n.facts.HostNodeInfo)) > 0 }) {
-			return inOrder(addons, together(join, manifests))(ctx)
-		}
-		return together(join, inOrder(addons, manifests))(ctx)
-	}
 }
 
 // connectAPI takes the credentials of the step and of the lessee from a control plane.

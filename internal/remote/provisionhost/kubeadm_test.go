@@ -3,9 +3,9 @@ package provisionhost
 import (
 	"context"
 	"errors"
+	"os/exec"
 	"testing"
 	"testing/synctest"
-	"time"
 
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/remote/sshconn"
@@ -13,29 +13,28 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-func TestOnlyAWorkerThatCannotRunCoreDNSWaitsForTheAddons(t *testing.T) {
-	for _, resolvers := range [][]string{{"192.0.2.53"}, nil} {
-		synctest.Test(t, func(t *testing.T) {
-			p := newProvisioner()
-			p.cluster, _ = kubeadm.New(&v1alpha1.HostTemplate{})
-			slow := shellFunc(func(context.Context, sshconn.Command) (string, error) {
-				time.Sleep(time.Second)
-				return "", nil
-			})
-			for i := range 2 {
-				facts := &sshhost.Facts{}
-				facts.Network = &v1alpha1.HostNetwork{Resolvers: resolvers}
-				p.nodes = append(p.nodes, &node{role: p.roleAt(i), index: i, facts: facts, shell: slow})
-			}
-			began, waited := time.Now(), false
-			err := p.completeCluster(func(context.Context) error {
-				waited = time.Since(began) > 0
-				return nil
-			})(t.Context())
-			if err != nil || waited != (resolvers == nil) {
-				t.Errorf("resolvers %v: the join waited: %t; %v", resolvers, waited, err)
-			}
-		})
+func TestInitScriptCallsKubeadm(t *testing.T) {
+	const stubs = `work_dir=absent patches_dir= assets_dir= config_file= spread_dns=false
+for name in begin finish mark put_file sync_files systemctl mkdir mv; do eval "$name() { :; }"; done
+run_kubeadm() { echo "${*//--skip-phases=/-}"; }
+`
+	const render = " -preflight -kubelet-start -wait-control-plane -upload-config -upload-certs -mark-control-plane -bootstrap-token -kubelet-finalize -addon -show-join-command\n"
+	for name, tt := range map[string]struct {
+		part    initPart
+		skipped []string
+		want    string
+	}{
+		"once for a permanent control plane":    {initWhole, nil, "init --skip-token-print\n"},
+		"without what the template skips":       {initWhole, []string{"addon/kube-proxy", "preflight"}, "init --skip-token-print -addon/kube-proxy -preflight\n"},
+		"for a preflight that sees the add-ons": {initRender, nil, "init phase preflight\ninit --skip-token-print" + render},
+		"for no preflight if that is skipped":   {initRender, []string{"preflight"}, "init --skip-token-print -preflight" + render},
+		"for an upload that sees the add-ons":   {initStart, nil, "init --skip-token-print -preflight -certs -kubeconfig -etcd -control-plane\n"},
+	} {
+		bash := exec.CommandContext(t.Context(), "bash", append([]string{"-ec", stubs + initScript, "init.sh"}, tt.skipped...)...)
+		bash.Dir, bash.Env = t.TempDir(), []string{"part=" + string(tt.part)}
+		if got, err := bash.CombinedOutput(); err != nil || string(got) != tt.want {
+			t.Errorf("%s: got %v and the calls\n%swant\n%s", name, err, got, tt.want)
+		}
 	}
 }
 
@@ -59,7 +58,7 @@ func TestKubeadmIsRepeatedOnlyForRequestsThatItSendsOnce(t *testing.T) {
 		{service + "\nerror: error execution phase wait-control-plane: Get" + timeout, 1, 1},
 	} {
 		for command, run := range map[string]func(*provisioner, context.Context, *node) error{
-			"init": func(p *provisioner, ctx context.Context, n *node) error { return p.kubeadmInit(ctx, n, initAddons) },
+			"init": func(p *provisioner, ctx context.Context, n *node) error { return p.kubeadmInit(ctx, n, initWhole) },
 			"join": func(p *provisioner, ctx context.Context, n *node) error { return p.join(ctx, n, nil) },
 		} {
 			synctest.Test(t, func(t *testing.T) {

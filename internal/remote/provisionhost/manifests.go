@@ -15,7 +15,8 @@ func (p *provisioner) pendingManifests() bootstrap.Manifests {
 // applyManifests retries the objects that wait for another, such as their CRD or a webhook's pods.
 func (p *provisioner) applyManifests(ctx context.Context) error {
 	manifests := p.pendingManifests()
-	return p.poll(ctx, func(ctx context.Context) error { return classify(manifests.Try(ctx, p.api)) })
+	err := p.poll(ctx, func(ctx context.Context) error { return classify(manifests.Try(ctx, p.api)) })
+	return p.withPodProblem(ctx, err)
 }
 
 // classify gives the errors of package bootstrap their exit code.

@@ -108,7 +108,7 @@ func (p *provisioner) formCluster() phase {
 	case !p.job.Template.Pivots():
 		return inOrder(prepare,
 			together(p.each(first, p.initControlPlane), p.each(others, p.install)),
-			p.completeCluster(p.joinNodes))
+			together(p.joinNodes, p.applyManifests))
 	case p.status.BootstrapReleased():
 		return p.each(first, p.connectAPI)
 	}

@@ -25,8 +25,6 @@ controllerManager:
     value: "false"
   - name: allocate-node-cidrs
     value: "false"
-  - name: kube-api-burst
-    value: "300"
 kind: ClusterConfiguration
 kubernetesVersion: v1.36.3
 networking:

@@ -23,8 +23,6 @@ controllerManager:
   extraArgs:
   - name: leader-elect
     value: "true"
-  - name: kube-api-burst
-    value: "300"
 imageRepository: registry.example.com/k8s
 kind: ClusterConfiguration
 kubernetesVersion: v1.33.0

@@ -26,8 +26,6 @@ controllerManager:
     value: "false"
   - name: allocate-node-cidrs
     value: "false"
-  - name: kube-api-burst
-    value: "300"
 encryptionAlgorithm: ECDSA-P256
 etcd:
   local:

@@ -33,13 +33,4 @@ fi
 if [[ $subnet ]]; then
   configure_pod_network ptp "$@"
   start "$pod_network_service"
-  # Pods that start before kube-proxy would back off for many seconds. Its own rules will precede this one.
-  rule=(PREROUTING -d "$api_service" -p tcp --dport 443 -j DNAT --to-destination "$api_server")
-  iptables -w -t nat -C "${rule[@]}" 2>/dev/null || iptables -w -t nat -A "${rule[@]}"
-fi
-
-# A worker unpacks its first images while it waits for the control plane. The kubelet would do that too.
-if [[ $joins == true ]]; then
-  ctr --namespace k8s.io images list | awk '$1 ~ /\/(pause|kube-proxy):/ {print $3}' |
-    xargs -rn 1 timeout 60 ctr --namespace k8s.io snapshots unpack &>/dev/null || true
 fi
