@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+
+	"opdev.io/guestcluster/internal/base/sleep"
 )
 
 const (
@@ -169,5 +171,6 @@ func (e *engine) waitForLoadBalancer(ctx context.Context) error {
 	if delay > 0 {
 		fmt.Fprintf(e.Log, "Load balancers have %s to find the permanent control plane\n", delay)
 	}
-	return sleep(ctx, delay)
+	sleep.For(ctx, delay)
+	return context.Cause(ctx)
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"opdev.io/guestcluster/internal/base/sleep"
 )
 
 const (
@@ -140,7 +142,7 @@ func TestFailureNamesItsCauseAndTearsDown(t *testing.T) {
 func TestWaits(t *testing.T) {
 	simulate(t, "the limit for pods starts after the joins", func(w *world) {
 		w.podsAt, w.Timeouts.Pods = 150*time.Second, time.Minute
-		w.Join = func(ctx context.Context) error { return sleep(ctx, 2*time.Minute) }
+		w.Join = func(ctx context.Context) error { sleep.For(ctx, 2*time.Minute); return context.Cause(ctx) }
 		w.must(w.run())
 	})
 	simulate(t, "a pod on the temporary node is not a required pod", func(w *world) {
@@ -176,7 +178,7 @@ func TestWaits(t *testing.T) {
 		w.wantOnce(untilSuccess...)
 	})
 	simulate(t, "the delay follows Join", func(w *world) {
-		w.Join = func(ctx context.Context) error { return sleep(ctx, time.Minute) }
+		w.Join = func(ctx context.Context) error { sleep.For(ctx, time.Minute); return context.Cause(ctx) }
 		w.must(w.run())
 		w.wantAt(success, w.readyAt+90*time.Second)
 	})

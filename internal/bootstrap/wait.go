@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"k8s.io/client-go/rest"
+
+	"opdev.io/guestcluster/internal/base/sleep"
 )
 
 const firstInterval, maxInterval = 50 * time.Millisecond, time.Second
@@ -32,18 +34,10 @@ func (e *engine) poll(parent context.Context, subject string, limit time.Duratio
 		} else if last == "" {
 			last = err.Error()
 		}
-		if err := sleep(ctx, interval); err != nil {
-			return fmt.Errorf("%s (waiting for %s: %w)", last, subject, err)
+		if !sleep.For(ctx, interval) {
+			return fmt.Errorf("%s (waiting for %s: %w)", last, subject, context.Cause(ctx))
 		}
 	}
-}
-
-func sleep(ctx context.Context, duration time.Duration) error {
-	select {
-	case <-ctx.Done():
-	case <-time.After(duration):
-	}
-	return context.Cause(ctx)
 }
 
 // task is work in the background. Its failure aborts the run.
@@ -109,7 +103,7 @@ func (e *engine) patient(check, lesser Check) Check {
 }
 
 func (e *engine) detectOutage(ctx context.Context) error {
-	for sleep(ctx, maxInterval) == nil {
+	for sleep.For(ctx, maxInterval) {
 		if err := e.poll(ctx, "the temporary API server", e.Timeouts.Outage, e.Temporary, reachable); err != nil {
 			return err
 		}

@@ -8,6 +8,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -24,7 +25,7 @@ const (
 func (s *session) heartbeat(ctx context.Context, lease *v1alpha1.ClusterLease, timeout time.Duration) {
 	var warnings sync.WaitGroup // a blocked stderr must not delay a heartbeat
 	defer warnings.Wait()
-	for failing := false; sleep(ctx, timeout/heartbeatsPerTimeout); {
+	for failing := false; sleep.For(ctx, timeout/heartbeatsPerTimeout); {
 		attempt, cancel := context.WithTimeout(ctx, min(requestTimeout, timeout/4))
 		_, err := s.patch(attempt, lease, leaseChange{RenewTime: new(metav1.Now())})
 		cancel()
@@ -46,7 +47,7 @@ func (s *session) awaitLoss(ctx context.Context, lease *v1alpha1.ClusterLease) (
 			return requireBound(lease)
 		case errors.Is(err, errLeaseDeleted):
 			return err
-		case !sleep(ctx, serverStartup): // the heartbeat reports refusals
+		case !sleep.For(ctx, serverStartup): // the heartbeat reports refusals
 			return nil
 		}
 	}

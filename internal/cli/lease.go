@@ -14,6 +14,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -152,7 +153,7 @@ func (s *session) until(ctx context.Context, lease *v1alpha1.ClusterLease, done 
 		if lease, accepted = s.watch(ctx, lease, version, done); accepted {
 			break
 		}
-		if !sleep(ctx, relistPause) {
+		if !sleep.For(ctx, relistPause) {
 			return lease, ctx.Err()
 		}
 		var list *v1alpha1.ClusterLeaseList

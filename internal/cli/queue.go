@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
@@ -83,7 +84,7 @@ func (s *session) reportConsole(lease *v1alpha1.ClusterLease) {
 // reportElapsed also writes to a pipe once a minute, because CI services stop silent jobs.
 func (s *session) reportElapsed(ctx context.Context, latest func() *v1alpha1.ClusterLease) {
 	defer s.status("")
-	for start, tick := time.Now(), 1; sleep(ctx, time.Second); tick++ {
+	for start, tick := time.Now(), 1; sleep.For(ctx, time.Second); tick++ {
 		lease, text := latest(), "Waiting for "+shortDuration(time.Since(start).Round(time.Second))
 		if position := lease.Status.QueuePosition; position > 0 {
 			text += fmt.Sprintf(", position %d", position)
@@ -101,7 +102,7 @@ func (s *session) reportElapsed(ctx context.Context, latest func() *v1alpha1.Clu
 // reportTasks follows the instance that the lease is likely to get, if the user may read the pool's namespace.
 func (s *session) reportTasks(ctx context.Context, latest func() *v1alpha1.ClusterLease) {
 	var reported string
-	for pause := time.Second; sleep(ctx, pause); pause = taskInterval {
+	for pause := time.Second; sleep.For(ctx, pause); pause = taskInterval {
 		instance, err := s.nextInstance(ctx, latest())
 		if apierrors.IsForbidden(err) {
 			return

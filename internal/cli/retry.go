@@ -11,6 +11,8 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/wait"
+
+	"opdev.io/guestcluster/internal/base/sleep"
 )
 
 const (
@@ -44,7 +46,7 @@ func (s *session) retry(ctx context.Context, action string, request func(context
 		if last == nil {
 			s.printf("warning: %s: %v; retrying", action, err)
 		}
-		if last = err; !sleep(ctx, backoff.Step()) {
+		if last = err; !sleep.For(ctx, backoff.Step()) {
 			return fmt.Errorf("%s: %w", action, err)
 		}
 	}
@@ -58,16 +60,6 @@ func transient(err error) bool {
 	}
 	_, untrusted := errors.AsType[*tls.CertificateVerificationError](err)
 	return !untrusted
-}
-
-// sleep returns false if ctx ends first.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
 }
 
 // background runs work until stop is called, which waits for it to return.

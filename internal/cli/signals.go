@@ -6,6 +6,8 @@ import (
 	"os/signal"
 	"syscall"
 	"time"
+
+	"opdev.io/guestcluster/internal/base/sleep"
 )
 
 // interruptedCleanup is the time that a release still gets after a signal. Supervisors often send two.
@@ -60,7 +62,7 @@ func cleanupContext(ctx context.Context) (context.Context, func()) {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	interrupted, _, stop := trapSignals(ctx)
 	context.AfterFunc(interrupted, func() {
-		sleep(ctx, interruptedCleanup)
+		sleep.For(ctx, interruptedCleanup)
 		cancel()
 	})
 	return ctx, func() {

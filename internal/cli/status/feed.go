@@ -18,6 +18,7 @@ import (
 	"k8s.io/apimachinery/pkg/watch"
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 )
 
@@ -86,10 +87,8 @@ func (f *feed[T]) follow(ctx context.Context, loaded bool, changed func()) {
 				changed()
 			}
 		}
-		select {
-		case <-ctx.Done():
+		if !sleep.For(ctx, pause) {
 			return
-		case <-time.After(pause):
 		}
 		if !loaded {
 			loaded = f.load(ctx)

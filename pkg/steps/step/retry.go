@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
+
+	"opdev.io/guestcluster/internal/base/sleep"
 )
 
 // ErrAgain asks Retry to try again without a word: nothing went wrong.
@@ -77,13 +79,4 @@ func interruption(ctx context.Context, err error) error {
 }
 
 // Pause waits for d; it is false when ctx ended first.
-func Pause(ctx context.Context, d time.Duration) bool {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-ctx.Done():
-		return false
-	case <-timer.C:
-		return true
-	}
-}
+func Pause(ctx context.Context, d time.Duration) bool { return sleep.For(ctx, d) }
