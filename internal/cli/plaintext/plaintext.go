@@ -3,12 +3,12 @@ package plaintext
 
 import (
 	"regexp"
-	"strings"
 
 	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/internal/base/shellword"
 )
 
-var shellWord = regexp.MustCompile(`^[\w./=:-]+$`)
+var needsNoQuotes = regexp.MustCompile(`^[\w./=:-]+$`)
 
 // Line returns text as one line without control characters or escape sequences.
 func Line(text string) string { return printable.Line(text) }
@@ -23,8 +23,8 @@ func Shorten(text string, width int) string {
 
 // Quote returns text as one word of a POSIX shell command.
 func Quote(text string) string {
-	if text = Line(text); shellWord.MatchString(text) {
+	if text = Line(text); needsNoQuotes.MatchString(text) {
 		return text
 	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+	return shellword.Quote(text)
 }

@@ -12,6 +12,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"opdev.io/guestcluster/internal/base/savedtext"
+	"opdev.io/guestcluster/internal/base/shellword"
 )
 
 var (
@@ -80,7 +81,7 @@ func script(into *string) decoder {
 		}
 		if n.Kind == yaml.SequenceNode {
 			for i, word := range words {
-				words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+				words[i] = shellword.Quote(word)
 			}
 		}
 		lines.WriteString(strings.Join(words, " ") + "\n")
