@@ -14,7 +14,6 @@ import (
 
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/remote/sshconn"
-	"opdev.io/guestcluster/pkg/redact"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -136,14 +135,7 @@ func (p *provisioner) describe(ctx context.Context, pod *corev1.Pod) string {
 		cmp.Or(quote(string(output)), quote(last.Message), "no output was found"))
 }
 
-// quote returns the end of a program's output as one printable line. It redacts first, because half a credential is not recognized.
-func quote(output string) string {
-	line := sshconn.Printable(redact.Text(output))
-	if len(line) <= maxQuote {
-		return line
-	}
-	return "..." + strings.ToValidUTF8(line[len(line)-maxQuote:], "")
-}
+func quote(output string) string { return sshconn.Tail(output, maxQuote) }
 
 // withPodProblem adds the likely cause of a timeout: a pod that cannot start, preferably one of Kubernetes' own.
 func (p *provisioner) withPodProblem(ctx context.Context, err error) error {

@@ -130,7 +130,9 @@ func (c *Client) Run(ctx context.Context, command Command) (string, error) {
 // connection returns the open connection, or dials for as long as Reconnect allows.
 func (c *Client) connection(ctx context.Context) (*connection, error) {
 	deadline := time.Now().Add(c.options.Reconnect)
-	for pause := firstRedial; ; pause = min(2*pause, slowestRedial) {
+	// A login that is due soon after the deadline is still awaited.
+	latest := deadline.Add(min(c.options.Reconnect, slowestRedial))
+	for first := true; ; first = false {
 		conn, failure := c.connect(ctx)
 		switch {
 		case failure == nil:
@@ -139,10 +141,10 @@ func (c *Client) connection(ctx context.Context) (*connection, error) {
 			return nil, context.Cause(ctx)
 		case !hasReason(failure.err, v1alpha1.ReasonHostUnreachable) || !time.Now().Before(deadline):
 			return nil, failure.err
-		case pause == firstRedial:
+		case first:
 			fmt.Fprintf(c.options.Progress, "%s: %v (retrying for %s)\n", c.name, failure.err, c.options.Reconnect)
 		}
-		step.Pause(ctx, min(pause, time.Until(failure.retryAt)))
+		step.Pause(ctx, min(time.Until(failure.retryAt), time.Until(latest)))
 	}
 }
 

@@ -41,11 +41,14 @@ func Printable(text string) string {
 	return strings.Join(words, " ")
 }
 
-// excerpt redacts before it cuts, because half a credential is not recognized.
-func excerpt(text string) string {
+// Tail returns the last limit bytes of a program's output as one printable line.
+// It redacts before it cuts, because half a credential is not recognized.
+func Tail(text string, limit int) string {
 	text = Printable(redact.Text(text))
-	if len(text) <= maxExcerpt {
+	if len(text) <= limit {
 		return text
 	}
-	return "..." + strings.ToValidUTF8(text[len(text)-maxExcerpt:], "")
+	return "..." + strings.ToValidUTF8(text[len(text)-limit:], "")
 }
+
+func excerpt(text string) string { return Tail(text, maxExcerpt) }
