@@ -32,15 +32,15 @@ const (
 // facts are what a booted node says of itself.
 type facts struct{ version, resolvers, storage string }
 
-func (n *node) inspect(ctx context.Context, job *podjob.Job, all []*node) error {
-	routed := job.Template.CNI != v1alpha1.PodCNINone
+func (n *node) inspect(ctx context.Context, all []*node) error {
+	routed := n.job.Template.CNI != v1alpha1.PodCNINone
 	command := sshconn.Command{Name: "inspect", Script: podnode.InotifyScript + inspectScript, Args: []string{"ip", "ss", "flock"}, Vars: map[string]string{
 		"storage": "", "inotify": strconv.Itoa(n.inotifyNeed(all)), "tunnel": strconv.FormatBool(routed && len(all) > 1), "unsuitable": strconv.Itoa(exitUnsuitable),
 	}}
 	if routed {
 		command.Args = append(command.Args, "bridge", "/opt/cni/bin/ptp", "/opt/cni/bin/host-local", "/opt/cni/bin/portmap")
 	}
-	if n.index == 0 && job.Template.Storage == v1alpha1.StorageLocalPath {
+	if n.index == 0 && n.job.Template.Storage == v1alpha1.StorageLocalPath {
 		command.Args, command.Vars["storage"] = append(command.Args, storageFile), storageFile
 	}
 	out, err := n.Run(ctx, command)

@@ -15,8 +15,10 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/host/podjob"
+	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/internal/remote/provisionhost"
 	"opdev.io/guestcluster/internal/remote/sshconn"
 	"opdev.io/guestcluster/pkg/steps/kube"
@@ -25,19 +27,20 @@ import (
 
 const (
 	bootTimeout = 3 * time.Minute
+	maxConsole  = 400
 	roleHint    = "the instance's Role must allow get on its node pods and their logs, and get and create on pods/exec"
 )
 
 var (
 	// bootedLine is systemd's. With cgroup v2, an earlier exec would join the node's root cgroup, which then cannot enable controllers.
 	bootedLine = regexp.MustCompile(`Reached target .*Multi-User System`)
-	colors     = regexp.MustCompile(`\x1b\[[0-9;]*m`)
 )
 
 // node is a node's pod.
 type node struct {
 	provisionhost.Attempt
 	client *rest.RESTClient
+	job    *podjob.Job
 	index  int
 	pod    string
 
@@ -67,40 +70,20 @@ func (n *node) read(ctx context.Context) (corev1.Pod, error) {
 	case !slices.ContainsFunc(pod.OwnerReferences, func(o metav1.OwnerReference) bool { return string(o.UID) == n.InstanceUID }):
 		return pod, step.UserError("the pod belongs to another owner; delete it")
 	}
-	return pod, lost(&pod)
-}
-
-// lost returns why a pod will not be a node, or nil. The controller adds the diagnosis.
-func lost(pod *corev1.Pod) error {
-	ended := state(pod).Terminated
-	switch {
-	case pod.DeletionTimestamp != nil:
-		return step.InfraError("the pod was deleted")
-	case pod.Status.Phase == corev1.PodFailed && pod.Status.Reason != "":
-		return step.InfraError("the pod has failed: %s: %s", pod.Status.Reason, pod.Status.Message)
-	case ended == nil:
-		return nil
+	if reason, message := podnode.Lost(n.job, &pod); reason != "" {
+		return pod, step.InfraError("the pod %s", message)
 	}
-	return step.InfraError("the node has ended (%s, code %d): %s", ended.Reason, ended.ExitCode, excerpt(ended.Message))
-}
-
-func state(pod *corev1.Pod) corev1.ContainerState {
-	for _, c := range pod.Status.ContainerStatuses {
-		if c.Name == podjob.Container {
-			return c.State
-		}
-	}
-	return corev1.ContainerState{}
+	return pod, nil
 }
 
 // excerpt returns the end of a console's output as one line.
 func excerpt(output string) string {
-	return cmp.Or((&sshconn.ExitError{Stderr: colors.ReplaceAllString(output, "")}).Excerpt(), "no output")
+	return cmp.Or(sshconn.Tail(printable.Text(output), maxConsole), "no output")
 }
 
 // pending returns why a pod's container does not run yet, or nil.
 func pending(pod *corev1.Pod) error {
-	switch s := state(pod); {
+	switch s := podnode.State(pod); {
 	case s.Running != nil && pod.Status.PodIP != "":
 		return nil
 	case s.Waiting != nil && s.Waiting.Message != "":

@@ -37,12 +37,12 @@ func boot(ctx context.Context, attempt provisionhost.Attempt) (*provisionhost.Bo
 	}
 	var nodes []*node
 	for i, pod := range job.Pods {
-		nodes = append(nodes, &node{Attempt: attempt, client: client, index: i, pod: pod})
+		nodes = append(nodes, &node{Attempt: attempt, client: client, job: job, index: i, pod: pod})
 	}
 	if err := each(ctx, nodes, (*node).waitForBoot); err != nil {
 		return nil, err
 	}
-	if err := each(ctx, nodes, func(n *node, ctx context.Context) error { return n.inspect(ctx, job, nodes) }); err != nil {
+	if err := each(ctx, nodes, func(n *node, ctx context.Context) error { return n.inspect(ctx, nodes) }); err != nil {
 		return nil, err
 	}
 	if err := complete(booted, job, nodes); err != nil {

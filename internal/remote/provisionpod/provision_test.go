@@ -165,9 +165,9 @@ func TestFailuresAreNamed(t *testing.T) {
 	}{
 		"one pod for the control plane": {step.ExitUser, func(m *management) { m.job.Pods = nil }},
 		"manifest own.yaml":             {step.ExitUser, func(m *management) { m.job.Manifests["own.yaml"] = "x" }},
-		"node worker-1 (pod b): the node has ended (Error, code 78): it has no /sbin/init": {step.ExitInfra, func(m *management) { m.end("Error", 78, "it has no /sbin/init\n") }},
-		"code 255): Freezing": {step.ExitInfra, func(m *management) { m.end("Error", 255, "\x1b[0;1;31mFreezing\x1b[0m\r\n") }},
-		"the pod was deleted": {step.ExitInfra, func(m *management) { delete(m.pods, "b") }},
+		"node worker-1 (pod b): the pod cannot start, because node is not a node image for its machine: it has no /sbin/init": {step.ExitInfra, func(m *management) { m.end("Error", 78, "it has no /sbin/init\n") }},
+		"code 255 on node machine: Freezing": {step.ExitInfra, func(m *management) { m.end("Error", 255, "\x1b[0;1;31mFreezing\x1b[0m\r\n") }},
+		"the pod was deleted":                {step.ExitInfra, func(m *management) { delete(m.pods, "b") }},
 		"Evicted: low on disk": {step.ExitInfra, func(m *management) {
 			m.pods["b"].Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: "low on disk"}
 		}},
@@ -191,7 +191,7 @@ func TestFailuresAreNamed(t *testing.T) {
 		"): too few inotify instances": {step.ExitUser, func(m *management) {
 			m.exec = func(string, string) (string, int) { return "too few inotify instances", exitUnsuitable }
 		}},
-		"inspect: the node has ended (OOMKilled": {step.ExitInfra, func(m *management) {
+		"inspect: the pod was killed for lack of memory": {step.ExitInfra, func(m *management) {
 			works := m.exec
 			m.exec = func(pod, input string) (string, int) {
 				if pod == "a" {

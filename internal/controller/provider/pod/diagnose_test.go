@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"sigs.k8s.io/yaml"
 
+	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -119,7 +120,7 @@ func TestOnlyTheEndOfAPodLosesIt(t *testing.T) {
 		pod.Status = pick()
 		pod.Status.Conditions, pod.Status.ContainerStatuses = pick().Conditions, pick().ContainerStatuses
 		early, late := diagnose(instance(), "n", pod, created), diagnose(instance(), "n", pod, created.Add(time.Duration(random.Int64N(int64(time.Hour)))))
-		over := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded || containerState(pod).Terminated != nil
+		over := pod.Status.Phase == corev1.PodFailed || pod.Status.Phase == corev1.PodSucceeded || podnode.State(pod).Terminated != nil
 		if early.lost != late.lost || (over && !early.lost) {
 			t.Fatalf("%+v: got %q, and later %q", pod.Status, early.text(), late.text())
 		}

@@ -35,10 +35,10 @@ func (p *Provider) rescue(ctx context.Context, i *v1alpha1.ClusterInstance, seen
 	}
 	why := "still terminating on node " + pod.Spec.NodeName
 	if failure := p.killFailure(ctx, pod); failure != "" {
-		why = "cannot be killed on node " + pod.Spec.NodeName + ": " + quote(failure)
+		why = "cannot be killed on node " + pod.Spec.NodeName + ": " + podnode.Quote(failure)
 	}
 	if err := p.ensureRescuer(ctx, i, pod); err != nil {
-		why += "; no pod can thaw its cgroups: " + quote(err.Error())
+		why += "; no pod can thaw its cgroups: " + podnode.Quote(err.Error())
 	}
 	return why
 }
