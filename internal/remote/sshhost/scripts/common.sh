@@ -98,3 +98,9 @@ read_entry() {
   mapfile -d '' entry <"$1"
   ((${#entry[@]} > 1)) && [[ ${entry[-1]} == .end ]] && unset 'entry[-1]'
 }
+
+# is_path_entry FILE succeeds if the entry that was read from FILE names a file or directory. It sets number.
+is_path_entry() {
+  number=${1##*/} && number=${number%.entry}
+  [[ ${entry[0]} =~ ^(created|replaced|directory|tree)$ ]]
+}

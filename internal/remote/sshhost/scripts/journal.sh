@@ -106,12 +106,12 @@ forget_results() { remove_trees "$results_dir"; }
 # An entry's N.parent is its resolved directory. N.compare marks a file that is not ours alone, and N.after is its copy.
 record_results() {
   [[ ! -d $results_dir ]] || return 0
-  local file entry saved new=$results_dir.new
+  local file entry number saved new=$results_dir.new
   local -A parents=()
   remove_trees "$new" && mkdir -- "$new" || return
   for file in "$journal_dir"/*.entry; do
-    if ! read_entry "$file" || [[ ! ${entry[0]} =~ ^(created|replaced|directory|tree)$ ]]; then continue; fi
-    saved=$new/${file##*/} && saved=${saved%.entry}
+    if ! read_entry "$file" || ! is_path_entry "$file"; then continue; fi
+    saved=$new/$number
     : "${parents[${entry[1]%/*}/]:=$(realpath -m -- "${entry[1]%/*}/")}"
     printf %s "${parents[${entry[1]%/*}/]}" >"$saved.parent" || return
     if [[ ${entry[0]} == replaced ]] || { [[ ${entry[0]} == created ]] && is_shared "${entry[1]}"; }; then

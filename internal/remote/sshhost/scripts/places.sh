@@ -32,8 +32,7 @@ print_place() {
 
 print_place "$work_dir"
 for file in "$journal_dir"/*.entry; do
-  if ! read_entry "$file" || [[ ! ${entry[0]} =~ ^(created|replaced|directory|tree)$ ]]; then continue; fi
-  number=${file##*/} && number=${number%.entry}
+  if ! read_entry "$file" || ! is_path_entry "$file"; then continue; fi
   section entries; printf '%s\0' "$number ${entry[0]} ${entry[1]}"
   if [[ -f $results_dir/$number.parent ]]; then
     IFS= read -r -d '' parent <"$results_dir/$number.parent" || true

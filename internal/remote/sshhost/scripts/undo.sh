@@ -80,14 +80,12 @@ declare -A pending=()
 for ((i = ${#entries[@]} - 1; i >= 0; i--)); do
   read_entry "${entries[i]}" || continue
   value=${entry[1]-}
+  if is_path_entry "${entries[i]}" && [[ $number =~ ^[0-9]+$ ]]; then
+    name=pending_$number
+    pending[$number]=${!name-}
+    undo_file "$number" "$value"
+  fi
   case ${entry[0]} in
-    created | replaced | directory | tree)
-      number=${entries[i]##*/} && number=${number%.entry}
-      [[ $number =~ ^[0-9]+$ ]] || continue
-      name=pending_$number
-      pending[$number]=${!name-}
-      undo_file "$number" "$value"
-      ;;
     zone) restore_zone "$value" "${entries[i]%.entry}.zone" ;;
     sysctls) restore_sysctls "${entry[@]:1}" ;;
     # A command fails if its change never happened. Verification judges the outcome.

@@ -26,8 +26,7 @@ changed_late() {
 
 journal_paths=()
 for file in "$journal_dir"/*.entry; do
-  if ! read_entry "$file" || [[ ! ${entry[0]} =~ ^(created|replaced|directory)$ ]]; then continue; fi
-  number=${file##*/} && number=${number%.entry}
+  if ! read_entry "$file" || ! is_path_entry "$file" || [[ ${entry[0]} == tree ]]; then continue; fi
   journal_paths+=("${entry[1]}")
   if [[ ${entry[0]} == directory ]] || { [[ ${entry[0]} == created ]] && ! is_shared "${entry[1]}"; }; then
     section "now $number"; print_type "${entry[1]}"
