@@ -1,3 +1,5 @@
+//go:build integration || e2e
+
 package bootstrap
 
 import (
@@ -9,7 +11,6 @@ import (
 	"testing"
 
 	"opdev.io/guestcluster/test/rig/apiserver"
-	"opdev.io/guestcluster/test/rig/builds"
 )
 
 type files map[string]string
@@ -89,11 +90,9 @@ func newServer(t testing.TB) *cluster {
 	server, err := apiserver.Start(t.Context(), apiserver.Options{Log: t.Logf})
 	must(t, err)
 	t.Cleanup(func() { must(t, server.Stop()) })
-	builder, err := builds.New()
+	kubectl, err := apiserver.Kubectl(t.Context())
 	must(t, err)
-	kube, err := builder.Ensure(t.Context(), builds.Kube)
-	must(t, err)
-	return &cluster{Server: server, t: t, kube: kube, cache: t.TempDir()}
+	return &cluster{Server: server, t: t, kube: filepath.Dir(kubectl), cache: t.TempDir()}
 }
 
 func (c *cluster) assets(manifests files) string {

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cel_test
 
 import (

@@ -1,3 +1,5 @@
+//go:build integration && linux
+
 package cli
 
 import (
@@ -30,7 +32,7 @@ import (
 	typed "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
 	"opdev.io/guestcluster/test/internal/server"
-	"opdev.io/guestcluster/test/rig/builds"
+	"opdev.io/guestcluster/test/rig/apiserver"
 )
 
 var (
@@ -58,15 +60,11 @@ func install(ctx context.Context, s *server.Server) error {
 	if err := os.Symlink("kubectl-guestcluster", bin+"/kubectl_complete-guestcluster"); err != nil {
 		return err
 	}
-	builder, err := builds.New()
+	kubectl, err := apiserver.Kubectl(ctx)
 	if err != nil {
 		return err
 	}
-	kube, err := builder.Ensure(ctx, builds.Kube)
-	if err != nil {
-		return err
-	}
-	path = bin + ":" + kube + ":" + os.Getenv("PATH")
+	path = bin + ":" + filepath.Dir(kubectl) + ":" + os.Getenv("PATH")
 	for _, file := range []string{"203-lessee-roles.yaml", "204-aggregated-roles.yaml"} {
 		roles, err := server.ReadFile(filepath.Join(server.Root(), "config", file))
 		if err != nil {

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package diagnostics tests the collection against a real API server.
 // A proxy in front of it simulates the kubelet's logs and the faults.
 package diagnostics

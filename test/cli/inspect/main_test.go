@@ -1,3 +1,5 @@
+//go:build integration
+
 package inspect
 
 import (
@@ -30,7 +32,7 @@ import (
 	"opdev.io/guestcluster/internal/cli"
 	"opdev.io/guestcluster/internal/cli/plaintext"
 	"opdev.io/guestcluster/test/internal/server"
-	"opdev.io/guestcluster/test/rig/builds"
+	"opdev.io/guestcluster/test/rig/apiserver"
 )
 
 const (
@@ -68,10 +70,8 @@ func install(ctx context.Context, s *server.Server) error {
 			}
 		}
 	}
-	builder, err := builds.New()
-	if err == nil {
-		kubectlDir, err = builder.Ensure(ctx, builds.Kube)
-	}
+	kubectl, err := apiserver.Kubectl(ctx)
+	kubectlDir = filepath.Dir(kubectl)
 	return err
 }
 
