@@ -3,7 +3,6 @@ package main
 
 import (
 	"context"
-	"errors"
 	"flag"
 	"fmt"
 	"log"
@@ -11,14 +10,12 @@ import (
 	"os"
 	"strconv"
 	"time"
-	_ "time/tzdata" // for schedules, in a base image without zone files
+	_ "time/tzdata"
 
-	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/client-go/metadata"
-	"k8s.io/utils/clock"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
@@ -28,33 +25,19 @@ import (
 	"knative.dev/pkg/system"
 
 	"opdev.io/guestcluster/internal/version"
-	"opdev.io/guestcluster/pkg/reconciler/access"
-	"opdev.io/guestcluster/pkg/reconciler/binding"
-	"opdev.io/guestcluster/pkg/reconciler/bundle"
-	"opdev.io/guestcluster/pkg/reconciler/catalog"
-	"opdev.io/guestcluster/pkg/reconciler/clocks"
-	"opdev.io/guestcluster/pkg/reconciler/customrun"
-	"opdev.io/guestcluster/pkg/reconciler/holder"
-	"opdev.io/guestcluster/pkg/reconciler/host"
-	"opdev.io/guestcluster/pkg/reconciler/index"
-	"opdev.io/guestcluster/pkg/reconciler/instance"
-	"opdev.io/guestcluster/pkg/reconciler/lease"
-	"opdev.io/guestcluster/pkg/reconciler/metrics"
-	"opdev.io/guestcluster/pkg/reconciler/pool"
-	"opdev.io/guestcluster/pkg/reconciler/sweep"
+	"opdev.io/guestcluster/internal/wiring"
 )
 
 // component names the election Leases and the metrics.
 const component = "guestcluster-controller"
 
 func main() {
-	domain := flag.String("ingress-domain", "", "base domain of guest cluster hostnames; defaults to spec.domain of ingresses.config.openshift.io/cluster")
-	var routes instance.RouteConfig
-	routes.Bind(flag.CommandLine)
-	threads := flag.Int("threads-per-controller", 32, "number of concurrent reconciles per controller")
-	dryRun := flag.Bool("sweep-dry-run", false, "report orphaned objects of deleted instances without deleting them")
-	var pullSecrets catalog.PullSecrets
-	flag.Var(&pullSecrets, "step-pull-secret", "name of an image pull secret for the pods of all runs, in each run's namespace; can be repeated")
+	var settings wiring.Settings
+	flag.StringVar(&settings.Instances.IngressDomain, "ingress-domain", "", "base domain of guest cluster hostnames; defaults to spec.domain of ingresses.config.openshift.io/cluster")
+	settings.Instances.Routes.Bind(flag.CommandLine)
+	threads := flag.Int("threads-per-controller", wiring.Threads, "number of concurrent reconciles per controller")
+	flag.BoolVar(&settings.SweepDryRun, "sweep-dry-run", false, "report orphaned objects of deleted instances without deleting them")
+	flag.Var(&settings.PullSecrets, "step-pull-secret", "name of an image pull secret for the pods of all runs, in each run's namespace; can be repeated")
 	uninstall := flag.Bool("check-uninstall", false, "start no controller, and exit with status 1 if clusters exist")
 	flag.BoolFunc("version", "print the version and exit", printVersion)
 	cfg := injection.ParseAndGetRESTConfigOrDie()
@@ -71,37 +54,20 @@ func main() {
 	}
 	cfg.Burst = max(cfg.Burst, int(2*cfg.QPS), 1)
 	cfg.DisableCompression = true // a start waits for lists: packing them takes longer than sending them
-	controller.DefaultThreadsPerController = *threads
+	wiring.Register(*threads)
 
-	server := &clocks.Server{}
-	cfg.Wrap(server.Wrap)
-
-	ctx := signals.NewContext()
-	if err := index.LimitSizes(ctx, cfg); err != nil {
-		log.Fatalf("limit the size of cached objects: %v", err)
-	}
-	kube := kubernetes.NewForConfigOrDie(cfg)
 	ready := answerProbes()
-	pipelines := catalog.New(ctx, tekton.NewForConfigOrDie(cfg))
-	pipelines.PullSecrets = pullSecrets
-	if err := pipelines.Start(ctx.Done()); err != nil {
-		log.Fatalf("read Pipelines and Tasks: %v", err)
+	ctx, err := wiring.Connect(signals.NewContext(), cfg, settings)
+	if err != nil {
+		log.Fatal(err)
 	}
 	ready()
-	ctx = catalog.WithCatalog(ctx, pipelines)
-	ctx = access.WithChecker(ctx, access.New(kube.AuthorizationV1().SelfSubjectAccessReviews(), clock.RealClock{}))
-	ctx = instance.WithConfig(ctx, instance.Config{IngressDomain: *domain, Routes: routes})
-	ctx = sweep.WithDryRun(ctx, *dryRun)
-	ctx, err := elected(ctx, kube)
-	if err != nil {
+	if ctx, err = elected(ctx, kubernetes.NewForConfigOrDie(cfg)); err != nil {
 		log.Fatalf("prepare the leader election: %v", err)
 	}
-	injection.Default.RegisterClient(index.ListPlainly)
-	injection.Default.RegisterInformerFactory(catalog.TolerateMissingTekton)
-	sharedmain.MainWithConfig(ctx, component, cfg, prepared(pool.NewController), instance.NewController,
-		timed(lease.NewController, server), timed(binding.NewController, server), customrun.NewController, bundle.NewController, bundle.NewPersonsRunsController, sweep.NewController,
-		timed(host.NewController, server), timed(host.NewInventoryController, server), timed(host.NewAllocationController, server),
-		timed(host.NewClusterController, server), timed(host.NewMachineController, server), host.NewMachineTemplateController)
+	controllers := wiring.Controllers()
+	controllers[0] = prepared(controllers[0])
+	sharedmain.MainWithConfig(ctx, component, cfg, controllers...)
 }
 
 // printVersion exits while the flags are parsed, because knative then requires a kubeconfig.
@@ -112,14 +78,6 @@ func printVersion(value string) error {
 		os.Exit(0)
 	}
 	return err
-}
-
-// timed gives a controller the API server's clock: the one for leases, whose
-// times are those of creations. Conditions and certificates go by the node's.
-func timed(next injection.ControllerConstructor, server *clocks.Server) injection.ControllerConstructor {
-	return func(ctx context.Context, cmw configmap.Watcher) *controller.Impl {
-		return next(clocks.With(ctx, server), cmw)
-	}
 }
 
 // answerProbes tells the kubelet that the process lives while it waits for
@@ -156,7 +114,7 @@ func elected(ctx context.Context, kube kubernetes.Interface) (context.Context, e
 // registers what is observed of all kinds.
 func prepared(next injection.ControllerConstructor) injection.ControllerConstructor {
 	return func(ctx context.Context, cmw configmap.Watcher) *controller.Impl {
-		if err := errors.Join(holder.TrimInformer(ctx), index.TrimInformers(ctx), metrics.Observe(ctx)); err != nil {
+		if err := wiring.PrepareInformers(ctx); err != nil {
 			log.Fatalf("start: %v", err)
 		}
 		return next(ctx, cmw)

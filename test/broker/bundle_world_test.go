@@ -14,6 +14,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/wiring"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	typed "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
@@ -116,7 +117,7 @@ func (w *bundleWorld) start(wrap func(http.RoundTripper) http.RoundTripper) *bro
 		return onlyBundle{name: w.name, next: next}
 	}
 	set := broker.StartSet(w.t, shared.Config, broker.SetOptions{
-		Namespace: guestcluster.BundleNamespace, Controllers: broker.Bundles(), Wrap: only, Clock: w.clock, PullSecrets: w.pullSecrets})
+		Namespace: guestcluster.BundleNamespace, Controllers: wiring.Bundles(), Wrap: only, Clock: w.clock, PullSecrets: w.pullSecrets})
 	w.t.Cleanup(w.giveBack)
 	return set
 }

@@ -13,6 +13,7 @@ import (
 	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/internal/controller/hostclient"
+	"opdev.io/guestcluster/internal/wiring"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -195,7 +196,7 @@ func TestDeniedBundleWritesAreReported(t *testing.T) {
 	t.Parallel()
 	b := newBundleWorld(t, nil)
 	g := gated(newCRCWorld(t, nil).world, metav1.StatusReasonInvalid, "crcbundles|CREATE pipelineruns")
-	broker.StartSet(t, g.config, broker.SetOptions{Namespace: guestcluster.BundleNamespace, Controllers: broker.Bundles()[:1],
+	broker.StartSet(t, g.config, broker.SetOptions{Namespace: guestcluster.BundleNamespace, Controllers: wiring.Bundles()[:1],
 		Wrap: func(next http.RoundTripper) http.RoundTripper { return onlyBundle{name: b.name, next: next} }})
 	t.Cleanup(b.giveBack)
 	t.Cleanup(g.giveBack)

@@ -80,7 +80,7 @@ var (
 // mayImport lists what of ours the packages in a folder may import. A package is in one folder only.
 var mayImport = map[string][]string{
 	"cmd/cluster-bootstrap":    {"internal/version", "internal/bootstrap", "internal/base"},
-	"cmd/controller":           {"internal/version", "pkg/reconciler"},
+	"cmd/controller":           {"internal/version", "internal/wiring"},
 	"cmd/kubectl-guestcluster": {"internal/cli"},
 	"cmd/steps":                {"internal/version", "pkg/steps"},
 	"examples":                 {"pkg/apis", "pkg/steps"},
@@ -94,6 +94,7 @@ var mayImport = map[string][]string{
 	"internal/inputs":          inputsLayer,
 	"internal/remote":          remoteLayer,
 	"internal/version":         nil,
+	"internal/wiring":          {"pkg/reconciler"},
 	"pkg/apis":                 {"pkg/apis/guestcluster"},
 	"pkg/client":               {"pkg/apis", "pkg/client"},
 	"pkg/lessee":               baseLayer,

@@ -3,13 +3,11 @@ package broker
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 	"sync"
 	"testing"
 	"time"
 
-	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 	corev1 "k8s.io/api/core/v1"
@@ -25,21 +23,11 @@ import (
 	"knative.dev/pkg/injection"
 	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/wiring"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned/scheme"
-	"opdev.io/guestcluster/pkg/reconciler/access"
-	"opdev.io/guestcluster/pkg/reconciler/binding"
-	"opdev.io/guestcluster/pkg/reconciler/bundle"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
-	"opdev.io/guestcluster/pkg/reconciler/customrun"
-	"opdev.io/guestcluster/pkg/reconciler/holder"
-	"opdev.io/guestcluster/pkg/reconciler/host"
-	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/instance"
-	"opdev.io/guestcluster/pkg/reconciler/lease"
-	"opdev.io/guestcluster/pkg/reconciler/metrics"
-	"opdev.io/guestcluster/pkg/reconciler/pool"
-	"opdev.io/guestcluster/pkg/reconciler/sweep"
 	"opdev.io/guestcluster/test/internal/server"
 )
 
@@ -54,7 +42,7 @@ type SetOptions struct {
 	Wrap func(http.RoundTripper) http.RoundTripper
 	// Guests answer probes; nil means that nobody does.
 	Guests *Guests
-	// Clock that all reconcilers decide by; nil is the real one.
+	// Clock that all reconcilers decide by; nil gives them the clocks of the product.
 	Clock clock.Clock
 	// LookForKinds is how often kinds that are not served are looked for; zero is the product's pause.
 	LookForKinds time.Duration
@@ -68,21 +56,14 @@ type SetOptions struct {
 	Controllers []injection.ControllerConstructor
 }
 
-// Bundles are the controllers that work in namespace guestcluster-bundles.
-func Bundles() []injection.ControllerConstructor {
-	return []injection.ControllerConstructor{bundle.NewController, bundle.NewPersonsRunsController}
-}
-
 func (o SetOptions) controllers() []injection.ControllerConstructor {
-	all := []injection.ControllerConstructor{pool.NewController, instance.NewController, lease.NewController, binding.NewController, customrun.NewController,
-		host.NewController, host.NewInventoryController, host.NewAllocationController, host.NewClusterController, host.NewMachineController, host.NewMachineTemplateController}
 	switch {
 	case o.Controllers != nil:
 		return o.Controllers
 	case o.Namespace == "":
-		return append(append(all, Bundles()...), sweep.NewController)
+		return wiring.Controllers()
 	}
-	return all
+	return wiring.Namespaced()
 }
 
 // Set is one running process of the controller, without leader election.
@@ -126,35 +107,29 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 	if o.Namespace != "" {
 		ctx = injection.WithNamespaceScope(ctx, o.Namespace)
 	}
-	if err := index.LimitSizes(ctx, config); err != nil {
-		close(set.done)
-		return nil, err
+	settings := wiring.Settings{
+		Instances:   instance.Config{IngressDomain: Domain, LookForKinds: o.LookForKinds},
+		PullSecrets: o.PullSecrets, SweepDryRun: o.SweepDryRun, ServerClock: o.Clock,
 	}
-	shelf := catalog.New(ctx, tekton.NewForConfigOrDie(config))
-	shelf.PullSecrets = o.PullSecrets
-	if err := shelf.Start(ctx.Done()); err != nil {
-		close(set.done)
-		return nil, err
-	}
-	set.Catalog = shelf
-	ctx = catalog.WithCatalog(ctx, shelf)
-	ctx = access.WithChecker(ctx, access.New(kubernetes.NewForConfigOrDie(config).AuthorizationV1().SelfSubjectAccessReviews(), clock.RealClock{}))
-	guests := instance.Config{IngressDomain: Domain, LookForKinds: o.LookForKinds}
 	if o.Guests != nil {
-		guests.Dial = o.Guests.Dial
+		settings.Instances.Dial = o.Guests.Dial
 	}
-	ctx = sweep.WithDryRun(ctx, o.SweepDryRun)
-	ctx = instance.WithConfig(clocks.With(ctx, o.Clock), guests)
+	ctx, err := wiring.Connect(clocks.With(ctx, o.Clock), config, settings)
+	if err != nil {
+		close(set.done)
+		return nil, err
+	}
+	set.Catalog = catalog.FromContext(ctx)
 	ctx = controller.WithEventRecorder(ctx, newRecorder(ctx, config))
 	return set, set.run(ctx, config, o.controllers())
 }
 
-var registerFactories = sync.OnceFunc(func() { injection.Default.RegisterInformerFactory(catalog.TolerateMissingTekton) })
+var register = sync.OnceFunc(func() { wiring.Register(wiring.Threads) })
 
 func (s *Set) run(ctx context.Context, config *rest.Config, constructors []injection.ControllerConstructor) error {
-	registerFactories()
+	register()
 	ctx, informers := injection.Default.SetupInformers(injection.WithConfig(ctx, config), config)
-	if err := errors.Join(holder.TrimInformer(ctx), index.TrimInformers(ctx), metrics.Observe(ctx)); err != nil {
+	if err := wiring.PrepareInformers(ctx); err != nil {
 		close(s.done)
 		return err
 	}

@@ -1,0 +1,109 @@
+// Package wiring assembles the controllers, for cmd/controller and for the tests that run them in process.
+package wiring
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	tekton "github.com/tektoncd/pipeline/pkg/client/clientset/versioned"
+	"k8s.io/client-go/kubernetes"
+	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
+	"knative.dev/pkg/configmap"
+	"knative.dev/pkg/controller"
+	"knative.dev/pkg/injection"
+
+	"opdev.io/guestcluster/pkg/reconciler/access"
+	"opdev.io/guestcluster/pkg/reconciler/binding"
+	"opdev.io/guestcluster/pkg/reconciler/bundle"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/clocks"
+	"opdev.io/guestcluster/pkg/reconciler/customrun"
+	"opdev.io/guestcluster/pkg/reconciler/holder"
+	"opdev.io/guestcluster/pkg/reconciler/host"
+	"opdev.io/guestcluster/pkg/reconciler/index"
+	"opdev.io/guestcluster/pkg/reconciler/instance"
+	"opdev.io/guestcluster/pkg/reconciler/lease"
+	"opdev.io/guestcluster/pkg/reconciler/metrics"
+	"opdev.io/guestcluster/pkg/reconciler/pool"
+	"opdev.io/guestcluster/pkg/reconciler/sweep"
+)
+
+// Threads is the default number of concurrent reconciles per controller.
+const Threads = 32
+
+// Register changes knative's global defaults. Call it once, before any informer is created.
+func Register(threads int) {
+	controller.DefaultThreadsPerController = threads
+	injection.Default.RegisterClient(index.ListPlainly)
+	injection.Default.RegisterInformerFactory(catalog.TolerateMissingTekton)
+}
+
+// Settings are what the controller's flags set.
+type Settings struct {
+	Instances   instance.Config
+	PullSecrets catalog.PullSecrets
+	SweepDryRun bool
+	// ServerClock replaces the clock that follows the API server's responses.
+	ServerClock clock.Clock
+}
+
+type serverClockKey struct{}
+
+// Connect wraps the transport of config and waits until the Pipelines and Tasks are read.
+// The controllers need the context that it returns.
+func Connect(ctx context.Context, config *rest.Config, s Settings) (context.Context, error) {
+	if s.ServerClock == nil {
+		server := &clocks.Server{}
+		config.Wrap(server.Wrap)
+		s.ServerClock = server
+	}
+	if err := index.LimitSizes(ctx, config); err != nil {
+		return nil, fmt.Errorf("limit the size of cached objects: %w", err)
+	}
+	pipelines := catalog.New(ctx, tekton.NewForConfigOrDie(config))
+	pipelines.PullSecrets = s.PullSecrets
+	if err := pipelines.Start(ctx.Done()); err != nil {
+		return nil, fmt.Errorf("read Pipelines and Tasks: %w", err)
+	}
+	reviews := kubernetes.NewForConfigOrDie(config).AuthorizationV1().SelfSubjectAccessReviews()
+	ctx = catalog.WithCatalog(ctx, pipelines)
+	ctx = access.WithChecker(ctx, access.New(reviews, clock.RealClock{}))
+	ctx = instance.WithConfig(ctx, s.Instances)
+	ctx = sweep.WithDryRun(ctx, s.SweepDryRun)
+	return context.WithValue(ctx, serverClockKey{}, s.ServerClock), nil
+}
+
+// PrepareInformers trims the shared informers and registers the gauges. Call it before anything starts them.
+func PrepareInformers(ctx context.Context) error {
+	return errors.Join(holder.TrimInformer(ctx), index.TrimInformers(ctx), metrics.Observe(ctx))
+}
+
+// Controllers are all of them.
+func Controllers() []injection.ControllerConstructor {
+	return slices.Concat(Namespaced(), Bundles(), []injection.ControllerConstructor{sweep.NewController})
+}
+
+// Namespaced are the controllers that work in the namespaces of pools and leases.
+func Namespaced() []injection.ControllerConstructor {
+	return []injection.ControllerConstructor{
+		pool.NewController, instance.NewController, timed(lease.NewController), timed(binding.NewController), customrun.NewController,
+		timed(host.NewController), timed(host.NewInventoryController), timed(host.NewAllocationController),
+		timed(host.NewClusterController), timed(host.NewMachineController), host.NewMachineTemplateController,
+	}
+}
+
+// Bundles are the controllers that work in the namespace guestcluster-bundles.
+func Bundles() []injection.ControllerConstructor {
+	return []injection.ControllerConstructor{bundle.NewController, bundle.NewPersonsRunsController}
+}
+
+// timed gives a controller the API server's clock, because it compares with creation times.
+// Conditions and certificates go by the node's clock.
+func timed(next injection.ControllerConstructor) injection.ControllerConstructor {
+	return func(ctx context.Context, cmw configmap.Watcher) *controller.Impl {
+		return next(clocks.With(ctx, ctx.Value(serverClockKey{}).(clock.Clock)), cmw)
+	}
+}
