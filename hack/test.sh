@@ -36,12 +36,7 @@ default_hosts=(
 )
 default_plain=(TestPlainKubernetes/custom)
 # make test leaves out these top-level tests of test/broker.
-slow_broker=(
-  TestBudgetSurvivesFaults
-  TestNewCredentials
-  TestHostPivotWithoutProbes
-  TestEveryDeniedWriteByType
-)
+slow_broker=(TestEveryDeniedWriteByType)
 slow_cli=(TestKilledRunLosesItsLease TestStatusWith5000Leases)
 slow_faults=('TestRealController*')
 [ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() slow_broker=() slow_cli=() slow_faults=()

@@ -1,8 +1,12 @@
+//go:build integration
+
 package broker_test
 
 import (
 	"context"
+	"net/http"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
@@ -21,7 +25,7 @@ import (
 const controllerUser = "system:serviceaccount:" + guestcluster.SystemNamespace + ":guestcluster-controller"
 
 // shippedRights applies files of config/ and returns how to be the controller with them.
-func shippedRights(t *testing.T, files ...string) *rest.Config {
+func shippedRights(t testing.TB, files ...string) *rest.Config {
 	t.Helper()
 	for _, file := range files {
 		objects, err := server.ReadFile(filepath.Join(server.Root(), "config", file))
@@ -29,12 +33,12 @@ func shippedRights(t *testing.T, files ...string) *rest.Config {
 			t.Fatal(err)
 		}
 		for _, object := range objects {
-			if err := shared.Apply(t.Context(), object); err != nil {
+			if err := serverOf(t).Apply(t.Context(), object); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	config, err := shared.ConfigFor(controllerUser, "system:serviceaccounts", "system:serviceaccounts:"+guestcluster.SystemNamespace)
+	config, err := serverOf(t).ConfigFor(controllerUser, "system:serviceaccounts", "system:serviceaccounts:"+guestcluster.SystemNamespace)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -45,7 +49,6 @@ func shippedRights(t *testing.T, files ...string) *rest.Config {
 // that config/ describes. It runs alone: they see all namespaces.
 // Public reports: T33.
 func TestControllerHasOnlyItsRights(t *testing.T) {
-	installBundles(t)
 	config := shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml")
 	w := newWorld(t, nil)
 	broker.StartSet(t, config, broker.SetOptions{Guests: w.guests})
@@ -56,8 +59,8 @@ func TestControllerHasOnlyItsRights(t *testing.T) {
 	w.available(1)
 
 	ci := *w
-	ci.namespace = shared.Namespace(t, nil)
-	ci.leases = shared.Guest.GuestclusterV1alpha1().ClusterLeases(ci.namespace)
+	ci.namespace = w.server.Namespace(t, nil)
+	ci.leases = w.server.Guest.GuestclusterV1alpha1().ClusterLeases(ci.namespace)
 	t.Cleanup(func() {
 		_ = ci.leases.DeleteCollection(context.Background(), metav1.DeleteOptions{}, metav1.ListOptions{})
 	})
@@ -92,14 +95,90 @@ func (w *world) throughCustomRuns(poolNamespace string) {
 }
 
 // bindRole is what the admin's command does.
-func bindRole(t *testing.T, namespace, role string) {
+func bindRole(t testing.TB, namespace, role string) {
 	t.Helper()
 	binding := &rbacv1.RoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: role},
 		RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
 		Subjects:   []rbacv1.Subject{{Kind: "ServiceAccount", Name: "guestcluster-controller", Namespace: guestcluster.SystemNamespace}},
 	}
-	if _, err := shared.Kube.RbacV1().RoleBindings(namespace).Create(t.Context(), binding, metav1.CreateOptions{}); err != nil {
+	if _, err := serverOf(t).Kube.RbacV1().RoleBindings(namespace).Create(t.Context(), binding, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
+}
+
+// forbidQuotas answers as the API server does for a role of an earlier release.
+type forbidQuotas struct{ next http.RoundTripper }
+
+func (f forbidQuotas) RoundTrip(r *http.Request) (*http.Response, error) {
+	if strings.HasSuffix(r.URL.Path, "/resourcequotas") {
+		r = r.Clone(r.Context())
+		r.Header.Set("Impersonate-User", "without-roles")
+	}
+	return f.next.RoundTrip(r)
+}
+
+func TestPoolsWorkWithARoleOlderThanBudgets(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, nil)
+	w.budget(0)
+	w.start(func(next http.RoundTripper) http.RoundTripper { return forbidQuotas{next} })
+	t.Cleanup(w.giveBack)
+	w.corePool(poolName, 0)
+	w.lease(job, nil)
+	w.bound(job)
+}
+
+// It runs alone, because these controllers see all namespaces.
+func TestExternalClusterWithShippedPermissions(t *testing.T) {
+	config := shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml")
+	w := newWorld(t, nil)
+	bindRole(t, w.namespace, access.InstancesRole)
+	broker.StartSet(t, config, broker.SetOptions{Guests: w.guests})
+	w.applyManifest(broker.HookPipeline(w.namespace, "install"))
+	w.pool(func(s *v1alpha1.ClusterPoolSpec) { withSetup(s); withDeprovision(s) })
+	w.lease(job, nil)
+	lease, i := w.bound(job)
+	if lease.Status.APIEndpoint != broker.ExternalEndpoint || i.Status.Exposure != v1alpha1.ExposureExternal {
+		t.Errorf("endpoint %q, exposure %q", lease.Status.APIEndpoint, i.Status.Exposure)
+	}
+	for _, kind := range childKinds {
+		if kind.Resource != "services" && kind.Resource != "routes" {
+			continue
+		}
+		if list, err := w.server.Dynamic.Resource(kind).Namespace(w.namespace).List(t.Context(), metav1.ListOptions{}); err != nil || len(list.Items) > 0 {
+			t.Errorf("%s: %v, %v", kind.Resource, list, err)
+		}
+	}
+	w.release(job)
+	w.destroyed(i)
+
+	w.available(1)
+	w.succeeds(w.server.Kube.CoreV1().Namespaces().Delete(t.Context(), w.namespace, metav1.DeleteOptions{}))
+	w.abandon(w.deprovisioning(v1alpha1.ReasonDeprovisionBlocked, "is being deleted"), v1alpha1.ReasonDeprovisionBlocked)
+	w.giveBack()
+}
+
+// It runs alone, because the controllers watch all namespaces.
+func TestHostInTwoNamespacesWithShippedPermissions(t *testing.T) {
+	config, lab := shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml"), broker.NewLab(t)
+	w, other := newHostWorld(t, lab, nil), newHostWorld(t, lab, nil)
+	broker.StartSet(t, config, broker.SetOptions{Guests: w.guests})
+	t.Cleanup(w.deleteAll)
+	t.Cleanup(other.deleteAll)
+	bindRole(t, w.namespace, access.InstancesRole)
+	w.leased(hostA)
+
+	other.inventory(hostA)
+	other.inventoryIs(v1alpha1.ReasonAccessMissing, access.Command(other.namespace, access.InstancesRole))
+	bindRole(t, other.namespace, access.InstancesRole)
+	twin := other.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonHostOccupied, "another namespace")
+	other.annotate(twin, guestcluster.ForceResetAnnotation, twin.Spec.MachineID)
+	other.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonHostOccupied)
+	w.counted(hostA, 1, 0)
+
+	w.release("job")
+	w.free(hostA)
+	other.annotate(twin, guestcluster.RecheckAnnotation, "now")
+	other.free(hostA)
 }

@@ -35,7 +35,7 @@ func (w crcWorld) routerReports(name, condition string) {
 	w.t.Helper()
 	patch := `{"status": {"ingress": [{"routerName": "default", "conditions": [{"type": "Admitted", ` + condition + `}]}]}}`
 	w.eventually("Route "+name, func(ctx context.Context) string {
-		_, err := shared.Dynamic.Resource(routeGVR).Namespace(w.namespace).Patch(ctx, name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+		_, err := w.server.Dynamic.Resource(routeGVR).Namespace(w.namespace).Patch(ctx, name, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 		if err != nil {
 			return err.Error()
 		}
@@ -46,11 +46,11 @@ func (w crcWorld) routerReports(name, condition string) {
 func (w crcWorld) appsOpen(i *v1alpha1.ClusterInstance, open bool) {
 	w.t.Helper()
 	w.eventually(fmt.Sprint("port 443 open: ", open), func(ctx context.Context) string {
-		service, err := shared.Kube.CoreV1().Services(w.namespace).Get(ctx, i.DerivedName()+"-apps", metav1.GetOptions{})
+		service, err := w.server.Kube.CoreV1().Services(w.namespace).Get(ctx, i.DerivedName()+"-apps", metav1.GetOptions{})
 		if err != nil || (service.Spec.Selector[guestcluster.EndpointLabel] == string(i.UID)) != open || service.Spec.Ports[0].TargetPort.IntVal != 443 {
 			return fmt.Sprint(service, err)
 		}
-		policy, err := shared.Kube.NetworkingV1().NetworkPolicies(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
+		policy, err := w.server.Kube.NetworkingV1().NetworkPolicies(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
 		if err != nil || routerPod.reaches(policy, 443) != open || routerPod.reaches(policy, 80) || neighbourPod.reaches(policy, 443) {
 			return fmt.Sprint(policy, err)
 		}
@@ -61,12 +61,11 @@ func (w crcWorld) appsOpen(i *v1alpha1.ClusterInstance, open bool) {
 func TestAppsRoutesAreCreatedAndRepaired(t *testing.T) {
 	t.Parallel()
 	for mode, suffixes := range map[v1alpha1.AppsRoutes][]string{v1alpha1.AppsRoutesAll: {"-apps"}, v1alpha1.AppsRoutesConsole: {"-console", "-oauth"}} {
-		t.Run(string(mode), func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, string(mode), func(t *testing.T) {
 			w := runningCRC(t, always(broker.Act{ConsoleURL: reportedConsole}))
 			i := w.appsInstance(mode)
 			w.appsOpen(i, false)
-			identity, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), i.IdentitySecretName(), metav1.GetOptions{})
+			identity, err := w.server.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), i.IdentitySecretName(), metav1.GetOptions{})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -104,33 +103,35 @@ func TestAppsRoutesAreCreatedAndRepaired(t *testing.T) {
 }
 
 func TestAppsRoutesRefusedByTheRouterBootNoVM(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, always(broker.Act{ConsoleURL: reportedConsole}))
-	name := w.appsInstance(v1alpha1.AppsRoutesAll).DerivedName() + "-apps"
-	w.routerReports(name, `"status": "False", "reason": "RouteNotAdmitted", "message": "wildcard routes are not allowed"`)
-	i := w.instanceCondition(alone, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonRouteNotAdmitted, "WildcardsAllowed", "appsRoutes to Console")
-	if left := w.guestsLeft(t.Context(), ""); left != "" || i.Status.Run != nil {
-		t.Errorf("provisioning has started: %s, %+v", left, i.Status.Run)
-	}
-	w.routerReports(name, routeAdmitted)
-	w.ready(alone)
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, always(broker.Act{ConsoleURL: reportedConsole}))
+		name := w.appsInstance(v1alpha1.AppsRoutesAll).DerivedName() + "-apps"
+		w.routerReports(name, `"status": "False", "reason": "RouteNotAdmitted", "message": "wildcard routes are not allowed"`)
+		i := w.instanceCondition(alone, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonRouteNotAdmitted, "WildcardsAllowed", "appsRoutes to Console")
+		if left := w.guestsLeft(t.Context(), ""); left != "" || i.Status.Run != nil {
+			t.Errorf("provisioning has started: %s, %+v", left, i.Status.Run)
+		}
+		w.routerReports(name, routeAdmitted)
+		w.ready(alone)
+	})
 }
 
 // The failed instance still exists, so garbage collection does not delete its children.
 func TestAppsRoutesIgnoredByThePipelineFailAndAreDeleted(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	i := w.appsInstance(v1alpha1.AppsRoutesAll)
-	w.routerReports(i.DerivedName()+"-apps", routeAdmitted)
-	w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonHandoffInvalid, "template.appsRoutes")
-	w.networkObjects(0)
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		i := w.appsInstance(v1alpha1.AppsRoutesAll)
+		w.routerReports(i.DerivedName()+"-apps", routeAdmitted)
+		w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonHandoffInvalid, "template.appsRoutes")
+		w.networkObjects(0)
+	})
 }
 
 func (w crcWorld) networkObjects(each int) {
 	w.t.Helper()
 	w.eventually(fmt.Sprint(each, " Routes and Services"), func(ctx context.Context) string {
-		routes, routesErr := shared.Dynamic.Resource(routeGVR).Namespace(w.namespace).List(ctx, metav1.ListOptions{})
-		services, err := shared.Kube.CoreV1().Services(w.namespace).List(ctx, metav1.ListOptions{})
+		routes, routesErr := w.server.Dynamic.Resource(routeGVR).Namespace(w.namespace).List(ctx, metav1.ListOptions{})
+		services, err := w.server.Kube.CoreV1().Services(w.namespace).List(ctx, metav1.ListOptions{})
 		if routesErr != nil || err != nil || len(routes.Items) != each || len(services.Items) != each {
 			return fmt.Sprint(routes, routesErr, services, err)
 		}
@@ -139,23 +140,25 @@ func (w crcWorld) networkObjects(each int) {
 }
 
 func TestAppsRoutesAreOptIn(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.instance(byHand())
-	i := w.ready(alone)
-	w.networkObjects(1)
-	policy, err := shared.Kube.NetworkingV1().NetworkPolicies(w.namespace).Get(t.Context(), i.DerivedName(), metav1.GetOptions{})
-	if err != nil || routerPod.reaches(policy, 443) || i.Status.ConsoleURL != "" {
-		t.Errorf("console %q, policy %v, %v", i.Status.ConsoleURL, policy, err)
-	}
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.instance(byHand())
+		i := w.ready(alone)
+		w.networkObjects(1)
+		policy, err := w.server.Kube.NetworkingV1().NetworkPolicies(w.namespace).Get(t.Context(), i.DerivedName(), metav1.GetOptions{})
+		if err != nil || routerPod.reaches(policy, 443) || i.Status.ConsoleURL != "" {
+			t.Errorf("console %q, policy %v, %v", i.Status.ConsoleURL, policy, err)
+		}
+	})
 }
 
 func TestHostedConsoleURL(t *testing.T) {
-	t.Parallel()
-	w := runningHCP(t, always(broker.Act{ConsoleURL: reportedConsole}))
-	w.pool(hcpPool(1, nil))
-	w.available(1)
-	if got := w.slot(0).Status.ConsoleURL; got != reportedConsole {
-		t.Errorf("status.consoleURL is %q", got)
-	}
+	inMemory(t, func(t *testing.T) {
+		w := runningHCP(t, always(broker.Act{ConsoleURL: reportedConsole}))
+		w.pool(hcpPool(1, nil))
+		w.available(1)
+		if got := w.slot(0).Status.ConsoleURL; got != reportedConsole {
+			t.Errorf("status.consoleURL is %q", got)
+		}
+	})
 }

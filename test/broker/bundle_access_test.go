@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -33,11 +35,11 @@ func TestBundlesNeedOnlyShippedRights(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.delete()
-	eventually(t, "the bundle to go", b.gone)
+	b.eventually("the bundle to go", b.gone)
 	b.create(nil) // a run of the controller's own
 	b.ready()
 	b.delete()
-	eventually(t, "the bundle to go", b.gone)
+	b.eventually("the bundle to go", b.gone)
 	checkCloneRole(t, kubernetes.NewForConfigOrDie(config))
 }
 

@@ -12,61 +12,38 @@ import (
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
-// TestBundleIsDeletedWhileItIsCloned keeps the volume as long as a pod mounts
-// it, says so, and gives the name free afterwards.
-// Public reports: R100.
-func TestBundleIsDeletedWhileItIsCloned(t *testing.T) {
-	t.Parallel()
-	b := newBundleWorld(t, nil)
-	b.start(nil)
-	first := b.create(nil)
-	b.ready()
-	pods := shared.Kube.CoreV1().Pods(guestcluster.BundleNamespace)
-	if _, err := pods.Create(t.Context(), podThatMounts(b.name, b.name), metav1.CreateOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	b.delete()
-	b.phase(v1alpha1.BundleReady, v1alpha1.ReasonBundleDeleting, "waiting for PersistentVolumeClaim "+b.name+" (kept by finalizer kubernetes.io/pvc-protection)")
-	if err := pods.Delete(t.Context(), b.name, now()); err != nil {
-		t.Fatal(err)
-	}
-	eventually(t, "the bundle to go", b.gone)
-	if second := b.create(nil); second.UID == first.UID {
-		t.Error("it is the same bundle")
-	}
-	b.ready()
-}
-
 func TestBundleIsDeletedWhileItIsPrepared(t *testing.T) {
-	t.Parallel()
-	wait, _ := gate(t)
-	b := newBundleWorld(t, func(string) prepareAct { return prepareAct{Wait: wait} })
-	b.start(nil)
-	b.create(nil)
-	b.phase(v1alpha1.BundlePreparing, v1alpha1.ReasonBundlePreparing, "is running")
-	b.delete()
-	eventually(t, "the bundle to go", b.gone)
+	inMemory(t, func(t *testing.T) {
+		wait, _ := gate(t)
+		b := newBundleWorld(t, func(string) prepareAct { return prepareAct{Wait: wait} })
+		b.start()
+		b.create(nil)
+		b.phase(v1alpha1.BundlePreparing, v1alpha1.ReasonBundlePreparing, "is running")
+		b.delete()
+		b.eventually("the bundle to go", b.gone)
+	})
 }
 
 // TestForeignObjectsAreNotDeleted leaves what only has the bundle's names.
 func TestForeignObjectsAreNotDeleted(t *testing.T) {
-	t.Parallel()
-	wait, _ := gate(t)
-	b := newBundleWorld(t, func(string) prepareAct { return prepareAct{Wait: wait} })
-	secrets := shared.Kube.CoreV1().Secrets(guestcluster.BundleNamespace)
-	name := v1alpha1.BootKeySecretName(b.name)
-	labels := map[string]string{guestcluster.BundleLabel: b.name}
-	if _, err := secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}, metav1.CreateOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	b.start(nil)
-	bundle := b.create(nil)
-	b.phase(v1alpha1.BundlePreparing, v1alpha1.ReasonBundlePreparing, "is running")
-	b.delete()
-	broker.Gone[*v1alpha1.CRCBundle](t, b.bundles, bundle)
-	if err := secrets.Delete(context.Background(), name, metav1.DeleteOptions{}); err != nil {
-		t.Errorf("a Secret that has only our label: %v", err)
-	}
+	inMemory(t, func(t *testing.T) {
+		wait, _ := gate(t)
+		b := newBundleWorld(t, func(string) prepareAct { return prepareAct{Wait: wait} })
+		secrets := b.server.Kube.CoreV1().Secrets(guestcluster.BundleNamespace)
+		name := v1alpha1.BootKeySecretName(b.name)
+		labels := map[string]string{guestcluster.BundleLabel: b.name}
+		if _, err := secrets.Create(t.Context(), &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name, Labels: labels}}, metav1.CreateOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		b.start()
+		bundle := b.create(nil)
+		b.phase(v1alpha1.BundlePreparing, v1alpha1.ReasonBundlePreparing, "is running")
+		b.delete()
+		broker.Gone[*v1alpha1.CRCBundle](t, b.bundles, bundle)
+		if err := secrets.Delete(context.Background(), name, metav1.DeleteOptions{}); err != nil {
+			t.Errorf("a Secret that has only our label: %v", err)
+		}
+	})
 }
 
 // now deletes a pod that no kubelet ends.
@@ -78,24 +55,25 @@ func now() metav1.DeleteOptions {
 // TestWhatAnEarlierAttemptTookOverGoesToo: steps cannot make the bundle own a
 // volume that a person's run had left.
 func TestWhatAnEarlierAttemptTookOverGoesToo(t *testing.T) {
-	t.Parallel()
-	wait, open := gate(t)
-	b := newBundleWorld(t, func(attempt string) prepareAct {
-		if attempt == "0" {
-			return prepareAct{Wait: wait, Delete: true}
+	inMemory(t, func(t *testing.T) {
+		wait, open := gate(t)
+		b := newBundleWorld(t, func(attempt string) prepareAct {
+			if attempt == "0" {
+				return prepareAct{Wait: wait, Delete: true}
+			}
+			return prepareAct{Fail: true, ExitCode: 10, Message: "no such bundle"}
+		})
+		b.start()
+		b.create(nil)
+		first := b.phase(v1alpha1.BundlePreparing, v1alpha1.ReasonBundlePreparing, "is running").Status.Run
+		volume := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: b.name, Labels: map[string]string{guestcluster.BundleLabel: b.name},
+			Annotations: map[string]string{guestcluster.PrepareRunAnnotation: string(first.UID)}}, Spec: volumeSpec()}
+		if _, err := b.server.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Create(t.Context(), volume, metav1.CreateOptions{}); err != nil {
+			t.Fatal(err)
 		}
-		return prepareAct{Fail: true, ExitCode: 10, Message: "no such bundle"}
+		open()
+		b.phase(v1alpha1.BundleFailed, v1alpha1.ReasonBundleFailed, "no such bundle")
+		b.delete()
+		b.eventually("the bundle and its volume to go", b.gone)
 	})
-	b.start(nil)
-	b.create(nil)
-	first := b.phase(v1alpha1.BundlePreparing, v1alpha1.ReasonBundlePreparing, "is running").Status.Run
-	volume := &corev1.PersistentVolumeClaim{ObjectMeta: metav1.ObjectMeta{Name: b.name, Labels: map[string]string{guestcluster.BundleLabel: b.name},
-		Annotations: map[string]string{guestcluster.PrepareRunAnnotation: string(first.UID)}}, Spec: volumeSpec()}
-	if _, err := shared.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Create(t.Context(), volume, metav1.CreateOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	open()
-	b.phase(v1alpha1.BundleFailed, v1alpha1.ReasonBundleFailed, "no such bundle")
-	b.delete()
-	eventually(t, "the bundle and its volume to go", b.gone)
 }

@@ -23,6 +23,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/runs"
 	"opdev.io/guestcluster/test/internal/broker"
+	"opdev.io/guestcluster/test/internal/server"
 )
 
 var (
@@ -55,6 +56,7 @@ type prepareAct struct {
 
 // preparer plays Tekton and the steps for the runs of one version.
 type preparer struct {
+	server        *server.Server
 	name, version string
 	script        prepareScript
 
@@ -67,10 +69,10 @@ func startPreparer(t testing.TB, name, version string, script prepareScript) {
 	if script == nil {
 		script = func(string) prepareAct { return prepareAct{} }
 	}
-	p := &preparer{name: name, version: version, script: script, seen: map[types.UID]bool{}}
+	p := &preparer{server: serverOf(t), name: name, version: version, script: script, seen: map[types.UID]bool{}}
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
-	client := shared.Tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace)
+	client := serverOf(t).Tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace)
 	go broker.Follow(ctx, client.List, client.Watch, func(object runtime.Object, gone bool) {
 		if run, ok := object.(*pipelinev1.PipelineRun); ok && !gone && versionOf(run) == version {
 			p.begin(ctx, t, run)
@@ -114,9 +116,9 @@ func (p *preparer) begin(ctx context.Context, t testing.TB, run *pipelinev1.Pipe
 }
 
 func (p *preparer) play(ctx context.Context, run *pipelinev1.PipelineRun, act prepareAct) error {
-	client := shared.Tekton.TektonV1().PipelineRuns(run.Namespace)
+	client := p.server.Tekton.TektonV1().PipelineRuns(run.Namespace)
 	if act.Wait != nil {
-		if err := setRun(ctx, run, corev1.ConditionUnknown, pipelinev1.PipelineRunReasonRunning.String(), "running", nil); err != nil {
+		if err := p.setRun(ctx, run, corev1.ConditionUnknown, pipelinev1.PipelineRunReasonRunning.String(), "running", nil); err != nil {
 			return err
 		}
 		select {
@@ -129,9 +131,9 @@ func (p *preparer) play(ctx context.Context, run *pipelinev1.PipelineRun, act pr
 	case act.Delete:
 		return client.Delete(ctx, run.Name, metav1.DeleteOptions{})
 	case act.Cancel:
-		return setRun(ctx, run, corev1.ConditionFalse, pipelinev1.PipelineRunReasonCancelled.String(), "was cancelled", nil)
+		return p.setRun(ctx, run, corev1.ConditionFalse, pipelinev1.PipelineRunReasonCancelled.String(), "was cancelled", nil)
 	case act.Fail:
-		return failPreparation(ctx, run, act)
+		return p.failPreparation(ctx, run, act)
 	}
 	volume, err := p.leave(ctx, run, act)
 	if err != nil {
@@ -140,7 +142,7 @@ func (p *preparer) play(ctx context.Context, run *pipelinev1.PipelineRun, act pr
 	if act.DeleteSealed {
 		return client.Delete(ctx, run.Name, metav1.DeleteOptions{})
 	}
-	return setRun(ctx, run, corev1.ConditionTrue, pipelinev1.PipelineRunReasonSuccessful.String(), "done", func(s *pipelinev1.PipelineRunStatus) {
+	return p.setRun(ctx, run, corev1.ConditionTrue, pipelinev1.PipelineRunReasonSuccessful.String(), "done", func(s *pipelinev1.PipelineRunStatus) {
 		for name, value := range map[string]string{
 			runs.ResultGoldenVolume: p.name, runs.ResultGoldenVolumeUID: string(volume), runs.ResultSSHKeySecret: v1alpha1.BootKeySecretName(p.name),
 			runs.ResultOCPVersion: p.version, runs.ResultSHA256: checksum, runs.ResultBuildTime: buildTime,
@@ -167,7 +169,7 @@ func (p *preparer) leave(ctx context.Context, run *pipelinev1.PipelineRun, act p
 		}
 		return m
 	}
-	core := shared.Kube.CoreV1()
+	core := p.server.Kube.CoreV1()
 	volume := &corev1.PersistentVolumeClaim{ObjectMeta: object(p.name), Spec: volumeSpec()}
 	volume, err := core.PersistentVolumeClaims(run.Namespace).Create(ctx, volume, metav1.CreateOptions{})
 	if err != nil {
@@ -190,9 +192,9 @@ func volumeSpec() corev1.PersistentVolumeClaimSpec {
 	}
 }
 
-func failPreparation(ctx context.Context, run *pipelinev1.PipelineRun, act prepareAct) error {
+func (p *preparer) failPreparation(ctx context.Context, run *pipelinev1.PipelineRun, act prepareAct) error {
 	yes, now := true, metav1.Now()
-	taskRuns := shared.Tekton.TektonV1().TaskRuns(run.Namespace)
+	taskRuns := p.server.Tekton.TektonV1().TaskRuns(run.Namespace)
 	taskRun, err := taskRuns.Create(ctx, &pipelinev1.TaskRun{
 		ObjectMeta: metav1.ObjectMeta{Name: run.Name + "-fetch", OwnerReferences: []metav1.OwnerReference{
 			{APIVersion: "tekton.dev/v1", Kind: "PipelineRun", Name: run.Name, UID: run.UID, Controller: &yes, BlockOwnerDeletion: &yes}}},
@@ -214,14 +216,14 @@ func failPreparation(ctx context.Context, run *pipelinev1.PipelineRun, act prepa
 	if _, err := taskRuns.UpdateStatus(ctx, taskRun, metav1.UpdateOptions{}); err != nil {
 		return err
 	}
-	return setRun(ctx, run, corev1.ConditionFalse, pipelinev1.PipelineRunReasonFailed.String(), "Tasks Completed: 1 (Failed: 1)", func(s *pipelinev1.PipelineRunStatus) {
+	return p.setRun(ctx, run, corev1.ConditionFalse, pipelinev1.PipelineRunReasonFailed.String(), "Tasks Completed: 1 (Failed: 1)", func(s *pipelinev1.PipelineRunStatus) {
 		s.ChildReferences = []pipelinev1.ChildStatusReference{{
 			TypeMeta: runtime.TypeMeta{APIVersion: "tekton.dev/v1", Kind: "TaskRun"}, Name: taskRun.Name, PipelineTaskName: "fetch-bundle"}}
 	})
 }
 
-func setRun(ctx context.Context, run *pipelinev1.PipelineRun, status corev1.ConditionStatus, reason, message string, more func(*pipelinev1.PipelineRunStatus)) error {
-	client := shared.Tekton.TektonV1().PipelineRuns(run.Namespace)
+func (p *preparer) setRun(ctx context.Context, run *pipelinev1.PipelineRun, status corev1.ConditionStatus, reason, message string, more func(*pipelinev1.PipelineRunStatus)) error {
+	client := p.server.Tekton.TektonV1().PipelineRuns(run.Namespace)
 	return retry.RetryOnConflict(retry.DefaultRetry, func() error {
 		live, err := client.Get(ctx, run.Name, metav1.GetOptions{})
 		if err != nil || live.UID != run.UID {

@@ -13,24 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/runs"
 	"opdev.io/guestcluster/test/internal/broker"
 )
-
-// team is a namespace whose admin writes the pools, and whose controllers' clock is ahead.
-func team(t *testing.T, ahead time.Duration) *world {
-	t.Helper()
-	w := newWorld(t, nil)
-	w.actAsAdmin()
-	w.clock = clocktesting.NewFakeClock(time.Now().Add(ahead))
-	w.start(nil)
-	t.Cleanup(w.giveBack)
-	return w
-}
 
 func (w *bundleWorld) poolWith(change func(*v1alpha1.ClusterTemplate)) func(*v1alpha1.ClusterPoolSpec) {
 	return func(s *v1alpha1.ClusterPoolSpec) { w.pool(s); change(&s.Template) }
@@ -48,7 +36,7 @@ func impossibleNodes(t *v1alpha1.ClusterTemplate) {
 // newPickyBundleWorld passes the test the runs that have the class typo or a node selector.
 func newPickyBundleWorld(t *testing.T) (b *bundleWorld, next func() heldRun) {
 	t.Helper()
-	held := &runWorld{world: &world{t: t}, held: make(chan *pipelinev1.PipelineRun, 10), conditions: func(context.Context) []metav1.Condition { return nil }}
+	held := &runWorld{world: &world{t: t, server: serverOf(t)}, held: make(chan *pipelinev1.PipelineRun, 10), conditions: func(context.Context) []metav1.Condition { return nil }}
 	b = newBundleWorld(t, func(string) prepareAct {
 		return prepareAct{Intercept: func(run *pipelinev1.PipelineRun) bool {
 			wrong := paramOf(run, runs.ParamStorageClass) == "typo" || len(run.Spec.TaskRunTemplate.PodTemplate.NodeSelector) > 0
@@ -58,15 +46,14 @@ func newPickyBundleWorld(t *testing.T) (b *bundleWorld, next func() heldRun) {
 			return wrong
 		}}
 	})
-	b.clock = clocktesting.NewFakeClock(time.Now().Add(time.Minute)) // beyond the grace for a pod's start
-	b.start(nil)
+	b.start()
 	return b, held.next
 }
 
 // unschedulable leaves what a run has created when its pod fits no node.
 func (w *bundleWorld) unschedulable(run heldRun) {
 	w.t.Helper()
-	core, ctx := shared.Kube.CoreV1(), w.t.Context()
+	core, ctx := w.server.Kube.CoreV1(), w.t.Context()
 	bundle, err := w.bundles.Get(ctx, w.name, metav1.GetOptions{})
 	run.succeeds(err)
 	_, err = core.PersistentVolumeClaims(run.Namespace).Create(ctx, &corev1.PersistentVolumeClaim{ObjectMeta: bundle.ChildMeta(w.name), Spec: volumeSpec()}, metav1.CreateOptions{})
@@ -83,7 +70,7 @@ func (w *bundleWorld) unschedulable(run heldRun) {
 
 func (w *bundleWorld) failed(run heldRun) {
 	w.t.Helper()
-	run.succeeds(failPreparation(w.t.Context(), run.PipelineRun, prepareAct{ExitCode: 11, Message: "no space left on device"}))
+	run.succeeds((&preparer{server: w.server}).failPreparation(w.t.Context(), run.PipelineRun, prepareAct{ExitCode: 11, Message: "no space left on device"}))
 	w.phase(v1alpha1.BundleFailed, v1alpha1.ReasonBundleFailed)
 }
 
@@ -99,10 +86,9 @@ func TestOnePoolCannotBlockTheBundleOfAnother(t *testing.T) {
 		"an impossible node selector":  {impossibleNodes, (*bundleWorld).unschedulable, v1alpha1.ReasonBundleNotReady, false},
 		"a failure and a deleted pool": {storageClass("typo"), (*bundleWorld).failed, v1alpha1.ReasonBundleFailed, true},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, name, func(t *testing.T) {
 			b, next := newPickyBundleWorld(t)
-			faulty, correct := team(t, 0), team(t, 3*time.Minute)
+			faulty, correct := running(t, nil), running(t, nil)
 			faulty.pool(b.poolWith(row.mistake))
 			row.stall(b, next())
 			faulty.poolCondition(v1alpha1.ConditionProvisioningAllowed, row.reason)
@@ -110,6 +96,7 @@ func TestOnePoolCannotBlockTheBundleOfAnother(t *testing.T) {
 				faulty.succeeds(faulty.pools.Delete(t.Context(), poolName, metav1.DeleteOptions{}))
 			}
 			correct.pool(b.poolWith(storageClass("fast")))
+			time.Sleep(2 * time.Minute)
 			bundle := b.ready()
 			correct.slot(0)
 			if bundle.Spec.StorageClassName != "fast" || bundle.Spec.Template != nil || bundle.Labels["team"] != "" {
@@ -123,31 +110,33 @@ func TestOnePoolCannotBlockTheBundleOfAnother(t *testing.T) {
 }
 
 func TestACorrectedPoolRepairsItsBundle(t *testing.T) {
-	t.Parallel()
-	b, next := newPickyBundleWorld(t)
-	w := team(t, 5*time.Minute)
-	w.pool(b.poolWith(storageClass("typo")))
-	b.failed(next())
-	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonBundleFailed, "pool "+w.namespace+"/"+poolName, "ask a cluster administrator")
-	_, err := w.pools.Patch(t.Context(), poolName, types.MergePatchType, []byte(`{"spec":{"template":{"storageClassName":"fast"}}}`), metav1.PatchOptions{})
-	w.succeeds(err)
-	b.ready()
-	w.slot(0)
+	inMemory(t, func(t *testing.T) {
+		b, next := newPickyBundleWorld(t)
+		w := running(t, nil)
+		w.pool(b.poolWith(storageClass("typo")))
+		b.failed(next())
+		w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonBundleFailed, "pool "+w.namespace+"/"+poolName, "ask a cluster administrator")
+		_, err := w.pools.Patch(t.Context(), poolName, types.MergePatchType, []byte(`{"spec":{"template":{"storageClassName":"fast"}}}`), metav1.PatchOptions{})
+		w.succeeds(err)
+		time.Sleep(2 * time.Minute)
+		b.ready()
+		w.slot(0)
+	})
 }
 
 func TestPoolsDoNotChangeAnAdministratorsBundle(t *testing.T) {
 	t.Parallel()
 	for reason, message := range map[v1alpha1.Reason]string{v1alpha1.ReasonBundleFailed: "status 404", v1alpha1.ReasonBundleExpired: "too old: set allowExpiredBundle"} {
-		t.Run(string(reason), func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, string(reason), func(t *testing.T) {
 			b := newBundleWorld(t, func(string) prepareAct { return prepareAct{Fail: true, ExitCode: 10, Message: message} })
-			b.start(nil)
+			b.start()
 			created := b.create(func(s *v1alpha1.CRCBundleSpec) { s.StorageClassName = "chosen" })
 			broker.Await(t, b.bundles, b.name, func(bundle *v1alpha1.CRCBundle, _ bool) string {
 				return conditionLacks(bundle.Status.Conditions, v1alpha1.ConditionReady, reason, nil)
 			})
-			w := team(t, time.Hour)
+			w := running(t, nil)
 			w.pool(b.poolWith(func(t *v1alpha1.ClusterTemplate) { t.StorageClassName, t.AllowExpiredBundle = "fast", true }))
+			time.Sleep(time.Hour)
 			broker.Await(t, w.pools, poolName, func(p *v1alpha1.ClusterPool, _ bool) string {
 				if text := fmt.Sprint(p.Status.Conditions); !strings.Contains(text, "ask a cluster administrator") {
 					return text
@@ -162,72 +151,72 @@ func TestPoolsDoNotChangeAnAdministratorsBundle(t *testing.T) {
 	}
 }
 
-// configureBundles affects all pools, so its tests run alone.
 func configureBundles(t *testing.T, data string) {
 	t.Helper()
 	applyManifests(t, fmt.Sprintf("apiVersion: v1\nkind: ConfigMap\nmetadata: {name: config-bundles, namespace: %s}\ndata: %s", guestcluster.SystemNamespace, data))
-	t.Cleanup(func() {
-		_ = shared.Kube.CoreV1().ConfigMaps(guestcluster.SystemNamespace).Delete(context.Background(), "config-bundles", metav1.DeleteOptions{})
-	})
 }
 
 func TestAdministratorsSettingsReplaceThoseOfPools(t *testing.T) {
-	configureBundles(t, `{storage-class: golden, template: "stepPlacement: {tolerations: [{key: infra, operator: Exists}]}"}`)
-	b := newBundleWorld(t, nil)
-	b.start(nil)
-	team(t, 0).pool(b.poolWith(func(t *v1alpha1.ClusterTemplate) { impossibleNodes(t); t.StorageClassName = "typo" }))
-	want := &v1alpha1.ChildTemplate{StepPlacement: &v1alpha1.Placement{Tolerations: []v1alpha1.Toleration{{Key: "infra", Operator: corev1.TolerationOpExists}}}}
-	if bundle := b.ready(); bundle.Spec.StorageClassName != "golden" || !equality.Semantic.DeepEqual(bundle.Spec.Template, want) || bundle.Labels["team"] != "" {
-		t.Errorf("the bundle has %+v and labels %v", bundle.Spec, bundle.Labels)
-	}
+	inMemory(t, func(t *testing.T) {
+		configureBundles(t, `{storage-class: golden, template: "stepPlacement: {tolerations: [{key: infra, operator: Exists}]}"}`)
+		b := newBundleWorld(t, nil)
+		b.start()
+		running(t, nil).pool(b.poolWith(func(t *v1alpha1.ClusterTemplate) { impossibleNodes(t); t.StorageClassName = "typo" }))
+		want := &v1alpha1.ChildTemplate{StepPlacement: &v1alpha1.Placement{Tolerations: []v1alpha1.Toleration{{Key: "infra", Operator: corev1.TolerationOpExists}}}}
+		if bundle := b.ready(); bundle.Spec.StorageClassName != "golden" || !equality.Semantic.DeepEqual(bundle.Spec.Template, want) || bundle.Labels["team"] != "" {
+			t.Errorf("the bundle has %+v and labels %v", bundle.Spec, bundle.Labels)
+		}
+	})
 }
 
 func TestBundlesAreLimitedPerNamespace(t *testing.T) {
-	configureBundles(t, `{max-per-namespace: "1"}`)
-	versions := []*bundleWorld{newBundleWorld(t, nil), newBundleWorld(t, nil), newBundleWorld(t, nil)}
-	for _, b := range versions {
-		b.start(nil)
-	}
-	w, other := team(t, 0), team(t, 0)
-	create := func(b *bundleWorld) {
-		pool := &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: shared.Name("pool")}}
-		b.pool(&pool.Spec)
-		pool.Spec.WarmSpares, pool.Spec.MaxConcurrent = 0, 1
-		_, err := w.pools.Create(t.Context(), pool, metav1.CreateOptions{})
-		w.succeeds(err)
-	}
-	var refused []v1alpha1.ClusterPool
-	awaitRefused := func(want int) {
-		w.eventually(fmt.Sprint(want, " refused pools"), func(ctx context.Context) string {
-			list, err := w.pools.List(ctx, metav1.ListOptions{})
+	inMemory(t, func(t *testing.T) {
+		configureBundles(t, `{max-per-namespace: "1"}`)
+		versions := []*bundleWorld{newBundleWorld(t, nil), newBundleWorld(t, nil), newBundleWorld(t, nil)}
+		for _, b := range versions {
+			b.start()
+		}
+		w, other := running(t, nil), running(t, nil)
+		create := func(b *bundleWorld) {
+			pool := &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: w.server.Name("pool")}}
+			b.pool(&pool.Spec)
+			pool.Spec.WarmSpares, pool.Spec.MaxConcurrent = 0, 1
+			_, err := w.pools.Create(t.Context(), pool, metav1.CreateOptions{})
 			w.succeeds(err)
-			refused = nil
-			for _, pool := range list.Items {
-				if conditionLacks(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonBundleLimitReached, []string{"max-per-namespace"}) == "" {
-					refused = append(refused, pool)
-				} else if !meta.IsStatusConditionTrue(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed) {
-					return fmt.Sprint(pool.Status.Conditions)
+		}
+		var refused []v1alpha1.ClusterPool
+		awaitRefused := func(want int) {
+			w.eventually(fmt.Sprint(want, " refused pools"), func(ctx context.Context) string {
+				list, err := w.pools.List(ctx, metav1.ListOptions{})
+				w.succeeds(err)
+				refused = nil
+				for _, pool := range list.Items {
+					if conditionLacks(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonBundleLimitReached, []string{"max-per-namespace"}) == "" {
+						refused = append(refused, pool)
+					} else if !meta.IsStatusConditionTrue(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed) {
+						return fmt.Sprint(pool.Status.Conditions)
+					}
 				}
-			}
-			if len(refused) != want {
-				return fmt.Sprint("there are ", len(refused))
-			}
-			return ""
+				if len(refused) != want {
+					return fmt.Sprint("there are ", len(refused))
+				}
+				return ""
+			})
+		}
+		for _, b := range versions {
+			create(b)
+		}
+		awaitRefused(2)
+
+		// Another namespace has a limit of its own, and its bundle is free for all.
+		other.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			s.Type, s.Template.CRCVersion = v1alpha1.TypeCRC, refused[0].Spec.Template.CRCVersion
 		})
-	}
-	for _, b := range versions {
-		create(b)
-	}
-	awaitRefused(2)
+		awaitRefused(1)
 
-	// Another namespace has a limit of its own, and its bundle is free for all.
-	other.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		s.Type, s.Template.CRCVersion = v1alpha1.TypeCRC, refused[0].Spec.Template.CRCVersion
+		configureBundles(t, `{max-per-namespace: "2"}`)
+		_, err := w.pools.Patch(t.Context(), refused[0].Name, types.MergePatchType, []byte(`{"metadata":{"labels":{"test/wake":"now"}}}`), metav1.PatchOptions{})
+		w.succeeds(err)
+		awaitRefused(0)
 	})
-	awaitRefused(1)
-
-	configureBundles(t, `{max-per-namespace: "2"}`)
-	_, err := w.pools.Patch(t.Context(), refused[0].Name, types.MergePatchType, []byte(`{"metadata":{"labels":{"test/wake":"now"}}}`), metav1.PatchOptions{})
-	w.succeeds(err)
-	awaitRefused(0)
 }

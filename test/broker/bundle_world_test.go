@@ -5,14 +5,12 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
-	"sync"
 	"testing"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/wiring"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -20,77 +18,15 @@ import (
 	typed "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/runs"
 	"opdev.io/guestcluster/test/internal/broker"
-	"opdev.io/guestcluster/test/internal/server"
-	"opdev.io/guestcluster/test/rig/standins/crds"
 )
-
-const preparePipeline = `
-apiVersion: tekton.dev/v1
-kind: Pipeline
-metadata: {name: prepare-bundle, namespace: guestcluster-bundles}
-spec:
-  params:
-  - {name: version, type: string}
-  - {name: arch, type: string, default: amd64}
-  - {name: sha256, type: string, default: ""}
-  - {name: storage-class, type: string, default: ""}
-  - {name: allow-expired-bundle, type: string, default: "false"}
-  - {name: bundle-uid, type: string, default: ""}
-  results:
-  - {name: golden-volume, value: $(tasks.fetch.results.golden-volume)}
-  - {name: golden-volume-uid, value: $(tasks.fetch.results.golden-volume-uid)}
-  - {name: ssh-key-secret, value: $(tasks.fetch.results.ssh-key-secret)}
-  - {name: ocp-version, value: $(tasks.fetch.results.ocp-version)}
-  - {name: sha256, value: $(tasks.fetch.results.sha256)}
-  - {name: build-time, value: $(tasks.fetch.results.build-time)}
-  tasks:
-  - name: fetch
-    taskSpec:
-      results:
-      - {name: golden-volume, type: string}
-      - {name: golden-volume-uid, type: string}
-      - {name: ssh-key-secret, type: string}
-      - {name: ocp-version, type: string}
-      - {name: sha256, type: string}
-      - {name: build-time, type: string}
-      steps: [{name: fetch, image: example.org/fetch, command: [fetch]}]`
-
-var installed sync.Once
-
-// installBundles gives the server the Pipeline and the kinds of KubeVirt and CDI.
-func installBundles(t testing.TB) {
-	t.Helper()
-	installed.Do(func() {
-		texts := []string{"apiVersion: v1\nkind: Namespace\nmetadata: {name: " + guestcluster.BundleNamespace + "}", preparePipeline}
-		kinds, err := crds.Manifests()
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, kind := range kinds {
-			texts = append(texts, string(kind))
-		}
-		for _, text := range texts {
-			object, err := server.Parse(text)
-			if err == nil {
-				err = shared.Apply(t.Context(), object)
-			}
-			if err != nil {
-				t.Fatal(err)
-			}
-		}
-	})
-}
 
 // bundleWorld is one bundle, a version that no other test has, and the
 // stand-in for its runs.
 type bundleWorld struct {
-	pullSecrets []string
-
-	t       testing.TB
+	*world
 	version string
 	name    string
 	bundles typed.CRCBundleInterface
-	clock   clock.Clock
 	given   bool
 }
 
@@ -98,26 +34,20 @@ type prepareScript func(attempt string) prepareAct
 
 func newBundleWorld(t testing.TB, acts prepareScript) *bundleWorld {
 	t.Helper()
-	installBundles(t)
-	w := &bundleWorld{t: t, version: "4." + strings.TrimPrefix(shared.Name("v"), "v-") + ".20", bundles: shared.Guest.GuestclusterV1alpha1().CRCBundles()}
+	w := &bundleWorld{world: newWorld(t, nil)}
+	w.version, w.bundles = "4."+strings.TrimPrefix(w.server.Name("v"), "v-")+".20", w.server.Guest.GuestclusterV1alpha1().CRCBundles()
 	w.name = v1alpha1.BundleName(w.version, "")
-	broker.HistoryOf(shared)
+	broker.HistoryOf(w.server)
 	startPreparer(t, w.name, w.version, acts)
 	return w
 }
 
 // start runs the bundle controllers for this bundle only. When the test ends,
 // the last of them give everything back.
-func (w *bundleWorld) start(wrap func(http.RoundTripper) http.RoundTripper) *broker.Set {
+func (w *bundleWorld) start(wraps ...wrapper) *broker.Set {
 	w.t.Helper()
-	only := func(next http.RoundTripper) http.RoundTripper {
-		if wrap != nil {
-			next = wrap(next)
-		}
-		return onlyBundle{name: w.name, next: next}
-	}
-	set := broker.StartSet(w.t, shared.Config, broker.SetOptions{
-		Namespace: guestcluster.BundleNamespace, Controllers: wiring.Bundles(), Wrap: only, Clock: w.clock, PullSecrets: w.pullSecrets})
+	only := func(next http.RoundTripper) http.RoundTripper { return onlyBundle{name: w.name, next: next} }
+	set := w.startSet(broker.SetOptions{Namespace: guestcluster.BundleNamespace, Controllers: wiring.Bundles()}, append(wraps, only)...)
 	w.t.Cleanup(w.giveBack)
 	return set
 }
@@ -186,7 +116,7 @@ func (w *bundleWorld) owned(ctx context.Context) ([]string, error) {
 	var found []string
 	for _, kind := range []string{"pipelineruns.v1.tekton.dev", "secrets.v1.", "persistentvolumeclaims.v1."} {
 		gvr, _ := schemaParse(kind)
-		list, err := shared.Dynamic.Resource(gvr).Namespace(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{LabelSelector: guestcluster.BundleLabel + "=" + w.name})
+		list, err := w.server.Dynamic.Resource(gvr).Namespace(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{LabelSelector: guestcluster.BundleLabel + "=" + w.name})
 		if err != nil {
 			return nil, err
 		}
@@ -220,14 +150,8 @@ func (w *bundleWorld) giveBack() {
 	}
 	w.given = true
 	_ = w.bundles.Delete(context.Background(), w.name, metav1.DeleteOptions{})
-	eventually(w.t, "the bundle to go", w.gone)
-	broker.AuditBundle(w.t, shared, w.name)
-}
-
-// eventually is world's, for tests without a namespace of their own.
-func eventually(t testing.TB, what string, missing func(ctx context.Context) string) {
-	t.Helper()
-	(&world{t: t}).eventually(what, missing)
+	w.eventually("the bundle to go", w.gone)
+	broker.AuditBundle(w.t, w.server, w.name)
 }
 
 // personsRun is what plain kubectl create or tkn pipeline start make.
@@ -241,7 +165,7 @@ func (w *bundleWorld) personsRun(params map[string]string) *pipelinev1.PipelineR
 	for name, value := range params {
 		run.Spec.Params = append(run.Spec.Params, pipelinev1.Param{Name: name, Value: *pipelinev1.NewStructuredValues(value)})
 	}
-	run, err := shared.Tekton.TektonV1().PipelineRuns(run.Namespace).Create(w.t.Context(), run, metav1.CreateOptions{})
+	run, err := w.server.Tekton.TektonV1().PipelineRuns(run.Namespace).Create(w.t.Context(), run, metav1.CreateOptions{})
 	if err != nil {
 		w.t.Fatalf("start a run: %v", err)
 	}
@@ -250,7 +174,7 @@ func (w *bundleWorld) personsRun(params map[string]string) *pipelinev1.PipelineR
 
 func (w *bundleWorld) runs() []pipelinev1.PipelineRun {
 	w.t.Helper()
-	list, err := shared.Tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace).List(w.t.Context(), metav1.ListOptions{})
+	list, err := w.server.Tekton.TektonV1().PipelineRuns(guestcluster.BundleNamespace).List(w.t.Context(), metav1.ListOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}

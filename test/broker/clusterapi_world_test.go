@@ -36,8 +36,8 @@ type capiWorld struct {
 func newCAPIWorld(t *testing.T, acts script) *capiWorld {
 	t.Helper()
 	w := newHostWorld(t, broker.NewLab(t), acts)
-	broker.Record(t, shared, w.namespace)
-	managers := broker.NewClusterAPI(t, shared, w.guests, w.namespace)
+	w.audit()
+	managers := broker.NewClusterAPI(t, w.server, w.guests, w.namespace)
 	return &capiWorld{w, managers.API, managers}
 }
 
@@ -45,7 +45,7 @@ func newCAPIWorld(t *testing.T, acts script) *capiWorld {
 func runningCluster(t *testing.T, acts script, addresses ...string) *capiWorld {
 	t.Helper()
 	w := newCAPIWorld(t, acts)
-	w.start(nil)
+	w.start()
 	w.inventory(addresses...)
 	w.sshCluster()
 	w.cluster()
@@ -123,7 +123,7 @@ func (w *capiWorld) machineGone(m *infrav1.SSHMachine) {
 func (w *capiWorld) routed(want ...string) {
 	w.t.Helper()
 	w.eventually(fmt.Sprint("the endpoints ", want), func(ctx context.Context) string {
-		list, err := shared.Kube.DiscoveryV1().EndpointSlices(w.namespace).List(ctx, metav1.ListOptions{})
+		list, err := w.server.Kube.DiscoveryV1().EndpointSlices(w.namespace).List(ctx, metav1.ListOptions{})
 		var got []string
 		for _, slice := range list.Items {
 			for _, e := range slice.Endpoints {

@@ -18,7 +18,7 @@ import (
 
 func (w crcWorld) halt(name string) {
 	w.t.Helper()
-	_, err := shared.Dynamic.Resource(broker.MachineGVR).Namespace(w.namespace).Patch(w.t.Context(), name, types.MergePatchType,
+	_, err := w.server.Dynamic.Resource(broker.MachineGVR).Namespace(w.namespace).Patch(w.t.Context(), name, types.MergePatchType,
 		[]byte(`{"spec":{"runStrategy":"Halted"}}`), metav1.PatchOptions{})
 	if err != nil {
 		w.t.Fatal(err)
@@ -29,7 +29,7 @@ func (w crcWorld) halt(name string) {
 func (w crcWorld) alwaysRuns(name string) {
 	w.t.Helper()
 	w.eventually("the machine to be started", func(ctx context.Context) string {
-		machine, err := shared.Dynamic.Resource(broker.MachineGVR).Namespace(w.namespace).Get(ctx, name, metav1.GetOptions{})
+		machine, err := w.server.Dynamic.Resource(broker.MachineGVR).Namespace(w.namespace).Get(ctx, name, metav1.GetOptions{})
 		if err != nil {
 			return err.Error()
 		}
@@ -58,7 +58,7 @@ func (w crcWorld) restarted(before *v1alpha1.ClusterInstance) *v1alpha1.ClusterI
 func (w crcWorld) event(name string, reason v1alpha1.Reason) {
 	w.t.Helper()
 	w.eventually("Event "+string(reason), func(ctx context.Context) string {
-		list, err := shared.Kube.CoreV1().Events(w.namespace).List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.name=" + name})
+		list, err := w.server.Kube.CoreV1().Events(w.namespace).List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.name=" + name})
 		if err != nil {
 			return err.Error()
 		}
@@ -74,78 +74,82 @@ func (w crcWorld) event(name string, reason v1alpha1.Reason) {
 // TestStoppedMachineIsStartedAgain halts a leased one: address, kubeconfig and
 // lease stay, only the machine is another.
 func TestStoppedMachineIsStartedAgain(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.pool(crcPool(0))
-	w.lease("job", nil)
-	w.phase("job", v1alpha1.LeaseBound)
-	before := w.ready("pool-0")
-	w.halt(before.DerivedName())
-	w.alwaysRuns(before.DerivedName())
-	w.restarted(before)
-	after := w.ready("pool-0")
-	if after.Status.APIEndpoint != before.Status.APIEndpoint {
-		t.Errorf("the address became %s", after.Status.APIEndpoint)
-	}
-	w.event("pool-0", v1alpha1.ReasonGuestStopped)
-	w.phase("job", v1alpha1.LeaseBound)
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.pool(crcPool(0))
+		w.lease("job", nil)
+		w.phase("job", v1alpha1.LeaseBound)
+		before := w.ready("pool-0")
+		w.halt(before.DerivedName())
+		w.alwaysRuns(before.DerivedName())
+		w.restarted(before)
+		after := w.ready("pool-0")
+		if after.Status.APIEndpoint != before.Status.APIEndpoint {
+			t.Errorf("the address became %s", after.Status.APIEndpoint)
+		}
+		w.event("pool-0", v1alpha1.ReasonGuestStopped)
+		w.phase("job", v1alpha1.LeaseBound)
+	})
 }
 
 // TestRestartedMachineIsNotHandedOut replaces a spare whose VM restarted, though its API answers.
 // Public reports: R37, R142.
 func TestRestartedMachineIsNotHandedOut(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.pool(crcPool(1))
-	w.available(1)
-	before := w.slot(0)
-	w.remove(broker.RunningGVR, before.DerivedName())
-	w.event("pool-0", v1alpha1.ReasonGuestRestarted)
-	w.lease("job", nil)
-	if w.phase("job", v1alpha1.LeaseBound).Status.InstanceRef.UID == before.UID {
-		t.Fatal("the lease is bound to the restarted spare")
-	}
-	w.destroyed(before)
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.pool(crcPool(1))
+		w.available(1)
+		before := w.slot(0)
+		w.remove(broker.RunningGVR, before.DerivedName())
+		w.event("pool-0", v1alpha1.ReasonGuestRestarted)
+		w.lease("job", nil)
+		if w.phase("job", v1alpha1.LeaseBound).Status.InstanceRef.UID == before.UID {
+			t.Fatal("the lease is bound to the restarted spare")
+		}
+		w.destroyed(before)
+	})
 }
 
 // TestRestartedMachineWaitsForItsOperators keeps a leased instance, which is not Ready while only its API runs.
 func TestRestartedMachineWaitsForItsOperators(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.pool(crcPool(0))
-	w.lease("job", nil)
-	w.phase("job", v1alpha1.LeaseBound)
-	before := w.slot(0)
-	w.guests.OperatorsDown.Store(true)
-	w.remove(broker.RunningGVR, before.DerivedName())
-	w.restarted(before)
-	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestRestarted, "ClusterOperator network is not Available")
-	w.guests.OperatorsDown.Store(false)
-	w.ready("pool-0")
-	w.phase("job", v1alpha1.LeaseBound)
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.pool(crcPool(0))
+		w.lease("job", nil)
+		w.phase("job", v1alpha1.LeaseBound)
+		before := w.slot(0)
+		w.guests.OperatorsDown.Store(true)
+		w.remove(broker.RunningGVR, before.DerivedName())
+		w.restarted(before)
+		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestRestarted, "ClusterOperator network is not Available")
+		w.guests.OperatorsDown.Store(false)
+		w.ready("pool-0")
+		w.phase("job", v1alpha1.LeaseBound)
+	})
 }
 
 // TestPausedMachineIsNotHandedOut until it runs and answers again.
 func TestPausedMachineIsNotHandedOut(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.pool(crcPool(1))
-	w.available(1)
-	pause := func(conditions string) {
-		_, err := shared.Dynamic.Resource(broker.RunningGVR).Namespace(w.namespace).Patch(t.Context(), w.slot(0).DerivedName(), types.MergePatchType,
-			[]byte(`{"status": {"conditions": `+conditions+`}}`), metav1.PatchOptions{})
-		if err != nil {
-			t.Fatal(err)
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.pool(crcPool(1))
+		w.available(1)
+		pause := func(conditions string) {
+			_, err := w.server.Dynamic.Resource(broker.RunningGVR).Namespace(w.namespace).Patch(t.Context(), w.slot(0).DerivedName(), types.MergePatchType,
+				[]byte(`{"status": {"conditions": `+conditions+`}}`), metav1.PatchOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	w.guests.Silence("api-", true)
-	pause(`[{"type": "Paused", "status": "True", "reason": "PausedIOError", "message": "VMI was paused, low-level IO error detected"}]`)
-	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestPaused, "low-level IO error")
-	w.available(0)
-	pause(`null`)
-	w.guests.Silence("api-", false)
-	w.ready("pool-0")
-	w.available(1)
+		w.guests.Silence("api-", true)
+		pause(`[{"type": "Paused", "status": "True", "reason": "PausedIOError", "message": "VMI was paused, low-level IO error detected"}]`)
+		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestPaused, "low-level IO error")
+		w.available(0)
+		pause(`null`)
+		w.guests.Silence("api-", false)
+		w.ready("pool-0")
+		w.available(1)
+	})
 }
 
 // TestLostMachines loses machine or disk of a leased instance and of a spare.
@@ -155,8 +159,7 @@ func TestLostMachines(t *testing.T) {
 	for name, gvr := range map[string]schema.GroupVersionResource{
 		"machine": broker.MachineGVR, "DataVolume": broker.DataVolumeGVR,
 	} {
-		t.Run("leased, "+name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, "leased, "+name, func(t *testing.T) {
 			w := runningCRC(t, nil)
 			w.pool(crcPool(0))
 			w.lease("job", nil)
@@ -169,8 +172,7 @@ func TestLostMachines(t *testing.T) {
 			w.noSecret("job")
 			w.eventually("the rest to go", func(ctx context.Context) string { return w.guestsLeft(ctx, i.DerivedName()) })
 		})
-		t.Run("spare, "+name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, "spare, "+name, func(t *testing.T) {
 			w := runningCRC(t, nil)
 			w.pool(func(s *v1alpha1.ClusterPoolSpec) { crcPool(1)(s); s.Provisioning.RetryLimit = 3 })
 			w.available(1)
@@ -185,24 +187,25 @@ func TestLostMachines(t *testing.T) {
 
 // TestDeletedRouteComesBackAtOnce: its watch tells, no timer.
 func TestDeletedRouteComesBackAtOnce(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.pool(crcPool(1))
-	w.available(1)
-	i := w.slot(0)
-	route := schema.GroupVersionResource{Group: "route.openshift.io", Version: "v1", Resource: "routes"}
-	before := w.get(route, i.DerivedName())
-	w.remove(route, i.DerivedName())
-	began := time.Now()
-	w.eventually("the Route to be made again", func(ctx context.Context) string {
-		live, err := shared.Dynamic.Resource(route).Namespace(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
-		if err != nil {
-			return err.Error()
-		}
-		if live.GetUID() == before.GetUID() {
-			return "it is the old one"
-		}
-		return ""
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.pool(crcPool(1))
+		w.available(1)
+		i := w.slot(0)
+		route := schema.GroupVersionResource{Group: "route.openshift.io", Version: "v1", Resource: "routes"}
+		before := w.get(route, i.DerivedName())
+		w.remove(route, i.DerivedName())
+		began := time.Now()
+		w.eventually("the Route to be made again", func(ctx context.Context) string {
+			live, err := w.server.Dynamic.Resource(route).Namespace(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
+			if err != nil {
+				return err.Error()
+			}
+			if live.GetUID() == before.GetUID() {
+				return "it is the old one"
+			}
+			return ""
+		})
+		t.Logf("after %s", time.Since(began))
 	})
-	t.Logf("after %s", time.Since(began))
 }

@@ -37,8 +37,7 @@ func TestBadInputs(t *testing.T) {
 		{"an encrypted boot key", bootKeySecret, guestcluster.BootKeyKey, "-----BEGIN ENCRYPTED PRIVATE KEY-----\n" + canary + "\n-----END ENCRYPTED PRIVATE KEY-----\n", v1alpha1.ReasonMissingBundleSSHKey, "is encrypted: remove the passphrase"},
 		{"a public boot key", bootKeySecret, guestcluster.BootKeyKey, "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJtT5hiNnC1W6gGbc8G1bOyOZ8jgvB1q7Cbd4tTfA2oH x", v1alpha1.ReasonMissingBundleSSHKey, "is a public key"},
 	} {
-		t.Run(row.name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, row.name, func(t *testing.T) {
 			w := runningCRC(t, nil)
 			w.replaceSecret(row.secret, row.key, row.value)
 			w.pool(crcPool(1))
@@ -56,24 +55,25 @@ func TestBadInputs(t *testing.T) {
 }
 
 func TestOKDNeedsNoPullSecret(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.replaceSecret(guestcluster.DefaultPullSecret, "", "")
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		crcPool(1)(s)
-		s.Template.CRCPreset = v1alpha1.PresetOKD
-	})
-	w.ready("pool-0")
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.replaceSecret(guestcluster.DefaultPullSecret, "", "")
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			crcPool(1)(s)
+			s.Template.CRCPreset = v1alpha1.PresetOKD
+		})
+		w.ready("pool-0")
 
-	named := byHand()
-	named.CRCPreset, named.PullSecretRef = v1alpha1.PresetOKD, &v1alpha1.LocalReference{Name: "mine"}
-	w.instanceCondition(w.instance(named).Name, v1alpha1.ConditionReady, v1alpha1.ReasonInvalidPullSecret, "/mine does not exist")
+		named := byHand()
+		named.CRCPreset, named.PullSecretRef = v1alpha1.PresetOKD, &v1alpha1.LocalReference{Name: "mine"}
+		w.instanceCondition(w.instance(named).Name, v1alpha1.ConditionReady, v1alpha1.ReasonInvalidPullSecret, "/mine does not exist")
+	})
 }
 
 // replaceSecret leaves none when there is no key.
 func (w crcWorld) replaceSecret(name, key, value string) {
 	w.t.Helper()
-	if err := shared.Kube.CoreV1().Secrets(w.namespace).Delete(w.t.Context(), name, metav1.DeleteOptions{}); err != nil {
+	if err := w.server.Kube.CoreV1().Secrets(w.namespace).Delete(w.t.Context(), name, metav1.DeleteOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
 	if key != "" {
@@ -84,45 +84,48 @@ func (w crcWorld) replaceSecret(name, key, value string) {
 // TestInputsAreCopied proves that a pull secret may go in mid-run, and that
 // another name is read.
 func TestInputsAreCopied(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.replaceSecret(guestcluster.DefaultPullSecret, "", "")
-	w.secret("mine", corev1.DockerConfigJsonKey, goodPullSecret)
-	template := byHand()
-	template.PullSecretRef = &v1alpha1.LocalReference{Name: "mine"}
-	w.instance(template)
-	w.instanceCondition(alone, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonNamespaceEnabled)
-	i := w.ready(alone)
-	key, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), bootKeySecret, metav1.GetOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	w.wantIdentity(i, string(key.Data[guestcluster.BootKeyKey]))
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.replaceSecret(guestcluster.DefaultPullSecret, "", "")
+		w.secret("mine", corev1.DockerConfigJsonKey, goodPullSecret)
+		template := byHand()
+		template.PullSecretRef = &v1alpha1.LocalReference{Name: "mine"}
+		w.instance(template)
+		w.instanceCondition(alone, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonNamespaceEnabled)
+		i := w.ready(alone)
+		key, err := w.server.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), bootKeySecret, metav1.GetOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.wantIdentity(i, string(key.Data[guestcluster.BootKeyKey]))
+	})
 }
 
 func TestInstanceWaitsForItsBundle(t *testing.T) {
-	t.Parallel()
-	g := newBundle(t)
-	w := runningCRC(t, nil)
-	i := w.instance(g.template())
-	w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleNotReady, g.bundle.Name+" is being prepared")
-	lost := "the disk of the storage broke: kubectl delete crcbundle " + g.bundle.Name
-	g.mark(func(b *v1alpha1.CRCBundle) { b.MarkLost(lost, metav1.Now()) })
-	w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleFailed, lost)
-	if left := w.children(t.Context(), i.UID); left != "" {
-		t.Error(left)
-	}
-	g.ready()
-	if i := w.ready(alone); i.Status.CRC.Bundle.VolumeUID != g.volume.UID {
-		t.Errorf("bundle is %+v", i.Status.CRC.Bundle)
-	}
+	inMemory(t, func(t *testing.T) {
+		g := newBundle(t)
+		w := runningCRC(t, nil)
+		i := w.instance(g.template())
+		w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleNotReady, g.bundle.Name+" is being prepared")
+		lost := "the disk of the storage broke: kubectl delete crcbundle " + g.bundle.Name
+		g.mark(func(b *v1alpha1.CRCBundle) { b.MarkLost(lost, metav1.Now()) })
+		w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleFailed, lost)
+		if left := w.children(t.Context(), i.UID); left != "" {
+			t.Error(left)
+		}
+		g.ready()
+		if i := w.ready(alone); i.Status.CRC.Bundle.VolumeUID != g.volume.UID {
+			t.Errorf("bundle is %+v", i.Status.CRC.Bundle)
+		}
+	})
 }
 
 func TestInstanceWithoutABundle(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.instance(v1alpha1.ClusterTemplate{CRCVersion: "6.0.0"})
-	w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleNotReady, "CRCBundle crc-6.0.0-amd64 does not exist", "ask a cluster administrator to create it")
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.instance(v1alpha1.ClusterTemplate{CRCVersion: "6.0.0"})
+		w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonBundleNotReady, "CRCBundle crc-6.0.0-amd64 does not exist", "ask a cluster administrator to create it")
+	})
 }
 
 // TestBundleThatChanged has a bundle whose volume is not the one in its status.
@@ -135,13 +138,12 @@ func TestBundleThatChanged(t *testing.T) {
 		"another volume": {"another", "was replaced"},
 		"no boot key":    {"", "boot-key does not exist"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, name, func(t *testing.T) {
 			g := newBundle(t)
 			g.ready()
 			if row.volume != "" {
 				g.mark(func(b *v1alpha1.CRCBundle) { b.Status.GoldenVolume.UID = "another" })
-			} else if err := shared.Kube.CoreV1().Secrets(guestcluster.BundleNamespace).Delete(t.Context(), v1alpha1.BootKeySecretName(g.bundle.Name), metav1.DeleteOptions{}); err != nil {
+			} else if err := serverOf(t).Kube.CoreV1().Secrets(guestcluster.BundleNamespace).Delete(t.Context(), v1alpha1.BootKeySecretName(g.bundle.Name), metav1.DeleteOptions{}); err != nil {
 				t.Fatal(err)
 			}
 			w := runningCRC(t, nil)
@@ -160,24 +162,24 @@ func TestBundleThatChanged(t *testing.T) {
 // TestPullSecretIsMended: the breaker that a bad one opened closes at once, and
 // a spare that was made with an older one is replaced.
 func TestPullSecretIsMended(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.replaceSecret(guestcluster.DefaultPullSecret, "", "")
-	w.pool(crcPool(1))
-	w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen, string(v1alpha1.ReasonInvalidPullSecret))
-	w.secret(guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, goodPullSecret)
-	spare := w.ready("pool-0")
-	w.available(1)
-	w.replaceSecret(guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, `{"auths": {"quay.io": {"auth": "dXNlcjpodW50ZXIz"}}}`)
-	w.eventually("the spare to be replaced", func(ctx context.Context) string {
-		w.requeue(spare.Name)
-		i, err := w.instances.Get(ctx, spare.Name, metav1.GetOptions{})
-		if apierrors.IsNotFound(err) {
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.replaceSecret(guestcluster.DefaultPullSecret, "", "")
+		w.pool(crcPool(1))
+		w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen, string(v1alpha1.ReasonInvalidPullSecret))
+		w.secret(guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, goodPullSecret)
+		spare := w.ready("pool-0")
+		w.available(1)
+		w.replaceSecret(guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, `{"auths": {"quay.io": {"auth": "dXNlcjpodW50ZXIz"}}}`)
+		w.eventually("the spare to be replaced", func(ctx context.Context) string {
+			i, err := w.instances.Get(ctx, spare.Name, metav1.GetOptions{})
+			if apierrors.IsNotFound(err) {
+				return ""
+			}
+			if err != nil || (i.UID == spare.UID && i.DeletionTimestamp == nil) {
+				return fmt.Sprintf("instance %s stays (%v)", spare.Name, err)
+			}
 			return ""
-		}
-		if err != nil || (i.UID == spare.UID && i.DeletionTimestamp == nil) {
-			return fmt.Sprintf("instance %s stays (%v)", spare.Name, err)
-		}
-		return ""
+		})
 	})
 }

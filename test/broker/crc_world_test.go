@@ -34,9 +34,8 @@ type crcWorld struct{ *world }
 
 func newCRCWorld(t testing.TB, acts script) crcWorld {
 	t.Helper()
-	installBundles(t)
 	w := crcWorld{newWorld(t, acts)}
-	broker.StartMachines(t, shared, w.namespace)
+	broker.StartMachines(t, w.server, w.namespace)
 	w.secret(guestcluster.DefaultPullSecret, guestcluster.DockerConfigKey, goodPullSecret)
 	w.secret(bootKeySecret, guestcluster.BootKeyKey, bootKey(t))
 	return w
@@ -46,7 +45,7 @@ func newCRCWorld(t testing.TB, acts script) crcWorld {
 func runningCRC(t testing.TB, acts script) crcWorld {
 	t.Helper()
 	w := newCRCWorld(t, acts)
-	w.set = w.start(nil)
+	w.set = w.start()
 	t.Cleanup(w.giveBack)
 	return w
 }
@@ -70,7 +69,7 @@ func (w crcWorld) giveBack() {
 func (w crcWorld) secret(name, key, value string) {
 	w.t.Helper()
 	secret := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: name}, Data: map[string][]byte{key: []byte(value)}}
-	if _, err := shared.Kube.CoreV1().Secrets(w.namespace).Create(w.t.Context(), secret, metav1.CreateOptions{}); err != nil {
+	if _, err := w.server.Kube.CoreV1().Secrets(w.namespace).Create(w.t.Context(), secret, metav1.CreateOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -120,7 +119,7 @@ func (w crcWorld) ready(name string) *v1alpha1.ClusterInstance {
 
 func (w crcWorld) get(gvr schema.GroupVersionResource, name string) *unstructured.Unstructured {
 	w.t.Helper()
-	object, err := shared.Dynamic.Resource(gvr).Namespace(w.namespace).Get(w.t.Context(), name, metav1.GetOptions{})
+	object, err := w.server.Dynamic.Resource(gvr).Namespace(w.namespace).Get(w.t.Context(), name, metav1.GetOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -129,7 +128,7 @@ func (w crcWorld) get(gvr schema.GroupVersionResource, name string) *unstructure
 
 func (w crcWorld) remove(gvr schema.GroupVersionResource, name string) {
 	w.t.Helper()
-	if err := shared.Dynamic.Resource(gvr).Namespace(w.namespace).Delete(w.t.Context(), name, metav1.DeleteOptions{}); err != nil {
+	if err := w.server.Dynamic.Resource(gvr).Namespace(w.namespace).Delete(w.t.Context(), name, metav1.DeleteOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -139,7 +138,7 @@ var claimGVR = schema.GroupVersionResource{Version: "v1", Resource: "persistentv
 // guestsLeft names a machine, a disk or a right to clone that is left.
 func (w crcWorld) guestsLeft(ctx context.Context, name string) string {
 	for _, gvr := range []schema.GroupVersionResource{broker.MachineGVR, broker.RunningGVR, broker.DataVolumeGVR, claimGVR} {
-		list, err := shared.Dynamic.Resource(gvr).Namespace(w.namespace).List(ctx, metav1.ListOptions{})
+		list, err := w.server.Dynamic.Resource(gvr).Namespace(w.namespace).List(ctx, metav1.ListOptions{})
 		if err != nil {
 			return err.Error()
 		}
@@ -149,7 +148,7 @@ func (w crcWorld) guestsLeft(ctx context.Context, name string) string {
 			}
 		}
 	}
-	bindings, err := shared.Kube.RbacV1().RoleBindings(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{})
+	bindings, err := w.server.Kube.RbacV1().RoleBindings(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err.Error()
 	}
@@ -171,16 +170,15 @@ type golden struct {
 
 func newBundle(t testing.TB) *golden {
 	t.Helper()
-	installBundles(t)
-	version := "5." + strings.TrimPrefix(shared.Name("v"), "v-") + ".1"
+	version := "5." + strings.TrimPrefix(serverOf(t).Name("v"), "v-") + ".1"
 	bundle := &v1alpha1.CRCBundle{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.BundleName(version, "")}, Spec: v1alpha1.CRCBundleSpec{Version: version, Arch: "amd64"}}
-	bundle, err := shared.Guest.GuestclusterV1alpha1().CRCBundles().Create(t.Context(), bundle, metav1.CreateOptions{})
+	bundle, err := serverOf(t).Guest.GuestclusterV1alpha1().CRCBundles().Create(t.Context(), bundle, metav1.CreateOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	g := &golden{t: t, bundle: bundle, key: bootKey(t)}
 	t.Cleanup(func() {
-		_ = shared.Guest.GuestclusterV1alpha1().CRCBundles().Delete(context.Background(), bundle.Name, metav1.DeleteOptions{})
+		_ = serverOf(t).Guest.GuestclusterV1alpha1().CRCBundles().Delete(context.Background(), bundle.Name, metav1.DeleteOptions{})
 	})
 	return g
 }
@@ -192,7 +190,7 @@ func (g *golden) template() v1alpha1.ClusterTemplate {
 // prepare makes volume and key, as a run of prepare-bundle does.
 func (g *golden) prepare() {
 	g.t.Helper()
-	core := shared.Kube.CoreV1()
+	core := serverOf(g.t).Kube.CoreV1()
 	meta := metav1.ObjectMeta{Name: g.bundle.Name, OwnerReferences: []metav1.OwnerReference{g.bundle.Owner()}}
 	volume, err := core.PersistentVolumeClaims(guestcluster.BundleNamespace).Create(g.t.Context(), &corev1.PersistentVolumeClaim{
 		ObjectMeta: meta,
@@ -215,7 +213,7 @@ func (g *golden) prepare() {
 // mark changes the bundle's status as its controller does.
 func (g *golden) mark(change func(*v1alpha1.CRCBundle)) {
 	g.t.Helper()
-	bundles := shared.Guest.GuestclusterV1alpha1().CRCBundles()
+	bundles := serverOf(g.t).Guest.GuestclusterV1alpha1().CRCBundles()
 	b, err := bundles.Get(g.t.Context(), g.bundle.Name, metav1.GetOptions{})
 	if err != nil {
 		g.t.Fatal(err)
@@ -240,7 +238,7 @@ func (g *golden) ready() {
 // stands proves that the golden volume was left alone.
 func (g *golden) stands() {
 	g.t.Helper()
-	live, err := shared.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Get(g.t.Context(), g.bundle.Name, metav1.GetOptions{})
+	live, err := serverOf(g.t).Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace).Get(g.t.Context(), g.bundle.Name, metav1.GetOptions{})
 	if err != nil || live.UID != g.volume.UID || live.DeletionTimestamp != nil {
 		g.t.Errorf("golden volume: %v", err)
 	}

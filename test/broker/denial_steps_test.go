@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -75,7 +77,7 @@ func TestDeniedStepWritesAreRecorded(t *testing.T) {
 		if failure := kube.Classify("create", err, "bind a role"); !strings.HasSuffix(fmt.Sprint(failure), write) {
 			t.Errorf("the step fails with %v", failure)
 		}
-		events, err := shared.Kube.CoreV1().Events(g.namespace).List(t.Context(), metav1.ListOptions{FieldSelector: "reason=" + denial.StepEvent})
+		events, err := serverOf(t).Kube.CoreV1().Events(g.namespace).List(t.Context(), metav1.ListOptions{FieldSelector: "reason=" + denial.StepEvent})
 		if err != nil || !slices.ContainsFunc(events.Items, func(e corev1.Event) bool { return strings.Contains(e.Message, write) }) {
 			t.Errorf("no Event for %s: %v", write, err)
 		}

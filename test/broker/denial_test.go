@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -50,7 +52,7 @@ func TestEveryDeniedWriteByType(t *testing.T) {
 // also covers kinds that are added later. The expected writes must be among them.
 func (w *world) denyEveryWrite(reason metav1.StatusReason, pool func(*v1alpha1.ClusterPoolSpec), expected ...string) {
 	g := gated(w, reason, ".")
-	w.t.Cleanup((&hostWorld{world: g.world, inventories: hostclient.NewAPI(shared.Guest).Inventories(g.namespace)}).deleteAll)
+	w.t.Cleanup((&hostWorld{world: g.world, inventories: hostclient.NewAPI(w.server.Guest).Inventories(g.namespace)}).deleteAll)
 	g.pool(pool)
 	g.lease(job, nil)
 	g.allowUntilBound(job)
@@ -104,7 +106,7 @@ webhooks:
 	w.pool(size(1, 0))
 	w.lease(job, nil)
 	w.blockedBy(v1alpha1.ReasonRequestRefused, "broken.example.com")
-	if err := shared.Kube.AdmissionregistrationV1().ValidatingWebhookConfigurations().Delete(t.Context(), w.namespace, metav1.DeleteOptions{}); err != nil {
+	if err := w.server.Kube.AdmissionregistrationV1().ValidatingWebhookConfigurations().Delete(t.Context(), w.namespace, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	w.bound(job)
@@ -116,7 +118,7 @@ func TestDeniedByQuotaOfZeroInstances(t *testing.T) {
 	w := running(t, nil)
 	applyManifests(t, fmt.Sprintf("apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: none, namespace: %s}\nspec: {hard: %s}", w.namespace, none))
 	// The quota controller needs up to 30 s to discover a new CRD.
-	quotas, status := shared.Kube.CoreV1().ResourceQuotas(w.namespace), `{"status": {"hard": `+none+`, "used": `+none+`}}`
+	quotas, status := w.server.Kube.CoreV1().ResourceQuotas(w.namespace), `{"status": {"hard": `+none+`, "used": `+none+`}}`
 	if _, err := quotas.Patch(t.Context(), "none", types.MergePatchType, []byte(status), metav1.PatchOptions{}, "status"); err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +162,7 @@ func TestDeniedRestoreOfAccessSecret(t *testing.T) {
 	t.Parallel()
 	g, advance := gatedWithClock(t, nil, "nothing")
 	deleteSecret := func() {
-		if err := shared.Kube.CoreV1().Secrets(g.namespace).Delete(t.Context(), job+"-access", metav1.DeleteOptions{}); err != nil {
+		if err := serverOf(t).Kube.CoreV1().Secrets(g.namespace).Delete(t.Context(), job+"-access", metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -183,7 +185,7 @@ func TestDeniedSecondAttemptTimesOut(t *testing.T) {
 	g, advance := gatedWithClock(t, always(broker.Act{Hang: true}), "nothing")
 	i := g.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunRunning)
 	g.set("deny", "CREATE pipelineruns")
-	if err := shared.Tekton.TektonV1().PipelineRuns(g.namespace).Delete(t.Context(), i.Status.Run.Name, metav1.DeleteOptions{}); err != nil {
+	if err := serverOf(t).Tekton.TektonV1().PipelineRuns(g.namespace).Delete(t.Context(), i.Status.Run.Name, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	g.blockedBy(v1alpha1.ReasonRequestRefused, "<CREATE pipelineruns>")

@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -6,7 +8,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -16,7 +17,6 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
-	"opdev.io/guestcluster/test/internal/server"
 )
 
 // gatePolicy denies the writes of one user, in any namespace and of any kind, that match the
@@ -64,13 +64,13 @@ func gated(w *world, reason metav1.StatusReason, pattern string) *gatedWorld {
 	g.set("allow", "")
 	g.set("deny", pattern)
 	applyManifests(w.t, fmt.Sprintf(gatePolicy, w.namespace, reason))
-	config, err := shared.ConfigFor(w.namespace, "system:masters")
+	config, err := w.server.ConfigFor(w.namespace, "system:masters")
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	w.config = config
 	w.awaitDryRunError("<CREATE secrets>")
-	w.start(nil)
+	w.start()
 	return g
 }
 
@@ -83,22 +83,9 @@ func (w *world) awaitDryRunError(text string) {
 	})
 }
 
-func applyManifests(t testing.TB, manifests string) {
-	t.Helper()
-	for text := range strings.SplitSeq(manifests, "\n---\n") {
-		object, err := server.Parse(text)
-		if err == nil {
-			err = shared.Apply(t.Context(), object)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
 func (g *gatedWorld) set(annotation, value string) {
 	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{%q:%q}}}`, annotation, value)
-	if _, err := shared.Kube.CoreV1().Namespaces().Patch(g.t.Context(), g.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+	if _, err := g.server.Kube.CoreV1().Namespaces().Patch(g.t.Context(), g.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
 		g.t.Fatal(err)
 	}
 }
@@ -158,22 +145,6 @@ func readyMessage(conditions []metav1.Condition) string {
 		return c.Message
 	}
 	return ""
-}
-
-func unlessContains(text, want string) string {
-	if strings.Contains(text, want) {
-		return ""
-	}
-	return fmt.Sprintf("got %q, want %q", text, want)
-}
-
-// blockedBy waits until instance, pool and lease all report a cause.
-func (w *world) blockedBy(reason v1alpha1.Reason, texts ...string) *v1alpha1.ClusterInstance {
-	w.t.Helper()
-	i := w.instanceCondition("pool-0", v1alpha1.ConditionReady, reason, texts...)
-	w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonInstanceBlocked, texts...)
-	w.reason(job, v1alpha1.ReasonInstanceBlocked, texts...)
-	return i
 }
 
 func (w *world) leaseReady(reason v1alpha1.Reason, texts ...string) *v1alpha1.ClusterLease {

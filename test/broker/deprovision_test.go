@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,7 +12,6 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
@@ -40,139 +38,69 @@ func (w *world) abandon(i *v1alpha1.ClusterInstance, reason v1alpha1.Reason) {
 	w.destroyed(i)
 }
 
-// It runs alone, because these controllers see all namespaces.
-func TestExternalClusterWithShippedPermissions(t *testing.T) {
-	installBundles(t)
-	config := shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml")
-	w := newWorld(t, nil)
-	bindRole(t, w.namespace, access.InstancesRole)
-	broker.StartSet(t, config, broker.SetOptions{Guests: w.guests})
-	w.applyManifest(broker.HookPipeline(w.namespace, "install"))
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) { withSetup(s); withDeprovision(s) })
-	w.lease(job, nil)
-	lease, i := w.bound(job)
-	if lease.Status.APIEndpoint != broker.ExternalEndpoint || i.Status.Exposure != v1alpha1.ExposureExternal {
-		t.Errorf("endpoint %q, exposure %q", lease.Status.APIEndpoint, i.Status.Exposure)
-	}
-	for _, kind := range childKinds {
-		if kind.Resource != "services" && kind.Resource != "routes" {
-			continue
-		}
-		if list, err := shared.Dynamic.Resource(kind).Namespace(w.namespace).List(t.Context(), metav1.ListOptions{}); err != nil || len(list.Items) > 0 {
-			t.Errorf("%s: %v, %v", kind.Resource, list, err)
-		}
-	}
-	w.release(job)
-	w.destroyed(i)
-
-	w.available(1)
-	w.succeeds(shared.Kube.CoreV1().Namespaces().Delete(t.Context(), w.namespace, metav1.DeleteOptions{}))
-	w.abandon(w.deprovisioning(v1alpha1.ReasonDeprovisionBlocked, "is being deleted"), v1alpha1.ReasonDeprovisionBlocked)
-	w.giveBack()
-}
-
-func TestDeprovisionKeepsTheSlotUntilAbandoned(t *testing.T) {
-	_, err := exporter()
-	w, clock := clocked(t, byAttempt(map[string]broker.Act{"deprovision-0": cloudDown, "deprovision-1": {Delete: true}, "deprovision-2": cloudDown}))
-	w.succeeds(err)
-	w.pool(withDeprovision)
-	w.lease(job, nil)
-	_, i := w.bound(job)
-	w.release(job)
-	w.phase(job, v1alpha1.LeaseReleased)
-	for attempt := range int32(2) {
-		w.deprovisioning(v1alpha1.ReasonDeprovisionFailed, "in run "+i.DeprovisionRunName(attempt))
-		clock.Step(time.Minute)
-		w.wake(i.Name)
-	}
-	w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonInstanceBlocked, i.DeprovisionRunName(2)+", task boot, step boot")
-	w.onlyRuns(i.DeprovisionRunName(2))
-	w.wantValues("guestcluster_deprovision_stuck_instances", map[string]float64{poolName: 1})
-	w.succeeds(w.pools.Delete(t.Context(), poolName, metav1.DeleteOptions{}))
-	w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForLeases, "the cloud is down")
-	w.abandon(i, v1alpha1.ReasonDeprovisionFailed)
-}
-
 func TestDeprovisionFollowsAFailureOnceItsPodsEnded(t *testing.T) {
-	t.Parallel()
-	w, _ := clocked(t, byAttempt(map[string]broker.Act{"0": {Hang: true}}))
-	w.pool(withDeprovision)
-	i := w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunRunning)
-	pods := shared.Kube.CoreV1().Pods(w.namespace)
-	for name, run := range map[string]string{"step": i.RunName(0), "guest": ""} {
-		_, err := pods.Create(t.Context(), &corev1.Pod{
-			ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{guestcluster.InstanceUIDLabel: string(i.UID), "tekton.dev/pipelineRun": run}},
-			Spec:       corev1.PodSpec{ServiceAccountName: i.DerivedName(), Containers: []corev1.Container{{Name: "main", Image: "example.org/main"}}},
-		}, metav1.CreateOptions{})
-		w.succeeds(err)
-	}
-	w.endHolder(i.RunName(0), corev1.ConditionFalse, "Failed")
-	w.deprovisioning(v1alpha1.ReasonDeprovisioning, "waiting for the end of pod step")
-	w.onlyRuns(i.RunName(0))
-	w.succeeds(pods.Delete(t.Context(), "step", metav1.DeleteOptions{}))
-	if got := w.deprovisioning(v1alpha1.ReasonDeprovisioned); got.Status.Phase != v1alpha1.InstanceFailed {
-		t.Errorf("deprovisioned in phase %s, want before the deletion", got.Status.Phase)
-	}
-	w.instanceCondition(i.Name, v1alpha1.ConditionDeleting, v1alpha1.ReasonDestroyed)
+	inMemory(t, func(t *testing.T) {
+		w := running(t, byAttempt(map[string]broker.Act{"0": {Hang: true}}))
+		w.pool(withDeprovision)
+		i := w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunRunning)
+		pods := w.server.Kube.CoreV1().Pods(w.namespace)
+		for name, run := range map[string]string{"step": i.RunName(0), "guest": ""} {
+			_, err := pods.Create(t.Context(), &corev1.Pod{
+				ObjectMeta: metav1.ObjectMeta{Name: name, Labels: map[string]string{guestcluster.InstanceUIDLabel: string(i.UID), "tekton.dev/pipelineRun": run}},
+				Spec:       corev1.PodSpec{ServiceAccountName: i.DerivedName(), Containers: []corev1.Container{{Name: "main", Image: "example.org/main"}}},
+			}, metav1.CreateOptions{})
+			w.succeeds(err)
+		}
+		w.endHolder(i.RunName(0), corev1.ConditionFalse, "Failed")
+		w.deprovisioning(v1alpha1.ReasonDeprovisioning, "waiting for the end of pod step")
+		w.onlyRuns(i.RunName(0))
+		w.succeeds(pods.Delete(t.Context(), "step", metav1.DeleteOptions{}))
+		if got := w.deprovisioning(v1alpha1.ReasonDeprovisioned); got.Status.Phase != v1alpha1.InstanceFailed {
+			t.Errorf("deprovisioned in phase %s, want before the deletion", got.Status.Phase)
+		}
+		w.instanceCondition(i.Name, v1alpha1.ConditionDeleting, v1alpha1.ReasonDestroyed)
+	})
 }
 
 func TestDeprovisionFollowsAnInvalidKubeconfig(t *testing.T) {
-	t.Parallel()
-	w, _ := clocked(t, always(broker.Act{Endpoint: "http://cloud." + broker.Domain}))
-	w.pool(withDeprovision)
-	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonHandoffInvalid, "https")
-	w.deprovisioning(v1alpha1.ReasonDeprovisioned)
-}
-
-func TestDeprovisionStateSurvivesForegroundDeletion(t *testing.T) {
-	t.Parallel()
-	w := running(t, byAttempt(map[string]broker.Act{"deprovision-0": {Hang: true}}))
-	w.pool(withDeprovision)
-	w.available(1)
-	i, secrets := w.slot(0), shared.Kube.CoreV1().Secrets(w.namespace)
-	_, err := secrets.Patch(t.Context(), i.StateSecretName(), types.MergePatchType, []byte(`{"stringData":{"id":"c-17"}}`), metav1.PatchOptions{})
-	w.succeeds(err)
-	w.succeeds(w.instances.Delete(t.Context(), i.Name, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)}))
-	w.succeeds(w.pools.Delete(t.Context(), poolName, metav1.DeleteOptions{}))
-	w.onlyRuns(i.DeprovisionRunName(0))
-	state, err := secrets.Get(t.Context(), i.StateSecretName(), metav1.GetOptions{})
-	if err != nil || string(state.Data["id"]) != "c-17" || len(state.OwnerReferences) > 0 {
-		t.Errorf("state %v: %v", state, err)
-	}
-	w.abandon(i, v1alpha1.ReasonDeprovisioning)
+	inMemory(t, func(t *testing.T) {
+		w := running(t, always(broker.Act{Endpoint: "http://cloud." + broker.Domain}))
+		w.pool(withDeprovision)
+		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonHandoffInvalid, "https")
+		w.deprovisioning(v1alpha1.ReasonDeprovisioned)
+	})
 }
 
 func TestDeprovisionPipelineAddedAndFixedLater(t *testing.T) {
-	t.Parallel()
-	w, clock := clocked(t, byAttempt(map[string]broker.Act{"deprovision-0": cloudDown, "deprovision-1": cloudDown}))
-	w.pool(one)
-	w.available(1)
-	i, name := w.slot(0), shared.Name("delete")
-	_, err := w.pools.Patch(t.Context(), poolName, types.MergePatchType, []byte(`{"spec":{"provisioning":{"deprovisionPipeline":"`+name+`"}}}`), metav1.PatchOptions{})
-	w.succeeds(err)
-	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonPipelineNotFound, "provisioning.deprovisionPipeline", name)
-	w.poolCondition(v1alpha1.ConditionAllInstancesCurrent, v1alpha1.ReasonAllCurrent)
-	w.succeeds(w.pools.Delete(t.Context(), poolName, metav1.DeleteOptions{}))
-	for attempt, role := range []string{"view", "edit"} {
-		w.deprovisioning(v1alpha1.ReasonDeprovisionBlocked, name+`" is not in namespace`)
-		annotated := "metadata: {annotations: {" + guestcluster.StepRoleAnnotation + ": " + role + "}, "
-		w.applyManifest(strings.Replace(broker.HookPipeline(guestcluster.SystemNamespace, name), "metadata: {", annotated, 1))
-		w.deprovisioning(v1alpha1.ReasonDeprovisionFailed, "in run "+i.DeprovisionRunName(int32(attempt)))
-		binding, err := shared.Kube.RbacV1().RoleBindings(w.namespace).Get(t.Context(), i.DeprovisionName()+"-steps", metav1.GetOptions{})
-		if err != nil || binding.RoleRef.Name != role || binding.Subjects[0].Name != i.DeprovisionName() {
-			t.Fatalf("want a binding of %s, got %v: %v", role, binding, err)
+	inMemory(t, func(t *testing.T) {
+		w := running(t, byAttempt(map[string]broker.Act{"deprovision-0": cloudDown, "deprovision-1": cloudDown}))
+		w.pool(one)
+		w.available(1)
+		i, name := w.slot(0), w.server.Name("delete")
+		_, err := w.pools.Patch(t.Context(), poolName, types.MergePatchType, []byte(`{"spec":{"provisioning":{"deprovisionPipeline":"`+name+`"}}}`), metav1.PatchOptions{})
+		w.succeeds(err)
+		w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonPipelineNotFound, "provisioning.deprovisionPipeline", name)
+		w.poolCondition(v1alpha1.ConditionAllInstancesCurrent, v1alpha1.ReasonAllCurrent)
+		w.succeeds(w.pools.Delete(t.Context(), poolName, metav1.DeleteOptions{}))
+		for attempt, role := range []string{"view", "edit"} {
+			w.deprovisioning(v1alpha1.ReasonDeprovisionBlocked, name+`" is not in namespace`)
+			annotated := "metadata: {annotations: {" + guestcluster.StepRoleAnnotation + ": " + role + "}, "
+			w.applyManifest(strings.Replace(broker.HookPipeline(guestcluster.SystemNamespace, name), "metadata: {", annotated, 1))
+			w.deprovisioning(v1alpha1.ReasonDeprovisionFailed, "in run "+i.DeprovisionRunName(int32(attempt)))
+			binding, err := w.server.Kube.RbacV1().RoleBindings(w.namespace).Get(t.Context(), i.DeprovisionName()+"-steps", metav1.GetOptions{})
+			if err != nil || binding.RoleRef.Name != role || binding.Subjects[0].Name != i.DeprovisionName() {
+				t.Fatalf("want a binding of %s, got %v: %v", role, binding, err)
+			}
+			if attempt == 0 {
+				w.succeeds(w.server.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace).Delete(t.Context(), name, metav1.DeleteOptions{}))
+				w.eventually("the deletion to reach the controller", func(context.Context) string {
+					if _, _, err := w.set.Catalog.Lookup(name); err == nil {
+						return "the Pipeline is still cached"
+					}
+					return ""
+				})
+			}
 		}
-		if attempt == 0 {
-			w.succeeds(shared.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace).Delete(t.Context(), name, metav1.DeleteOptions{}))
-			w.eventually("the deletion to reach the controller", func(context.Context) string {
-				if _, _, err := w.set.Catalog.Lookup(name); err == nil {
-					return "the Pipeline is still cached"
-				}
-				return ""
-			})
-		}
-		clock.Step(time.Minute)
-		w.wake(i.Name)
-	}
-	w.destroyed(i)
+		w.destroyed(i)
+	})
 }

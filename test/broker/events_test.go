@@ -15,7 +15,7 @@ import (
 // told of one transition must stand once.
 func (w *world) told() map[string]int32 {
 	w.t.Helper()
-	list, err := shared.Kube.CoreV1().Events(w.namespace).List(w.t.Context(), metav1.ListOptions{})
+	list, err := w.server.Kube.CoreV1().Events(w.namespace).List(w.t.Context(), metav1.ListOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -31,7 +31,7 @@ func (w *world) told() map[string]int32 {
 func (w *world) awaitTold(kind, name, reason string) {
 	w.t.Helper()
 	w.eventually("Event "+reason+" of "+name, func(ctx context.Context) string {
-		list, err := shared.Kube.CoreV1().Events(w.namespace).List(ctx, metav1.ListOptions{
+		list, err := w.server.Kube.CoreV1().Events(w.namespace).List(ctx, metav1.ListOptions{
 			FieldSelector: "involvedObject.kind=" + kind + ",involvedObject.name=" + name + ",reason=" + reason})
 		if err != nil {
 			return err.Error()
@@ -46,40 +46,41 @@ func (w *world) awaitTold(kind, name, reason string) {
 // TestEventsTellEachTransitionOnce: neither a second pass nor another
 // controller process, which looks at everything anew, tells again what stands.
 func TestEventsTellEachTransitionOnce(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, nil)
-	first := w.start(nil)
-	w.pool(size(2, 1))
-	w.available(1)
-	w.lease("job", nil)
-	_, held := w.bound("job")
-	w.available(1) // the spare's replacement: from here on nothing changes
-	for _, want := range [][3]string{
-		{"ClusterPool", poolName, "InstanceCreated"}, {"ClusterInstance", held.Name, string(v1alpha1.ReasonInstanceReady)},
-		{"ClusterLease", "job", string(v1alpha1.ReasonInstanceBound)},
-	} {
-		w.awaitTold(want[0], want[1], want[2])
-	}
-	first.Stop()
-	before := w.told()
-	w.start(nil)
-	t.Cleanup(w.giveBack)
-	w.release("job")
-	w.phase("job", v1alpha1.LeaseReleased)
-	w.destroyed(held)
-	w.awaitTold("ClusterLease", "job", string(v1alpha1.ReasonReleased))
-	after := w.told()
-	for what, n := range after {
-		// The framework tells in the same words that a finalizer came and went.
-		if n != 1 && !(n == 2 && strings.Contains(what, ": FinalizerUpdate: ")) {
-			t.Errorf("told %d times: %s", n, what)
+	inMemory(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		first := w.start()
+		w.pool(size(2, 1))
+		w.available(1)
+		w.lease("job", nil)
+		_, held := w.bound("job")
+		w.available(1) // the spare's replacement: from here on nothing changes
+		for _, want := range [][3]string{
+			{"ClusterPool", poolName, "InstanceCreated"}, {"ClusterInstance", held.Name, string(v1alpha1.ReasonInstanceReady)},
+			{"ClusterLease", "job", string(v1alpha1.ReasonInstanceBound)},
+		} {
+			w.awaitTold(want[0], want[1], want[2])
 		}
-		delete(before, what)
-	}
-	for what := range before {
-		t.Errorf("an Event is gone: %s", what)
-	}
-	if len(after) < 10 {
-		t.Errorf("a whole life has only %d Events: %v", len(after), after)
-	}
+		first.Stop()
+		before := w.told()
+		w.start()
+		t.Cleanup(w.giveBack)
+		w.release("job")
+		w.phase("job", v1alpha1.LeaseReleased)
+		w.destroyed(held)
+		w.awaitTold("ClusterLease", "job", string(v1alpha1.ReasonReleased))
+		after := w.told()
+		for what, n := range after {
+			// The framework tells in the same words that a finalizer came and went.
+			if n != 1 && !(n == 2 && strings.Contains(what, ": FinalizerUpdate: ")) {
+				t.Errorf("told %d times: %s", n, what)
+			}
+			delete(before, what)
+		}
+		for what := range before {
+			t.Errorf("an Event is gone: %s", what)
+		}
+		if len(after) < 10 {
+			t.Errorf("a whole life has only %d Events: %v", len(after), after)
+		}
+	})
 }

@@ -33,12 +33,12 @@ func (w crcWorld) pipelineWithFixUp() string {
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	pipelines := shared.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace)
+	pipelines := w.server.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace)
 	pipeline, err := pipelines.Get(w.t.Context(), "provision-crc", metav1.GetOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
-	pipeline.ObjectMeta = metav1.ObjectMeta{Name: shared.Name("own-crc")}
+	pipeline.ObjectMeta = metav1.ObjectMeta{Name: w.server.Name("own-crc")}
 	pipeline.Spec.Tasks = append(pipeline.Spec.Tasks, pipelinev1.PipelineTask{
 		Name: broker.FixUpTask, TaskSpec: &pipelinev1.EmbeddedTask{TaskSpec: pipelinev1.TaskSpec{Steps: task.Spec.Steps}}})
 	if _, err := pipelines.Create(w.t.Context(), pipeline, metav1.CreateOptions{}); err != nil {
@@ -73,7 +73,7 @@ var (
 // exposureHistory lists the writes that decide who can reach the guest, in order.
 func (w crcWorld) exposureHistory() (events []string) {
 	w.t.Helper()
-	revisions, err := broker.HistoryOf(shared).Until(w.t.Context(), w.namespace)
+	revisions, err := broker.HistoryOf(w.server).Until(w.t.Context(), w.namespace)
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -103,7 +103,6 @@ func (w crcWorld) exposureHistory() (events []string) {
 
 func TestGuestIsClosedUntilTheFixUpSucceeds(t *testing.T) {
 	t.Parallel()
-	broker.HistoryOf(shared)
 	proved := broker.Act{FixUp: corev1.ConditionTrue}
 	for name, row := range map[string]struct {
 		first  broker.Act
@@ -117,9 +116,9 @@ func TestGuestIsClosedUntilTheFixUpSucceeds(t *testing.T) {
 		"a failed fix-up": {broker.Act{FixUp: corev1.ConditionFalse, Fail: true, ExitCode: 11}, v1alpha1.ReasonRunFailed,
 			"[closed VirtualMachine -VirtualMachine -NetworkPolicy]"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, name, func(t *testing.T) {
 			w := runningCRC(t, func(_, attempt string) broker.Act { return map[string]broker.Act{"0": row.first, "1": proved}[attempt] })
+			broker.HistoryOf(w.server)
 			_, err := w.instances.Create(t.Context(), &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Name: alone}, Spec: v1alpha1.ClusterInstanceSpec{
 				Type: v1alpha1.TypeCRC, Template: byHand(), Provisioning: &v1alpha1.Provisioning{Pipeline: w.pipelineWithFixUp()},
 			}}, metav1.CreateOptions{})
@@ -137,51 +136,53 @@ func TestGuestIsClosedUntilTheFixUpSucceeds(t *testing.T) {
 
 // A Pipeline without the shipped fix-up gives no signal, and may need the Route at any time.
 func TestPipelineWithoutFixUpGetsItsRoute(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, always(broker.Act{Hang: true}))
-	template := byHand()
-	template.AllowedSourceRanges = []string{"192.0.2.0/24"}
-	i := w.instance(template)
-	w.routeAllows(i, "192.0.2.0/24")
-	policy, err := shared.Kube.NetworkingV1().NetworkPolicies(w.namespace).Get(t.Context(), i.DerivedName(), metav1.GetOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	run, err := shared.Tekton.TektonV1().PipelineRuns(w.namespace).Get(t.Context(), i.RunName(0), metav1.GetOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	// tektoncd/pipeline: getTaskrunLabels and makeLabels copy a run's labels to its pods.
-	step := networkClient{pod: labels.Merge(run.Labels, labels.Set{"tekton.dev/pipelineRun": run.Name})}
-	if policy.Spec.PodSelector.MatchLabels[guestcluster.EndpointLabel] != string(i.UID) || !step.reaches(policy, 22) ||
-		!routerPod.reaches(policy, 6443) || routerPod.reaches(policy, 10250) || neighbourPod.reaches(policy, 6443) {
-		t.Errorf("policy: %+v", policy.Spec)
-	}
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, always(broker.Act{Hang: true}))
+		template := byHand()
+		template.AllowedSourceRanges = []string{"192.0.2.0/24"}
+		i := w.instance(template)
+		w.routeAllows(i, "192.0.2.0/24")
+		policy, err := w.server.Kube.NetworkingV1().NetworkPolicies(w.namespace).Get(t.Context(), i.DerivedName(), metav1.GetOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		run, err := w.server.Tekton.TektonV1().PipelineRuns(w.namespace).Get(t.Context(), i.RunName(0), metav1.GetOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		// tektoncd/pipeline: getTaskrunLabels and makeLabels copy a run's labels to its pods.
+		step := networkClient{pod: labels.Merge(run.Labels, labels.Set{"tekton.dev/pipelineRun": run.Name})}
+		if policy.Spec.PodSelector.MatchLabels[guestcluster.EndpointLabel] != string(i.UID) || !step.reaches(policy, 22) ||
+			!routerPod.reaches(policy, 6443) || routerPod.reaches(policy, 10250) || neighbourPod.reaches(policy, 6443) {
+			t.Errorf("policy: %+v", policy.Spec)
+		}
+	})
 }
 
 // An instance of a release without NetworkPolicies gets one, and keeps its Route.
 func TestMissingNetworkPolicyIsCreated(t *testing.T) {
-	t.Parallel()
-	w := runningCRC(t, nil)
-	w.instance(byHand())
-	i := w.ready(alone)
-	policies := shared.Kube.NetworkingV1().NetworkPolicies(w.namespace)
-	if err := policies.Delete(t.Context(), i.DerivedName(), metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
-		t.Fatal(err)
-	}
-	before := w.get(routeGVR, i.DerivedName())
-	w.patchRoute(i, `{"metadata": {"labels": {"reconcile": "now"}}}`)
-	policy := broker.Await(t, policies, i.DerivedName(), func(_ *networkingv1.NetworkPolicy, found bool) string {
-		return map[bool]string{false: "it does not exist"}[found]
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.instance(byHand())
+		i := w.ready(alone)
+		policies := w.server.Kube.NetworkingV1().NetworkPolicies(w.namespace)
+		if err := policies.Delete(t.Context(), i.DerivedName(), metav1.DeleteOptions{}); err != nil && !apierrors.IsNotFound(err) {
+			t.Fatal(err)
+		}
+		before := w.get(routeGVR, i.DerivedName())
+		w.patchRoute(i, `{"metadata": {"labels": {"reconcile": "now"}}}`)
+		policy := broker.Await(t, policies, i.DerivedName(), func(_ *networkingv1.NetworkPolicy, found bool) string {
+			return map[bool]string{false: "it does not exist"}[found]
+		})
+		if !neighbourPod.reaches(policy, 6443) || w.get(routeGVR, i.DerivedName()).GetUID() != before.GetUID() {
+			t.Errorf("the API was closed: %+v", policy.Spec)
+		}
 	})
-	if !neighbourPod.reaches(policy, 6443) || w.get(routeGVR, i.DerivedName()).GetUID() != before.GetUID() {
-		t.Errorf("the API was closed: %+v", policy.Spec)
-	}
 }
 
 func (w *world) patchRoute(i *v1alpha1.ClusterInstance, patch string) {
 	w.t.Helper()
-	_, err := shared.Dynamic.Resource(routeGVR).Namespace(w.namespace).Patch(w.t.Context(), i.DerivedName(), types.MergePatchType, []byte(patch), metav1.PatchOptions{})
+	_, err := w.server.Dynamic.Resource(routeGVR).Namespace(w.namespace).Patch(w.t.Context(), i.DerivedName(), types.MergePatchType, []byte(patch), metav1.PatchOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -190,7 +191,7 @@ func (w *world) patchRoute(i *v1alpha1.ClusterInstance, patch string) {
 func (w *world) routeAllows(i *v1alpha1.ClusterInstance, want string) {
 	w.t.Helper()
 	w.eventually("the Route's allowlist", func(ctx context.Context) string {
-		route, err := shared.Dynamic.Resource(routeGVR).Namespace(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
+		route, err := w.server.Dynamic.Resource(routeGVR).Namespace(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
 		if err != nil {
 			return err.Error()
 		}
@@ -202,45 +203,49 @@ func (w *world) routeAllows(i *v1alpha1.ClusterInstance, want string) {
 }
 
 func TestSourceRangesAreRestored(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		s.Template.AllowedSourceRanges = []string{" 192.0.2.7", "2001:DB8::/32\r\n"}
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			s.Template.AllowedSourceRanges = []string{" 192.0.2.7", "2001:DB8::/32\r\n"}
+		})
+		w.available(1)
+		w.routeAllows(w.slot(0), "192.0.2.7/32 2001:db8::/32")
+		w.patchRoute(w.slot(0), `{"metadata": {"annotations": {"haproxy.router.openshift.io/ip_allowlist": "0.0.0.0/0"}}}`)
+		w.routeAllows(w.slot(0), "192.0.2.7/32 2001:db8::/32")
 	})
-	w.available(1)
-	w.routeAllows(w.slot(0), "192.0.2.7/32 2001:db8::/32")
-	w.patchRoute(w.slot(0), `{"metadata": {"annotations": {"haproxy.router.openshift.io/ip_allowlist": "0.0.0.0/0"}}}`)
-	w.routeAllows(w.slot(0), "192.0.2.7/32 2001:db8::/32")
 }
 
 func TestInvalidSourceRangeBlocksThePool(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		s.Template.AllowedSourceRanges = []string{"192.0.2.0/24", "10.0.0.0/33"}
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			s.Template.AllowedSourceRanges = []string{"192.0.2.0/24", "10.0.0.0/33"}
+		})
+		w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonInvalidTemplate, "allowedSourceRanges", "10.0.0.0/33")
+		if left := w.children(t.Context(), ""); left != "" {
+			t.Error(left)
+		}
 	})
-	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonInvalidTemplate, "allowedSourceRanges", "10.0.0.0/33")
-	if left := w.children(t.Context(), ""); left != "" {
-		t.Error(left)
-	}
 }
 
 func TestRefusedRouteIsReported(t *testing.T) {
-	t.Parallel()
-	const refused = `{"routerName": "default", "conditions": [{"type": "Admitted", "status": "False", "reason": "HostAlreadyClaimed", "message": "replaced by older route x"}]}`
-	w := running(t, always(broker.Act{Hang: true}))
-	w.pool(nil)
-	i := w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunRunning)
-	w.patchRoute(i, `{"status": {"ingress": [`+refused+`]}}`)
-	w.instanceCondition(i.Name, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonRouteNotAdmitted, "router default: HostAlreadyClaimed: replaced by older route x")
-	w.patchRoute(i, `{"status": {"ingress": [`+refused+`, {"routerName": "ci", "conditions": [{"type": "Admitted", "status": "True"}]}]}}`)
-	w.instanceCondition(i.Name, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonNamespaceEnabled)
+	inMemory(t, func(t *testing.T) {
+		const refused = `{"routerName": "default", "conditions": [{"type": "Admitted", "status": "False", "reason": "HostAlreadyClaimed", "message": "replaced by older route x"}]}`
+		w := running(t, always(broker.Act{Hang: true}))
+		w.pool(nil)
+		i := w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunRunning)
+		w.patchRoute(i, `{"status": {"ingress": [`+refused+`]}}`)
+		w.instanceCondition(i.Name, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonRouteNotAdmitted, "router default: HostAlreadyClaimed: replaced by older route x")
+		w.patchRoute(i, `{"status": {"ingress": [`+refused+`, {"routerName": "ci", "conditions": [{"type": "Admitted", "status": "True"}]}]}}`)
+		w.instanceCondition(i.Name, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonNamespaceEnabled)
+	})
 }
 
 func TestUnreachableGuestNamesItsRoute(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	w.guests.Silence("api-", true)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) { s.Template.AllowedSourceRanges = []string{"192.0.2.0/24"} })
-	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestAPIUnreachable, "--route-labels", "allowedSourceRanges")
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		w.guests.Silence("api-", true)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) { s.Template.AllowedSourceRanges = []string{"192.0.2.0/24"} })
+		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestAPIUnreachable, "--route-labels", "allowedSourceRanges")
+	})
 }

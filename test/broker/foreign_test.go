@@ -3,20 +3,15 @@ package broker_test
 import (
 	"context"
 	"testing"
-	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
 const otherOperator = "belongs to the operator github.com/opdev/guestcluster"
-
-// asOtherOperator has the other operator's field manager.
-var asOtherOperator = metav1.PatchOptions{FieldManager: "manager"}
 
 // otherInstance creates an instance of the other operator, which is deleted with the test.
 func (w *world) otherInstance(name string) *v1alpha1.ClusterInstance {
@@ -38,7 +33,7 @@ func (w *world) otherInstance(name string) *v1alpha1.ClusterInstance {
 func (w *world) awaitForeignEvent(object metav1.Object) {
 	w.t.Helper()
 	w.eventually("the Event ForeignObject", func(ctx context.Context) string {
-		events, err := shared.Kube.CoreV1().Events("").List(ctx, metav1.ListOptions{FieldSelector: "reason=ForeignObject,involvedObject.uid=" + string(object.GetUID())})
+		events, err := w.server.Kube.CoreV1().Events("").List(ctx, metav1.ListOptions{FieldSelector: "reason=ForeignObject,involvedObject.uid=" + string(object.GetUID())})
 		if err != nil || len(events.Items) == 0 {
 			return object.GetName() + " has none"
 		}
@@ -47,84 +42,51 @@ func (w *world) awaitForeignEvent(object metav1.Object) {
 }
 
 func TestOtherOperatorsInstanceTakesASlot(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	theirs := w.otherInstance(poolName + "-0")
-	w.pool(size(1, 1))
-	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonRequestRefused, theirs.Name, otherOperator)
-	w.awaitForeignEvent(theirs)
-	if live := w.slot(0); live.ResourceVersion != theirs.ResourceVersion {
-		t.Errorf("the instance was changed: %+v", live)
-	}
-}
-
-func TestOtherOperatorsBundleIsNotUsed(t *testing.T) {
-	w := newCRCWorld(t, nil)
-	bundles, version := shared.Guest.GuestclusterV1alpha1().CRCBundles(), "4.22.9001"
-	theirs, err := bundles.Create(t.Context(), &v1alpha1.CRCBundle{
-		ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.BundleName(version, "")}, Spec: v1alpha1.CRCBundleSpec{Version: version, Arch: v1alpha1.DefaultArch},
-	}, metav1.CreateOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = bundles.Delete(context.Background(), theirs.Name, metav1.DeleteOptions{}) })
-	if _, err := bundles.Patch(t.Context(), theirs.Name, types.MergePatchType, []byte(`{"status":{"phase":"Ready"}}`), asOtherOperator, "status"); err != nil {
-		t.Fatal(err)
-	}
-	w.start(nil)
-	t.Cleanup(w.giveBack)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		s.Type, s.Provisioning, s.Template = v1alpha1.TypeCRC, nil, v1alpha1.ClusterTemplate{CRCVersion: version}
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		theirs := w.otherInstance(poolName + "-0")
+		w.pool(size(1, 1))
+		w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonRequestRefused, theirs.Name, otherOperator)
+		w.awaitForeignEvent(theirs)
+		if live := w.slot(0); live.ResourceVersion != theirs.ResourceVersion {
+			t.Errorf("the instance was changed: %+v", live)
+		}
 	})
-	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonRequestRefused, theirs.Name, otherOperator)
 }
 
 // The other operator can mark an object that is already cached. A lessee gains nothing by doing so.
 func TestLeaseGetsTheOtherOperatorsFinalizer(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	w.pool(size(1, 0))
-	w.lease("bound", nil)
-	_, instance := w.bound("bound")
-	w.lease("pending", nil)
-	w.phase("pending", v1alpha1.LeasePending)
-	setFinalizers := func(name, list string) *v1alpha1.ClusterLease {
-		t.Helper()
-		lease, err := w.leases.Patch(t.Context(), name, types.MergePatchType, []byte(`{"metadata":{"finalizers":[`+list+`]}}`), metav1.PatchOptions{})
-		if err != nil {
-			t.Fatal(err)
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		w.pool(size(1, 0))
+		w.lease("bound", nil)
+		_, instance := w.bound("bound")
+		w.lease("pending", nil)
+		w.phase("pending", v1alpha1.LeasePending)
+		setFinalizers := func(name, list string) *v1alpha1.ClusterLease {
+			t.Helper()
+			lease, err := w.leases.Patch(t.Context(), name, types.MergePatchType, []byte(`{"metadata":{"finalizers":[`+list+`]}}`), metav1.PatchOptions{})
+			if err != nil {
+				t.Fatal(err)
+			}
+			return lease
 		}
-		return lease
-	}
-	const ours, both = `"guestcluster.opdev.io/lease"`, `"guestcluster.opdev.io/lease","guestcluster.opdev.io/release"`
-	setFinalizers("bound", both)
-	w.awaitForeignEvent(setFinalizers("pending", both))
-	w.release("bound")
-	w.destroyed(instance)
-	broker.Await(t, w.pools, poolName, func(p *v1alpha1.ClusterPool, _ bool) string {
-		if p.Status.PendingLeases+p.Status.LeasedInstances > 0 {
-			return "it counts a lease"
+		const ours, both = `"guestcluster.opdev.io/lease"`, `"guestcluster.opdev.io/lease","guestcluster.opdev.io/release"`
+		setFinalizers("bound", both)
+		w.awaitForeignEvent(setFinalizers("pending", both))
+		w.release("bound")
+		w.destroyed(instance)
+		broker.Await(t, w.pools, poolName, func(p *v1alpha1.ClusterPool, _ bool) string {
+			if p.Status.PendingLeases+p.Status.LeasedInstances > 0 {
+				return "it counts a lease"
+			}
+			return ""
+		})
+		if w.phase("pending", v1alpha1.LeasePending).Status.InstanceRef != nil {
+			t.Error("the other operator's lease has reserved an instance")
 		}
-		return ""
+		setFinalizers("bound", ours)
+		setFinalizers("pending", ours)
+		w.bound("pending")
 	})
-	if w.phase("pending", v1alpha1.LeasePending).Status.InstanceRef != nil {
-		t.Error("the other operator's lease has reserved an instance")
-	}
-	setFinalizers("bound", ours)
-	setFinalizers("pending", ours)
-	w.bound("pending")
-}
-
-func TestSweepKeepsTheOtherOperatorsChildren(t *testing.T) {
-	w := newSweepWorld(t)
-	children := w.children(w.otherInstance("theirs"))
-	deleted := w.born("deleted")
-	orphan := w.parse(leftKinds[2], "orphan")
-	orphan.SetLabels(map[string]string{"opdev.io/managed-by": "guestcluster-operator"})
-	orphan.SetOwnerReferences(deleted.ChildMeta("").OwnerReferences)
-	children = append(children, w.make(orphan))
-	w.force(deleted)
-	w.clock.SetTime(time.Now().Add(plan.SweepAge + time.Minute))
-	w.sweep(w.sweeper(w.rights(), false, nil))
-	w.want("of the other operator", true, children...)
 }

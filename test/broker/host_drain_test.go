@@ -46,9 +46,8 @@ func TestDrainRacesWithABind(t *testing.T) {
 	t.Parallel()
 	// start returns a spare on hostA. hostB is free.
 	start := func(t *testing.T, method, text string) (w *hostWorld, spare *v1alpha1.ClusterInstance, arrived, resume chan struct{}) {
-		t.Parallel()
 		w, arrived, resume = newHostWorld(t, broker.NewLab(t), nil), make(chan struct{}), make(chan struct{})
-		broker.Record(t, shared, w.namespace)
+		w.audit()
 		once := sync.OnceFunc(func() { close(arrived) })
 		w.start(func(next http.RoundTripper) http.RoundTripper { return heldWrite{next, method, text, once, resume} })
 		t.Cleanup(w.deleteAll)
@@ -71,7 +70,7 @@ func TestDrainRacesWithABind(t *testing.T) {
 		}
 	}
 
-	t.Run("a lease that claims the spare first keeps it", func(t *testing.T) {
+	runInMemory(t, "a lease that claims the spare first keeps it", func(t *testing.T) {
 		w, spare, arrived, resume := start(t, http.MethodDelete, "")
 		drain(w)
 		await(t, arrived)
@@ -87,7 +86,7 @@ func TestDrainRacesWithABind(t *testing.T) {
 		w.inUse(hostB)
 		w.counted(hostA, 1, 1)
 	})
-	t.Run("a lease that has only reserved it gets another cluster", func(t *testing.T) {
+	runInMemory(t, "a lease that has only reserved it gets another cluster", func(t *testing.T) {
 		w, spare, arrived, resume := start(t, http.MethodPatch, "claimRef")
 		w.lease("job", nil)
 		await(t, arrived)

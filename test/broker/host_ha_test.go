@@ -57,7 +57,7 @@ func (w *hostWorld) hostStatus(stage v1alpha1.HostStage, unready ...string) *v1a
 
 func (w *hostWorld) endpointsAre(i *v1alpha1.ClusterInstance, want ...string) {
 	w.t.Helper()
-	broker.Await(w.t, shared.Kube.DiscoveryV1().EndpointSlices(w.namespace), i.DerivedName(), func(s *discoveryv1.EndpointSlice, _ bool) string {
+	broker.Await(w.t, w.server.Kube.DiscoveryV1().EndpointSlices(w.namespace), i.DerivedName(), func(s *discoveryv1.EndpointSlice, _ bool) string {
 		var got []string
 		for _, endpoint := range s.Endpoints {
 			got = append(got, endpoint.Addresses...)
@@ -69,7 +69,7 @@ func (w *hostWorld) endpointsAre(i *v1alpha1.ClusterInstance, want ...string) {
 // nodesConnect checks the nodes' endpoint, and which hosts the Route admits.
 func (w *hostWorld) nodesConnect(i *v1alpha1.ClusterInstance, endpoint string, admitted ...string) {
 	w.t.Helper()
-	identity, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(w.t.Context(), i.IdentitySecretName(), metav1.GetOptions{})
+	identity, err := w.server.Kube.CoreV1().Secrets(w.namespace).Get(w.t.Context(), i.IdentitySecretName(), metav1.GetOptions{})
 	w.must(err)
 	var job hostjob.Provision
 	w.must(json.Unmarshal(identity.Data[hostjob.ProvisionKey], &job))
@@ -81,7 +81,7 @@ func (w *hostWorld) nodesConnect(i *v1alpha1.ClusterInstance, endpoint string, a
 		want += fmt.Sprintf(" %s/32 %s/32", address, w.lab.Machine(address).Info.InternalIP)
 	}
 	w.eventually("the allowlist", func(ctx context.Context) string {
-		route, err := shared.Dynamic.Resource(provider.Routes).Namespace(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
+		route, err := w.server.Dynamic.Resource(provider.Routes).Namespace(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
 		if err != nil {
 			return err.Error()
 		}
@@ -92,112 +92,116 @@ func (w *hostWorld) nodesConnect(i *v1alpha1.ClusterInstance, endpoint string, a
 func restrictSources(t *v1alpha1.ClusterTemplate) { t.AllowedSourceRanges = []string{"203.0.113.0/24"} }
 
 func TestHostPivotMovesTheEndpointAndFreesTheBootstrapHost(t *testing.T) {
-	t.Parallel()
-	stages := make(chan v1alpha1.HostStage, 3)
-	w := runningHosts(t, func(string, string) broker.Act { return broker.Act{Stages: stages} })
-	for _, address := range controlPlanes {
-		w.guests.Silence(address, true)
-	}
-	w.requestHA(restrictSources)
-	stages <- v1alpha1.HostStageJoiningNodes
-	i := w.hostStatus(v1alpha1.HostStageJoiningNodes)
-	w.endpointsAre(i, bootstrapHost)
-	w.nodesConnect(i, provider.EndpointHost(i)+":443", append([]string{bootstrapHost}, controlPlanes...)...)
-	w.guests.Silence(controlPlanes[1], false)
-	w.endpointsAre(i, bootstrapHost, controlPlanes[1])
-	stages <- v1alpha1.HostStageDrainingBootstrapHost
-	w.endpointsAre(i, controlPlanes[1])
-	w.inUse(bootstrapHost)
-	for _, address := range controlPlanes {
-		w.guests.Silence(address, false)
-	}
+	inMemory(t, func(t *testing.T) {
+		stages := make(chan v1alpha1.HostStage, 3)
+		w := runningHosts(t, func(string, string) broker.Act { return broker.Act{Stages: stages} })
+		for _, address := range controlPlanes {
+			w.guests.Silence(address, true)
+		}
+		w.requestHA(restrictSources)
+		stages <- v1alpha1.HostStageJoiningNodes
+		i := w.hostStatus(v1alpha1.HostStageJoiningNodes)
+		w.endpointsAre(i, bootstrapHost)
+		w.nodesConnect(i, provider.EndpointHost(i)+":443", append([]string{bootstrapHost}, controlPlanes...)...)
+		w.guests.Silence(controlPlanes[1], false)
+		w.endpointsAre(i, bootstrapHost, controlPlanes[1])
+		stages <- v1alpha1.HostStageDrainingBootstrapHost
+		w.endpointsAre(i, controlPlanes[1])
+		w.inUse(bootstrapHost)
+		for _, address := range controlPlanes {
+			w.guests.Silence(address, false)
+		}
 
-	w.edit(func(s *v1alpha1.HostInventorySpec) { s.Paused = true })
-	w.inventoryIs(v1alpha1.ReasonHostPaused)
-	stages <- v1alpha1.HostStageWaitingForNodes
-	close(stages)
-	w.instanceCondition(i.Name, v1alpha1.ConditionReady, v1alpha1.ReasonBootstrapHostResetting, "keys", "paused")
-	w.edit(func(s *v1alpha1.HostInventorySpec) { s.Paused = false })
-	w.bound("job")
-	w.free(bootstrapHost)
-	w.nodesConnect(i, provider.EndpointHost(i)+":443", controlPlanes...)
+		w.edit(func(s *v1alpha1.HostInventorySpec) { s.Paused = true })
+		w.inventoryIs(v1alpha1.ReasonHostPaused)
+		stages <- v1alpha1.HostStageWaitingForNodes
+		close(stages)
+		w.instanceCondition(i.Name, v1alpha1.ConditionReady, v1alpha1.ReasonBootstrapHostResetting, "keys", "paused")
+		w.edit(func(s *v1alpha1.HostInventorySpec) { s.Paused = false })
+		w.bound("job")
+		w.free(bootstrapHost)
+		w.nodesConnect(i, provider.EndpointHost(i)+":443", controlPlanes...)
 
-	other := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Name: "other"}, Spec: v1alpha1.ClusterInstanceSpec{Type: v1alpha1.TypeHost, Template: broker.HostPool(1, 1).Template}}
-	w.wrote(w.instances.Create(t.Context(), other, metav1.CreateOptions{}))
-	w.instanceCondition(other.Name, v1alpha1.ConditionReady, v1alpha1.ReasonInstanceReady)
-	w.bound("job")
-	w.release("job")
-	w.destroyed(i)
-	w.inUse(bootstrapHost)
-	w.counted(bootstrapHost, 2, 1)
-	w.must(w.instances.Delete(t.Context(), other.Name, metav1.DeleteOptions{}))
+		other := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Name: "other"}, Spec: v1alpha1.ClusterInstanceSpec{Type: v1alpha1.TypeHost, Template: broker.HostPool(1, 1).Template}}
+		w.wrote(w.instances.Create(t.Context(), other, metav1.CreateOptions{}))
+		w.instanceCondition(other.Name, v1alpha1.ConditionReady, v1alpha1.ReasonInstanceReady)
+		w.bound("job")
+		w.release("job")
+		w.destroyed(i)
+		w.inUse(bootstrapHost)
+		w.counted(bootstrapHost, 2, 1)
+		w.must(w.instances.Delete(t.Context(), other.Name, metav1.DeleteOptions{}))
+	})
 }
 
 func TestHostEndpointFollowsReadyz(t *testing.T) {
-	t.Parallel()
-	w := newHostWorld(t, broker.NewLab(t), nil)
-	first := w.start(nil)
-	w.inventory(controlPlanes...)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		*s = broker.PivotPool(3)
-		s.Template.Host.Bootstrap, s.Template.Host.ControlPlaneEndpoint = nil, "lb.example.com"
-		restrictSources(&s.Template)
+	inMemory(t, func(t *testing.T) {
+		w := newHostWorld(t, broker.NewLab(t), nil)
+		first := w.start()
+		w.inventory(controlPlanes...)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			*s = broker.PivotPool(3)
+			s.Template.Host.Bootstrap, s.Template.Host.ControlPlaneEndpoint = nil, "lb.example.com"
+			restrictSources(&s.Template)
+		})
+		w.lease("job", nil)
+		_, i := w.bound("job")
+		w.nodesConnect(i, "lb.example.com")
+		w.endpointsAre(i, controlPlanes...)
+		w.guests.Silence(controlPlanes[0], true)
+		w.endpointsAre(i, controlPlanes[1:]...)
+		w.hostStatus(v1alpha1.HostStageComplete, w.inUse(controlPlanes[0]).Name)
+
+		first.Stop()
+		var meter broker.Meter
+		w.start(meter.Wrap)
+		t.Cleanup(w.deleteAll)
+		time.Sleep(3 * time.Second) // two rounds of probes
+		if _, last := meter.Quiet(); len(meter.Writes()) > 0 {
+			t.Errorf("a new controller wrote although nothing changed: %v", last)
+		}
+
+		w.guests.Silence(allHosts, true)
+		w.endpointsAre(i, controlPlanes...)
+		w.hostStatus(v1alpha1.HostStageComplete)
 	})
-	w.lease("job", nil)
-	_, i := w.bound("job")
-	w.nodesConnect(i, "lb.example.com")
-	w.endpointsAre(i, controlPlanes...)
-	w.guests.Silence(controlPlanes[0], true)
-	w.endpointsAre(i, controlPlanes[1:]...)
-	w.hostStatus(v1alpha1.HostStageComplete, w.inUse(controlPlanes[0]).Name)
-
-	first.Stop()
-	var meter broker.Meter
-	w.start(meter.Wrap)
-	t.Cleanup(w.deleteAll)
-	time.Sleep(3 * time.Second) // two rounds of probes
-	if _, last := meter.Quiet(); meter.Writes() > 0 {
-		t.Errorf("a new controller wrote although nothing changed: %v", last)
-	}
-
-	w.guests.Silence(allHosts, true)
-	w.endpointsAre(i, controlPlanes...)
-	w.hostStatus(v1alpha1.HostStageComplete)
 }
 
 func TestHostPivotWithoutProbes(t *testing.T) {
-	t.Parallel()
-	w := runningHosts(t, nil)
-	w.guests.Silence(allHosts, true)
-	w.requestHA(nil)
-	_, i := w.bound("job")
-	w.endpointsAre(i, controlPlanes...)
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.guests.Silence(allHosts, true)
+		w.requestHA(nil)
+		_, i := w.bound("job")
+		w.endpointsAre(i, controlPlanes...)
+	})
 }
 
 func TestHostRetryHasNoAccessToTheBootstrapHost(t *testing.T) {
-	t.Parallel()
-	retry := make(chan v1alpha1.HostStage)
-	w := runningHosts(t, func(_, attempt string) broker.Act {
-		if attempt == "0" {
-			return broker.Act{Delete: true}
+	inMemory(t, func(t *testing.T) {
+		retry := make(chan v1alpha1.HostStage)
+		w := runningHosts(t, func(_, attempt string) broker.Act {
+			if attempt == "0" {
+				return broker.Act{Delete: true}
+			}
+			return broker.Act{Stages: retry}
+		})
+		w.requestHA(nil)
+		i := broker.Await(t, w.instances, firstInstance, func(i *v1alpha1.ClusterInstance, found bool) string {
+			if !found || i.Status.Run == nil || i.Status.Run.Attempt == 0 || i.Status.Run.UID == "" {
+				return "no second attempt"
+			}
+			return ""
+		})
+		role, err := w.server.Kube.RbacV1().Roles(w.namespace).Get(t.Context(), i.DerivedName(), metav1.GetOptions{})
+		w.must(err)
+		if state := w.inUse(bootstrapHost).StateName(); strings.Contains(role.String(), state) {
+			t.Errorf("the retry may write ConfigMap %s", state)
 		}
-		return broker.Act{Stages: retry}
+		close(retry)
+		w.bound("job")
+		w.counted(bootstrapHost, 1, 1)
 	})
-	w.requestHA(nil)
-	i := broker.Await(t, w.instances, firstInstance, func(i *v1alpha1.ClusterInstance, found bool) string {
-		if !found || i.Status.Run == nil || i.Status.Run.Attempt == 0 || i.Status.Run.UID == "" {
-			return "no second attempt"
-		}
-		return ""
-	})
-	role, err := shared.Kube.RbacV1().Roles(w.namespace).Get(t.Context(), i.DerivedName(), metav1.GetOptions{})
-	w.must(err)
-	if state := w.inUse(bootstrapHost).StateName(); strings.Contains(role.String(), state) {
-		t.Errorf("the retry may write ConfigMap %s", state)
-	}
-	close(retry)
-	w.bound("job")
-	w.counted(bootstrapHost, 1, 1)
 }
 
 func TestHostPivotFailures(t *testing.T) {
@@ -223,8 +227,7 @@ func TestHostPivotFailures(t *testing.T) {
 			broker.Act{}, func(*broker.Machine) {},
 			v1alpha1.HostStageJoiningNodes, v1alpha1.ReasonHandoffInvalid, "has left the cluster", ""},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, name, func(t *testing.T) {
 			stages := make(chan v1alpha1.HostStage, 1)
 			tt.act.Stages = stages
 			w := runningHosts(t, func(string, string) broker.Act { return tt.act })
@@ -247,21 +250,5 @@ func TestHostPivotFailures(t *testing.T) {
 				w.free(address)
 			}
 		})
-	}
-}
-
-// controlPlaneTimesAreObserved is part of TestMetricsCountTransitionsOnce.
-func controlPlaneTimesAreObserved(t *testing.T) {
-	w := runningHosts(t, nil)
-	w.requestHA(nil)
-	w.bound("job")
-	for kind, want := range map[string]time.Duration{"temporary": broker.TimeToTemporary, "permanent": broker.TimeToPermanent} {
-		name := "guestcluster_bootstrap_" + kind + "_control_plane_seconds"
-		w.wantValues(name, map[string]float64{poolName: 1})
-		for _, m := range w.scrape()[name].GetMetric() {
-			if got := m.GetHistogram().GetSampleSum(); strings.Contains(m.String(), w.namespace) && got != want.Seconds() {
-				t.Errorf("%s is %v, want %v", name, got, want)
-			}
-		}
 	}
 }

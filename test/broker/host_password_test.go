@@ -23,7 +23,7 @@ import (
 // rejectPassword logs what a step would, and has the Host report it.
 func (w *hostWorld) rejectPassword(address string) *v1alpha1.Host {
 	w.t.Helper()
-	ctx, secrets, h := w.t.Context(), shared.Kube.CoreV1().Secrets(w.namespace), w.free(address)
+	ctx, secrets, h := w.t.Context(), w.server.Kube.CoreV1().Secrets(w.namespace), w.free(address)
 	w.lab.Change(address, func(m *broker.Machine) {
 		m.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonAuthenticationFailed, Message: "rejected"}
 	})
@@ -64,12 +64,11 @@ func TestRejectedPasswordWaitsForAnAdministrator(t *testing.T) {
 		},
 		"another password": func(w *hostWorld, _ *v1alpha1.Host) {
 			patch := []byte(`{"stringData":{"sshPassword":"another"}}`)
-			w.wrote(shared.Kube.CoreV1().Secrets(w.namespace).Patch(w.t.Context(), broker.CredentialsName, types.MergePatchType, patch, metav1.PatchOptions{}))
+			w.wrote(w.server.Kube.CoreV1().Secrets(w.namespace).Patch(w.t.Context(), broker.CredentialsName, types.MergePatchType, patch, metav1.PatchOptions{}))
 			w.list(hostA) // saves the wait for the next poll
 		},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, name, func(t *testing.T) {
 			w := runningHosts(t, nil)
 			w.inventory(hostA, hostB)
 			b := w.free(hostB)
@@ -100,31 +99,32 @@ func (w *hostWorld) passwordLogName() string {
 
 func (w *hostWorld) passwordRecord() passwordlog.Record {
 	w.t.Helper()
-	stored, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(w.t.Context(), w.passwordLogName(), metav1.GetOptions{})
+	stored, err := w.server.Kube.CoreV1().Secrets(w.namespace).Get(w.t.Context(), w.passwordLogName(), metav1.GetOptions{})
 	w.must(err)
 	return passwordlog.Parse(stored.Data[passwordlog.Key])[passwordlog.Login{Secret: broker.CredentialsName}.Account()]
 }
 
 func TestEveryRunMayKeepThePasswordLog(t *testing.T) {
-	t.Parallel()
-	w := runningHosts(t, nil)
-	roles := make(chan *rbacv1.Role, 10)
-	w.tekton.Intercept(func(run *pipelinev1.PipelineRun) bool {
-		if role, err := shared.Kube.RbacV1().Roles(w.namespace).Get(context.Background(), run.Spec.TaskRunTemplate.ServiceAccountName, metav1.GetOptions{}); err == nil && len(roles) < cap(roles) {
-			roles <- role
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		roles := make(chan *rbacv1.Role, 10)
+		w.tekton.Intercept(func(run *pipelinev1.PipelineRun) bool {
+			if role, err := w.server.Kube.RbacV1().Roles(w.namespace).Get(context.Background(), run.Spec.TaskRunTemplate.ServiceAccountName, metav1.GetOptions{}); err == nil && len(roles) < cap(roles) {
+				roles <- role
+			}
+			return false
+		})
+		w.leased(hostA)
+		names, log := map[string]bool{}, w.passwordLogName()
+		for len(roles) > 0 {
+			role := <-roles
+			names[role.Name] = true
+			if !slices.ContainsFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.ResourceNames, log) }) {
+				t.Errorf("Role %s does not name Secret %s", role.Name, log)
+			}
 		}
-		return false
+		if len(names) != 2 {
+			t.Errorf("the runs had the Roles %v, want those of the inventory and of the instance", names)
+		}
 	})
-	w.leased(hostA)
-	names, log := map[string]bool{}, w.passwordLogName()
-	for len(roles) > 0 {
-		role := <-roles
-		names[role.Name] = true
-		if !slices.ContainsFunc(role.Rules, func(r rbacv1.PolicyRule) bool { return slices.Contains(r.ResourceNames, log) }) {
-			t.Errorf("Role %s does not name Secret %s", role.Name, log)
-		}
-	}
-	if len(names) != 2 {
-		t.Errorf("the runs had the Roles %v, want those of the inventory and of the instance", names)
-	}
 }

@@ -2,18 +2,17 @@ package broker_test
 
 import (
 	"cmp"
-	"errors"
 	"slices"
 	"testing"
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
@@ -34,8 +33,7 @@ func TestHostQuarantineHasAWayOut(t *testing.T) {
 		"killed step":       {func(m *broker.Machine) { m.EndReset = pipelinev1.PipelineRunReasonFailed }, v1alpha1.ReasonResetFailed, 3, guestcluster.RetryResetAnnotation, ""},
 		"timeout":           {func(m *broker.Machine) { m.EndReset = pipelinev1.PipelineRunReasonTimedOut }, v1alpha1.ReasonResetFailed, 1, guestcluster.ForceResetAnnotation, ""},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, name, func(t *testing.T) {
 			w := runningHosts(t, nil)
 			i := w.leased(hostA)
 			w.lab.Change(hostA, row.damage)
@@ -60,89 +58,80 @@ func TestHostQuarantineHasAWayOut(t *testing.T) {
 	}
 }
 
-func TestHostIsFreedByItsReportBeforeTheRunEnds(t *testing.T) {
-	t.Parallel()
-	w := runningHosts(t, nil)
-	held := make(chan *pipelinev1.PipelineRun, 1)
-	w.leased(hostA)
-	w.tekton.Intercept(func(run *pipelinev1.PipelineRun) bool {
-		isReset := metav1.GetControllerOf(run).Kind == "Host"
-		if isReset {
-			held <- run
+func TestHostIsFreedByTheEndOfItsResetRun(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		held := make(chan *pipelinev1.PipelineRun, 1)
+		w.leased(hostA)
+		w.tekton.Intercept(func(run *pipelinev1.PipelineRun) bool {
+			isReset := metav1.GetControllerOf(run).Kind == "Host"
+			if isReset {
+				held <- run
+			}
+			return isReset
+		})
+		w.release("job")
+		run := <-held
+		pipelineRuns := pipelinev1.SchemeGroupVersion.WithResource("pipelineruns")
+		patchConditions(t, pipelineRuns, run.Namespace, run.Name, `{"type": "Succeeded", "status": "Unknown", "reason": "Running"}`, "")
+		w.must(w.tekton.ResetWithoutEnd(t.Context(), run))
+		time.Sleep(3 * pause)
+		w.hostIs(hostA, v1alpha1.HostResetting, v1alpha1.ReasonHostResetting) // later steps of the Pipeline may still run
+
+		ended := time.Now()
+		patchConditions(t, pipelineRuns, run.Namespace, run.Name, `{"type": "Succeeded", "status": "True", "reason": "Succeeded"}`, "")
+		w.free(hostA)
+		if waited := time.Since(ended); waited > follow.PollInterval/2 {
+			t.Errorf("the report was read %s after the end of the run, so no event enqueued the Host", waited)
 		}
-		return isReset
 	})
-	w.release("job")
-	run := <-held
-	patchConditions(t, pipelinev1.SchemeGroupVersion.WithResource("pipelineruns"), run.Namespace, run.Name, `{"type": "Succeeded", "status": "Unknown", "reason": "Running"}`, "")
-	time.Sleep(pause) // the report follows the reconcile of that change
-	w.hostIs(hostA, v1alpha1.HostResetting, v1alpha1.ReasonHostResetting)
-	w.must(w.tekton.ResetWithoutEnd(t.Context(), run))
-	w.free(hostA)
 }
 
 func TestHostResetWaitsForItsCredentials(t *testing.T) {
-	t.Parallel()
-	w := runningHosts(t, nil)
-	w.leased(hostA)
-	w.must(shared.Kube.CoreV1().Secrets(w.namespace).Delete(t.Context(), broker.CredentialsName, metav1.DeleteOptions{}))
-	w.release("job")
-	w.hostIs(hostA, v1alpha1.HostResetting, v1alpha1.ReasonCredentialsMissing, broker.CredentialsName)
-	w.credentials(broker.CredentialsName)
-	w.free(hostA)
-}
-
-func TestHostOfADeletedNamespaceIsOccupied(t *testing.T) {
-	t.Parallel()
-	w := runningHosts(t, nil)
-	old := newHostWorld(t, w.lab, nil)
-	old.start(nil)
-	old.leased(hostA)
-	namespaces := shared.Kube.CoreV1().Namespaces()
-	namespace, err := namespaces.Get(t.Context(), old.namespace, metav1.GetOptions{})
-	w.must(errors.Join(err, namespaces.Delete(t.Context(), old.namespace, metav1.DeleteOptions{})))
-	broker.Gone[*corev1.Namespace](t, namespaces, namespace)
-
-	w.request(hostA)
-	h := w.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonHostOccupied, "--force-reset")
-	w.counted(hostA, 1, 0)
-	w.annotate(h, guestcluster.ForceResetAnnotation, h.Spec.MachineID)
-	w.bound("job")
-	w.counted(hostA, 2, 1)
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.leased(hostA)
+		w.must(w.server.Kube.CoreV1().Secrets(w.namespace).Delete(t.Context(), broker.CredentialsName, metav1.DeleteOptions{}))
+		w.release("job")
+		w.hostIs(hostA, v1alpha1.HostResetting, v1alpha1.ReasonCredentialsMissing, broker.CredentialsName)
+		w.credentials(broker.CredentialsName)
+		w.free(hostA)
+	})
 }
 
 func TestHostsAreNotResetAfterARestore(t *testing.T) {
-	t.Parallel()
-	lab := broker.NewLab(t)
-	old, w := newHostWorld(t, lab, nil), newHostWorld(t, lab, nil)
-	set := old.start(nil)
-	old.leased(hostA, hostB)
-	old.list(hostA, hostB, hostC)
-	old.free(hostC)
-	set.Stop()
-	// The backup caught one host just after its release.
-	b := old.inUse(hostB)
-	b.RequestReset(v1alpha1.HostResetNormal)
-	w.wrote(old.hosts.Update(t.Context(), b, metav1.UpdateOptions{}))
+	inMemory(t, func(t *testing.T) {
+		lab := broker.NewLab(t)
+		old, w := newHostWorld(t, lab, nil), newHostWorld(t, lab, nil)
+		set := old.start()
+		old.leased(hostA, hostB)
+		old.list(hostA, hostB, hostC)
+		old.free(hostC)
+		set.Stop()
+		// The backup caught one host just after its release.
+		b := old.inUse(hostB)
+		b.RequestReset(v1alpha1.HostResetNormal)
+		w.wrote(old.hosts.Update(t.Context(), b, metav1.UpdateOptions{}))
 
-	w.restore(old.namespace, "hostinventories", "hosts", "configmaps", "clusterpools", "clusterinstances", "clusterleases")
-	restored := w.slot(0)
-	w.start(nil)
-	t.Cleanup(w.deleteAll)
-	w.destroyed(restored)
-	w.free(hostC)
-	w.reason("job", v1alpha1.ReasonWaitingForHosts)
-	for _, address := range []string{hostA, hostB} {
-		h := w.hostIs(address, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost, "--force-reset")
-		w.annotate(h, guestcluster.RetryResetAnnotation, h.Spec.MachineID)
-		w.hostIs(address, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost)
-		w.counted(address, 1, 0)
-	}
-	a := w.hostIs(hostA, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost)
-	w.annotate(a, guestcluster.ForceResetAnnotation, a.Spec.MachineID)
-	w.bound("job")
-	w.counted(hostA, 2, 1)
-	w.must(shared.Kube.CoreV1().Namespaces().Delete(t.Context(), old.namespace, metav1.DeleteOptions{}))
+		w.restore(old.namespace, "hostinventories", "hosts", "configmaps", "clusterpools", "clusterinstances", "clusterleases")
+		restored := w.slot(0)
+		w.start()
+		t.Cleanup(w.deleteAll)
+		w.destroyed(restored)
+		w.free(hostC)
+		w.reason("job", v1alpha1.ReasonWaitingForHosts)
+		for _, address := range []string{hostA, hostB} {
+			h := w.hostIs(address, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost, "--force-reset")
+			w.annotate(h, guestcluster.RetryResetAnnotation, h.Spec.MachineID)
+			w.hostIs(address, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost)
+			w.counted(address, 1, 0)
+		}
+		a := w.hostIs(hostA, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost)
+		w.annotate(a, guestcluster.ForceResetAnnotation, a.Spec.MachineID)
+		w.bound("job")
+		w.counted(hostA, 2, 1)
+		w.must(w.server.Kube.CoreV1().Namespaces().Delete(t.Context(), old.namespace, metav1.DeleteOptions{}))
+	})
 }
 
 // restore copies objects as a backup tool does: with new UIDs, and without status or owners.
@@ -152,7 +141,7 @@ func (w *hostWorld) restore(from string, names ...string) {
 		if !slices.Contains(names, kind.Resource) {
 			continue
 		}
-		objects, err := broker.List(w.t.Context(), shared, kind, from)
+		objects, err := broker.List(w.t.Context(), w.server, kind, from)
 		w.must(err)
 		for _, object := range objects {
 			object.SetNamespace(w.namespace)
@@ -160,7 +149,7 @@ func (w *hostWorld) restore(from string, names ...string) {
 			object.SetResourceVersion("")
 			object.SetOwnerReferences(nil)
 			delete(object.Object, "status")
-			if _, err := shared.Dynamic.Resource(kind).Namespace(w.namespace).Create(w.t.Context(), &object, metav1.CreateOptions{}); !apierrors.IsAlreadyExists(err) {
+			if _, err := w.server.Dynamic.Resource(kind).Namespace(w.namespace).Create(w.t.Context(), &object, metav1.CreateOptions{}); !apierrors.IsAlreadyExists(err) {
 				w.must(err)
 			}
 		}

@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -25,17 +27,17 @@ import (
 // actAsAdmin makes the world write its pools as a user who has the shipped rules of admin, in this namespace only.
 func (w *world) actAsAdmin() versioned.Interface {
 	w.t.Helper()
-	shippedRights(w.t.(*testing.T), "204-aggregated-roles.yaml")
+	shippedRights(w.t, "204-aggregated-roles.yaml")
 	user := "admin-of-" + w.namespace
 	for _, role := range []string{"guestcluster-aggregate-admin", "guestcluster-aggregate-edit", "guestcluster-aggregate-view"} {
-		_, err := shared.Kube.RbacV1().RoleBindings(w.namespace).Create(w.t.Context(), &rbacv1.RoleBinding{
+		_, err := w.server.Kube.RbacV1().RoleBindings(w.namespace).Create(w.t.Context(), &rbacv1.RoleBinding{
 			ObjectMeta: metav1.ObjectMeta{Name: role},
 			RoleRef:    rbacv1.RoleRef{APIGroup: rbacv1.GroupName, Kind: "ClusterRole", Name: role},
 			Subjects:   []rbacv1.Subject{{Kind: rbacv1.UserKind, Name: user}},
 		}, metav1.CreateOptions{})
 		w.succeeds(err)
 	}
-	config, err := shared.ConfigFor(user)
+	config, err := w.server.ConfigFor(user)
 	w.succeeds(err)
 	client := versioned.NewForConfigOrDie(server.Fast(config))
 	w.pools = client.GuestclusterV1alpha1().ClusterPools(w.namespace)
@@ -58,10 +60,9 @@ func adminsHostWorld(t *testing.T, lab *broker.Lab, acts script) *hostWorld {
 
 // It runs alone, because the controllers watch all namespaces.
 func TestAnotherNamespaceCannotTakeAHost(t *testing.T) {
-	installBundles(t)
 	lab := broker.NewLab(t)
 	w, other := adminsHostWorld(t, lab, nil), adminsHostWorld(t, lab, nil)
-	broker.StartSet(t, shared.Config, broker.SetOptions{Guests: w.guests})
+	broker.StartSet(t, w.server.Config, broker.SetOptions{Guests: w.guests})
 	t.Cleanup(w.deleteAll)
 	t.Cleanup(other.deleteAll)
 	other.inventory(hostB, hostC) // older Hosts win within a namespace
@@ -110,9 +111,9 @@ func TestHostRecoversFromAnotherNamespacesClaim(t *testing.T) {
 		return broker.Act{Fail: !refused.Swap(true), ExitCode: 11, Message: "HostOccupied"}
 	})
 	w.clock = clock
-	broker.Record(t, shared, w.namespace)
+	w.audit()
 	for _, each := range []*hostWorld{first, w} {
-		each.start(nil)
+		each.start()
 		t.Cleanup(each.deleteAll)
 	}
 	w.inventory(hostA)

@@ -6,22 +6,11 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
 )
-
-// clockedHosts is runningHosts with a clock that the test sets.
-func clockedHosts(t *testing.T) (*hostWorld, *clocktesting.FakeClock) {
-	t.Helper()
-	w, clock := newHostWorld(t, broker.NewLab(t), nil), clocktesting.NewFakeClock(time.Now())
-	w.clock = clock
-	w.start(nil)
-	t.Cleanup(w.deleteAll)
-	return w, clock
-}
 
 func (w *hostWorld) standalone(name string, hosts int32) {
 	w.t.Helper()
@@ -30,23 +19,23 @@ func (w *hostWorld) standalone(name string, hosts int32) {
 }
 
 func TestWaitersNameTheConsumerForWhichHostsAreWithheld(t *testing.T) {
-	t.Parallel()
-	w, clock := clockedHosts(t)
-	w.inventory(hostA, hostB)
-	w.hostPool(2, 1)
-	w.lease("first", nil)
-	w.bound("first")
-	w.standalone("large", 2)
-	w.instanceCondition("large", v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForHosts, "in use by ClusterInstance "+firstInstance)
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.inventory(hostA, hostB)
+		w.hostPool(2, 1)
+		w.lease("first", nil)
+		w.bound("first")
+		w.standalone("large", 2)
+		w.instanceCondition("large", v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForHosts, "in use by ClusterInstance "+firstInstance)
 
-	clock.Step(11 * time.Minute)
-	w.lease("second", nil)
-	w.reason("second", v1alpha1.ReasonWaitingForHosts, "withheld for ClusterInstance large")
+		time.Sleep(11 * time.Minute)
+		w.lease("second", nil)
+		w.reason("second", v1alpha1.ReasonWaitingForHosts, "withheld for ClusterInstance large")
 
-	clock.Step(time.Hour) // the first lease no longer counts as ending soon
-	w.annotate(w.awaitHost(hostA, func(*v1alpha1.Host) string { return "" }), guestcluster.RecheckAnnotation, "now")
-	w.bound("second")
-	w.must(w.instances.Delete(t.Context(), "large", metav1.DeleteOptions{}))
+		time.Sleep(time.Hour) // the first lease no longer counts as ending soon
+		w.bound("second")
+		w.must(w.instances.Delete(t.Context(), "large", metav1.DeleteOptions{}))
+	})
 }
 
 func TestWrongHostSelectorKeepsTheSpares(t *testing.T) {
@@ -60,8 +49,7 @@ func TestWrongHostSelectorKeepsTheSpares(t *testing.T) {
 		"no host matches, Recreate": {v1alpha1.UpdateRecreate, false, "too few hosts"},
 		"the host is in use":        {v1alpha1.UpdateOnReplenish, true, "are in use"},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, name, func(t *testing.T) {
 			w := runningHosts(t, nil)
 			w.inventory(hostA)
 			w.standalone("other", 1)
@@ -93,36 +81,36 @@ func TestWrongHostSelectorKeepsTheSpares(t *testing.T) {
 }
 
 func TestSpareThatLostAControlPlaneIsNotLeased(t *testing.T) {
-	t.Parallel()
-	w, clock := clockedHosts(t)
-	w.inventory(controlPlanes...)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		*s = broker.PivotPool(3)
-		s.Template.Host.Bootstrap, s.WarmSpares = nil, 1
-	})
-	w.available(1)
-	spare, lost := w.slot(0), w.inUse(controlPlanes[0])
-	degrade := func() {
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.inventory(controlPlanes...)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			*s = broker.PivotPool(3)
+			s.Template.Host.Bootstrap, s.WarmSpares = nil, 1
+		})
+		w.available(1)
+		spare, lost := w.slot(0), w.inUse(controlPlanes[0])
+		degrade := func() {
+			w.guests.Silence(controlPlanes[0], true)
+			w.instanceCondition(spare.Name, v1alpha1.ConditionReady, v1alpha1.ReasonControlPlaneUnavailable, lost.Name)
+			w.available(0)
+		}
+		degrade()
+		w.guests.Silence(controlPlanes[0], false)
+		w.available(1)
+
+		degrade()
+		w.lease("job", nil)
+		w.phase("job", v1alpha1.LeasePending)
+		time.Sleep(9 * time.Minute)
+		w.destroyed(spare)
+		w.guests.Silence(controlPlanes[0], false)
+		_, leased := w.bound("job")
+
 		w.guests.Silence(controlPlanes[0], true)
-		w.instanceCondition(spare.Name, v1alpha1.ConditionReady, v1alpha1.ReasonControlPlaneUnavailable, lost.Name)
-		w.available(0)
-	}
-	degrade()
-	w.guests.Silence(controlPlanes[0], false)
-	w.available(1)
-
-	degrade()
-	w.lease("job", nil)
-	w.phase("job", v1alpha1.LeasePending)
-	clock.SetTime(time.Now().Add(10 * time.Minute))
-	w.annotate(lost, guestcluster.RecheckAnnotation, "now") // an event of a Host reconciles its instance
-	w.destroyed(spare)
-	w.guests.Silence(controlPlanes[0], false)
-	_, leased := w.bound("job")
-
-	w.guests.Silence(controlPlanes[0], true)
-	clock.Step(time.Hour)
-	if i := w.hostStatus(v1alpha1.HostStageComplete, lost.Name); i.UID != leased.UID || !i.IsReady() {
-		t.Errorf("the leased instance has the conditions %v", i.Status.Conditions)
-	}
+		time.Sleep(11 * time.Minute)
+		if i := w.hostStatus(v1alpha1.HostStageComplete, lost.Name); i.UID != leased.UID || !i.IsReady() {
+			t.Errorf("the leased instance has the conditions %v", i.Status.Conditions)
+		}
+	})
 }

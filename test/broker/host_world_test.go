@@ -36,7 +36,7 @@ type hostWorld struct {
 // newHostWorld has credentials, and neither controllers nor an inventory.
 func newHostWorld(t *testing.T, lab *broker.Lab, acts script) *hostWorld {
 	t.Helper()
-	w, api := &hostWorld{world: newWorld(t, acts), lab: lab}, hostclient.NewAPI(shared.Guest)
+	w, api := &hostWorld{world: newWorld(t, acts), lab: lab}, hostclient.NewAPI(serverOf(t).Guest)
 	w.hosts, w.inventories = api.Hosts(w.namespace), api.Inventories(w.namespace)
 	w.tekton.UseLab(lab)
 	w.credentials(broker.CredentialsName)
@@ -47,8 +47,8 @@ func newHostWorld(t *testing.T, lab *broker.Lab, acts script) *hostWorld {
 func runningHosts(t *testing.T, acts script) *hostWorld {
 	t.Helper()
 	w := newHostWorld(t, broker.NewLab(t), acts)
-	broker.Record(t, shared, w.namespace)
-	w.start(nil)
+	w.audit()
+	w.start()
 	t.Cleanup(w.deleteAll)
 	return w
 }
@@ -81,7 +81,7 @@ func (w *hostWorld) wrote(_ metav1.Object, err error) {
 
 func (w *hostWorld) credentials(name string) {
 	w.t.Helper()
-	w.wrote(shared.Kube.CoreV1().Secrets(w.namespace).Create(w.t.Context(), broker.NewCredentials(name), metav1.CreateOptions{}))
+	w.wrote(w.server.Kube.CoreV1().Secrets(w.namespace).Create(w.t.Context(), broker.NewCredentials(name), metav1.CreateOptions{}))
 }
 
 func (w *hostWorld) inventory(addresses ...string) {

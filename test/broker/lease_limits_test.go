@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -28,7 +30,7 @@ import (
 func (w *world) asLessee(namespace string) *world {
 	lessee := *w
 	lessee.namespace = namespace
-	lessee.leases = versioned.NewForConfigOrDie(shared.Tenant(w.t, namespace, "edit")).GuestclusterV1alpha1().ClusterLeases(namespace)
+	lessee.leases = versioned.NewForConfigOrDie(w.server.Tenant(w.t, namespace, "edit")).GuestclusterV1alpha1().ClusterLeases(namespace)
 	return &lessee
 }
 
@@ -59,13 +61,13 @@ func TestRemovedNamespaceGetsNoMoreTime(t *testing.T) {
 	broker.StartSet(t, shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml"), broker.SetOptions{Guests: w.guests,
 		Controllers: []injection.ControllerConstructor{pool.NewController, instance.NewController, lease.NewController, binding.NewController}})
 	t.Cleanup(w.giveBack)
-	ci := w.asLessee(shared.Namespace(t, map[string]string{"team": "ci"}))
+	ci := w.asLessee(w.server.Namespace(t, map[string]string{"team": "ci"}))
 	t.Cleanup(func() {
 		_ = ci.leases.DeleteCollection(context.Background(), metav1.DeleteOptions{}, metav1.ListOptions{})
 	})
 	bindRole(t, w.namespace, access.InstancesRole)
 	bindRole(t, ci.namespace, access.LeasesRole)
-	owner := versioned.NewForConfigOrDie(shared.Tenant(t, w.namespace, "admin")).GuestclusterV1alpha1().ClusterPools(w.namespace)
+	owner := versioned.NewForConfigOrDie(w.server.Tenant(t, w.namespace, "admin")).GuestclusterV1alpha1().ClusterPools(w.namespace)
 	editPool := func(spec string) {
 		t.Helper()
 		if _, err := owner.Patch(t.Context(), poolName, types.MergePatchType, []byte(`{"spec":`+spec+`}`), metav1.PatchOptions{}); err != nil {
@@ -122,42 +124,10 @@ func TestRemovedNamespaceGetsNoMoreTime(t *testing.T) {
 	lasts(90*time.Minute, true)
 	editPool(allow)
 	lasts(5*time.Hour, false)
-	if _, err := shared.Kube.CoreV1().Namespaces().Patch(t.Context(), ci.namespace, types.MergePatchType, []byte(`{"metadata":{"labels":{"team":null}}}`), metav1.PatchOptions{}); err != nil {
+	if _, err := w.server.Kube.CoreV1().Namespaces().Patch(t.Context(), ci.namespace, types.MergePatchType, []byte(`{"metadata":{"labels":{"team":null}}}`), metav1.PatchOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	lasts(5*time.Hour, true)
-}
-
-func TestLeaseWithoutPoolEndsAfterAnHour(t *testing.T) {
-	t.Parallel()
-	w, clock := clocked(t, nil)
-	ci := w.asLessee(w.namespace)
-	wake := func(name string) {
-		ci.mergeIntoLease(name, `{"metadata":{"annotations":{"wake":"`+shared.Name("w")+`"}}}`)
-	}
-	ci.lease("early", nil)
-	ci.lease("typo", func(s *v1alpha1.ClusterLeaseSpec) { s.PoolRef.Name = "typo" })
-	ci.lease("patient", func(s *v1alpha1.ClusterLeaseSpec) {
-		s.PoolRef.Name, s.AcquireTimeout = "typo", duration(1000*time.Hour)
-	})
-	for _, name := range []string{"early", "typo", "patient"} {
-		ci.reason(name, v1alpha1.ReasonPoolNotFound)
-	}
-
-	// As after an upgrade, the leases are older than the limit when the controller starts.
-	w.set.Stop()
-	clock.Step(2 * time.Hour)
-	w.start(nil)
-	t.Cleanup(w.giveBack)
-	w.pool(size(1, 0))
-	ci.phase("early", v1alpha1.LeaseBound)
-	ci.reason("typo", v1alpha1.ReasonPoolNotFound)
-
-	clock.Step(time.Hour)
-	wake("patient")
-	wake("typo")
-	ci.reason("typo", v1alpha1.ReasonAcquireTimeout, "no usable pool for 1h", "no ClusterPool typo")
-	ci.reason("patient", v1alpha1.ReasonPoolNotFound)
 }
 
 func TestLargeLeaseMetadata(t *testing.T) {
@@ -186,7 +156,7 @@ func TestLargeLeaseMetadata(t *testing.T) {
 	}
 
 	bound := ci.phase("within", v1alpha1.LeaseBound)
-	secret, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), bound.AccessSecretName(), metav1.GetOptions{})
+	secret, err := w.server.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), bound.AccessSecretName(), metav1.GetOptions{})
 	if err != nil {
 		t.Fatal(err)
 	}

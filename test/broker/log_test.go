@@ -43,40 +43,42 @@ func (w *world) logged(logs *observer.ObservedLogs, wanted ...string) {
 }
 
 func TestLogRecordsTheLifeOfALease(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, func(_, attempt string) broker.Act { return broker.Act{Cancel: attempt == "0"} })
-	logs := w.startLogged()
-	t.Cleanup(w.giveBack)
-	w.pool(size(1, 0))
-	holder := w.holder("ci")
-	w.acquire("acquire", holder, nil, nil)
-	_, i := w.bound(leaseOf(holder))
-	w.release(leaseOf(holder))
-	w.destroyed(i)
-	w.logged(logs,
-		"CustomRun LeaseCreated",
-		"ClusterPool InstanceCreated: created instance pool-0",
-		"ClusterInstance ChildCreated: created PipelineRun "+i.RunName(1),
-		"ClusterInstance Preparing: PipelineRun "+i.RunName(0),
-		"ClusterInstance "+string(v1alpha1.ReasonInstanceReady),
-		"ClusterLease Releasing: spec.release was set",
-		"ClusterLease InstanceDeleted", "ClusterLease AccessSecretDeleted", "ClusterLease Released",
-		"ClusterInstance ChildDeleted: deleted Service ",
-	)
-	for _, write := range []string{"InstanceReserved", "InstanceClaimed", "AccessSecretCreated", string(v1alpha1.ReasonInstanceBound)} {
-		if n := logs.FilterField(zap.String("kind", "ClusterLease")).FilterField(zap.String("reason", write)).Len(); n != 1 {
-			t.Errorf("%d lines for %s, want 1", n, write)
+	inMemory(t, func(t *testing.T) {
+		w := newWorld(t, func(_, attempt string) broker.Act { return broker.Act{Cancel: attempt == "0"} })
+		logs := w.startLogged()
+		t.Cleanup(w.giveBack)
+		w.pool(size(1, 0))
+		holder := w.holder("ci")
+		w.acquire("acquire", holder, nil, nil)
+		_, i := w.bound(leaseOf(holder))
+		w.release(leaseOf(holder))
+		w.destroyed(i)
+		w.logged(logs,
+			"CustomRun LeaseCreated",
+			"ClusterPool InstanceCreated: created instance pool-0",
+			"ClusterInstance ChildCreated: created PipelineRun "+i.RunName(1),
+			"ClusterInstance Preparing: PipelineRun "+i.RunName(0),
+			"ClusterInstance "+string(v1alpha1.ReasonInstanceReady),
+			"ClusterLease Releasing: spec.release was set",
+			"ClusterLease InstanceDeleted", "ClusterLease AccessSecretDeleted", "ClusterLease Released",
+			"ClusterInstance ChildDeleted: deleted Service ",
+		)
+		for _, write := range []string{"InstanceReserved", "InstanceClaimed", "AccessSecretCreated", string(v1alpha1.ReasonInstanceBound)} {
+			if n := logs.FilterField(zap.String("kind", "ClusterLease")).FilterField(zap.String("reason", write)).Len(); n != 1 {
+				t.Errorf("%d lines for %s, want 1", n, write)
+			}
 		}
-	}
+	})
 }
 
 func TestLogRecordsTheLifeOfAHost(t *testing.T) {
-	t.Parallel()
-	w := newHostWorld(t, broker.NewLab(t), nil)
-	logs := w.startLogged()
-	t.Cleanup(w.deleteAll)
-	w.leased(hostA)
-	w.release("job")
-	w.logged(logs, "Host HostCreated", "HostInventory ChildCreated: created PipelineRun", "HostInventory ChildDeleted: deleted PipelineRun",
-		"Host HostReserved", "Host HostClaimed", "Host HostReleased", "Host ChildCreated: created PipelineRun")
+	inMemory(t, func(t *testing.T) {
+		w := newHostWorld(t, broker.NewLab(t), nil)
+		logs := w.startLogged()
+		t.Cleanup(w.deleteAll)
+		w.leased(hostA)
+		w.release("job")
+		w.logged(logs, "Host HostCreated", "HostInventory ChildCreated: created PipelineRun", "HostInventory ChildDeleted: deleted PipelineRun",
+			"Host HostReserved", "Host HostClaimed", "Host HostReleased", "Host ChildCreated: created PipelineRun")
+	})
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -18,10 +20,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 	dto "github.com/prometheus/client_model/go"
 	"github.com/prometheus/common/expfmt"
-	"github.com/prometheus/common/model"
+	prometheusmodel "github.com/prometheus/common/model"
 	"go.opentelemetry.io/otel"
+	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	clocktesting "k8s.io/utils/clock/testing"
 	"knative.dev/pkg/injection"
 	"knative.dev/pkg/observability/metrics"
 
@@ -72,7 +76,7 @@ func (w *world) scrape() map[string]*dto.MetricFamily {
 			return err.Error()
 		}
 		defer answer.Body.Close()
-		parser := expfmt.NewTextParser(model.UTF8Validation)
+		parser := expfmt.NewTextParser(prometheusmodel.UTF8Validation)
 		if families, err = parser.TextToMetricFamilies(answer.Body); err != nil {
 			return err.Error()
 		}
@@ -185,7 +189,7 @@ func TestMetricsCountTransitionsOnce(t *testing.T) {
 	inventory := &v1alpha1.HostInventory{ObjectMeta: metav1.ObjectMeta{Name: "lab"}, Spec: v1alpha1.HostInventorySpec{
 		CredentialsRef: v1alpha1.LocalReference{Name: "absent"},
 		Hosts:          []v1alpha1.HostEntry{{HostSettings: v1alpha1.HostSettings{SSHAddress: v1alpha1.SSHAddress{Address: "host.invalid"}}}}}}
-	if _, err := hostclient.NewAPI(shared.Guest).Inventories(w.namespace).Create(t.Context(), inventory, metav1.CreateOptions{}); err != nil {
+	if _, err := hostclient.NewAPI(w.server.Guest).Inventories(w.namespace).Create(t.Context(), inventory, metav1.CreateOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	w.wantValues("guestcluster_hosts", map[string]float64{
@@ -241,4 +245,86 @@ func (w *world) labelsAreWrittenDown(t *testing.T) {
 	if diff := cmp.Diff(string(want), got); diff != "" {
 		t.Errorf("run the test with -update, and look at config/monitoring and docs/operations.md: %s", diff)
 	}
+}
+
+func TestDeprovisionKeepsTheSlotUntilAbandoned(t *testing.T) {
+	_, err := exporter()
+	w, clock := clocked(t, byAttempt(map[string]broker.Act{"deprovision-0": cloudDown, "deprovision-1": {Delete: true}, "deprovision-2": cloudDown}))
+	w.succeeds(err)
+	w.pool(withDeprovision)
+	w.lease(job, nil)
+	_, i := w.bound(job)
+	w.release(job)
+	w.phase(job, v1alpha1.LeaseReleased)
+	for attempt := range int32(2) {
+		w.deprovisioning(v1alpha1.ReasonDeprovisionFailed, "in run "+i.DeprovisionRunName(attempt))
+		clock.Step(time.Minute)
+		w.wake(i.Name)
+	}
+	w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonInstanceBlocked, i.DeprovisionRunName(2)+", task boot, step boot")
+	w.onlyRuns(i.DeprovisionRunName(2))
+	w.wantValues("guestcluster_deprovision_stuck_instances", map[string]float64{poolName: 1})
+	w.succeeds(w.pools.Delete(t.Context(), poolName, metav1.DeleteOptions{}))
+	w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForLeases, "the cloud is down")
+	w.abandon(i, v1alpha1.ReasonDeprovisionFailed)
+}
+
+func TestCustomRunHoldsOnFailure(t *testing.T) {
+	if _, err := exporter(); err != nil {
+		t.Fatal(err)
+	}
+	w := running(t, nil)
+	w.pool(size(1, 0))
+	owner := w.holder("build")
+	w.acquire("acquire", owner, map[string]string{"hold-on-failure": "2h"}, nil)
+	w.ran("acquire", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded)
+	w.customRun("release", releaseKind, owner, nil, nil)
+	w.ran("release", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded, "held for 2h", "kubectl get secret")
+
+	w.endHolder("build", corev1.ConditionFalse, "Failed")
+	if err := w.server.Tekton.TektonV1().PipelineRuns(w.namespace).Delete(t.Context(), "build", metav1.DeleteOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	lease := w.reason(leaseOf(owner), v1alpha1.ReasonHeldOnFailure)
+	if len(lease.OwnerReferences) > 0 {
+		t.Errorf("the lease would be collected with %v", lease.OwnerReferences)
+	}
+	w.wantValues("guestcluster_held_leases", map[string]float64{"pool": 1})
+
+	if _, err := w.leases.Patch(t.Context(), lease.Name, types.MergePatchType, []byte(`{"spec":{"holdOnFailure":"9h"}}`), metav1.PatchOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	extended := w.reason(lease.Name, v1alpha1.ReasonHeldOnFailure, "capped by the pool's maxHold")
+	if term := extended.Status.ExpiresAt.Sub(lease.Status.HeldTime.Time); term != 4*time.Hour {
+		t.Errorf("the extended hold lasts %s, want the default maxHold", term)
+	}
+	w.release(lease.Name)
+	w.reason(lease.Name, v1alpha1.ReasonReleased)
+	w.wantValues("guestcluster_held_leases", map[string]float64{"pool": 0})
+}
+
+// controlPlaneTimesAreObserved is part of TestMetricsCountTransitionsOnce.
+func controlPlaneTimesAreObserved(t *testing.T) {
+	w := runningHosts(t, nil)
+	w.requestHA(nil)
+	w.bound("job")
+	for kind, want := range map[string]time.Duration{"temporary": broker.TimeToTemporary, "permanent": broker.TimeToPermanent} {
+		name := "guestcluster_bootstrap_" + kind + "_control_plane_seconds"
+		w.wantValues(name, map[string]float64{poolName: 1})
+		for _, m := range w.scrape()[name].GetMetric() {
+			if got := m.GetHistogram().GetSampleSum(); strings.Contains(m.String(), w.namespace) && got != want.Seconds() {
+				t.Errorf("%s is %v, want %v", name, got, want)
+			}
+		}
+	}
+}
+
+func clocked(t *testing.T, acts script) (*world, *clocktesting.FakeClock) {
+	t.Helper()
+	w := newWorld(t, acts)
+	clock := clocktesting.NewFakeClock(time.Now())
+	w.clock = clock
+	w.set = w.start()
+	t.Cleanup(w.giveBack)
+	return w, clock
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -21,12 +23,12 @@ func TestPodThatCannotBeKilled(t *testing.T) {
 	w, clock := newPodWorld(t, nil), clocktesting.NewFakeClock(time.Now())
 	w.clock = clock
 	w.enable()
-	w.start(nil)
+	w.start()
 	t.Cleanup(w.giveBack)
 	w.podPool(0, "labels: {team: a}")
 	w.lease(job, nil)
 	_, i := w.bound(job)
-	ctx, pods, worker, id := t.Context(), shared.Kube.CoreV1().Pods(w.namespace), w.nodes("0")[1], strings.Repeat("a", 64)
+	ctx, pods, worker, id := t.Context(), w.server.Kube.CoreV1().Pods(w.namespace), w.nodes("0")[1], strings.Repeat("a", 64)
 	w.succeeds(pods.Bind(ctx, &corev1.Binding{ObjectMeta: metav1.ObjectMeta{Name: worker.Name}, Target: corev1.ObjectReference{Name: "machine"}}, metav1.CreateOptions{}))
 	w.report(worker, "phase: Running, "+strings.Replace(nodeState("running: {}"), "name: node", "name: node, containerID: 'containerd://"+id+"'", 1))
 	thawers := func(ctx context.Context) []corev1.Pod {
@@ -52,7 +54,7 @@ func TestPodThatCannotBeKilled(t *testing.T) {
 		t.Errorf("got  %swant %s", got, want)
 	}
 
-	_, err := shared.Kube.CoreV1().Events(w.namespace).Create(ctx, &corev1.Event{
+	_, err := w.server.Kube.CoreV1().Events(w.namespace).Create(ctx, &corev1.Event{
 		ObjectMeta: metav1.ObjectMeta{Name: "kill"}, InvolvedObject: corev1.ObjectReference{Kind: "Pod", Namespace: w.namespace, Name: worker.Name, UID: worker.UID},
 		Type: corev1.EventTypeWarning, Reason: "FailedKillPod", Message: "error killing pod: context deadline exceeded",
 	}, metav1.CreateOptions{})

@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -32,7 +34,7 @@ func TestPodNeedsAnAdministrator(t *testing.T) {
 	const allowed = v1alpha1.ConditionProvisioningAllowed
 	w := newPodWorld(t, nil)
 	bindRole(t, w.namespace, access.InstancesRole)
-	w.start(nil)
+	w.start()
 	t.Cleanup(w.giveBack)
 	w.podPool(0, "")
 	w.lease(job, nil)
@@ -63,9 +65,9 @@ func TestPodObjects(t *testing.T) {
 	w.applyManifest(`{apiVersion: v1, kind: Secret, metadata: {name: login, namespace: ` + w.namespace + `}, type: kubernetes.io/dockerconfigjson, stringData: {.dockerconfigjson: "{}"}}`)
 	i, pods, ctx := w.runStarted(), w.nodes("0"), t.Context()
 
-	service, err := shared.Kube.CoreV1().Services(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
+	service, err := w.server.Kube.CoreV1().Services(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
 	w.succeeds(err)
-	policy, err := shared.Kube.NetworkingV1().NetworkPolicies(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
+	policy, err := w.server.Kube.NetworkingV1().NetworkPolicies(w.namespace).Get(ctx, i.DerivedName(), metav1.GetOptions{})
 	w.succeeds(err)
 	isolated, err := metav1.LabelSelectorAsSelector(&policy.Spec.PodSelector)
 	w.succeeds(err)
@@ -81,7 +83,7 @@ func TestPodObjects(t *testing.T) {
 		t.Error("the NetworkPolicy also isolates the steps")
 	}
 
-	identity, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(ctx, i.IdentitySecretName(), metav1.GetOptions{})
+	identity, err := w.server.Kube.CoreV1().Secrets(w.namespace).Get(ctx, i.IdentitySecretName(), metav1.GetOptions{})
 	w.succeeds(err)
 	var told podjob.Job
 	w.succeeds(json.Unmarshal(identity.Data[podjob.Key], &told))
@@ -103,7 +105,7 @@ func (w podWorld) stepMay(i *v1alpha1.ClusterInstance, want map[authorizationv1.
 		for asked := range want {
 			attributes := asked
 			attributes.Namespace, attributes.Resource = w.namespace, "pods"
-			review, err := shared.Kube.AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
+			review, err := w.server.Kube.AuthorizationV1().SubjectAccessReviews().Create(ctx, &authorizationv1.SubjectAccessReview{Spec: authorizationv1.SubjectAccessReviewSpec{
 				User: "system:serviceaccount:" + w.namespace + ":" + i.DerivedName(), ResourceAttributes: &attributes}}, metav1.CreateOptions{})
 			if err != nil {
 				return err.Error()
@@ -154,13 +156,13 @@ func TestPodExplainsAFailedRun(t *testing.T) {
 	w := newPodWorld(t, nil)
 	w.enable()
 	w.tekton.Intercept(func(*pipelinev1.PipelineRun) bool { return true })
-	first := w.start(nil)
+	first := w.start()
 	w.podPool(1, "")
 	i := w.instanceCondition(poolName+"-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunQueued)
 	first.Stop()
 	w.report(w.nodes("0")[0], "phase: Failed, "+nodeState("terminated: {exitCode: 137, reason: OOMKilled}"))
 	w.endHolder(i.RunName(0), corev1.ConditionFalse, "Failed")
-	w.start(nil)
+	w.start()
 	w.failure(v1alpha1.ReasonNodeOutOfMemory, "raise template.memory")
 	w.giveBack()
 }
@@ -169,7 +171,7 @@ func TestPodQuotaForSomeNodes(t *testing.T) {
 	t.Parallel()
 	w := runningPods(t, nil)
 	w.applyManifest(`{apiVersion: v1, kind: ResourceQuota, metadata: {name: small, namespace: ` + w.namespace + `}, spec: {hard: {requests.memory: 3Gi}}}`)
-	_, err := shared.Kube.CoreV1().ResourceQuotas(w.namespace).Patch(t.Context(), "small", types.MergePatchType,
+	_, err := w.server.Kube.CoreV1().ResourceQuotas(w.namespace).Patch(t.Context(), "small", types.MergePatchType,
 		[]byte(`{"status":{"hard":{"requests.memory":"3Gi"},"used":{"requests.memory":"0"}}}`), metav1.PatchOptions{}, "status")
 	w.succeeds(err)
 	w.podPool(1, "")
@@ -200,7 +202,7 @@ func TestPodSweep(t *testing.T) {
 	config := w.rights()
 	shippedRights(t, "211-pod-nodes-rbac.yaml")
 	podWorld{w.world}.enable()
-	i, pods := w.born("slot"), shared.Kube.CoreV1().Pods(w.namespace)
+	i, pods := w.born("slot"), w.server.Kube.CoreV1().Pods(w.namespace)
 	for name, label := range map[string]string{"node": guestcluster.NodeLabel, "other": "other"} {
 		pod := &corev1.Pod{ObjectMeta: i.ChildMeta(name), Spec: corev1.PodSpec{
 			ServiceAccountName: guestcluster.NodeServiceAccount, Containers: []corev1.Container{{Name: name, Image: name}}}}
@@ -218,64 +220,19 @@ func TestPodSweep(t *testing.T) {
 	}
 }
 
-// podScenarios are what the controllers do for a pod cluster in several writes.
-var podScenarios = []struct {
-	name           string
-	prepare, begin func(w podWorld)
-	missing        func(ctx context.Context, w podWorld) string
-}{
-	{
-		name:    "provision",
-		prepare: func(podWorld) {},
-		begin:   func(w podWorld) { w.podPool(1, "") },
-		missing: func(ctx context.Context, w podWorld) string {
-			_, lacks := w.lacksNodes(ctx, "0")
-			return w.lacksSpare(ctx) + lacks
-		},
-	},
-	{
-		name: "retry",
-		prepare: func(w podWorld) {
-			w.tekton.Intercept(func(run *pipelinev1.PipelineRun) bool { return run.Labels[guestcluster.AttemptLabel] == "0" })
-			w.podPool(1, "")
-			w.instanceCondition(poolName+"-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunQueued)
-		},
-		begin: func(w podWorld) {
-			w.succeeds(shared.Tekton.TektonV1().PipelineRuns(w.namespace).Delete(w.t.Context(), w.slot(0).RunName(0), metav1.DeleteOptions{}))
-		},
-		missing: func(ctx context.Context, w podWorld) string {
-			_, lacks := w.lacksNodes(ctx, "1")
-			return w.lacksSpare(ctx) + lacks
-		},
-	},
-	{
-		name:    "lose",
-		prepare: func(w podWorld) { w.podPool(0, ""); w.lease(job, nil); w.bound(job) },
-		begin: func(w podWorld) {
-			w.succeeds(shared.Kube.CoreV1().Pods(w.namespace).Delete(w.t.Context(), w.nodes("0")[1].Name, metav1.DeleteOptions{}))
-		},
-		missing: func(ctx context.Context, w podWorld) string {
-			lease, err := w.leases.Get(ctx, job, metav1.GetOptions{})
-			if err != nil {
-				return err.Error()
-			}
-			return conditionLacks(lease.Status.Conditions, v1alpha1.ConditionBound, v1alpha1.ReasonInstanceLost, nil) + w.children(ctx, "")
-		},
-	},
+// newPodWorld gives its controllers the shipped permissions. They are not started, and the type is not enabled.
+func newPodWorld(t *testing.T, acts script) podWorld {
+	t.Helper()
+	w := podWorld{newWorld(t, acts)}
+	w.config = shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml", "211-pod-nodes-rbac.yaml")
+	return w
 }
 
-func TestPodCrashBetweenAnyTwoWrites(t *testing.T) {
-	t.Parallel()
-	for _, s := range podScenarios {
-		t.Run(s.name, func(t *testing.T) {
-			t.Parallel()
-			strikeEverywhere(t, nil, func(t *testing.T, f fault) {
-				w := podWorld{newWorld(t, nil)}
-				w.enable()
-				broker.Record(t, shared, w.namespace)
-				struck(t, f, w.start, func() { s.prepare(w) }, func() { s.begin(w) }, func(ctx context.Context) string { return s.missing(ctx, w) })
-				w.giveBack()
-			})
-		})
-	}
+func runningPods(t *testing.T, acts script) podWorld {
+	t.Helper()
+	w := newPodWorld(t, acts)
+	w.enable()
+	w.start()
+	t.Cleanup(w.giveBack)
+	return w
 }

@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"testing"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -21,24 +20,6 @@ import (
 // podWorld has no scheduler and no kubelet: tests write the status of the node pods.
 type podWorld struct{ *world }
 
-// newPodWorld gives its controllers the shipped permissions. They are not started, and the type is not enabled.
-func newPodWorld(t *testing.T, acts script) podWorld {
-	t.Helper()
-	installBundles(t)
-	w := podWorld{newWorld(t, acts)}
-	w.config = shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml", "211-pod-nodes-rbac.yaml")
-	return w
-}
-
-func runningPods(t *testing.T, acts script) podWorld {
-	t.Helper()
-	w := newPodWorld(t, acts)
-	w.enable()
-	w.start(nil)
-	t.Cleanup(w.giveBack)
-	return w
-}
-
 // enable applies the example's namespace.
 func (w podWorld) enable() {
 	w.t.Helper()
@@ -52,7 +33,7 @@ func (w podWorld) enable() {
 func (w podWorld) label(key, value string) {
 	w.t.Helper()
 	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:%q}}}`, key, value)
-	_, err := shared.Kube.CoreV1().Namespaces().Patch(w.t.Context(), w.namespace, types.MergePatchType, patch, metav1.PatchOptions{})
+	_, err := w.server.Kube.CoreV1().Namespaces().Patch(w.t.Context(), w.namespace, types.MergePatchType, patch, metav1.PatchOptions{})
 	w.succeeds(err)
 }
 
@@ -77,7 +58,7 @@ func (w podWorld) nodes(attempt string) (pods []corev1.Pod) {
 }
 
 func (w podWorld) lacksNodes(ctx context.Context, attempt string) ([]corev1.Pod, string) {
-	list, err := shared.Kube.CoreV1().Pods(w.namespace).List(ctx, metav1.ListOptions{})
+	list, err := w.server.Kube.CoreV1().Pods(w.namespace).List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return nil, err.Error()
 	}
@@ -95,7 +76,7 @@ func (w podWorld) report(pod corev1.Pod, status string) {
 	w.t.Helper()
 	patch, err := yaml.YAMLToJSON([]byte("status: {" + status + "}"))
 	w.succeeds(err)
-	_, err = shared.Kube.CoreV1().Pods(w.namespace).Patch(w.t.Context(), pod.Name, types.MergePatchType, patch, metav1.PatchOptions{}, "status")
+	_, err = w.server.Kube.CoreV1().Pods(w.namespace).Patch(w.t.Context(), pod.Name, types.MergePatchType, patch, metav1.PatchOptions{}, "status")
 	w.succeeds(err)
 }
 

@@ -2,13 +2,11 @@ package broker_test
 
 import (
 	"context"
-	"fmt"
 	"testing"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
-	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
@@ -43,8 +41,7 @@ func TestBadRunsFailTheInstance(t *testing.T) {
 		{"no Secret", broker.Act{NoSecret: true}, v1alpha1.ReasonHandoffInvalid, []string{"was not filled by the run"}},
 		{"another endpoint", broker.Act{Endpoint: "https://evil.example.org"}, v1alpha1.ReasonHandoffInvalid, []string{`the kubeconfig's server is "evil.example.org:443"`}},
 	} {
-		t.Run(row.name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, row.name, func(t *testing.T) {
 			w := running(t, always(row.act))
 			w.pool(one)
 			i := w.instanceCondition("pool-0", v1alpha1.ConditionReady, row.reason, row.texts...)
@@ -66,8 +63,7 @@ func TestLostRunIsMadeAgain(t *testing.T) {
 		"deleted, then cancelled": {"0": {Delete: true}, "1": {Cancel: true}},
 		"its pods were killed":    {"0": kill(13), "1": kill(137)},
 	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
+		runInMemory(t, name, func(t *testing.T) {
 			w := running(t, func(_, attempt string) broker.Act { return acts[attempt] })
 			w.pool(one)
 			w.available(1)
@@ -78,137 +74,85 @@ func TestLostRunIsMadeAgain(t *testing.T) {
 	}
 }
 
-// wake makes the controllers look at an instance again after a clock's jump.
+// wake makes the controllers look at an instance again before their timer does.
 func (w *world) wake(name string) {
 	w.t.Helper()
-	patch := []byte(`{"metadata":{"annotations":{"test/wake":"` + shared.Name("w") + `"}}}`)
+	patch := []byte(`{"metadata":{"annotations":{"test/wake":"` + w.server.Name("w") + `"}}}`)
 	if _, err := w.instances.Patch(w.t.Context(), name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-// requeue reconciles the pool and some instances, which need not exist. A polling loop must use it
-// instead of wake, whose patches conflict with the status write of every reconcile that outlasts a poll.
-func (w *world) requeue(instances ...string) {
-	w.set.Enqueue(w.namespace, poolName)
-	for _, name := range instances {
-		w.set.Enqueue(w.namespace, name)
-	}
-}
-
-func clocked(t *testing.T, acts script) (*world, *clocktesting.FakeClock) {
-	t.Helper()
-	w := newWorld(t, acts)
-	clock := clocktesting.NewFakeClock(time.Now())
-	w.clock = clock
-	w.set = w.start(nil)
-	t.Cleanup(w.giveBack)
-	return w, clock
-}
-
 // Public reports: R28, R115.
 func TestHangingRunIsEndedByTheDeadline(t *testing.T) {
-	t.Parallel()
-	w, clock := clocked(t, always(broker.Act{Hang: true}))
-	w.pool(one)
-	i := w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunRunning, "is running")
-	clock.Step(time.Hour + 3*time.Minute)
-	w.wake(i.Name)
-	w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonProvisioningTimeout, "did not end within 1h0m0s", "check that Tekton is running")
-	w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen)
+	inMemory(t, func(t *testing.T) {
+		w := running(t, always(broker.Act{Hang: true}))
+		w.pool(one)
+		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonRunRunning, "is running")
+		time.Sleep(time.Hour)
+		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonProvisioningTimeout, "did not end within 1h0m0s", "check that Tekton is running")
+		w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen)
+	})
 }
 
 // TestSilentGuestIsNotHandedOut takes a spare that stops answering out of use,
 // and back when it answers.
 // Public reports: R4, R25.
 func TestSilentGuestIsNotHandedOut(t *testing.T) {
-	t.Parallel()
-	w, clock := clocked(t, nil)
-	w.pool(size(1, 1))
-	w.available(1)
-	i := w.slot(0)
-	w.guests.Silence(i.Hostname(broker.Domain), true)
-	w.probe(clock, "pool-0", v1alpha1.ReasonGuestAPIUnreachable, "is unreachable", "status 503")
-	w.available(0)
-	w.lease("job", nil)
-	w.reason("job", v1alpha1.ReasonAtCapacity)
-	w.guests.Silence(i.Hostname(broker.Domain), false)
-	w.probe(clock, "pool-0", v1alpha1.ReasonInstanceReady)
-	_, got := w.bound("job")
-	if got.UID != i.UID {
-		t.Error("another instance was bound")
-	}
-}
-
-// probe lets minutes pass, for the first two instances alike, until the Ready condition of one has the reason.
-func (w *world) probe(clock *clocktesting.FakeClock, name string, reason v1alpha1.Reason, texts ...string) {
-	w.t.Helper()
-	w.eventually(string(reason), func(ctx context.Context) string {
-		clock.Step(61 * time.Second)
-		w.requeue("pool-0", "pool-1")
-		time.Sleep(time.Second) // conditions have real times: few steps must do
-		i, err := w.instances.Get(ctx, name, metav1.GetOptions{})
-		if err != nil {
-			return err.Error()
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		w.pool(size(1, 1))
+		w.available(1)
+		i := w.slot(0)
+		w.guests.Silence(i.Hostname(broker.Domain), true)
+		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestAPIUnreachable, "is unreachable", "status 503")
+		w.available(0)
+		w.lease("job", nil)
+		w.reason("job", v1alpha1.ReasonAtCapacity)
+		w.guests.Silence(i.Hostname(broker.Domain), false)
+		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonInstanceReady)
+		_, got := w.bound("job")
+		if got.UID != i.UID {
+			t.Error("another instance was bound")
 		}
-		return conditionLacks(i.Status.Conditions, v1alpha1.ConditionReady, reason, texts)
 	})
 }
 
 func TestSilentPoolIsHeld(t *testing.T) {
-	t.Parallel()
-	w, clock := clocked(t, nil)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		size(2, 2)(s)
-		s.Provisioning.Timeout = duration(1000 * time.Hour) // runs have real creation times, and the clock is ahead
-	})
-	w.available(2)
-	w.guests.Silence("api-", true)
-	for _, name := range []string{"pool-0", "pool-1"} {
-		w.probe(clock, name, v1alpha1.ReasonGuestAPIUnreachable)
-	}
-	w.eventually("both to be held", func(ctx context.Context) string {
-		clock.Step(2 * time.Minute)
-		w.requeue("pool-0", "pool-1")
-		for _, name := range []string{"pool-0", "pool-1"} {
-			i, err := w.instances.Get(ctx, name, metav1.GetOptions{})
+	inMemory(t, func(t *testing.T) {
+		w, names := running(t, nil), []string{"pool-0", "pool-1"}
+		w.pool(size(2, 2))
+		w.available(2)
+		w.guests.Silence("api-", true)
+		time.Sleep(10 * time.Minute)
+		held := map[types.UID]bool{}
+		for _, name := range names {
+			held[w.instanceCondition(name, v1alpha1.ConditionGuestAPIReachable, v1alpha1.ReasonProbeHeld, "more than half of the pool is unreachable").UID] = true
+		}
+		time.Sleep(5 * time.Minute)
+		w.lease("job", nil)
+		w.eventually("one of them to make room for a lease", func(ctx context.Context) string {
+			list, err := w.instances.List(ctx, metav1.ListOptions{})
 			if err != nil {
 				return err.Error()
 			}
-			if lacks := conditionLacks(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable, v1alpha1.ReasonProbeHeld, []string{"more than half of the pool is unreachable"}); lacks != "" {
-				return lacks
+			for _, i := range list.Items {
+				if !held[i.UID] {
+					return ""
+				}
 			}
+			return "both stand"
+		})
+		w.guests.Silence("api-", false)
+		for _, name := range names {
+			w.instanceCondition(name, v1alpha1.ConditionReady, v1alpha1.ReasonInstanceReady)
 		}
-		return ""
 	})
-	held := map[types.UID]bool{}
-	for _, name := range []string{"pool-0", "pool-1"} {
-		held[w.instanceCondition(name, v1alpha1.ConditionGuestAPIReachable, v1alpha1.ReasonProbeHeld).UID] = true
-	}
-	clock.Step(5 * time.Minute)
-	w.lease("job", nil)
-	w.eventually("one of them to make room for a lease", func(ctx context.Context) string {
-		list, err := w.instances.List(ctx, metav1.ListOptions{})
-		if err != nil {
-			return err.Error()
-		}
-		for _, i := range list.Items {
-			if !held[i.UID] {
-				return ""
-			}
-		}
-		return "both stand"
-	})
-	w.guests.Silence("api-", false)
-	for _, name := range []string{"pool-0", "pool-1"} {
-		w.probe(clock, name, v1alpha1.ReasonInstanceReady)
-	}
 }
 
 func TestPipelineThatCannotBeUsed(t *testing.T) {
 	t.Parallel()
-	t.Run("missing", func(t *testing.T) {
-		t.Parallel()
+	runInMemory(t, "missing", func(t *testing.T) {
 		w := running(t, nil)
 		w.pool(func(s *v1alpha1.ClusterPoolSpec) { s.Provisioning.Pipeline = "nowhere" })
 		w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonPipelineNotFound, `Pipeline "nowhere" is not in namespace guestcluster-system`)
@@ -216,8 +160,7 @@ func TestPipelineThatCannotBeUsed(t *testing.T) {
 		w.lease("job", nil)
 		w.reason("job", v1alpha1.ReasonPoolNotProvisioning, "the pool cannot create instances", `Pipeline "nowhere"`)
 	})
-	t.Run("wrong param", func(t *testing.T) {
-		t.Parallel()
+	runInMemory(t, "wrong param", func(t *testing.T) {
 		w := running(t, nil)
 		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
 			s.Template.Params = map[string]v1alpha1.ParamValue{"colour": "red"}
@@ -231,58 +174,33 @@ func TestPipelineThatCannotBeUsed(t *testing.T) {
 }
 
 func TestNamespaceMustOptIn(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	label := func(value string) {
-		patch := []byte(`{"metadata":{"labels":{"guestcluster.opdev.io/enabled":` + value + `}}}`)
-		if _, err := shared.Kube.CoreV1().Namespaces().Patch(t.Context(), w.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
-			t.Fatal(err)
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		label := func(value string) {
+			patch := []byte(`{"metadata":{"labels":{"guestcluster.opdev.io/enabled":` + value + `}}}`)
+			if _, err := w.server.Kube.CoreV1().Namespaces().Patch(t.Context(), w.namespace, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	label(`"false"`)
-	w.pool(nil)
-	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonNamespaceDisabled, "kubectl guestcluster init --pools "+w.namespace, "guestcluster.opdev.io/enabled=true")
-	label(`"true"`)
-	w.available(1)
+		label(`"false"`)
+		w.pool(nil)
+		w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonNamespaceDisabled, "kubectl guestcluster init --pools "+w.namespace, "guestcluster.opdev.io/enabled=true")
+		label(`"true"`)
+		w.available(1)
+	})
 }
 
 // TestGuestThatNeverAnswers fails instances that were never Ready, though all
-// of the pool's are silent at once: only what was good before is held. The clock
-// stands still when they fail, so that both do in one second.
-// Public reports: R83.
+// of the pool's are silent at once: only what was good before is held.
 func TestGuestThatNeverAnswers(t *testing.T) {
-	t.Parallel()
-	w, clock := clocked(t, nil)
-	w.guests.Silence("api-", true)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		size(2, 2)(s)
-		s.Provisioning.RetryLimit = 2
-	})
-	for _, name := range []string{"pool-0", "pool-1"} {
-		w.instanceCondition(name, v1alpha1.ConditionProvisioned, v1alpha1.ReasonProvisioned)
-	}
-	w.eventually("both to be silent", func(ctx context.Context) string {
-		clock.Step(6 * time.Second)
-		w.requeue("pool-0", "pool-1")
-		list, err := w.instances.List(ctx, metav1.ListOptions{})
-		if err != nil || len(list.Items) != 2 {
-			return fmt.Sprintf("%d instances (%v)", len(list.Items), err)
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		w.guests.Silence("api-", true)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) { size(2, 2)(s); s.Provisioning.RetryLimit = 2 })
+		for _, name := range []string{"pool-0", "pool-1"} {
+			w.instanceCondition(name, v1alpha1.ConditionGuestAPIReachable, v1alpha1.ReasonGuestAPIUnreachable)
 		}
-		for _, i := range list.Items {
-			if lacks := conditionLacks(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable, v1alpha1.ReasonGuestAPIUnreachable, nil); lacks != "" {
-				return i.Name + ": " + lacks
-			}
-		}
-		return ""
-	})
-	clock.Step(11 * time.Minute)
-	w.eventually("the breaker to open", func(ctx context.Context) string {
-		w.requeue("pool-0", "pool-1")
-		pool, err := w.pools.Get(ctx, poolName, metav1.GetOptions{})
-		if err != nil {
-			return err.Error()
-		}
-		return conditionLacks(pool.Status.Conditions, v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen,
-			[]string{"2 instances in a row failed", "GuestAPIUnreachable", "is unreachable"})
+		time.Sleep(9 * time.Minute)
+		w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen, "2 instances in a row failed", "GuestAPIUnreachable", "is unreachable")
 	})
 }

@@ -84,7 +84,7 @@ var runKinds = map[string]runKind{
 	"bundle": {
 		start: func(t *testing.T, w *runWorld) {
 			b := newBundleWorld(t, func(string) prepareAct { return prepareAct{Intercept: w.intercept("")} })
-			w.world, b.clock, b.pullSecrets = &world{t: t}, w.clock, []string{registryLogin}
+			w.world, b.clock, b.pullSecrets = b.world, w.clock, []string{registryLogin}
 			b.start(w.hideTekton)
 			b.create(nil)
 			w.watch(v1alpha1.SchemeGroupVersion.WithResource("crcbundles"), "", b.name)
@@ -112,7 +112,7 @@ var runKinds = map[string]runKind{
 	"reset": {
 		start: func(t *testing.T, w *runWorld) {
 			h := newHostWorld(t, broker.NewLab(t), nil)
-			broker.Record(t, shared, h.namespace)
+			h.audit()
 			w.run(h.world, "-reset-")
 			h.leased(hostA)
 			w.watch(v1alpha1.SchemeGroupVersion.WithResource("hosts"), w.namespace, h.inUse(hostA).Name)
@@ -238,7 +238,7 @@ var runFaults = map[string]func(runKind, *runWorld){
 		run := w.next()
 		w.hold.Store(false)
 		w.away.Store(true)
-		w.succeeds(shared.Tekton.TektonV1().PipelineRuns(run.Namespace).Delete(w.t.Context(), run.Name, metav1.DeleteOptions{}))
+		w.succeeds(w.server.Tekton.TektonV1().PipelineRuns(run.Namespace).Delete(w.t.Context(), run.Name, metav1.DeleteOptions{}))
 		w.reports(k.missing, "tekton.dev")
 		if !k.repeats && w.skipBackoff == nil {
 			w.clock.Step(pastAnyTimeout)
@@ -255,13 +255,16 @@ func TestEveryRunMeetsEveryFault(t *testing.T) {
 	t.Parallel()
 	for name, kind := range runKinds {
 		for fault, inject := range runFaults {
-			t.Run(name+"/"+fault, func(t *testing.T) {
-				t.Parallel()
-				w := &runWorld{clock: clocktesting.NewFakeClock(time.Now()), held: make(chan *pipelinev1.PipelineRun, 100)}
-				w.hold.Store(true)
-				kind.start(t, w)
-				inject(kind, w)
+			runInMemory(t, name+"/"+fault, func(t *testing.T) {
+				kind.meets(t, inject)
 			})
 		}
 	}
+}
+
+func (k runKind) meets(t *testing.T, fault func(runKind, *runWorld)) {
+	w := &runWorld{clock: clocktesting.NewFakeClock(time.Now()), held: make(chan *pipelinev1.PipelineRun, 100)}
+	w.hold.Store(true)
+	k.start(t, w)
+	fault(k, w)
 }

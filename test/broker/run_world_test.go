@@ -41,7 +41,7 @@ metadata:
   namespace: %[2]s
   ownerReferences: [{apiVersion: tekton.dev/v1, kind: PipelineRun, name: %[1]s, uid: %[3]q, controller: true, blockOwnerDeletion: true}]
 spec: {taskRef: {name: boot}}`, r.Name, r.Namespace, r.UID))
-	task, err := shared.Tekton.TektonV1().TaskRuns(r.Namespace).Get(r.t.Context(), r.Name, metav1.GetOptions{})
+	task, err := r.server.Tekton.TektonV1().TaskRuns(r.Namespace).Get(r.t.Context(), r.Name, metav1.GetOptions{})
 	r.succeeds(err)
 	patchConditions(r.t, tekton.WithResource("taskruns"), r.Namespace, r.Name,
 		fmt.Sprintf(`{"type": "Succeeded", "status": %q, "reason": %q, "message": %q}`, status, reason, message),
@@ -58,7 +58,7 @@ spec: {taskRef: {name: boot}}`, r.Name, r.Namespace, r.UID))
 func (r heldRun) patch(metadata string) {
 	r.t.Helper()
 	patch := fmt.Appendf(nil, `{"metadata": {"uid": %q, %s}}`, r.UID, metadata)
-	_, err := shared.Tekton.TektonV1().PipelineRuns(r.Namespace).Patch(r.t.Context(), r.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+	_, err := r.server.Tekton.TektonV1().PipelineRuns(r.Namespace).Patch(r.t.Context(), r.Name, types.MergePatchType, patch, metav1.PatchOptions{})
 	r.succeeds(err)
 }
 
@@ -66,18 +66,21 @@ func (r heldRun) patch(metadata string) {
 func (r heldRun) after(d time.Duration) {
 	r.t.Helper()
 	r.clock.SetTime(time.Now().Add(d))
-	r.patch(fmt.Sprintf(`"labels": {"test/wake": %q}`, shared.Name("w")))
+	r.patch(fmt.Sprintf(`"labels": {"test/wake": %q}`, r.server.Name("w")))
 }
 
 // replaced waits for the deletion of the run, and lets it go once the clock is right again.
 func (r heldRun) replaced() {
 	r.t.Helper()
-	broker.Await(r.t, shared.Tekton.TektonV1().PipelineRuns(r.Namespace), r.Name, func(run *pipelinev1.PipelineRun, _ bool) string {
+	broker.Await(r.t, r.server.Tekton.TektonV1().PipelineRuns(r.Namespace), r.Name, func(run *pipelinev1.PipelineRun, _ bool) string {
 		if run.DeletionTimestamp == nil || len(run.Finalizers) > 1 {
 			return fmt.Sprintf("it is not deleted with its TaskRuns; the owner reports %v", r.conditions(r.t.Context()))
 		}
 		return ""
 	})
+	if r.server.InMemory { // it has no foreground deletion
+		_ = r.server.Tekton.TektonV1().TaskRuns(r.Namespace).Delete(r.t.Context(), r.Name, metav1.DeleteOptions{}) // there may be none
+	}
 	r.clock.SetTime(time.Now())
 	r.patch(`"finalizers": null`)
 }
@@ -124,7 +127,7 @@ func (w *runWorld) watch(resource schema.GroupVersionResource, namespace, name s
 		var owner struct {
 			Status struct{ Conditions []metav1.Condition }
 		}
-		object, err := shared.Dynamic.Resource(resource).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
+		object, err := w.server.Dynamic.Resource(resource).Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
 		if err == nil {
 			text, _ := object.MarshalJSON()
 			w.succeeds(json.Unmarshal(text, &owner))

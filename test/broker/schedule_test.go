@@ -36,46 +36,47 @@ func (w *world) patchPool(name, patch string) {
 // TestScheduleExample applies the example's sizes and schedules to a type that needs no bundle.
 // It begins on the first Monday of summer time.
 func TestScheduleExample(t *testing.T) {
-	t.Parallel()
-	var example v1alpha1.ClusterPool
-	objects, err := server.ReadFile(filepath.Join(server.Root(), "examples/capacity/scheduled-pool.yaml"))
-	if err == nil {
-		err = runtime.DefaultUnstructuredConverter.FromUnstructured(objects[0].Object, &example)
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	w, clock := newWorld(t, nil), clocktesting.NewFakeClock(time.Date(2026, 3, 30, 4, 59, 59, 0, time.UTC))
-	w.clock = clock
-	first := w.start(nil)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
-		s.WarmSpares, s.MaxSize, s.Schedules = example.Spec.WarmSpares, example.Spec.MaxSize, example.Spec.Schedules
+	inMemory(t, func(t *testing.T) {
+		var example v1alpha1.ClusterPool
+		objects, err := server.ReadFile(filepath.Join(server.Root(), "examples/capacity/scheduled-pool.yaml"))
+		if err == nil {
+			err = runtime.DefaultUnstructuredConverter.FromUnstructured(objects[0].Object, &example)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		w, clock := newWorld(t, nil), clocktesting.NewFakeClock(time.Date(2026, 3, 30, 4, 59, 59, 0, time.UTC))
+		w.clock = clock
+		first := w.start()
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			s.WarmSpares, s.MaxSize, s.Schedules = example.Spec.WarmSpares, example.Spec.MaxSize, example.Spec.Schedules
+		})
+		const base, working = "minSize 0, warmSpares 1 (base values)", "minSize 0, warmSpares 3 (schedule working-hours)"
+		w.scheduledSize(base + "; from 2026-03-30T05:00:00Z " + working)
+		w.available(1)
+		clock.Step(time.Second) // no event follows: the pool's own timer must notice
+		w.scheduledSize(working + "; from 2026-03-30T16:00:00Z " + base)
+		w.available(3)
+
+		first.Stop()
+		w.lease(job, nil)
+		w.start()
+		t.Cleanup(w.giveBack)
+		w.bound(job)
+		w.slot(3)
+		if pool := w.available(3); pool.Generation != 1 || pool.Spec.WarmSpares != 1 || pool.Status.SurplusSince != nil {
+			t.Errorf("after a restart: generation %d, warmSpares %d, surplus since %v", pool.Generation, pool.Spec.WarmSpares, pool.Status.SurplusSince)
+		}
+
+		w.patchPool(poolName, `[{"op": "replace", "path": "/spec/schedules/0/timeZone", "value": "Europe/Berlim"}]`)
+		w.poolCondition(v1alpha1.ConditionSchedulesValid, v1alpha1.ReasonInvalidSchedule, `schedule holidays: timeZone "Europe/Berlim"`)
+		w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
+		w.scheduledSize(base)
+		clock.Step(plan.SurplusDelay)
+		w.patchPool(poolName, `[{"op": "remove", "path": "/spec/schedules"}]`)
+		w.available(1)
+		if lacks := conditionLacks(w.scheduledSize("").Status.Conditions, v1alpha1.ConditionSchedulesValid, "", nil); lacks != "no condition SchedulesValid" {
+			t.Errorf("without schedules: %s", lacks)
+		}
 	})
-	const base, working = "minSize 0, warmSpares 1 (base values)", "minSize 0, warmSpares 3 (schedule working-hours)"
-	w.scheduledSize(base + "; from 2026-03-30T05:00:00Z " + working)
-	w.available(1)
-	clock.Step(time.Second) // no event follows: the pool's own timer must notice
-	w.scheduledSize(working + "; from 2026-03-30T16:00:00Z " + base)
-	w.available(3)
-
-	first.Stop()
-	w.lease(job, nil)
-	w.start(nil)
-	t.Cleanup(w.giveBack)
-	w.bound(job)
-	w.slot(3)
-	if pool := w.available(3); pool.Generation != 1 || pool.Spec.WarmSpares != 1 || pool.Status.SurplusSince != nil {
-		t.Errorf("after a restart: generation %d, warmSpares %d, surplus since %v", pool.Generation, pool.Spec.WarmSpares, pool.Status.SurplusSince)
-	}
-
-	w.patchPool(poolName, `[{"op": "replace", "path": "/spec/schedules/0/timeZone", "value": "Europe/Berlim"}]`)
-	w.poolCondition(v1alpha1.ConditionSchedulesValid, v1alpha1.ReasonInvalidSchedule, `schedule holidays: timeZone "Europe/Berlim"`)
-	w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
-	w.scheduledSize(base)
-	clock.Step(plan.SurplusDelay)
-	w.patchPool(poolName, `[{"op": "remove", "path": "/spec/schedules"}]`)
-	w.available(1)
-	if lacks := conditionLacks(w.scheduledSize("").Status.Conditions, v1alpha1.ConditionSchedulesValid, "", nil); lacks != "no condition SchedulesValid" {
-		t.Errorf("without schedules: %s", lacks)
-	}
 }

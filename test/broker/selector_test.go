@@ -83,184 +83,192 @@ func (w *world) expectInstances(want string) {
 }
 
 func TestSelectorTakesASpareOrCausesOneCluster(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	w.smallPool("a", size(3, 0))
-	w.smallPool("b", size(3, 0))
-	w.smallPool("c", func(s *v1alpha1.ClusterPoolSpec) {
-		s.WarmSpares, s.Lease = 1, &v1alpha1.LeasePolicy{MaxTTL: duration(time.Hour)}
-	})
-	w.lease("warm", selecting("tier=small"))
-	if ttl := w.boundIn("warm", "c").Status.EffectiveTTL; ttl == nil || *ttl != *duration(time.Hour) {
-		t.Errorf("the effective ttl is %v, want the maxTTL of the serving pool", ttl)
-	}
-	w.expectInstances("c-0")
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		w.smallPool("a", size(3, 0))
+		w.smallPool("b", size(3, 0))
+		w.smallPool("c", func(s *v1alpha1.ClusterPoolSpec) {
+			s.WarmSpares, s.Lease = 1, &v1alpha1.LeasePolicy{MaxTTL: duration(time.Hour)}
+		})
+		w.lease("warm", selecting("tier=small"))
+		if ttl := w.boundIn("warm", "c").Status.EffectiveTTL; ttl == nil || *ttl != *duration(time.Hour) {
+			t.Errorf("the effective ttl is %v, want the maxTTL of the serving pool", ttl)
+		}
+		w.expectInstances("c-0")
 
-	owner := w.holder("build")
-	w.customRun("acquire", acquireKind, owner, map[string]string{lessee.ParamSelector: "tier=small," + guestcluster.PoolTypeLabel + "=custom"}, nil)
-	if got := resultsOf(w.ran("acquire", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded)); got[lessee.ResultPool] != "a" {
-		t.Errorf("results %v", got)
-	}
-	w.expectInstances("a-0 c-0")
-	w.customRun("typo", acquireKind, owner, map[string]string{lessee.ParamSelector: "tier=smal", lessee.ParamSlot: "b"}, nil)
-	w.ran("typo", corev1.ConditionFalse, v1alpha1.ReasonNoMatchingPool, "it may use a (tier=small), b")
-	w.leaseGone(leaseOf(owner) + "-b")
+		owner := w.holder("build")
+		w.customRun("acquire", acquireKind, owner, map[string]string{lessee.ParamSelector: "tier=small," + guestcluster.PoolTypeLabel + "=custom"}, nil)
+		if got := resultsOf(w.ran("acquire", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded)); got[lessee.ResultPool] != "a" {
+			t.Errorf("results %v", got)
+		}
+		w.expectInstances("a-0 c-0")
+		w.customRun("typo", acquireKind, owner, map[string]string{lessee.ParamSelector: "tier=smal", lessee.ParamSlot: "b"}, nil)
+		w.ran("typo", corev1.ConditionFalse, v1alpha1.ReasonNoMatchingPool, "it may use a (tier=small), b")
+		w.leaseGone(leaseOf(owner) + "-b")
+	})
 }
 
 func TestSelectorMovesOn(t *testing.T) {
-	t.Parallel()
-	w := running(t, func(instance, _ string) broker.Act {
-		return broker.Act{Fail: instance == "a-0", ExitCode: 11, Hang: instance != "a-0" && instance != "e-0"}
-	})
-	for _, name := range []string{"a", "b", "c", "d"} {
-		w.smallPool(name, nil)
-	}
-	w.lease("job", selecting("tier=small"))
-	w.poolHas("b", 0, 1) // after the failure in a
-	w.editPool("a", `{"spec":{"paused":true}}`)
-	w.editPool("b", `{"spec":{"paused":true}}`)
-	w.poolHas("c", 0, 1)
-	w.poolHas("b", 0, 0)
-	if err := w.pools.Delete(t.Context(), "c", metav1.DeleteOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	w.poolHas("d", 0, 1)
-	w.reason("job", v1alpha1.ReasonWaitingForCapacity, "position 1 of 1", w.namespace+"/d")
+	inMemory(t, func(t *testing.T) {
+		w := running(t, func(instance, _ string) broker.Act {
+			return broker.Act{Fail: instance == "a-0", ExitCode: 11, Hang: instance != "a-0" && instance != "e-0"}
+		})
+		for _, name := range []string{"a", "b", "c", "d"} {
+			w.smallPool(name, nil)
+		}
+		w.lease("job", selecting("tier=small"))
+		w.poolHas("b", 0, 1) // after the failure in a
+		w.editPool("a", `{"spec":{"paused":true}}`)
+		w.editPool("b", `{"spec":{"paused":true}}`)
+		w.poolHas("c", 0, 1)
+		w.poolHas("b", 0, 0)
+		if err := w.pools.Delete(t.Context(), "c", metav1.DeleteOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		w.poolHas("d", 0, 1)
+		w.reason("job", v1alpha1.ReasonWaitingForCapacity, "position 1 of 1", w.namespace+"/d")
 
-	w.editPool("d", `{"metadata":{"labels":{"tier":"large"}}}`)
-	w.poolHas("d", 0, 0)
-	w.reason("job", v1alpha1.ReasonPoolPaused)
-	w.smallPool("e", func(s *v1alpha1.ClusterPoolSpec) { s.Paused = true })
-	w.editPool("e", `{"spec":{"paused":false}}`)
-	w.boundIn("job", "e")
+		w.editPool("d", `{"metadata":{"labels":{"tier":"large"}}}`)
+		w.poolHas("d", 0, 0)
+		w.reason("job", v1alpha1.ReasonPoolPaused)
+		w.smallPool("e", func(s *v1alpha1.ClusterPoolSpec) { s.Paused = true })
+		w.editPool("e", `{"spec":{"paused":false}}`)
+		w.boundIn("job", "e")
+	})
 }
 
 // The lease waits for pool a, and competes for the spares of pool b with the leases that name b.
 func TestSelectorKeepsItsPlaceAmongNamedLeases(t *testing.T) {
-	t.Parallel()
-	w := running(t, func(instance, _ string) broker.Act { return broker.Act{Hang: instance == "a-0"} })
-	w.smallPool("a", nil)
-	w.smallPool("b", func(s *v1alpha1.ClusterPoolSpec) { s.Lease = &v1alpha1.LeasePolicy{MaxPriority: 5} })
-	w.lease("0-first", ofPool("b"))
-	w.boundIn("0-first", "b")
-	w.lease("1-older", ofPool("b"))
-	w.lease("2-selector", selecting("tier=small"))
-	w.lease("3-younger", ofPool("b"))
-	w.lease("4-urgent", func(s *v1alpha1.ClusterLeaseSpec) { selecting("tier=small")(s); s.Priority = 9 })
-	w.reason("4-urgent", v1alpha1.ReasonAtCapacity)
-	w.poolHas("a", 0, 2)
-	last := "0-first"
-	for _, next := range []string{"4-urgent", "1-older", "2-selector", "3-younger"} {
-		w.release(last)
-		w.boundIn(next, "b")
-		last = next
-	}
+	inMemory(t, func(t *testing.T) {
+		w := running(t, func(instance, _ string) broker.Act { return broker.Act{Hang: instance == "a-0"} })
+		w.smallPool("a", nil)
+		w.smallPool("b", func(s *v1alpha1.ClusterPoolSpec) { s.Lease = &v1alpha1.LeasePolicy{MaxPriority: 5} })
+		w.lease("0-first", ofPool("b"))
+		w.boundIn("0-first", "b")
+		w.lease("1-older", ofPool("b"))
+		w.lease("2-selector", selecting("tier=small"))
+		w.lease("3-younger", ofPool("b"))
+		w.lease("4-urgent", func(s *v1alpha1.ClusterLeaseSpec) { selecting("tier=small")(s); s.Priority = 9 })
+		w.reason("4-urgent", v1alpha1.ReasonAtCapacity)
+		w.poolHas("a", 0, 2)
+		last := "0-first"
+		for _, next := range []string{"4-urgent", "1-older", "2-selector", "3-younger"} {
+			w.release(last)
+			w.boundIn(next, "b")
+			last = next
+		}
+	})
 }
 
 func TestSelectorsRespectTheLimitOfEachPool(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	for _, name := range []string{"a", "b"} {
-		w.smallPool(name, func(s *v1alpha1.ClusterPoolSpec) {
-			s.MaxSize, s.WarmSpares, s.Lease = 2, 2, &v1alpha1.LeasePolicy{MaxPerNamespace: 1}
-		})
-	}
-	for n := range 4 {
-		w.lease(fmt.Sprint("job-", n), selecting("tier=small"))
-	}
-	first, _ := w.bound("job-0")
-	second, _ := w.bound("job-1")
-	if first.PoolName() == second.PoolName() {
-		t.Errorf("pool %s serves two leases", first.PoolName())
-	}
-	w.reason("job-2", v1alpha1.ReasonNamespaceAtLimit)
-	w.reason("job-3", v1alpha1.ReasonNamespaceAtLimit)
-	w.release("job-1")
-	w.boundIn("job-2", second.PoolName())
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		for _, name := range []string{"a", "b"} {
+			w.smallPool(name, func(s *v1alpha1.ClusterPoolSpec) {
+				s.MaxSize, s.WarmSpares, s.Lease = 2, 2, &v1alpha1.LeasePolicy{MaxPerNamespace: 1}
+			})
+		}
+		for n := range 4 {
+			w.lease(fmt.Sprint("job-", n), selecting("tier=small"))
+		}
+		first, _ := w.bound("job-0")
+		second, _ := w.bound("job-1")
+		if first.PoolName() == second.PoolName() {
+			t.Errorf("pool %s serves two leases", first.PoolName())
+		}
+		w.reason("job-2", v1alpha1.ReasonNamespaceAtLimit)
+		w.reason("job-3", v1alpha1.ReasonNamespaceAtLimit)
+		w.release("job-1")
+		w.boundIn("job-2", second.PoolName())
+	})
 }
 
 func TestSelectorLeavesAPoolThatExceedsTheBudget(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	w.budget(1)
-	w.smallPool("a", func(s *v1alpha1.ClusterPoolSpec) { s.MaxSize, s.Template.Cores = 3, 2 })
-	w.smallPool("b", func(s *v1alpha1.ClusterPoolSpec) { s.MaxSize, s.Template.Cores = 3, 1 })
-	w.lease("first", selecting("tier=small"))
-	w.boundIn("first", "b")
-	w.lease("second", selecting("tier=small"))
-	w.reason("second", v1alpha1.ReasonWaitingForBudget)
-	w.release("first")
-	w.boundIn("second", "b")
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		w.budget(1)
+		w.smallPool("a", func(s *v1alpha1.ClusterPoolSpec) { s.MaxSize, s.Template.Cores = 3, 2 })
+		w.smallPool("b", func(s *v1alpha1.ClusterPoolSpec) { s.MaxSize, s.Template.Cores = 3, 1 })
+		w.lease("first", selecting("tier=small"))
+		w.boundIn("first", "b")
+		w.lease("second", selecting("tier=small"))
+		w.reason("second", v1alpha1.ReasonWaitingForBudget)
+		w.release("first")
+		w.boundIn("second", "b")
+	})
 }
 
 func TestSelectorGetsNoSpareOfAnEarlierVersion(t *testing.T) {
-	t.Parallel()
-	w := running(t, nil)
-	w.smallPool("a", func(s *v1alpha1.ClusterPoolSpec) { s.WarmSpares, s.Template.OCPVersion = 1, "4.18.1" })
-	w.editPool("a", `{"spec":{"paused":true,"template":{"ocpVersion":"4.19.3"}}}`)
-	w.lease("job", selecting(guestcluster.PoolMinorVersionLabel+"=4.19"))
-	w.reason("job", v1alpha1.ReasonPoolPaused)
-	w.poolHas("a", 1, 1)
-	w.editPool("a", `{"spec":{"paused":false}}`)
-	if _, instance := w.bound("job"); instance.Spec.Template.OCPVersion != "4.19.3" {
-		t.Errorf("the lease got version %s", instance.Spec.Template.OCPVersion)
-	}
-	if pool, err := w.pools.Get(t.Context(), "a", metav1.GetOptions{}); err != nil || pool.Status.Version != "4.19.3" {
-		t.Errorf("the pool has status %+v: %v", pool.Status, err)
-	}
+	inMemory(t, func(t *testing.T) {
+		w := running(t, nil)
+		w.smallPool("a", func(s *v1alpha1.ClusterPoolSpec) { s.WarmSpares, s.Template.OCPVersion = 1, "4.18.1" })
+		w.editPool("a", `{"spec":{"paused":true,"template":{"ocpVersion":"4.19.3"}}}`)
+		w.lease("job", selecting(guestcluster.PoolMinorVersionLabel+"=4.19"))
+		w.reason("job", v1alpha1.ReasonPoolPaused)
+		w.poolHas("a", 1, 1)
+		w.editPool("a", `{"spec":{"paused":false}}`)
+		if _, instance := w.bound("job"); instance.Spec.Template.OCPVersion != "4.19.3" {
+			t.Errorf("the lease got version %s", instance.Spec.Template.OCPVersion)
+		}
+		if pool, err := w.pools.Get(t.Context(), "a", metav1.GetOptions{}); err != nil || pool.Status.Version != "4.19.3" {
+			t.Errorf("the pool has status %+v: %v", pool.Status, err)
+		}
 
-	w.lease("invalid", func(s *v1alpha1.ClusterLeaseSpec) {
-		selecting("tier=small")(s)
-		s.PoolSelector.MatchLabels["not a key"] = "x"
+		w.lease("invalid", func(s *v1alpha1.ClusterLeaseSpec) {
+			selecting("tier=small")(s)
+			s.PoolSelector.MatchLabels["not a key"] = "x"
+		})
+		w.reason("invalid", v1alpha1.ReasonInvalidRequest, "spec.poolSelector is invalid", "not a key")
 	})
-	w.reason("invalid", v1alpha1.ReasonInvalidRequest, "spec.poolSelector is invalid", "not a key")
 }
 
-// The example's pools get the type that the simulator provisions. The test runs alone: its controllers see all namespaces.
+// The example's pools get the type that the simulator provisions.
 func TestSelectorExampleAndWhatItMayNotUse(t *testing.T) {
-	w := newWorld(t, nil)
-	broker.StartSet(t, w.config, broker.SetOptions{Guests: w.guests})
-	t.Cleanup(w.giveBack)
-	ci := *w
-	ci.namespace = shared.Namespace(t, nil)
-	ci.leases = shared.Guest.GuestclusterV1alpha1().ClusterLeases(ci.namespace)
-	t.Cleanup(func() {
-		_ = ci.leases.DeleteCollection(context.Background(), metav1.DeleteOptions{}, metav1.ListOptions{})
+	inMemory(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		broker.StartSet(t, w.config, broker.SetOptions{Guests: w.guests})
+		t.Cleanup(w.giveBack)
+		ci := *w
+		ci.namespace = w.server.Namespace(t, nil)
+		ci.leases = w.server.Guest.GuestclusterV1alpha1().ClusterLeases(ci.namespace)
+		t.Cleanup(func() {
+			_ = ci.leases.DeleteCollection(context.Background(), metav1.DeleteOptions{}, metav1.ListOptions{})
+		})
+		w.smallPool("private", size(1, 1))
+
+		objects, err := server.ReadFile(filepath.Join(server.Root(), "examples", "leases", "selector.yaml"))
+		for _, o := range objects {
+			if o.GetKind() == "ClusterPool" {
+				o.SetNamespace(w.namespace)
+				_ = unstructured.SetNestedField(o.Object, "custom", "spec", "type")
+				_ = unstructured.SetNestedField(o.Object, broker.Pipeline, "spec", "provisioning", "pipeline")
+				_ = unstructured.SetNestedField(o.Object, ci.namespace, "spec", "allowedNamespaces", "matchLabels", corev1.LabelMetadataName)
+				unstructured.RemoveNestedField(o.Object, "spec", "template", "crcVersion")
+			} else {
+				o.SetNamespace(ci.namespace)
+				_ = unstructured.SetNestedField(o.Object, w.namespace, "spec", "poolSelector", "namespace")
+			}
+			resource, _ := meta.UnsafeGuessKindToResource(o.GroupVersionKind())
+			if _, err = w.server.Dynamic.Resource(resource).Namespace(o.GetNamespace()).Create(t.Context(), o, metav1.CreateOptions{}); err != nil {
+				break
+			}
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		ci.boundIn("any-small", "crc-4-22")
+
+		ci.lease("at-home", selecting("tier=small"))
+		ci.reason("at-home", v1alpha1.ReasonNoMatchingPool, "in namespace "+ci.namespace, "it may use none there")
+		ci.lease("large", func(s *v1alpha1.ClusterLeaseSpec) { selecting("tier=large")(s); s.PoolSelector.Namespace = w.namespace })
+		lease := ci.reason("large", v1alpha1.ReasonNoMatchingPool, "it may use crc-4-21 (tier=small), crc-4-22 (tier=small)")
+		if strings.Contains(lease.Status.BoundMessage(), "private") {
+			t.Errorf("the message reveals a pool: %s", lease.Status.BoundMessage())
+		}
+		w.editPool("private", `{"metadata":{"labels":{"tier":"large"}},"spec":{"allowedNamespaces":{"matchLabels":{"team":"a"}}}}`)
+		if _, err := w.server.Kube.CoreV1().Namespaces().Patch(t.Context(), ci.namespace, types.MergePatchType, []byte(`{"metadata":{"labels":{"team":"a"}}}`), metav1.PatchOptions{}); err != nil {
+			t.Fatal(err)
+		}
+		ci.boundIn("large", "private")
 	})
-	w.smallPool("private", size(1, 1))
-
-	objects, err := server.ReadFile(filepath.Join(server.Root(), "examples", "leases", "selector.yaml"))
-	for _, o := range objects {
-		if o.GetKind() == "ClusterPool" {
-			o.SetNamespace(w.namespace)
-			_ = unstructured.SetNestedField(o.Object, "custom", "spec", "type")
-			_ = unstructured.SetNestedField(o.Object, broker.Pipeline, "spec", "provisioning", "pipeline")
-			_ = unstructured.SetNestedField(o.Object, ci.namespace, "spec", "allowedNamespaces", "matchLabels", corev1.LabelMetadataName)
-			unstructured.RemoveNestedField(o.Object, "spec", "template", "crcVersion")
-		} else {
-			o.SetNamespace(ci.namespace)
-			_ = unstructured.SetNestedField(o.Object, w.namespace, "spec", "poolSelector", "namespace")
-		}
-		resource, _ := meta.UnsafeGuessKindToResource(o.GroupVersionKind())
-		if _, err = shared.Dynamic.Resource(resource).Namespace(o.GetNamespace()).Create(t.Context(), o, metav1.CreateOptions{}); err != nil {
-			break
-		}
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	ci.boundIn("any-small", "crc-4-22")
-
-	ci.lease("at-home", selecting("tier=small"))
-	ci.reason("at-home", v1alpha1.ReasonNoMatchingPool, "in namespace "+ci.namespace, "it may use none there")
-	ci.lease("large", func(s *v1alpha1.ClusterLeaseSpec) { selecting("tier=large")(s); s.PoolSelector.Namespace = w.namespace })
-	lease := ci.reason("large", v1alpha1.ReasonNoMatchingPool, "it may use crc-4-21 (tier=small), crc-4-22 (tier=small)")
-	if strings.Contains(lease.Status.BoundMessage(), "private") {
-		t.Errorf("the message reveals a pool: %s", lease.Status.BoundMessage())
-	}
-	w.editPool("private", `{"metadata":{"labels":{"tier":"large"}},"spec":{"allowedNamespaces":{"matchLabels":{"team":"a"}}}}`)
-	if _, err := shared.Kube.CoreV1().Namespaces().Patch(t.Context(), ci.namespace, types.MergePatchType, []byte(`{"metadata":{"labels":{"team":"a"}}}`), metav1.PatchOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	ci.boundIn("large", "private")
 }

@@ -29,14 +29,14 @@ func exposed(kind v1alpha1.ExposureType, address string, ranges ...string) func(
 
 func (w *world) apiService(i *v1alpha1.ClusterInstance) *corev1.Service {
 	w.t.Helper()
-	return broker.Await(w.t, shared.Kube.CoreV1().Services(w.namespace), i.DerivedName(), func(_ *corev1.Service, found bool) string {
+	return broker.Await(w.t, w.server.Kube.CoreV1().Services(w.namespace), i.DerivedName(), func(_ *corev1.Service, found bool) string {
 		return map[bool]string{false: "it does not exist"}[found]
 	})
 }
 
 func (w *world) deleteAPIService(i *v1alpha1.ClusterInstance) {
 	w.t.Helper()
-	if err := shared.Kube.CoreV1().Services(w.namespace).Delete(w.t.Context(), i.DerivedName(), metav1.DeleteOptions{}); err != nil {
+	if err := w.server.Kube.CoreV1().Services(w.namespace).Delete(w.t.Context(), i.DerivedName(), metav1.DeleteOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -45,7 +45,7 @@ func (w *world) assignLoadBalancer(i *v1alpha1.ClusterInstance, ip string) {
 	w.t.Helper()
 	service := w.apiService(i)
 	service.Status.LoadBalancer.Ingress = []corev1.LoadBalancerIngress{{IP: ip}}
-	if _, err := shared.Kube.CoreV1().Services(w.namespace).UpdateStatus(w.t.Context(), service, metav1.UpdateOptions{}); err != nil {
+	if _, err := w.server.Kube.CoreV1().Services(w.namespace).UpdateStatus(w.t.Context(), service, metav1.UpdateOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -63,7 +63,7 @@ func (w *world) kubeconfigOf(i *v1alpha1.ClusterInstance) []byte {
 func (w *world) leasedAt(want string) {
 	w.t.Helper()
 	lease, i := w.bound(job)
-	secret, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(w.t.Context(), lease.AccessSecretName(), metav1.GetOptions{})
+	secret, err := w.server.Kube.CoreV1().Secrets(w.namespace).Get(w.t.Context(), lease.AccessSecretName(), metav1.GetOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -77,23 +77,24 @@ func (w *world) leasedAt(want string) {
 }
 
 func TestExposureDefaultIsFixedPerInstance(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, nil)
-	first := w.start(withoutRoutes)
-	w.pool(size(2, 0))
-	w.lease(job, nil)
-	_, i := w.bound(job)
-	first.Stop()
-	w.start(nil)
-	w.lease("later", nil)
-	if _, later := w.bound("later"); later.Status.Exposure != v1alpha1.ExposureRoute {
-		t.Errorf("with Routes, the default is %s", later.Status.Exposure)
-	}
-	w.leasedAt("https://" + i.DerivedName() + "." + w.namespace + ".svc")
-	if ports := w.apiService(i).Spec.Ports; len(ports) != 2 || ports[0].Port != 443 || ports[1].Port != 6443 {
-		t.Errorf("ports: %+v", ports)
-	}
-	w.giveBack()
+	inMemory(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		first := w.start(withoutRoutes)
+		w.pool(size(2, 0))
+		w.lease(job, nil)
+		_, i := w.bound(job)
+		first.Stop()
+		w.start()
+		w.lease("later", nil)
+		if _, later := w.bound("later"); later.Status.Exposure != v1alpha1.ExposureRoute {
+			t.Errorf("with Routes, the default is %s", later.Status.Exposure)
+		}
+		w.leasedAt("https://" + i.DerivedName() + "." + w.namespace + ".svc")
+		if ports := w.apiService(i).Spec.Ports; len(ports) != 2 || ports[0].Port != 443 || ports[1].Port != 6443 {
+			t.Errorf("ports: %+v", ports)
+		}
+		w.giveBack()
+	})
 }
 
 type routeOutage struct {
@@ -109,131 +110,103 @@ func (o routeOutage) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestExposureWaitsForDiscovery(t *testing.T) {
-	t.Parallel()
-	w, over := newWorld(t, nil), &atomic.Bool{}
-	w.start(func(next http.RoundTripper) http.RoundTripper { return routeOutage{next, over} })
-	w.pool(nil)
-	w.instanceCondition(firstInstance, v1alpha1.ConditionReady, v1alpha1.ReasonPreparing, "the Route API is down")
-	over.Store(true)
-	w.available(1)
-	if got := w.slot(0).Status.Exposure; got != v1alpha1.ExposureRoute {
-		t.Errorf("exposure is %s", got)
-	}
-	w.giveBack()
+	inMemory(t, func(t *testing.T) {
+		w, over := newWorld(t, nil), &atomic.Bool{}
+		w.start(func(next http.RoundTripper) http.RoundTripper { return routeOutage{next, over} })
+		w.pool(nil)
+		w.instanceCondition(firstInstance, v1alpha1.ConditionReady, v1alpha1.ReasonPreparing, "the Route API is down")
+		over.Store(true)
+		w.available(1)
+		if got := w.slot(0).Status.Exposure; got != v1alpha1.ExposureRoute {
+			t.Errorf("exposure is %s", got)
+		}
+		w.giveBack()
+	})
 }
 
 func TestExposureDefaultRefusesSourceRanges(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, nil)
-	w.start(withoutRoutes)
-	w.pool(func(s *v1alpha1.ClusterPoolSpec) { s.Template.AllowedSourceRanges = []string{"192.0.2.0/24"} })
-	w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonInstanceBlocked, "cannot be enforced with exposure ClusterIP")
-	w.giveBack()
-}
-
-func TestExposureNodePortIsRestored(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, nil)
-	set := w.start(nil)
-	w.pool(exposed(v1alpha1.ExposureNodePort, "2001:db8::7"))
-	w.lease(job, nil)
-	_, i := w.bound(job)
-	port := w.apiService(i).Spec.Ports[0]
-	w.leasedAt(fmt.Sprintf("https://[2001:db8::7]:%d", port.NodePort))
-
-	set.Stop()
-	w.deleteAPIService(i)
-	set = w.start(nil)
-	if got := w.apiService(i).Spec.Ports[0]; got != port {
-		t.Errorf("port is %+v, was %+v", got, port)
-	}
-
-	set.Stop()
-	w.deleteAPIService(i)
-	other := &corev1.Service{ObjectMeta: metav1.ObjectMeta{Name: "other"}, Spec: corev1.ServiceSpec{Type: corev1.ServiceTypeNodePort, Ports: []corev1.ServicePort{port}}}
-	if _, err := shared.Kube.CoreV1().Services(w.namespace).Create(t.Context(), other, metav1.CreateOptions{}); err != nil {
-		t.Fatal(err)
-	}
-	w.start(nil)
-	w.instanceCondition(i.Name, v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonEndpointLost, "taken its node port")
-	w.bound(job)
-	w.giveBack()
+	inMemory(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		w.start(withoutRoutes)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) { s.Template.AllowedSourceRanges = []string{"192.0.2.0/24"} })
+		w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonInstanceBlocked, "cannot be enforced with exposure ClusterIP")
+		w.giveBack()
+	})
 }
 
 func TestExposureLoadBalancerAddress(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t, nil)
-	set := w.start(nil)
-	w.pool(exposed(v1alpha1.ExposureLoadBalancer, "", "192.0.2.7"))
-	i := w.instanceCondition(firstInstance, v1alpha1.ConditionReady, v1alpha1.ReasonEndpointPending, "kubectl describe service")
-	if spec := w.apiService(i).Spec; i.Status.Run != nil || fmt.Sprint(spec.LoadBalancerSourceRanges) != "[192.0.2.7/32]" || spec.Ports[0].NodePort != 0 {
-		t.Errorf("run %v, Service %+v", i.Status.Run, spec)
-	}
-	w.assignLoadBalancer(i, "198.51.100.1")
-	w.available(1)
-	set.Stop()
-	w.assignLoadBalancer(i, "198.51.100.2")
-	w.start(nil)
-	w.destroyed(i) // its probes still pass
-	w.giveBack()
+	inMemory(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		set := w.start()
+		w.pool(exposed(v1alpha1.ExposureLoadBalancer, "", "192.0.2.7"))
+		i := w.instanceCondition(firstInstance, v1alpha1.ConditionReady, v1alpha1.ReasonEndpointPending, "kubectl describe service")
+		if spec := w.apiService(i).Spec; i.Status.Run != nil || fmt.Sprint(spec.LoadBalancerSourceRanges) != "[192.0.2.7/32]" || spec.Ports[0].NodePort != 0 {
+			t.Errorf("run %v, Service %+v", i.Status.Run, spec)
+		}
+		w.assignLoadBalancer(i, "198.51.100.1")
+		w.available(1)
+		set.Stop()
+		w.assignLoadBalancer(i, "198.51.100.2")
+		w.start()
+		w.destroyed(i) // its probes still pass
+		w.giveBack()
+	})
 }
 
 func TestExposureKeepsCRCClosedUntilTheFixUp(t *testing.T) {
-	t.Parallel()
-	broker.HistoryOf(shared)
-	w := runningCRC(t, always(broker.Act{FixUp: corev1.ConditionTrue}))
-	template := byHand()
-	template.Exposure = &v1alpha1.Exposure{Type: v1alpha1.ExposureNodePort, Address: "nodes.example.com"}
-	i, err := w.instances.Create(t.Context(), &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Name: alone}, Spec: v1alpha1.ClusterInstanceSpec{
-		Type: v1alpha1.TypeCRC, Template: template, Provisioning: &v1alpha1.Provisioning{Pipeline: w.pipelineWithFixUp()},
-	}}, metav1.CreateOptions{})
-	if err != nil {
-		t.Fatal(err)
-	}
-	w.ready(alone)
-	revisions, err := broker.HistoryOf(shared).Until(t.Context(), w.namespace)
-	if err != nil {
-		t.Fatal(err)
-	}
-	fixUp, open := false, false
-	for _, r := range revisions {
-		fixUp = fixUp || r.Object.GetKind() == "TaskRun"
-		if r.Object.GetKind() == "Service" {
-			service, err := broker.As[corev1.Service](r)
-			if open = err == nil && service.Spec.Selector[guestcluster.EndpointLabel] == string(i.UID); open && !fixUp {
-				t.Error("the Service selected the VM before the fix-up")
+	inMemory(t, func(t *testing.T) {
+		broker.HistoryOf(serverOf(t))
+		w := runningCRC(t, always(broker.Act{FixUp: corev1.ConditionTrue}))
+		template := byHand()
+		template.Exposure = &v1alpha1.Exposure{Type: v1alpha1.ExposureNodePort, Address: "nodes.example.com"}
+		i, err := w.instances.Create(t.Context(), &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Name: alone}, Spec: v1alpha1.ClusterInstanceSpec{
+			Type: v1alpha1.TypeCRC, Template: template, Provisioning: &v1alpha1.Provisioning{Pipeline: w.pipelineWithFixUp()},
+		}}, metav1.CreateOptions{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.ready(alone)
+		revisions, err := broker.HistoryOf(w.server).Until(t.Context(), w.namespace)
+		if err != nil {
+			t.Fatal(err)
+		}
+		fixUp, open := false, false
+		for _, r := range revisions {
+			fixUp = fixUp || r.Object.GetKind() == "TaskRun"
+			if r.Object.GetKind() == "Service" {
+				service, err := broker.As[corev1.Service](r)
+				if open = err == nil && service.Spec.Selector[guestcluster.EndpointLabel] == string(i.UID); open && !fixUp {
+					t.Error("the Service selected the VM before the fix-up")
+				}
 			}
 		}
-	}
-	if got := fmt.Sprint(w.exposureHistory()); !open || got != "[closed VirtualMachine proved open]" {
-		t.Errorf("the Service selects the VM: %t; history: %s", open, got)
-	}
+		if got := fmt.Sprint(w.exposureHistory()); !open || got != "[closed VirtualMachine proved open]" {
+			t.Errorf("the Service selects the VM: %t; history: %s", open, got)
+		}
+	})
 }
 
 func TestExposureLoadBalancerServesHANodes(t *testing.T) {
-	t.Parallel()
-	w := runningHosts(t, nil)
-	w.requestHA(func(template *v1alpha1.ClusterTemplate) {
-		template.Exposure, template.AllowedSourceRanges = &v1alpha1.Exposure{Type: v1alpha1.ExposureLoadBalancer}, []string{"203.0.113.0/24"}
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.requestHA(func(template *v1alpha1.ClusterTemplate) {
+			template.Exposure, template.AllowedSourceRanges = &v1alpha1.Exposure{Type: v1alpha1.ExposureLoadBalancer}, []string{"203.0.113.0/24"}
+		})
+		i := w.instanceCondition(firstInstance, v1alpha1.ConditionReady, v1alpha1.ReasonEndpointPending)
+		w.assignLoadBalancer(i, "198.51.100.3")
+		w.leasedAt("https://198.51.100.3:443")
+		w.endpointsAre(i, controlPlanes...)
+		if ranges := fmt.Sprint(w.apiService(i).Spec.LoadBalancerSourceRanges); !strings.Contains(ranges, controlPlanes[0]+"/32") {
+			t.Errorf("the hosts are missing in %s", ranges)
+		}
+		identity, err := w.server.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), i.IdentitySecretName(), metav1.GetOptions{})
+		if err != nil || !strings.Contains(string(identity.Data[hostjob.ProvisionKey]), `"controlPlaneEndpoint":"198.51.100.3:443"`) {
+			t.Errorf("the nodes do not use the load balancer: %v", err)
+		}
 	})
-	i := w.instanceCondition(firstInstance, v1alpha1.ConditionReady, v1alpha1.ReasonEndpointPending)
-	w.assignLoadBalancer(i, "198.51.100.3")
-	w.leasedAt("https://198.51.100.3:443")
-	w.endpointsAre(i, controlPlanes...)
-	if ranges := fmt.Sprint(w.apiService(i).Spec.LoadBalancerSourceRanges); !strings.Contains(ranges, controlPlanes[0]+"/32") {
-		t.Errorf("the hosts are missing in %s", ranges)
-	}
-	identity, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), i.IdentitySecretName(), metav1.GetOptions{})
-	if err != nil || !strings.Contains(string(identity.Data[hostjob.ProvisionKey]), `"controlPlaneEndpoint":"198.51.100.3:443"`) {
-		t.Errorf("the nodes do not use the load balancer: %v", err)
-	}
 }
 
-func TestExposureCrashBetweenAnyTwoWrites(t *testing.T) {
-	t.Parallel()
-	strikeEverywhere(t, nil, scenario{
-		prepare: func(*world) {},
-		begin:   func(w *world) { w.pool(exposed(v1alpha1.ExposureNodePort, "192.0.2.7")) },
-		missing: func(ctx context.Context, w *world) string { return w.lacksSpare(ctx) },
-	}.run)
+var nodePortProvisioning = story[*world]{name: "node port provision",
+	begin:   func(w *world) { w.pool(exposed(v1alpha1.ExposureNodePort, "192.0.2.7")) },
+	missing: func(ctx context.Context, w *world) string { return w.lacksSpare(ctx) },
 }

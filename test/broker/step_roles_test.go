@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -31,13 +33,12 @@ type roleWorld struct {
 
 func newRoleWorld(t *testing.T, acts script) roleWorld {
 	t.Helper()
-	installBundles(t)
 	shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "204-aggregated-roles.yaml",
 		"206-bundle-controller-rbac.yaml", "207-provision-crc-rbac.yaml", "208-provision-hcp-rbac.yaml")
 	w := roleWorld{newWorld(t, acts), clocktesting.NewFakeClock(time.Now())}
 	bindRole(t, w.namespace, access.InstancesRole)
 	w.grant("RoleBinding", "admin", "User", "owner")
-	owner, err := shared.ConfigFor("owner")
+	owner, err := w.server.ConfigFor("owner")
 	w.succeeds(err)
 	api := versioned.NewForConfigOrDie(owner).GuestclusterV1alpha1()
 	w.instances, w.pools = api.ClusterInstances(w.namespace), api.ClusterPools(w.namespace)
@@ -47,10 +48,10 @@ func newRoleWorld(t *testing.T, acts script) roleWorld {
 		}
 		return ""
 	})
-	w.config, err = shared.ConfigFor(controllerUser, w.namespace)
+	w.config, err = w.server.ConfigFor(controllerUser, w.namespace)
 	w.succeeds(err)
 	w.clock = w.time
-	w.set = w.start(nil)
+	w.set = w.start()
 	t.Cleanup(w.giveBack)
 	return w
 }
@@ -73,17 +74,17 @@ func (w roleWorld) allow(binder string) {
 
 func (w roleWorld) withdraw(binder string) {
 	w.t.Helper()
-	w.succeeds(shared.Kube.RbacV1().RoleBindings(w.namespace).Delete(w.t.Context(), binder, metav1.DeleteOptions{}))
+	w.succeeds(w.server.Kube.RbacV1().RoleBindings(w.namespace).Delete(w.t.Context(), binder, metav1.DeleteOptions{}))
 }
 
 // rolePipeline installs a copy of a Pipeline that names a new ClusterRole with one rule. All three have the returned name.
 func (w roleWorld) rolePipeline(original, rule string) (name string) {
 	w.t.Helper()
-	name = shared.Name("steps")
+	name = w.server.Name("steps")
 	const role = "{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, metadata: {name: %s}, rules: [%s]}"
 	w.applyManifest(fmt.Sprintf(role, name, rule))
 	w.applyManifest(fmt.Sprintf(role, "guestcluster-bind-"+name, "{apiGroups: [rbac.authorization.k8s.io], resources: [clusterroles], verbs: [bind], resourceNames: ["+name+"]}"))
-	pipelines := shared.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace)
+	pipelines := w.server.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace)
 	pipeline, err := pipelines.Get(w.t.Context(), original, metav1.GetOptions{})
 	w.succeeds(err)
 	pipeline.ObjectMeta = metav1.ObjectMeta{Name: name, Annotations: map[string]string{guestcluster.StepRoleAnnotation: name}}
@@ -102,7 +103,7 @@ const (
 func (w roleWorld) lends(want ...string) {
 	w.t.Helper()
 	w.eventually("the step roles", func(ctx context.Context) string {
-		list, err := shared.Kube.RbacV1().RoleBindings(w.namespace).List(ctx, metav1.ListOptions{LabelSelector: guestcluster.InstanceUIDLabel})
+		list, err := w.server.Kube.RbacV1().RoleBindings(w.namespace).List(ctx, metav1.ListOptions{LabelSelector: guestcluster.InstanceUIDLabel})
 		if err != nil {
 			return err.Error()
 		}
@@ -222,7 +223,7 @@ func TestStepRolesStayForDeprovisioning(t *testing.T) {
 		return ""
 	})
 	w.withdraw("guestcluster-bind-" + name)
-	w.succeeds(shared.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace).Delete(t.Context(), name, metav1.DeleteOptions{}))
+	w.succeeds(w.server.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace).Delete(t.Context(), name, metav1.DeleteOptions{}))
 	w.time.Step(time.Minute)
 	w.succeeds(w.instances.Delete(t.Context(), alone, metav1.DeleteOptions{}))
 	w.onlyRuns(i.DeprovisionRunName(0))
@@ -279,7 +280,7 @@ func (w roleWorld) deprovisionWith(pipeline string) {
 // repaired lets the periodic repair run twice. Each run recreates a deleted Service.
 func (w roleWorld) repaired(i *v1alpha1.ClusterInstance) {
 	w.t.Helper()
-	services := shared.Kube.CoreV1().Services(w.namespace)
+	services := w.server.Kube.CoreV1().Services(w.namespace)
 	for range 2 {
 		w.succeeds(services.Delete(w.t.Context(), i.DerivedName(), metav1.DeleteOptions{}))
 		w.eventually("the repair", func(ctx context.Context) string {
@@ -302,4 +303,13 @@ func TestStepRolesAreNotForSetup(t *testing.T) {
 	i := w.slot(0)
 	w.onlyRuns(i.RunName(0), i.SetupRunName(0))
 	w.lends()
+}
+
+// requeue reconciles the pool and some instances, which need not exist. A polling loop must use it
+// instead of wake, whose patches conflict with the status write of every reconcile that outlasts a poll.
+func (w *world) requeue(instances ...string) {
+	w.set.Enqueue(w.namespace, poolName)
+	for _, name := range instances {
+		w.set.Enqueue(w.namespace, name)
+	}
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -16,6 +18,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/metrics"
 	"opdev.io/guestcluster/pkg/reconciler/sweep"
 	"opdev.io/guestcluster/test/internal/broker"
 )
@@ -164,7 +167,7 @@ func TestSweepSaysOnceWhatItCannotSee(t *testing.T) {
 		t.Errorf("said %q", w.said)
 	}
 	w.said = nil
-	if err := shared.Kube.CoreV1().Namespaces().Delete(t.Context(), w.namespace, metav1.DeleteOptions{}); err != nil {
+	if err := w.server.Kube.CoreV1().Namespaces().Delete(t.Context(), w.namespace, metav1.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	w.eventually("the cache to see the namespace go", func(context.Context) string {
@@ -212,12 +215,58 @@ func (w *sweepWorld) sweep(s *sweep.Sweeper) {
 
 func (w *sweepWorld) remove(l left) {
 	w.t.Helper()
-	if err := shared.Dynamic.Resource(l.gvr).Namespace(l.object.GetNamespace()).Delete(w.t.Context(), l.object.GetName(), metav1.DeleteOptions{}); err != nil {
+	if err := w.server.Dynamic.Resource(l.gvr).Namespace(l.object.GetNamespace()).Delete(w.t.Context(), l.object.GetName(), metav1.DeleteOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
 func (w *sweepWorld) unhold(l left) {
-	_, _ = shared.Dynamic.Resource(l.gvr).Namespace(l.object.GetNamespace()).Patch(context.Background(), l.object.GetName(),
+	_, _ = w.server.Dynamic.Resource(l.gvr).Namespace(l.object.GetNamespace()).Patch(context.Background(), l.object.GetName(),
 		types.MergePatchType, []byte(`{"metadata":{"finalizers":null}}`), metav1.PatchOptions{})
+}
+
+func TestSweepKeepsTheOtherOperatorsChildren(t *testing.T) {
+	w := newSweepWorld(t)
+	children := w.children(w.otherInstance("theirs"))
+	deleted := w.born("deleted")
+	orphan := w.parse(leftKinds[2], "orphan")
+	orphan.SetLabels(map[string]string{"opdev.io/managed-by": "guestcluster-operator"})
+	orphan.SetOwnerReferences(deleted.ChildMeta("").OwnerReferences)
+	children = append(children, w.make(orphan))
+	w.force(deleted)
+	w.clock.SetTime(time.Now().Add(plan.SweepAge + time.Minute))
+	w.sweep(w.sweeper(w.rights(), false, nil))
+	w.want("of the other operator", true, children...)
+}
+
+func TestSweepReportsManagedClusters(t *testing.T) {
+	serveClusterKind(t, "cluster.open-cluster-management.io", "ManagedCluster")
+	w := newSweepWorld(t)
+	// stolostron/hypershift-addon-operator, pkg/agent/auto_import_controller.go,
+	// populateManagedClusterData: the HostedCluster's labels, and no owner.
+	imported := func(name string, labels map[string]string) left {
+		object := w.parse(`{apiVersion: cluster.open-cluster-management.io/v1, kind: ManagedCluster}`, name)
+		object.SetNamespace("")
+		object.SetLabels(labels)
+		l := w.make(object)
+		t.Cleanup(func() {
+			_ = w.server.Dynamic.Resource(l.gvr).Delete(context.Background(), name, metav1.DeleteOptions{})
+		})
+		return l
+	}
+	gone := w.born("slot")
+	w.force(gone)
+	orphan, current := imported("orphan", gone.ChildMeta("").Labels), imported("current", w.born("slot").ChildMeta("").Labels)
+	elsewhere := imported("elsewhere", newSweepWorld(t).born("slot").ChildMeta("").Labels)
+	foreign := imported("local-cluster", nil)
+	w.clock.SetTime(w.clock.Now().Add(2 * plan.SweepAge))
+	s := w.sweeper(w.rights(), false, nil)
+	w.sweep(s)
+	w.sweep(s)
+	if n := s.Counts()[metrics.Orphan{Kind: "ManagedCluster", Proof: "label"}]; n != 1 {
+		t.Fatalf("%d orphaned ManagedClusters, want 1", n)
+	}
+	w.want("ManagedClusters", true, orphan, current, elsewhere, foreign)
+	w.wantEvents(plan.OrphanFound, 1, orphan)
+	w.wantEvents(plan.OrphanFound, 0, current, elsewhere, foreign)
 }

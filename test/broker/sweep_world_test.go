@@ -1,3 +1,5 @@
+//go:build integration
+
 package broker_test
 
 import (
@@ -62,7 +64,6 @@ type sweepWorld struct {
 
 func newSweepWorld(t *testing.T) *sweepWorld {
 	t.Helper()
-	installBundles(t)
 	w := &sweepWorld{world: newWorld(t, nil), clock: clocktesting.NewFakePassiveClock(time.Now())}
 	w.keepGarbage()
 	return w
@@ -89,14 +90,14 @@ spec:
 		if err == nil {
 			gvr, _ := meta.UnsafeGuessKindToResource(object.GroupVersionKind())
 			gvr.Resource = strings.Replace(gvr.Resource, "policys", "policies", 1)
-			_, err = shared.Dynamic.Resource(gvr).Apply(w.t.Context(), object.GetName(), object, metav1.ApplyOptions{FieldManager: "test", Force: true})
+			_, err = w.server.Dynamic.Resource(gvr).Apply(w.t.Context(), object.GetName(), object, metav1.ApplyOptions{FieldManager: "test", Force: true})
 		}
 		if err != nil {
 			w.t.Fatal(err)
 		}
 	}
 	w.labelNamespace(uncollected, "true")
-	config, err := shared.ConfigFor(collector, "system:serviceaccounts")
+	config, err := w.server.ConfigFor(collector, "system:serviceaccounts")
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -113,7 +114,7 @@ spec:
 func (w *sweepWorld) labelNamespace(key, value string) {
 	w.t.Helper()
 	patch := fmt.Sprintf(`{"metadata":{"labels":{%q:%q}}}`, key, value)
-	if _, err := shared.Kube.CoreV1().Namespaces().Patch(w.t.Context(), w.namespace, types.MergePatchType, []byte(patch), metav1.PatchOptions{}); err != nil {
+	if _, err := w.server.Kube.CoreV1().Namespaces().Patch(w.t.Context(), w.namespace, types.MergePatchType, []byte(patch), metav1.PatchOptions{}); err != nil {
 		w.t.Fatal(err)
 	}
 }
@@ -151,7 +152,7 @@ type left struct {
 func (w *sweepWorld) make(object *unstructured.Unstructured) left {
 	w.t.Helper()
 	gvr, _ := meta.UnsafeGuessKindToResource(object.GroupVersionKind())
-	made, err := shared.Dynamic.Resource(gvr).Namespace(object.GetNamespace()).Create(w.t.Context(), object, metav1.CreateOptions{})
+	made, err := w.server.Dynamic.Resource(gvr).Namespace(object.GetNamespace()).Create(w.t.Context(), object, metav1.CreateOptions{})
 	if err != nil {
 		w.t.Fatalf("make %s: %v", object.GetKind(), err)
 	}
@@ -184,15 +185,15 @@ func (w *sweepWorld) children(i *v1alpha1.ClusterInstance) []left {
 // clone makes the right to clone that stands beside the bundles.
 func (w *sweepWorld) clone(i *v1alpha1.ClusterInstance) left {
 	w.t.Helper()
-	binding, err := shared.Kube.RbacV1().RoleBindings(guestcluster.BundleNamespace).Create(w.t.Context(), resources.CloneBinding(i), metav1.CreateOptions{})
+	binding, err := w.server.Kube.RbacV1().RoleBindings(guestcluster.BundleNamespace).Create(w.t.Context(), resources.CloneBinding(i), metav1.CreateOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	w.t.Cleanup(func() {
-		_ = shared.Kube.RbacV1().RoleBindings(binding.Namespace).Delete(context.Background(), binding.Name, metav1.DeleteOptions{})
+		_ = w.server.Kube.RbacV1().RoleBindings(binding.Namespace).Delete(context.Background(), binding.Name, metav1.DeleteOptions{})
 	})
 	gvr := schema.GroupVersionResource{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "rolebindings"}
-	object, err := shared.Dynamic.Resource(gvr).Namespace(binding.Namespace).Get(w.t.Context(), binding.Name, metav1.GetOptions{})
+	object, err := w.server.Dynamic.Resource(gvr).Namespace(binding.Namespace).Get(w.t.Context(), binding.Name, metav1.GetOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -202,7 +203,7 @@ func (w *sweepWorld) clone(i *v1alpha1.ClusterInstance) left {
 // stands says whether the object is there and nobody deletes it.
 func (w *sweepWorld) stands(l left) bool {
 	w.t.Helper()
-	live, err := shared.Dynamic.Resource(l.gvr).Namespace(l.object.GetNamespace()).Get(w.t.Context(), l.object.GetName(), metav1.GetOptions{})
+	live, err := w.server.Dynamic.Resource(l.gvr).Namespace(l.object.GetNamespace()).Get(w.t.Context(), l.object.GetName(), metav1.GetOptions{})
 	if err != nil && !apierrors.IsNotFound(err) {
 		w.t.Fatal(err)
 	}
@@ -241,15 +242,15 @@ func (idle) Reconcile(context.Context, string) error { return nil }
 // rights are the controller's, in this namespace too.
 func (w *sweepWorld) rights() *rest.Config {
 	w.t.Helper()
-	config := shippedRights(w.t.(*testing.T), "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml")
-	bindRole(w.t.(*testing.T), w.namespace, access.InstancesRole)
+	config := shippedRights(w.t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml")
+	bindRole(w.t, w.namespace, access.InstancesRole)
 	return config
 }
 
 // reported are the Events of a reason about an object.
 func (w *sweepWorld) reported(l left, reason string) int {
 	w.t.Helper()
-	events, err := shared.Kube.CoreV1().Events(l.object.GetNamespace()).List(w.t.Context(), metav1.ListOptions{
+	events, err := w.server.Kube.CoreV1().Events(l.object.GetNamespace()).List(w.t.Context(), metav1.ListOptions{
 		FieldSelector: "involvedObject.uid=" + string(l.object.GetUID()) + ",reason=" + reason})
 	if err != nil {
 		w.t.Fatal(err)

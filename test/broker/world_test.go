@@ -24,10 +24,12 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	typed "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
+	"opdev.io/guestcluster/test/internal/server"
 )
 
 const (
 	poolName = "pool"
+	job      = "job"
 	// pause is how often facts about several objects are asked for.
 	pause = 300 * time.Millisecond
 )
@@ -37,11 +39,17 @@ var enabled = map[string]string{guestcluster.EnabledLabel: "true"}
 // world is one test's namespace, its guests and the stand-in for Tekton.
 type world struct {
 	t         testing.TB
+	server    *server.Server
 	namespace string
 	guests    *broker.Guests
 	config    *rest.Config
-	clock     clock.Clock
-	tekton    *broker.Provisioner
+	// clock replaces those of the controllers, if it is set.
+	clock  clock.Clock
+	tekton *broker.Provisioner
+	// meter sees the writes of all controllers that start starts.
+	meter *broker.Meter
+	// recorder is nil until audit is called.
+	recorder *broker.Recorder
 	// pullSecrets are given to the controllers.
 	pullSecrets []string
 	// set is the running controllers, in the worlds whose tests use requeue.
@@ -52,31 +60,70 @@ type world struct {
 	pools     typed.ClusterPoolInterface
 }
 
-type script func(instance, attempt string) broker.Act
+type (
+	script  func(instance, attempt string) broker.Act
+	wrapper = func(http.RoundTripper) http.RoundTripper
+)
 
-// newWorld has no controllers yet. When the test ends, everything is given
-// back and nothing may be left.
+// newWorld has no controllers yet.
 func newWorld(t testing.TB, acts script) *world {
 	t.Helper()
-	w := &world{t: t, namespace: shared.Namespace(t, enabled), guests: broker.NewGuests(t), config: shared.Config}
-	api := shared.Guest.GuestclusterV1alpha1()
+	return newWorldOn(t, serverOf(t), acts)
+}
+
+func newWorldOn(t testing.TB, s *server.Server, acts script) *world {
+	t.Helper()
+	t = broker.Releasing(t)
+	w := &world{t: t, server: s, namespace: s.Namespace(t, enabled), config: s.Config, meter: &broker.Meter{}}
+	if s.InMemory {
+		w.guests = broker.NewGuestsInMemory(t)
+	} else {
+		w.guests = broker.NewGuests(t)
+	}
+	api := s.Guest.GuestclusterV1alpha1()
 	w.instances, w.leases, w.pools = api.ClusterInstances(w.namespace), api.ClusterLeases(w.namespace), api.ClusterPools(w.namespace)
-	w.tekton = broker.StartProvisioner(t, shared, w.guests, w.namespace, acts)
+	w.tekton = broker.StartProvisioner(t, s, w.guests, w.namespace, acts)
+	t.Cleanup(func() {
+		for _, breach := range w.meter.Breaches() {
+			t.Errorf("invariant broken: %s", breach)
+		}
+	})
 	return w
+}
+
+// audit checks the invariants on every revision of the namespace when the test ends.
+func (w *world) audit() *broker.Recorder {
+	if w.recorder == nil {
+		w.recorder = broker.Record(w.t, w.server, w.namespace)
+	}
+	return w.recorder
 }
 
 // running is a world with one set of controllers that sees nothing else.
 func running(t testing.TB, acts script) *world {
 	t.Helper()
 	w := newWorld(t, acts)
-	w.start(nil)
+	w.set = w.start()
 	t.Cleanup(w.giveBack)
 	return w
 }
 
-func (w *world) start(wrap func(http.RoundTripper) http.RoundTripper) *broker.Set {
+// start runs controllers that see only this namespace. The first wrapper is the nearest to the server.
+func (w *world) start(wraps ...wrapper) *broker.Set {
 	w.t.Helper()
-	return broker.StartSet(w.t, w.config, broker.SetOptions{Namespace: w.namespace, Wrap: wrap, Guests: w.guests, Clock: w.clock, PullSecrets: w.pullSecrets})
+	return w.startSet(broker.SetOptions{Namespace: w.namespace}, wraps...)
+}
+
+func (w *world) startSet(o broker.SetOptions, wraps ...wrapper) *broker.Set {
+	w.t.Helper()
+	o.Guests, o.Clock, o.PullSecrets = w.guests, w.clock, w.pullSecrets
+	o.Wrap = func(next http.RoundTripper) http.RoundTripper {
+		for _, wrap := range wraps {
+			next = wrap(next)
+		}
+		return w.meter.Wrap(next)
+	}
+	return broker.StartSet(w.t, w.config, o)
 }
 
 // giveBack deletes what the test made and proves that no child is left.
@@ -138,7 +185,7 @@ var childKinds = []schema.GroupVersionResource{
 // children names an object that an instance or lease owns, of this UID or any.
 func (w *world) children(ctx context.Context, owner types.UID) string {
 	for _, kind := range childKinds {
-		list, err := shared.Dynamic.Resource(kind).Namespace(w.namespace).List(ctx, metav1.ListOptions{})
+		list, err := w.server.Dynamic.Resource(kind).Namespace(w.namespace).List(ctx, metav1.ListOptions{})
 		if err != nil {
 			return err.Error()
 		}
@@ -157,18 +204,35 @@ func (w *world) children(ctx context.Context, owner types.UID) string {
 // eventually asks again until nothing is missing. It is for facts about several objects.
 func (w *world) eventually(what string, missing func(ctx context.Context) string) {
 	w.t.Helper()
-	ctx, cancel := context.WithTimeout(context.Background(), broker.Patience)
+	if lacks := tries(broker.Patience, missing); lacks != "" {
+		w.t.Fatalf("waited %s for %s: %s", broker.Patience, what, lacks)
+	}
+}
+
+// tries asks again for a while, and says what is missing in the end.
+func tries(patience time.Duration, missing func(ctx context.Context) string) string {
+	ctx, cancel := context.WithTimeout(context.Background(), 2*patience) // only for a request that hangs
 	defer cancel()
-	lacks := ""
-	for {
-		if lacks = missing(ctx); lacks == "" {
+	for end := time.Now().Add(patience); ; time.Sleep(pause) {
+		if lacks := missing(ctx); lacks == "" || time.Now().After(end) {
+			return lacks
+		}
+	}
+}
+
+// rest waits until the controllers have written nothing for a while.
+func (w *world) rest(quiet time.Duration) {
+	w.t.Helper()
+	end := time.Now().Add(broker.Patience + 2*quiet)
+	for time.Sleep(quiet); ; {
+		since, last := w.meter.Quiet()
+		if since >= quiet {
 			return
 		}
-		select {
-		case <-ctx.Done():
-			w.t.Fatalf("waited %s for %s: %s", broker.Patience, what, lacks)
-		case <-time.After(pause):
+		if time.Now().After(end) {
+			w.t.Fatalf("the controllers do not pause for %s; their last writes: %s", quiet, strings.Join(last, ", "))
 		}
+		time.Sleep(quiet - since)
 	}
 }
 
@@ -254,14 +318,14 @@ func (w *world) bound(name string) (*v1alpha1.ClusterLease, *v1alpha1.ClusterIns
 	w.t.Helper()
 	lease := w.phase(name, v1alpha1.LeaseBound)
 	ref := lease.Status.InstanceRef
-	instance, err := shared.Guest.GuestclusterV1alpha1().ClusterInstances(ref.Namespace).Get(w.t.Context(), ref.Name, metav1.GetOptions{})
+	instance, err := w.server.Guest.GuestclusterV1alpha1().ClusterInstances(ref.Namespace).Get(w.t.Context(), ref.Name, metav1.GetOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
 	if instance.UID != ref.UID || !instance.ClaimedBy(lease) {
 		w.t.Errorf("instance %s has claimRef %v", instance.Name, instance.Spec.ClaimRef)
 	}
-	secret, err := shared.Kube.CoreV1().Secrets(lease.Namespace).Get(w.t.Context(), name+"-access", metav1.GetOptions{})
+	secret, err := w.server.Kube.CoreV1().Secrets(lease.Namespace).Get(w.t.Context(), name+"-access", metav1.GetOptions{})
 	if err != nil {
 		w.t.Fatal(err)
 	}
@@ -321,7 +385,7 @@ func (w *world) destroyed(i *v1alpha1.ClusterInstance) {
 
 func (w *world) noSecret(lease string) {
 	w.t.Helper()
-	_, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(w.t.Context(), lease+"-access", metav1.GetOptions{})
+	_, err := w.server.Kube.CoreV1().Secrets(w.namespace).Get(w.t.Context(), lease+"-access", metav1.GetOptions{})
 	if !apierrors.IsNotFound(err) {
 		w.t.Errorf("get access Secret of %s: %v, want NotFound", lease, err)
 	}
@@ -341,7 +405,7 @@ func (w *world) slot(n int) *v1alpha1.ClusterInstance {
 func (w *world) holder(name string) *v1alpha1.HolderReference {
 	w.t.Helper()
 	run := &pipelinev1.PipelineRun{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: pipelinev1.PipelineRunSpec{PipelineRef: &pipelinev1.PipelineRef{Name: "ci"}}}
-	run, err := shared.Tekton.TektonV1().PipelineRuns(w.namespace).Create(w.t.Context(), run, metav1.CreateOptions{})
+	run, err := w.server.Tekton.TektonV1().PipelineRuns(w.namespace).Create(w.t.Context(), run, metav1.CreateOptions{})
 	if err != nil {
 		w.t.Fatalf("create holder: %v", err)
 	}
@@ -350,7 +414,7 @@ func (w *world) holder(name string) *v1alpha1.HolderReference {
 
 func (w *world) endHolder(name string, status corev1.ConditionStatus, reason string) {
 	w.t.Helper()
-	runs := shared.Tekton.TektonV1().PipelineRuns(w.namespace)
+	runs := w.server.Tekton.TektonV1().PipelineRuns(w.namespace)
 	err := retry.RetryOnConflict(retry.DefaultBackoff, func() error {
 		run, err := runs.Get(w.t.Context(), name, metav1.GetOptions{})
 		if err == nil {
@@ -366,4 +430,11 @@ func (w *world) endHolder(name string, status corev1.ConditionStatus, reason str
 
 func duration(d time.Duration) *v1alpha1.Duration {
 	return &v1alpha1.Duration{Duration: metav1.Duration{Duration: d}}
+}
+
+func unlessContains(text, want string) string {
+	if strings.Contains(text, want) {
+		return ""
+	}
+	return fmt.Sprintf("got %q, want %q", text, want)
 }

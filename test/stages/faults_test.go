@@ -21,10 +21,10 @@ func TestFaultsSumUpAcrossRuns(t *testing.T) {
 	for _, name := range []string{"a", "b", "c"} {
 		c.write("test/faults/mutations/"+name+".patch", "")
 	}
-	c.copy("test/faults/crash_test.go", "test/faults/watch_test.go", "test/faults/model_test.go", "test/faults/binary_test.go")
-	c.expect(1, "BREAK=2/7 hack/faults.sh", "bundles guests processes traces others calls1 calls2 calls3 calls4 calls5 calls6 calls7 events1 events2 events3",
+	c.expect(1, "BREAK=2/7 hack/faults.sh", "processes traces others calls1 calls2 calls3 calls4 calls5 calls6 calls7 events1 events2 events3",
 		"not yet passed: calls-2\n", " 1 violations; mutations caught 3/3\n")
 	c.expect(0, "hack/faults.sh", "calls2",
-		"have passed\n60 faults of real processes\nfaults: 15 crash points, 30 watch points, 45 random traces, 0 violations; mutations caught 3/3\n$")
+		"have passed\n52 faults of real processes\nfaults: 13 crash points, 26 watch points, 39 random traces, 0 violations; mutations caught 3/3\n$")
+	c.expect(0, "STAGES='bundles guests' hack/faults.sh", "bundles guests", "faults: 2 crash points")
 	c.expect(0, "hack/faults.sh -run TestOne", "selected", "faults: 1 crash points")
 }

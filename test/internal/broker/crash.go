@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync"
 )
@@ -51,13 +52,20 @@ type Crash struct {
 	call  string
 }
 
-// Ways are all the ways in which a call can fail, the plain deaths first.
-func Ways(at int) []*Crash {
-	return []*Crash{
-		NewFailure(at, Unsent, false), NewFailure(at, Unanswered, false),
-		NewFailure(at, Overtaken, true), NewFailure(at, Overtaken, false),
-		NewFailure(at, Refused, true), NewFailure(at, Refused, false),
+// Way is how a write fails, and whether the process goes on.
+type Way struct {
+	How     Failure
+	Survive bool
+}
+
+// Ways are all that differ: to the server, an unsent write is a refused one.
+var Ways = []Way{{Unsent, false}, {Unanswered, false}, {Overtaken, true}, {Overtaken, false}, {Refused, true}, {Unanswered, true}}
+
+func (w Way) String() string {
+	if w.Survive {
+		return string(w.How) + ", goes on"
 	}
+	return string(w.How) + ", restart"
 }
 
 // NewFailure makes a Crash of any kind.
@@ -65,24 +73,8 @@ func NewFailure(at int, how Failure, survive bool) *Crash {
 	return &Crash{At: at, How: how, Survive: survive, fatal: make(chan struct{})}
 }
 
-// String names the point.
-func (c *Crash) String() string {
-	text := fmt.Sprintf("call %d %s", c.At, c.How)
-	if c.Survive {
-		return text + ", goes on"
-	}
-	return text + ", restart"
-}
-
 // Dead is closed when the call has failed.
 func (c *Crash) Dead() <-chan struct{} { return c.fatal }
-
-// Calls counts mutating calls.
-func (c *Crash) Calls() int {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.calls
-}
 
 // Call is the method and path of the call that failed.
 func (c *Crash) Call() string {
@@ -193,5 +185,13 @@ func Mutates(r *http.Request) bool {
 	}
 	return !isEvent(r) && !strings.HasSuffix(r.URL.Path, "accessreviews")
 }
+
+// WriteOf names a request by its method and resource, as in "PUT clusterleases status".
+func WriteOf(r *http.Request) string {
+	parts := resourcePath.FindStringSubmatch(r.URL.Path)
+	return strings.TrimSpace(r.Method + " " + parts[1] + " " + parts[2])
+}
+
+var resourcePath = regexp.MustCompile(`^/(?:api|apis/[^/]+)/[^/]+(?:/namespaces/[^/]+)?/([^/]+)(?:/[^/]+)?/?(.*)`)
 
 func isEvent(r *http.Request) bool { return strings.Contains(r.URL.Path+"/", "/events/") }

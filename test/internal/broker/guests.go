@@ -24,6 +24,7 @@ import (
 	"testing"
 	"time"
 
+	"google.golang.org/grpc/test/bufconn"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
@@ -46,18 +47,38 @@ type Guests struct {
 
 	server *httptest.Server
 	ca     []byte
+	dial   func(context.Context) (net.Conn, error)
 
 	mu     sync.Mutex
 	silent map[string]bool
 }
 
-// NewGuests starts them; they stop with the test.
+// NewGuests starts them on a local port; they stop with the test.
 func NewGuests(t testing.TB) *Guests {
 	t.Helper()
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	return startGuests(t, listener, func(ctx context.Context) (net.Conn, error) {
+		return (&net.Dialer{}).DialContext(ctx, "tcp", listener.Addr().String())
+	})
+}
+
+// NewGuestsInMemory is for a synctest bubble, whose clock stops while a goroutine waits for a socket.
+func NewGuestsInMemory(t testing.TB) *Guests {
+	t.Helper()
+	listener := bufconn.Listen(8 << 10)
+	return startGuests(t, listener, listener.DialContext)
+}
+
+func startGuests(t testing.TB, listener net.Listener, dial func(context.Context) (net.Conn, error)) *Guests {
+	t.Helper()
 	cert, ca := certificate(t, "*."+Domain)
-	g := &Guests{ca: ca, silent: map[string]bool{}}
-	g.server = httptest.NewUnstartedServer(http.HandlerFunc(g.answer))
-	g.server.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, GetCertificate: serviceCertificates(cert)}
+	g := &Guests{ca: ca, dial: dial, silent: map[string]bool{}}
+	g.server = &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.HandlerFunc(g.answer)}}
+	// A post-quantum key exchange would take most of the time of a probe.
+	g.server.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, GetCertificate: serviceCertificates(cert), CurvePreferences: []tls.CurveID{tls.X25519}}
 	g.server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	g.server.StartTLS()
 	t.Cleanup(g.server.Close)
@@ -65,9 +86,7 @@ func NewGuests(t testing.TB) *Guests {
 }
 
 // Dial leads every address to the guests.
-func (g *Guests) Dial(ctx context.Context, network, _ string) (net.Conn, error) {
-	return (&net.Dialer{}).DialContext(ctx, network, g.Address())
-}
+func (g *Guests) Dial(ctx context.Context, _, _ string) (net.Conn, error) { return g.dial(ctx) }
 
 // Address is where they answer.
 func (g *Guests) Address() string { return g.server.Listener.Addr().String() }
@@ -155,7 +174,7 @@ func certificate(t testing.TB, host string) (tls.Certificate, []byte) {
 	}
 	template := &x509.Certificate{
 		SerialNumber: big.NewInt(1), Subject: pkix.Name{CommonName: host}, DNSNames: []string{host},
-		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().Add(time.Hour),
+		NotBefore: time.Now().Add(-time.Hour), NotAfter: time.Now().AddDate(1, 0, 0),
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign | x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth},
 	}

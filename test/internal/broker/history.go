@@ -76,9 +76,10 @@ func HistoryOf(s *server.Server) *History {
 		var ready sync.WaitGroup
 		for _, kind := range Kinds {
 			ready.Add(1)
-			go h.follow(context.Background(), kind, sync.OnceFunc(ready.Done))
+			go h.follow(s.Context, kind, sync.OnceFunc(ready.Done))
 		}
 		ready.Wait()
+		context.AfterFunc(s.Context, func() { histories.Delete(s) })
 	})
 	return h
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"io"
+	"maps"
 	"net/http"
 	"strings"
 	"sync"
@@ -16,7 +17,7 @@ import (
 // without preconditions (invariant 7).
 type Meter struct {
 	mu       sync.Mutex
-	writes   int
+	writes   map[string]int
 	last     time.Time
 	newest   []string
 	breaches []string
@@ -42,11 +43,11 @@ func (m *Meter) Quiet() (time.Duration, []string) {
 	return time.Since(m.last), append([]string(nil), m.newest...)
 }
 
-// Writes counts the mutating requests so far, Events and election Leases excluded.
-func (m *Meter) Writes() int {
+// Writes counts the mutating requests so far by WriteOf, Events and election Leases excluded.
+func (m *Meter) Writes() map[string]int {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.writes
+	return maps.Clone(m.writes)
 }
 
 // Breaches are the deletions without preconditions.
@@ -68,8 +69,11 @@ func (m *Meter) note(r *http.Request) {
 	m.last = time.Now()
 	m.newest = append(m.newest, r.Method+" "+r.URL.Path)
 	m.newest = m.newest[max(0, len(m.newest)-newestWrites):]
+	if m.writes == nil {
+		m.writes = map[string]int{}
+	}
 	if Mutates(r) {
-		m.writes++
+		m.writes[WriteOf(r)]++
 	}
 	if unguarded {
 		m.breaches = append(m.breaches, "7: DELETE "+r.URL.Path+" has no UID precondition")

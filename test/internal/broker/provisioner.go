@@ -77,10 +77,8 @@ type Provisioner struct {
 // nil: all runs succeed. It stops with the test.
 func StartProvisioner(t testing.TB, s *server.Server, guests *Guests, namespace string, script func(instance, attempt string) Act) *Provisioner {
 	t.Helper()
-	if script == nil {
-		script = func(string, string) Act { return Act{} }
-	}
-	p := &Provisioner{server: s, guests: guests, namespace: namespace, script: script, seen: map[types.UID]bool{}}
+	p := &Provisioner{server: s, guests: guests, namespace: namespace, seen: map[types.UID]bool{}}
+	p.Script(script)
 	ctx, cancel := context.WithCancel(context.Background())
 	t.Cleanup(cancel)
 	runs := s.Tekton.TektonV1().PipelineRuns(namespace)
@@ -90,6 +88,16 @@ func StartProvisioner(t testing.TB, s *server.Server, guests *Guests, namespace 
 		}
 	})
 	return p
+}
+
+// Script says what happens to runs from now on. With nil, all succeed.
+func (p *Provisioner) Script(script func(instance, attempt string) Act) {
+	if script == nil {
+		script = func(string, string) Act { return Act{} }
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.script = script
 }
 
 // Intercept leaves the runs for which taken returns true to the test.

@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"sync"
 	"testing"
-	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -44,8 +43,6 @@ type SetOptions struct {
 	Guests *Guests
 	// Clock that all reconcilers decide by; nil gives them the clocks of the product.
 	Clock clock.Clock
-	// LookForKinds is how often kinds that are not served are looked for; zero is the product's pause.
-	LookForKinds time.Duration
 	// SweepDryRun makes the sweep only report.
 	SweepDryRun bool
 	// PullSecrets are the values of --step-pull-secret.
@@ -108,7 +105,7 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 		ctx = injection.WithNamespaceScope(ctx, o.Namespace)
 	}
 	settings := wiring.Settings{
-		Instances:   instance.Config{IngressDomain: Domain, LookForKinds: o.LookForKinds},
+		Instances:   instance.Config{IngressDomain: Domain},
 		PullSecrets: o.PullSecrets, SweepDryRun: o.SweepDryRun, ServerClock: o.Clock,
 	}
 	if o.Guests != nil {

@@ -2,10 +2,12 @@ package server
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
@@ -47,57 +49,49 @@ func Root() string {
 	return "."
 }
 
-func (s *Server) installCRDs(ctx context.Context, withTekton bool) error {
-	directories := []string{filepath.Join(s.Tree, "config")}
+// CRDs reads those of a checkout, and those of the Tekton that go.mod names.
+func CRDs(ctx context.Context, tree string, withTekton bool) (crds []*unstructured.Unstructured, _ error) {
+	directories := []string{filepath.Join(tree, "config")}
 	if withTekton {
 		dir, err := builds.ModuleDir(ctx, Root(), tektonModule)
 		if err != nil {
-			return err
+			return nil, err
 		}
 		directories = append(directories, filepath.Join(dir, "config", "300-crds"))
 	}
-	var names []string
 	for _, dir := range directories {
-		added, err := s.applyCRDs(ctx, dir)
-		if err != nil {
-			return err
+		files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
+		if len(files) == 0 {
+			return nil, errors.Join(fmt.Errorf("no YAML in %s", dir), err)
 		}
-		names = append(names, added...)
+		for _, file := range files {
+			objects, err := ReadFile(file)
+			if err != nil {
+				return nil, err
+			}
+			crds = append(crds, slices.DeleteFunc(objects, func(o *unstructured.Unstructured) bool { return o.GetKind() != "CustomResourceDefinition" })...)
+		}
 	}
-	for _, name := range names {
-		if err := s.waitEstablished(ctx, name); err != nil {
+	return crds, nil
+}
+
+func (s *Server) installCRDs(ctx context.Context, withTekton bool) error {
+	crds, err := CRDs(ctx, s.Tree, withTekton)
+	if err != nil {
+		return err
+	}
+	for _, crd := range crds {
+		withoutConversion(crd)
+		if _, err := s.Dynamic.Resource(crdResource).Create(ctx, crd, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
+			return fmt.Errorf("create CRD %s: %w", crd.GetName(), err)
+		}
+	}
+	for _, crd := range crds {
+		if err := s.waitEstablished(ctx, crd.GetName()); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-func (s *Server) applyCRDs(ctx context.Context, dir string) ([]string, error) {
-	files, err := filepath.Glob(filepath.Join(dir, "*.yaml"))
-	if err != nil {
-		return nil, fmt.Errorf("list %s: %w", dir, err)
-	}
-	if len(files) == 0 {
-		return nil, fmt.Errorf("no YAML in %s", dir)
-	}
-	var names []string
-	for _, file := range files {
-		objects, err := ReadFile(file)
-		if err != nil {
-			return nil, err
-		}
-		for _, crd := range objects {
-			if crd.GetKind() != "CustomResourceDefinition" {
-				continue
-			}
-			withoutConversion(crd)
-			if _, err := s.Dynamic.Resource(crdResource).Create(ctx, crd, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
-				return nil, fmt.Errorf("%s: %w", file, err)
-			}
-			names = append(names, crd.GetName())
-		}
-	}
-	return names, nil
 }
 
 // withoutConversion drops Tekton's conversion webhook: nobody answers it here.

@@ -49,6 +49,9 @@ type Server struct {
 	Dynamic dynamic.Interface
 	// Tree is the checkout whose config/ is installed.
 	Tree string
+	// InMemory is set if the server has no processes. Its Context then ends with its test.
+	InMemory bool
+	Context  context.Context
 
 	names atomic.Int64
 }
@@ -96,14 +99,7 @@ func Start(ctx context.Context, options Options) (*Server, error) {
 	if options.Watcher {
 		config = Fast(control.Watcher)
 	}
-	s := &Server{
-		Server:  control,
-		Kube:    kubernetes.NewForConfigOrDie(config),
-		Guest:   versioned.NewForConfigOrDie(config),
-		Tekton:  tekton.NewForConfigOrDie(config),
-		Dynamic: dynamic.NewForConfigOrDie(config),
-		Tree:    cmp.Or(options.Tree, Root()),
-	}
+	s := newServer(control, config, cmp.Or(options.Tree, Root()))
 	if err := s.installCRDs(ctx, options.Tekton); err != nil {
 		return nil, errors.Join(fmt.Errorf("install CRDs: %w", err), s.Stop())
 	}
@@ -117,6 +113,18 @@ func Start(ctx context.Context, options Options) (*Server, error) {
 		return nil, errors.Join(err, s.Stop())
 	}
 	return s, nil
+}
+
+func newServer(control *apiserver.Server, config *rest.Config, tree string) *Server {
+	return &Server{
+		Server:  control,
+		Kube:    kubernetes.NewForConfigOrDie(config),
+		Guest:   versioned.NewForConfigOrDie(config),
+		Tekton:  tekton.NewForConfigOrDie(config),
+		Dynamic: dynamic.NewForConfigOrDie(config),
+		Tree:    tree,
+		Context: context.Background(),
+	}
 }
 
 // Fast is a copy of a configuration without client-side rate limits: they

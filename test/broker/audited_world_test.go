@@ -1,18 +1,15 @@
-package faults_test
+package broker_test
 
 import (
 	"context"
 	"fmt"
-	"net/http"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -22,39 +19,35 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
-	typed "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
 	"opdev.io/guestcluster/test/internal/server"
 )
 
-const (
-	poolName = "pool"
-	job      = "job"
-	pause    = 100 * time.Millisecond
-)
+// auditedWorld is for tests of faults: it has bystanders, and its invariants are checked.
+func auditedWorld(t testing.TB) *world {
+	t.Helper()
+	w := newWorld(t, nil)
+	w.audit()
+	w.bystanders()
+	return w
+}
 
-// world is one namespace with everything that plays in it, audited from the
-// start. Many of them run side by side on one API server.
-type world struct {
-	t         testing.TB
-	server    *server.Server
-	namespace string
-	guests    *broker.Guests
-	meter     *broker.Meter
-	recorder  *broker.Recorder
-	clock     *skewed
-	tekton    *broker.Provisioner
-	// lab is nil until a scenario creates an inventory.
-	lab *broker.Lab
-	// workload is nil until a scenario creates a Cluster.
-	workload *workload
+// end requires that the writes stop, gives everything back, and requires that nothing is left.
+func (w *world) end() { w.endBy(w.giveBack) }
 
-	pools     typed.ClusterPoolInterface
-	instances typed.ClusterInstanceInterface
-	leases    typed.ClusterLeaseInterface
-
-	mu   sync.Mutex
-	acts func(instance, attempt string) broker.Act
+func (w *world) endBy(giveBack func()) {
+	w.t.Helper()
+	// A reconciler pauses for a second after a conflict. Virtual minutes also show slower loops.
+	quiet := 1200 * time.Millisecond
+	if w.server.InMemory {
+		quiet = 5 * time.Minute
+	}
+	w.rest(quiet)
+	giveBack()
+	if !w.t.Failed() {
+		w.eventually("everything to go", w.left)
+	}
+	w.recorder.ReportSeen(w.t)
 }
 
 // skewed is the real clock, put forward or back.
@@ -80,40 +73,6 @@ func (s *skewed) jump(d time.Duration) {
 	s.off += d
 }
 
-func newWorld(t testing.TB) *world {
-	t.Helper()
-	return newWorldOn(t, shared)
-}
-
-func newWorldOn(t testing.TB, s *server.Server) *world {
-	t.Helper()
-	t = broker.Releasing(t)
-	namespace := s.Namespace(t, map[string]string{guestcluster.EnabledLabel: "true"})
-	api := s.Guest.GuestclusterV1alpha1()
-	w := &world{
-		t: t, server: s, namespace: namespace, guests: broker.NewGuests(t), meter: &broker.Meter{}, clock: &skewed{},
-		pools: api.ClusterPools(namespace), instances: api.ClusterInstances(namespace), leases: api.ClusterLeases(namespace),
-	}
-	w.recorder = broker.Record(t, s, namespace)
-	w.tekton = broker.StartProvisioner(t, s, w.guests, namespace, func(instance, attempt string) broker.Act {
-		w.mu.Lock()
-		defer w.mu.Unlock()
-		if w.acts == nil {
-			return broker.Act{}
-		}
-		return w.acts(instance, attempt)
-	})
-	w.bystanders()
-	return w
-}
-
-// script says what happens to runs from now on.
-func (w *world) script(acts func(instance, attempt string) broker.Act) {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	w.acts = acts
-}
-
 // bystanders look like the product's and are not: label and name alone never
 // prove ownership.
 func (w *world) bystanders() {
@@ -124,19 +83,12 @@ func (w *world) bystanders() {
 	}}
 	ctx, core := w.t.Context(), w.server.Kube.CoreV1()
 	_, err := core.Secrets(w.namespace).Create(ctx, &corev1.Secret{ObjectMeta: meta}, metav1.CreateOptions{})
-	w.must(err)
+	w.succeeds(err)
 	_, err = core.ServiceAccounts(w.namespace).Create(ctx, &corev1.ServiceAccount{ObjectMeta: meta}, metav1.CreateOptions{})
-	w.must(err)
+	w.succeeds(err)
 	_, err = core.Services(w.namespace).Create(ctx, &corev1.Service{ObjectMeta: meta, Spec: corev1.ServiceSpec{
 		ClusterIP: "None", Ports: []corev1.ServicePort{{Port: 6443}}}}, metav1.CreateOptions{})
-	w.must(err)
-}
-
-func (w *world) must(err error) {
-	w.t.Helper()
-	if err != nil {
-		w.t.Fatal(err)
-	}
+	w.succeeds(err)
 }
 
 // mustHappen fails the test at its end unless the returned function was called.
@@ -150,105 +102,7 @@ func (w *world) mustHappen(what string) func() {
 	return func() { happened.Store(true) }
 }
 
-type wrapper = func(http.RoundTripper) http.RoundTripper
-
-// start runs controllers that see nothing but this world; wraps are their faults.
-func (w *world) start(wraps ...wrapper) *broker.Set {
-	w.t.Helper()
-	return broker.StartSet(w.t, w.server.Config, broker.SetOptions{
-		Namespace: w.namespace, Guests: w.guests, Clock: w.clock,
-		Wrap: func(next http.RoundTripper) http.RoundTripper {
-			for _, wrap := range wraps {
-				next = wrap(next)
-			}
-			return w.meter.Wrap(next)
-		},
-	})
-}
-
-// eventually asks again until nothing is missing.
-func (w *world) eventually(what string, missing func(ctx context.Context) string) {
-	w.t.Helper()
-	if lacks := w.tries(broker.Patience, missing); lacks != "" {
-		w.t.Fatalf("waited %s for %s: %s", broker.Patience, what, lacks)
-	}
-}
-
-// tries asks again for a while and says what is missing in the end.
-func (w *world) tries(patience time.Duration, missing func(ctx context.Context) string) string {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	last := ""
-	for {
-		lacks := missing(ctx)
-		switch {
-		case lacks == "":
-			return ""
-		case last == "" || ctx.Err() == nil: // else it only tells that time is over
-			last = lacks
-		}
-		select {
-		case <-ctx.Done():
-			return last
-		case <-time.After(pause):
-		}
-	}
-}
-
-// end gives everything back and proves that nothing is left, that nobody
-// writes any more and that no invariant was ever broken.
-func (w *world) end(quiet time.Duration) {
-	w.t.Helper()
-	w.idle(quiet)
-	ctx := context.Background()
-	w.must(w.leases.DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
-	w.must(w.pools.DeleteCollection(ctx, metav1.DeleteOptions{}, metav1.ListOptions{}))
-	if w.workload != nil {
-		w.deleteCluster()
-	}
-	if w.lab != nil {
-		w.must(w.hostAPI().Inventories(w.namespace).Delete(ctx, broker.InventoryName, metav1.DeleteOptions{}))
-	}
-	w.eventually("everything to go", w.left)
-	if w.meter != nil {
-		for _, b := range w.meter.Breaches() {
-			w.t.Errorf("invariant broken: %s", b)
-		}
-	}
-	w.recorder.ReportSeen(w.t)
-}
-
-// idle is L5: controllers that have nothing to do write nothing.
-func (w *world) idle(quiet time.Duration) {
-	w.t.Helper()
-	if w.meter == nil {
-		w.still(quiet)
-		return
-	}
-	w.eventually(fmt.Sprintf("%s without a write", quiet), func(context.Context) string {
-		if since, writes := w.meter.Quiet(); since < quiet {
-			return fmt.Sprintf("last writes: %s", strings.Join(writes, ", "))
-		}
-		return ""
-	})
-}
-
-// still is idle for controllers whose requests nobody counts: no object changes.
-func (w *world) still(quiet time.Duration) {
-	w.t.Helper()
-	revisions, since := -1, time.Now()
-	w.eventually(fmt.Sprintf("%s without a change", quiet), func(context.Context) string {
-		if now := w.recorder.Revisions(); now != revisions {
-			revisions, since = now, time.Now()
-		}
-		if time.Since(since) < quiet {
-			return fmt.Sprintf("%d revisions", revisions)
-		}
-		return ""
-	})
-}
-
-func ours(group string) bool {
+func isOurs(group string) bool {
 	return group == guestcluster.GroupName || group == infrav1.SchemeGroupVersion.Group
 }
 
@@ -273,11 +127,11 @@ func leftIn(revisions []broker.Revision) string {
 		if older || r.Gone || r.Resource == "events" {
 			continue
 		}
-		if ours(o.GroupVersionKind().Group) {
+		if isOurs(o.GroupVersionKind().Group) {
 			return r.Resource + " " + o.GetName() + " is left"
 		}
 		for _, owner := range o.GetOwnerReferences() {
-			if ours(path.Dir(owner.APIVersion)) || owner.Kind == "PipelineRun" {
+			if isOurs(path.Dir(owner.APIVersion)) || owner.Kind == "PipelineRun" {
 				return fmt.Sprintf("%s %s of %s %s is left", r.Resource, o.GetName(), owner.Kind, owner.Name)
 			}
 		}
@@ -365,59 +219,13 @@ func (w *world) settled(ctx context.Context) string {
 	return lacksPlacement(pools.Items, leases.Items)
 }
 
-func (w *world) pool(maxSize, spares int32) {
+func (w *world) sizedPool(maxSize, spares int32) {
 	w.t.Helper()
 	_, err := w.pools.Create(w.t.Context(), &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: poolName, Labels: small()}, Spec: v1alpha1.ClusterPoolSpec{
 		Type: v1alpha1.TypeCustom, MaxSize: maxSize, WarmSpares: spares, MaxConcurrent: maxSize,
 		Provisioning: &v1alpha1.Provisioning{Pipeline: broker.Pipeline, RetryLimit: 10},
 	}}, metav1.CreateOptions{})
-	w.must(err)
-}
-
-func (w *world) patchPool(patch string) {
-	w.t.Helper()
-	_, err := w.pools.Patch(w.t.Context(), poolName, types.MergePatchType, []byte(patch), metav1.PatchOptions{})
-	w.must(err)
-}
-
-func (w *world) lease(name string, change func(*v1alpha1.ClusterLeaseSpec)) {
-	w.t.Helper()
-	l := &v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: v1alpha1.ClusterLeaseSpec{PoolRef: v1alpha1.PoolReference{Name: poolName}}}
-	if change != nil {
-		change(&l.Spec)
-	}
-	_, err := w.leases.Create(w.t.Context(), l, metav1.CreateOptions{})
-	w.must(err)
-}
-
-func (w *world) release(name string) {
-	w.t.Helper()
-	_, err := w.leases.Patch(w.t.Context(), name, types.MergePatchType, []byte(`{"spec":{"release":true}}`), metav1.PatchOptions{})
-	w.must(err)
-}
-
-func (w *world) deleteLease(name string) {
-	w.t.Helper()
-	w.must(w.leases.Delete(w.t.Context(), name, metav1.DeleteOptions{}))
-}
-
-func (w *world) available(n int32) {
-	w.t.Helper()
-	w.eventually("spares", func(ctx context.Context) string {
-		p, err := w.pools.Get(ctx, poolName, metav1.GetOptions{})
-		if err != nil {
-			return err.Error()
-		}
-		if p.Status.AvailableInstances != n {
-			return fmt.Sprintf("pool status %+v", p.Status)
-		}
-		return ""
-	})
-}
-
-func (w *world) bound(name string) {
-	w.t.Helper()
-	w.eventually("lease "+name+" to be Bound", func(ctx context.Context) string { return w.lacksPhase(ctx, name, v1alpha1.LeaseBound) })
+	w.succeeds(err)
 }
 
 func (w *world) lacksPhase(ctx context.Context, name string, phase v1alpha1.LeasePhase) string {
@@ -445,7 +253,7 @@ func (w *world) lacksEnd(ctx context.Context, reason v1alpha1.Reason) string {
 	return ""
 }
 
-func (w *world) lacksInstances(ctx context.Context, n int) string {
+func (w *world) lacksTotal(ctx context.Context, n int) string {
 	list, err := w.instances.List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return err.Error()
@@ -456,14 +264,7 @@ func (w *world) lacksInstances(ctx context.Context, n int) string {
 	return ""
 }
 
-// skip lets time pass and wakes whatever may wait for it.
-func (w *world) skip(d time.Duration) {
-	w.t.Helper()
-	w.clock.jump(d)
-	w.wake()
-}
-
-func (w *world) wake() {
+func (w *world) wakeAll() {
 	ctx := context.Background()
 	patch := []byte(fmt.Sprintf(`{"metadata":{"annotations":{"test/wake":%q}}}`, w.server.Name("w")))
 	pools, _ := w.pools.List(ctx, metav1.ListOptions{})
@@ -480,16 +281,17 @@ func (w *world) wake() {
 	}
 }
 
-// holder makes a PipelineRun that a lease can serve.
-func (w *world) holder(name string) *v1alpha1.HolderReference {
-	w.t.Helper()
-	run := &pipelinev1.PipelineRun{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: pipelinev1.PipelineRunSpec{PipelineRef: &pipelinev1.PipelineRef{Name: "ci"}}}
-	run, err := w.server.Tekton.TektonV1().PipelineRuns(w.namespace).Create(w.t.Context(), run, metav1.CreateOptions{})
-	w.must(err)
-	return &v1alpha1.HolderReference{APIVersion: "tekton.dev/v1", Kind: "PipelineRun", Name: name, UID: run.UID}
-}
-
 func (w *world) removeHolder(name string) {
 	w.t.Helper()
-	w.must(w.server.Tekton.TektonV1().PipelineRuns(w.namespace).Delete(w.t.Context(), name, metav1.DeleteOptions{}))
+	w.succeeds(w.server.Tekton.TektonV1().PipelineRuns(w.namespace).Delete(w.t.Context(), name, metav1.DeleteOptions{}))
+}
+
+// skip lets time pass: virtual time, or else that of a skewed clock.
+func (w *world) skip(d time.Duration) {
+	if clock, ok := w.clock.(*skewed); ok {
+		clock.jump(d)
+		w.wakeAll()
+		return
+	}
+	time.Sleep(d)
 }

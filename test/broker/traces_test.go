@@ -1,4 +1,4 @@
-package faults_test
+package broker_test
 
 import (
 	"context"
@@ -17,11 +17,11 @@ import (
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
-// TestRandomTraces plays random steps of users, runs and faults against one
+// TestFaultsInRandomTraces plays random steps of users, runs and faults against one
 // or two pools and then wants rest, order and an audit without a breach. A failing
 // trace is shrunk; rapid prints its seed and how to repeat it.
 // Public reports: R14.
-func TestRandomTraces(t *testing.T) {
+func TestFaultsInRandomTraces(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
 	soak, err := time.ParseDuration(os.Getenv("SOAK"))
@@ -29,7 +29,7 @@ func TestRandomTraces(t *testing.T) {
 		t.Run(fmt.Sprint("worker ", worker), func(t *testing.T) {
 			t.Parallel()
 			for {
-				rapid.Check(t, trace(t))
+				rapid.Check(t, func(r *rapid.T) { rapid.SyncTest(r, trace(t)) })
 				if err != nil || time.Since(began) > soak {
 					return
 				}
@@ -38,23 +38,16 @@ func TestRandomTraces(t *testing.T) {
 	}
 }
 
-// traceWorkers share the traces, because a trace mostly waits and rapid runs one at a time.
-const traceWorkers = 5
-
 func trace(t *testing.T) func(*rapid.T) {
 	return func(r *rapid.T) {
 		broker.Tried.Traces.Add(1)
-		var cleanups []func()
-		w := newWorld(cleaner{T: t, fails: r, cleanups: &cleanups})
-		defer func() {
-			for _, f := range slices.Backward(cleanups) {
-				f()
-			}
-		}()
+		own := traceTest{t, r}
+		w := newWorldOn(own, broker.InMemory(own), nil)
+		w.audit()
+		w.bystanders()
 		m := &model{w: w, size: rapid.Int32Range(1, largest).Draw(r, "maxSize"), held: map[string]string{}}
-		w.script(m.act)
 		m.sets = append(m.sets, w.start())
-		w.pool(m.size, rapid.Int32Range(0, m.size).Draw(r, "warmSpares"))
+		w.sizedPool(m.size, rapid.Int32Range(0, m.size).Draw(r, "warmSpares"))
 		r.Repeat(map[string]func(*rapid.T){
 			"lease": m.lease, "release": m.release, "delete": m.deleteLease, "extend": m.extend, "holder ends": m.holderEnds,
 			"edit pool": m.editPool, "resize": m.resize, "pause": m.pause, "runs": m.changeRuns, "vanish": m.vanish,
@@ -65,19 +58,19 @@ func trace(t *testing.T) func(*rapid.T) {
 	}
 }
 
-// cleaner lets a world live for one trace inside a test.
-type cleaner struct {
+// traceTest lets a world live for one trace inside a test.
+type traceTest struct {
 	*testing.T
-	fails    *rapid.T
-	cleanups *[]func()
+	trace *rapid.T
 }
 
-func (c cleaner) Cleanup(f func())             { *c.cleanups = append(*c.cleanups, f) }
-func (c cleaner) Fatal(args ...any)            { c.fails.Fatal(args...) }
-func (c cleaner) Fatalf(text string, a ...any) { c.fails.Fatalf(text, a...) }
-func (c cleaner) Error(args ...any)            { c.fails.Error(args...) }
-func (c cleaner) Errorf(text string, a ...any) { c.fails.Errorf(text, a...) }
-func (c cleaner) Failed() bool                 { return c.fails.Failed() }
+func (t traceTest) Cleanup(f func())             { t.trace.Cleanup(f) }
+func (t traceTest) Context() context.Context     { return t.trace.Context() }
+func (t traceTest) Fatal(args ...any)            { t.trace.Fatal(args...) }
+func (t traceTest) Fatalf(text string, a ...any) { t.trace.Fatalf(text, a...) }
+func (t traceTest) Error(args ...any)            { t.trace.Error(args...) }
+func (t traceTest) Errorf(text string, a ...any) { t.trace.Errorf(text, a...) }
+func (t traceTest) Failed() bool                 { return t.trace.Failed() }
 
 // model is what the steps may refer to.
 type model struct {
@@ -88,17 +81,14 @@ type model struct {
 	secondSize int32
 	next       int
 	// held are the leases that nobody gave back, each with its holder or none.
-	held  map[string]string
-	sets  []*broker.Set
-	shape broker.Act
+	held map[string]string
+	sets []*broker.Set
 }
 
 const (
 	mostLeases = 5
 	largest    = 3
 )
-
-func (m *model) act(string, string) broker.Act { return m.shape }
 
 func (m *model) lease(r *rapid.T) {
 	if len(m.held) >= mostLeases {
@@ -117,7 +107,7 @@ func (m *model) lease(r *rapid.T) {
 			s.TTL = &v1alpha1.Duration{Duration: metav1.Duration{Duration: time.Duration(minutes) * time.Minute}}
 		}
 		if rapid.Bool().Draw(r, "has a hold") {
-			s.HoldOnFailure = apiDuration(holdFor)
+			s.HoldOnFailure = duration(holdFor)
 		}
 		if rapid.Bool().Draw(r, "has a heartbeat") {
 			withHeartbeat(s)
@@ -168,25 +158,27 @@ func (m *model) deleteLease(r *rapid.T) {
 func (m *model) extend(r *rapid.T) {
 	name := m.some(r)
 	hours := rapid.IntRange(1, 3).Draw(r, "hours")
-	// A shorter one is refused: that is the API server's to say.
+	if l, err := m.w.leases.Get(context.Background(), name, metav1.GetOptions{}); err == nil && l.Spec.TTL != nil {
+		hours = max(hours, int(l.Spec.TTL.Hours())) // the CRD refuses a shorter one
+	}
 	_, _ = m.w.leases.Patch(context.Background(), name, types.MergePatchType, []byte(fmt.Sprintf(`{"spec":{"ttl":"%dh"}}`, hours)), metav1.PatchOptions{})
 }
 
 func (m *model) editPool(r *rapid.T) {
-	// More than maxSize is refused: that is the API server's to say.
-	_, _ = m.w.pools.Patch(context.Background(), poolName, types.MergePatchType,
-		[]byte(fmt.Sprintf(`{"spec":{"warmSpares":%d}}`, rapid.Int32Range(0, m.size).Draw(r, "warmSpares"))), metav1.PatchOptions{})
+	pool, err := m.w.pools.Get(context.Background(), poolName, metav1.GetOptions{})
+	m.w.succeeds(err)
+	m.w.editPool(poolName, fmt.Sprintf(`{"spec":{"warmSpares":%d}}`, rapid.Int32Range(0, pool.Spec.MaxSize).Draw(r, "warmSpares")))
 }
 
 // resize also takes slots away that are in use.
 func (m *model) resize(r *rapid.T) {
 	size := rapid.Int32Range(1, largest).Draw(r, "maxSize")
 	m.size = max(m.size, size)
-	m.w.patchPool(fmt.Sprintf(`{"spec":{"maxSize":%d,"warmSpares":%d}}`, size, rapid.Int32Range(0, size).Draw(r, "warmSpares")))
+	m.w.editPool(poolName, fmt.Sprintf(`{"spec":{"maxSize":%d,"warmSpares":%d}}`, size, rapid.Int32Range(0, size).Draw(r, "warmSpares")))
 }
 
 func (m *model) pause(r *rapid.T) {
-	m.w.patchPool(fmt.Sprintf(`{"spec":{"paused":%t}}`, rapid.Bool().Draw(r, "paused")))
+	m.w.editPool(poolName, fmt.Sprintf(`{"spec":{"paused":%t}}`, rapid.Bool().Draw(r, "paused")))
 }
 
 // timePasses lets leases expire, spares get old and runs time out.
@@ -198,13 +190,13 @@ func (m *model) changeRuns(r *rapid.T) {
 	shape := rapid.SampledFrom([]broker.Act{
 		{}, {}, {Delay: 200 * time.Millisecond}, {Delete: true}, {Cancel: true}, {Fail: true, ExitCode: 11, Message: "no room"},
 	}).Draw(r, "runs")
-	m.w.script(func(string, string) broker.Act { return shape })
+	m.w.tekton.Script(func(string, string) broker.Act { return shape })
 }
 
 // vanish: a person deletes an instance, leased or not.
 func (m *model) vanish(r *rapid.T) {
 	list, err := m.w.instances.List(context.Background(), metav1.ListOptions{})
-	m.w.must(err)
+	m.w.succeeds(err)
 	if len(list.Items) == 0 {
 		r.Skip("no instance")
 	}
@@ -249,31 +241,23 @@ func (m *model) wait(r *rapid.T) {
 // rest: faults stop, and within patience all is as the pool and leases say.
 func (m *model) rest() {
 	w := m.w
-	w.script(nil)
-	// Runs get the server's times and time is skipped below: none may be out of it.
-	w.patchPool(`{"spec":{"paused":false,"provisioning":{"timeout":"1000h"}}}`)
+	w.tekton.Script(nil)
+	w.editPool(poolName, `{"spec":{"paused":false}}`)
 	w.patchSecond(`{"spec":{"paused":false}}`)
 	m.restart(nil)
-	var skipped time.Time
-	var gap time.Duration
-	w.eventually("rest", func(ctx context.Context) string {
-		lacks := w.settled(ctx)
-		if lacks != "" && time.Since(skipped) > gap {
-			// Time heals what waits for the breaker or for an hour to pass. The gaps grow, because a
-			// skip makes the status write of a running reconcile conflict and outdates its probe.
-			w.skip(10 * time.Minute)
-			skipped, gap = time.Now(), gap+pause/2
-		}
-		return lacks
-	})
-	w.idle(briefly)
+	// Time heals what waits for the breaker, or for a failed instance to be deleted.
+	for wait := time.Second; wait < 2*time.Hour && w.settled(context.Background()) != ""; wait *= 2 {
+		time.Sleep(wait)
+	}
+	w.eventually("rest", w.settled)
+	w.rest(time.Second)
 	if _, err := w.recorder.Until(context.Background()); err != nil {
 		w.t.Fatal(err)
 	}
 	if text := linearizable(w.recorder.History(), int(m.size+m.secondSize)); text != "" {
 		w.t.Errorf("invariant broken: %s", text)
 	}
-	w.end(briefly)
+	w.end()
 }
 
 // step is an acquire or a release of one token; tokens are instance UIDs.

@@ -1,4 +1,4 @@
-package faults_test
+package broker_test
 
 import (
 	"context"
@@ -31,20 +31,20 @@ func bySelector(s *v1alpha1.ClusterLeaseSpec) {
 func (w *world) createSecond(spares int32) error {
 	_, err := w.pools.Create(context.Background(), &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: secondPool, Labels: small()}, Spec: v1alpha1.ClusterPoolSpec{
 		Type: v1alpha1.TypeCustom, MaxSize: 1, WarmSpares: spares, MaxConcurrent: 1,
-		Provisioning: &v1alpha1.Provisioning{Pipeline: broker.Pipeline, RetryLimit: 10, Timeout: apiDuration(1000 * time.Hour)},
+		Provisioning: &v1alpha1.Provisioning{Pipeline: broker.Pipeline, RetryLimit: 10},
 	}}, metav1.CreateOptions{})
 	return err
 }
 
 func (w *world) patchSecond(patch string) {
 	if _, err := w.pools.Patch(context.Background(), secondPool, types.MergePatchType, []byte(patch), metav1.PatchOptions{}); !apierrors.IsNotFound(err) {
-		w.must(err)
+		w.succeeds(err)
 	}
 }
 
 func (w *world) twoWarmPools() {
-	w.pool(1, 1)
-	w.must(w.createSecond(1))
+	w.sizedPool(1, 1)
+	w.succeeds(w.createSecond(1))
 	w.available(1)
 	broker.Await(w.t, w.pools, secondPool, func(p *v1alpha1.ClusterPool, _ bool) string {
 		if p.Status.AvailableInstances == 0 {
@@ -59,24 +59,24 @@ func boundBeside(instances int) func(context.Context, *world) string {
 		if lacks := w.lacksPhase(ctx, job, v1alpha1.LeaseBound); lacks != "" {
 			return lacks
 		}
-		return w.lacksInstances(ctx, instances)
+		return w.lacksTotal(ctx, instances)
 	}
 }
 
 var (
-	selectorSpare = scenario{name: "selector takes a spare", prepare: (*world).twoWarmPools,
+	selectorSpare = story[*world]{name: "selector takes a spare", prepare: (*world).twoWarmPools,
 		begin: func(w *world) { w.lease(job, bySelector) }, missing: boundBeside(2)}
-	selectorDemand = scenario{name: "selector causes one cluster", prepare: func(w *world) { w.pool(1, 0); w.must(w.createSecond(0)) },
+	selectorDemand = story[*world]{name: "selector causes one cluster", prepare: func(w *world) { w.sizedPool(1, 0); w.succeeds(w.createSecond(0)) },
 		begin: func(w *world) { w.lease(job, bySelector) }, missing: boundBeside(1)}
-	selectorMove = scenario{name: "selector leaves a deleted pool", prepare: func(w *world) {
-		w.pool(1, 0)
-		w.patchPool(`{"spec":{"paused":true}}`)
+	selectorMove = story[*world]{name: "selector leaves a deleted pool", prepare: func(w *world) {
+		w.sizedPool(1, 0)
+		w.editPool(poolName, `{"spec":{"paused":true}}`)
 		w.lease(job, bySelector)
 		w.eventually("the lease to wait", func(ctx context.Context) string { return w.lacksPhase(ctx, job, v1alpha1.LeasePending) })
 	},
 		begin: func(w *world) {
-			w.must(w.pools.Delete(w.t.Context(), poolName, metav1.DeleteOptions{}))
-			w.must(w.createSecond(0))
+			w.succeeds(w.pools.Delete(w.t.Context(), poolName, metav1.DeleteOptions{}))
+			w.succeeds(w.createSecond(0))
 		},
 		missing: boundBeside(1)}
 )
@@ -103,7 +103,7 @@ func (m *model) changeSecond(r *rapid.T) {
 	case "create":
 		m.secondSize = 1
 		if err := m.w.createSecond(rapid.Int32Range(0, 1).Draw(r, "warmSpares")); !apierrors.IsAlreadyExists(err) {
-			m.w.must(err)
+			m.w.succeeds(err)
 		}
 	case "pause":
 		m.w.patchSecond(fmt.Sprintf(`{"spec":{"paused":%t}}`, rapid.Bool().Draw(r, "paused")))
@@ -117,33 +117,34 @@ func (m *model) changeSecond(r *rapid.T) {
 // TestTwoPoolsOneSelector lets two processes, each of which sees one pool, reserve
 // a spare for the same lease. Both writes are on their way before the first one arrives.
 func TestTwoPoolsOneSelector(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.recorder.TwoAtOnce()
-	arrive, told, underway := make(chan struct{}), make(chan struct{}), make(chan struct{}, 2)
-	letArrive, tell := sync.OnceFunc(func() { close(arrive) }), sync.OnceFunc(func() { close(told) })
-	defer tell()
-	defer letArrive()
-	for _, hidden := range []string{poolName, secondPool} {
-		w.start(broker.Withhold(func(resource, name string) bool {
-			return (resource == "clusterpools" || resource == "clusterinstances") && strings.HasPrefix(name, hidden)
-		}, told), reservationsWait(underway, arrive))
-	}
-	w.twoWarmPools()
-	w.lease(job, bySelector)
-	for range 2 {
-		select {
-		case <-underway:
-		case <-time.After(broker.Patience):
-			t.Fatal("two processes were to reserve a spare, and not both have")
+	inMemory(t, func(t *testing.T) {
+		w := auditedWorld(t)
+		w.recorder.TwoAtOnce()
+		arrive, told, underway := make(chan struct{}), make(chan struct{}), make(chan struct{}, 2)
+		letArrive, tell := sync.OnceFunc(func() { close(arrive) }), sync.OnceFunc(func() { close(told) })
+		defer tell()
+		defer letArrive()
+		for _, hidden := range []string{poolName, secondPool} {
+			w.start(broker.Withhold(func(resource, name string) bool {
+				return (resource == "clusterpools" || resource == "clusterinstances") && strings.HasPrefix(name, hidden)
+			}, told), reservationsWait(underway, arrive))
 		}
-	}
-	letArrive()
-	w.bound(job)
-	w.idle(briefly)
-	tell()
-	w.eventually("rest", w.settled)
-	w.end(briefly)
+		w.twoWarmPools()
+		w.lease(job, bySelector)
+		for range 2 {
+			select {
+			case <-underway:
+			case <-time.After(broker.Patience):
+				t.Fatal("two processes were to reserve a spare, and not both have")
+			}
+		}
+		letArrive()
+		w.bound(job)
+		w.rest(time.Second)
+		tell()
+		w.eventually("rest", w.settled)
+		w.end()
+	})
 }
 
 // reservationsWait tells of the first reservation of a process and lets none arrive before time.

@@ -1,10 +1,7 @@
-package faults_test
+package broker_test
 
 import (
 	"context"
-	"net/http"
-	"strings"
-	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
@@ -17,20 +14,20 @@ import (
 func (w *world) externalPool(spares int32) {
 	w.t.Helper()
 	setup, err := server.Parse(broker.HookPipeline(w.namespace, "install"))
-	w.must(err)
-	w.must(w.server.Apply(w.t.Context(), setup))
+	w.succeeds(err)
+	w.succeeds(w.server.Apply(w.t.Context(), setup))
 	_, err = w.pools.Create(w.t.Context(), &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: poolName}, Spec: v1alpha1.ClusterPoolSpec{
 		Type: v1alpha1.TypeCustom, MaxSize: 1, MaxConcurrent: 1, WarmSpares: spares,
 		Provisioning: &v1alpha1.Provisioning{Pipeline: broker.Pipeline, DeprovisionPipeline: broker.DeprovisionPipeline},
 		Template: v1alpha1.ClusterTemplate{
 			Exposure: &v1alpha1.Exposure{Type: v1alpha1.ExposureExternal}, Setup: &v1alpha1.SetupPipeline{Pipeline: "install"}},
 	}}, metav1.CreateOptions{})
-	w.must(err)
+	w.succeeds(err)
 }
 
 // failOnce fails the first run of this attempt.
 func (w *world) failOnce(attempt string) {
-	w.script(func(_, current string) broker.Act {
+	w.tekton.Script(func(_, current string) broker.Act {
 		if current != attempt {
 			return broker.Act{}
 		}
@@ -39,7 +36,7 @@ func (w *world) failOnce(attempt string) {
 	})
 }
 
-var deprovisionRetry = scenario{
+var deprovisionRetry = story[*world]{
 	name: "deprovision retry",
 	prepare: func(w *world) {
 		w.failOnce("deprovision-0")
@@ -49,7 +46,7 @@ var deprovisionRetry = scenario{
 	},
 	begin: func(w *world) { w.release(job) },
 	missing: func(ctx context.Context, w *world) string {
-		if i, err := w.instances.Get(ctx, poolName+"-0", metav1.GetOptions{}); err == nil && i.Status.Deprovision != nil {
+		if i, err := w.instances.Get(ctx, poolName+"-0", metav1.GetOptions{}); err == nil && i.Status.Deprovision != nil && !w.server.InMemory {
 			if at := i.Status.Deprovision.NextAttemptTime; at != nil && at.After(w.clock.Now()) {
 				w.skip(at.Sub(w.clock.Now()))
 			}
@@ -58,25 +55,9 @@ var deprovisionRetry = scenario{
 	},
 }
 
-// TestEveryWriteOfADeprovisionFails selects the writes by content. The sample has one way for each.
-func TestEveryWriteOfADeprovisionFails(t *testing.T) {
-	t.Parallel()
-	failEach(t, 1, []write{
-		{"grant the state", deprovisionRetry, writeOf("/rolebindings", "-deprovision")},
-		{"first run", deprovisionRetry, writeOf("/pipelineruns", `-deprovision-0"`)},
-		{"record the failure", deprovisionRetry, writeOf("/clusterinstances/", `"nextAttemptTime":`)},
-		{"second run", deprovisionRetry, writeOf("/pipelineruns", `-deprovision-1"`)},
-		{"record the success", deprovisionRetry, writeOf("/clusterinstances/", `"completionTime":`)},
-		{"delete the state", deprovisionRetry, func(r *http.Request) bool {
-			return r.Method == http.MethodDelete && strings.HasSuffix(r.URL.Path, "-state")
-		}},
-		{"remove the finalizer", deprovisionRetry, writeOf("/clusterinstances/", `"finalizers":[]`)},
-	})
-}
-
 // The first instance is deprovisioned after its failure, and the second is set up.
-var externalFailure = scenario{
+var externalFailure = story[*world]{
 	name:    "external failure",
 	begin:   func(w *world) { w.failOnce("0"); w.externalPool(1) },
-	missing: func(ctx context.Context, w *world) string { return w.lacksInstances(ctx, 1) },
+	missing: func(ctx context.Context, w *world) string { return w.lacksTotal(ctx, 1) },
 }

@@ -1,4 +1,6 @@
-package faults_test
+//go:build integration && linux
+
+package broker_test
 
 import (
 	"bytes"
@@ -11,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
@@ -79,9 +82,10 @@ type factory struct {
 
 func (p *plant) open(t *testing.T) *factory {
 	t.Helper()
-	w := newWorldOn(t, p.Server)
-	w.meter = nil
-	w.must(process.Allow(t.Context(), p.Server, w.namespace))
+	w := newWorldOn(t, p.Server, nil)
+	w.audit()
+	w.bystanders()
+	w.succeeds(process.Allow(t.Context(), p.Server, w.namespace))
 	return &factory{w, p}
 }
 
@@ -171,7 +175,7 @@ func (c *crowd) use(name string) {
 		func(ctx context.Context) string { return c.lacksPhase(ctx, name, v1alpha1.LeaseReleased) },
 	}
 	for _, step := range steps {
-		if lacks := c.tries(2*broker.Patience, step); lacks != "" {
+		if lacks := tries(2*broker.Patience, step); lacks != "" {
 			c.t.Errorf("user of lease %s: %s", name, lacks)
 			return
 		}
@@ -200,7 +204,12 @@ func (c *crowd) leave() {
 	if text := linearizable(c.recorder.History(), users); text != "" {
 		c.t.Errorf("invariant broken: %s", text)
 	}
-	c.end(briefly)
+	c.eventually("a second without a change", func(context.Context) string { // the meter does not see a process
+		before := c.recorder.Revisions()
+		time.Sleep(time.Second)
+		return cmp.Diff(before, c.recorder.Revisions())
+	})
+	c.end()
 }
 
 // rounds is how often a fault strikes.
@@ -218,31 +227,31 @@ var processFaults = []struct {
 	strike func(f *factory, c *crowd)
 }{
 	{"API server restarts", func(f *factory, _ *crowd) {
-		f.must(f.server.Restart(f.t.Context(), apiserver.APIServer, f.plant.moments(2*time.Second)))
+		f.succeeds(f.server.Restart(f.t.Context(), apiserver.APIServer, f.plant.moments(2*time.Second)))
 	}},
 	{"etcd restarts", func(f *factory, _ *crowd) {
-		f.must(f.server.Restart(f.t.Context(), apiserver.Etcd, f.plant.moments(2*time.Second)))
+		f.succeeds(f.server.Restart(f.t.Context(), apiserver.Etcd, f.plant.moments(2*time.Second)))
 	}},
 	{"rights are taken away", func(f *factory, _ *crowd) {
 		bindings := f.server.Kube.RbacV1().ClusterRoleBindings()
 		binding, err := bindings.Get(f.t.Context(), process.Account, metav1.GetOptions{})
-		f.must(err)
-		f.must(bindings.Delete(f.t.Context(), process.Account, metav1.DeleteOptions{}))
+		f.succeeds(err)
+		f.succeeds(bindings.Delete(f.t.Context(), process.Account, metav1.DeleteOptions{}))
 		time.Sleep(missingFor()) // how long the fault lasts
 		binding.ObjectMeta = metav1.ObjectMeta{Name: process.Account, Labels: binding.Labels}
 		_, err = bindings.Create(f.t.Context(), binding, metav1.CreateOptions{})
-		f.must(err)
+		f.succeeds(err)
 	}},
 	{"kinds of KubeVirt are removed", func(f *factory, _ *crowd) {
 		kinds, err := process.VirtualKinds()
-		f.must(err)
+		f.succeeds(err)
 		f.remove(kinds, func() { time.Sleep(missingFor()) })
 	}},
 	{"kinds of Tekton are removed", func(f *factory, _ *crowd) {
 		// Release needs no Tekton.
 		f.lease(job, nil)
 		f.bound(job)
-		f.remove(f.tekton(), func() {
+		f.remove(f.tektonKinds(), func() {
 			f.release(job)
 			f.eventually("the end without Tekton", func(ctx context.Context) string { return f.lacksEnd(ctx, v1alpha1.ReasonReleased) })
 		})
@@ -264,13 +273,13 @@ func (p *plant) moments(most time.Duration) time.Duration {
 
 var kindsOfKinds = schema.GroupVersionResource{Group: "apiextensions.k8s.io", Version: "v1", Resource: "customresourcedefinitions"}
 
-// tekton are the kinds of Tekton whose objects the controller watches.
-func (f *factory) tekton() []*unstructured.Unstructured {
+// tektonKinds are the kinds of Tekton whose objects the controller watches.
+func (f *factory) tektonKinds() []*unstructured.Unstructured {
 	f.t.Helper()
 	var kinds []*unstructured.Unstructured
 	for _, name := range []string{"pipelineruns.tekton.dev", "taskruns.tekton.dev", "customruns.tekton.dev"} {
 		kind, err := f.server.Dynamic.Resource(kindsOfKinds).Get(f.t.Context(), name, metav1.GetOptions{})
-		f.must(err)
+		f.succeeds(err)
 		kinds = append(kinds, &unstructured.Unstructured{Object: map[string]any{
 			"apiVersion": kind.GetAPIVersion(), "kind": kind.GetKind(), "metadata": map[string]any{"name": name}, "spec": kind.Object["spec"]}})
 	}
@@ -282,7 +291,7 @@ func (f *factory) remove(kinds []*unstructured.Unstructured, meanwhile func()) {
 	f.t.Helper()
 	client := f.server.Dynamic.Resource(kindsOfKinds)
 	for _, kind := range kinds {
-		f.must(client.Delete(f.t.Context(), kind.GetName(), metav1.DeleteOptions{}))
+		f.succeeds(client.Delete(f.t.Context(), kind.GetName(), metav1.DeleteOptions{}))
 	}
 	for _, kind := range kinds {
 		f.eventually(kind.GetName()+" to go", func(ctx context.Context) string {
@@ -294,7 +303,7 @@ func (f *factory) remove(kinds []*unstructured.Unstructured, meanwhile func()) {
 	}
 	meanwhile()
 	for _, kind := range kinds {
-		f.must(f.server.Apply(f.t.Context(), kind))
+		f.succeeds(f.server.Apply(f.t.Context(), kind))
 	}
 }
 
@@ -310,7 +319,7 @@ func TestRealController(t *testing.T) {
 		t.Run(fault.name, func(t *testing.T) {
 			f := p.open(t)
 			controller := f.run("only")
-			f.pool(users+1, 1)
+			f.sizedPool(users+1, 1)
 			c := f.crowd()
 			for range rounds() {
 				c.goesOn("before the fault")
@@ -334,7 +343,7 @@ func (p *plant) leaderStops(t *testing.T) {
 	f.recorder.TwoAtOnce()
 	leader, other := "first", "second"
 	processes := map[string]*process.Process{leader: f.run(leader)}
-	f.pool(users+1, 1)
+	f.sizedPool(users+1, 1)
 	f.leads(leader)
 	processes[other] = f.run(other)
 	c := f.crowd()
@@ -357,7 +366,7 @@ func (p *plant) leaderStops(t *testing.T) {
 func (p *plant) killed(t *testing.T) {
 	f := p.open(t)
 	controller := f.run("only")
-	f.pool(users+1, 1)
+	f.sizedPool(users+1, 1)
 	c := f.crowd()
 	for range 2 * rounds() {
 		f.moment()
@@ -373,11 +382,11 @@ func (p *plant) killed(t *testing.T) {
 func (p *plant) startedWithoutTekton(t *testing.T) {
 	f := p.open(t)
 	controller := f.run("only")
-	f.pool(users+1, 0)
+	f.sizedPool(users+1, 0)
 	f.lease(job, nil)
 	f.bound(job)
 	controller.Kill()
-	f.remove(f.tekton(), func() {
+	f.remove(f.tektonKinds(), func() {
 		controller = f.run("only")
 		f.release(job)
 		f.eventually("the end without Tekton", func(ctx context.Context) string { return f.lacksEnd(ctx, v1alpha1.ReasonReleased) })
@@ -388,7 +397,7 @@ func (p *plant) startedWithoutTekton(t *testing.T) {
 	c.leave()
 
 	log, err := os.ReadFile(controller.Log())
-	f.must(err)
+	f.succeeds(err)
 	if !bytes.Contains(log, []byte(`"reason":"InstanceBound"`)) || bytes.Contains(log, []byte("Reconcile succeeded")) {
 		t.Error("the log lacks decisions, or has a line for each reconcile")
 	}

@@ -1,4 +1,4 @@
-package faults_test
+package broker_test
 
 import (
 	"cmp"
@@ -20,6 +20,7 @@ func selectedScenarios(t *testing.T) []scenario {
 // part deals the scenarios out in turn, because neighbours have similar sizes.
 func part(text string) (selected []scenario, _ error) {
 	var number, count int
+	scenarios := scenarios()
 	if _, err := fmt.Sscanf(text+"\n", "%d/%d\n", &number, &count); err != nil || number < 1 || number > count || count > len(scenarios) {
 		return nil, fmt.Errorf("FAULTS_PART is %q: use a number and a count of at most %d, such as 2/3", text, len(scenarios))
 	}
@@ -30,6 +31,7 @@ func part(text string) (selected []scenario, _ error) {
 }
 
 func TestPartsHaveEachScenarioOnce(t *testing.T) {
+	scenarios := scenarios()
 	for count := 1; count <= len(scenarios); count++ {
 		seen := map[string]int{}
 		for number := 1; number <= count; number++ {

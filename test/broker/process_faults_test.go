@@ -1,6 +1,7 @@
-package faults_test
+package broker_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -19,11 +20,7 @@ import (
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
-const (
-	// quietLong is the window of L5.
-	quietLong = 10 * time.Second
-	lives     = 6
-)
+const lives = 6
 
 // serveMany makes leases, and releases each when it is Bound, until all were served.
 func (w *world) serveMany(n int) {
@@ -66,16 +63,17 @@ func (w *world) serveMany(n int) {
 // TestTwoControllersAtOnce lets two processes that both think they lead serve
 // the same leases, one of them with late news of instances.
 func TestTwoControllersAtOnce(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	late := w.delayed("clusterinstances", 300*time.Millisecond)
-	w.recorder.TwoAtOnce()
-	w.start()
-	w.start(late)
-	w.pool(2, 2)
-	w.serveMany(lives)
-	w.eventually("rest", w.settled)
-	w.end(quietLong)
+	inMemory(t, func(t *testing.T) {
+		w := auditedWorld(t)
+		late := w.delayed("clusterinstances", 300*time.Millisecond)
+		w.recorder.TwoAtOnce()
+		w.start()
+		w.start(late)
+		w.sizedPool(2, 2)
+		w.serveMany(lives)
+		w.eventually("rest", w.settled)
+		w.end()
+	})
 }
 
 // TestTwoBindersOneInstance lets two processes announce and claim the same
@@ -83,57 +81,58 @@ func TestTwoControllersAtOnce(t *testing.T) {
 // instances. Both claims are on their way before the first one arrives.
 // Public reports: R33.
 func TestTwoBindersOneInstance(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	w.recorder.TwoAtOnce()
-	first := w.start()
-	w.pool(2, 2)
-	w.available(2)
-	first.Stop()
-	arrive, told := make(chan struct{}), make(chan struct{})
-	letArrive, tell := sync.OnceFunc(func() { close(arrive) }), sync.OnceFunc(func() { close(told) })
-	defer tell()
-	defer letArrive()
-	blind := func(lease string) wrapper {
-		return broker.Withhold(func(resource, name string) bool {
-			return resource == "clusterinstances" || (resource == "clusterleases" && name == lease)
-		}, told)
-	}
-	underway := make(chan struct{}, 2)
-	w.start(blind("b"), claimsWait(underway, arrive))
-	w.start(blind("a"), claimsWait(underway, arrive))
-	w.lease("a", nil)
-	w.lease("b", nil)
-	for range 2 {
-		select {
-		case <-underway:
-		case <-time.After(broker.Patience):
-			t.Fatal("two processes were to claim, not both have")
+	inMemory(t, func(t *testing.T) {
+		w := auditedWorld(t)
+		w.recorder.TwoAtOnce()
+		first := w.start()
+		w.sizedPool(2, 2)
+		w.available(2)
+		first.Stop()
+		arrive, told := make(chan struct{}), make(chan struct{})
+		letArrive, tell := sync.OnceFunc(func() { close(arrive) }), sync.OnceFunc(func() { close(told) })
+		defer tell()
+		defer letArrive()
+		blind := func(lease string) wrapper {
+			return broker.Withhold(func(resource, name string) bool {
+				return resource == "clusterinstances" || (resource == "clusterleases" && name == lease)
+			}, told)
 		}
-	}
-	claiming := w.leaseVersions(t.Context())
-	letArrive()
-	// Who lost must find its own way back before anybody else can help.
-	w.eventually("the end of both claims", func(ctx context.Context) string {
-		now := w.leaseVersions(ctx)
-		for name, version := range claiming {
-			if now[name] == version {
-				return "lease " + name + " still claims"
+		underway := make(chan struct{}, 2)
+		w.start(blind("b"), claimsWait(underway, arrive))
+		w.start(blind("a"), claimsWait(underway, arrive))
+		w.lease("a", nil)
+		w.lease("b", nil)
+		for range 2 {
+			select {
+			case <-underway:
+			case <-time.After(broker.Patience):
+				t.Fatal("two processes were to claim, not both have")
 			}
 		}
-		return ""
+		claiming := w.leaseVersions(t.Context())
+		letArrive()
+		// Who lost must find its own way back before anybody else can help.
+		w.eventually("the end of both claims", func(ctx context.Context) string {
+			now := w.leaseVersions(ctx)
+			for name, version := range claiming {
+				if now[name] == version {
+					return "lease " + name + " still claims"
+				}
+			}
+			return ""
+		})
+		tell()
+		w.bound("a")
+		w.bound("b")
+		w.eventually("rest", w.settled)
+		w.end()
 	})
-	tell()
-	w.bound("a")
-	w.bound("b")
-	w.eventually("rest", w.settled)
-	w.end(briefly)
 }
 
 func (w *world) leaseVersions(ctx context.Context) map[string]string {
 	w.t.Helper()
 	list, err := w.leases.List(ctx, metav1.ListOptions{})
-	w.must(err)
+	w.succeeds(err)
 	versions := map[string]string{}
 	for _, l := range list.Items {
 		versions[l.Name] = l.ResourceVersion
@@ -184,65 +183,67 @@ func status(r *http.Request, code int, reason metav1.StatusReason) *http.Respons
 // server did them.
 // Public reports: R122, T36.
 func TestTenthOfAllRequestsFails(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	var failing atomic.Bool
-	var mu sync.Mutex
-	random, fired := rand.New(rand.NewPCG(1, 2)), w.mustHappen("a failed request")
-	w.start(func(next http.RoundTripper) http.RoundTripper {
-		return transport(func(r *http.Request) (*http.Response, error) {
-			mu.Lock()
-			dice := random.IntN(20)
-			mu.Unlock()
-			if !failing.Load() || dice > 1 {
-				return next.RoundTrip(r)
-			}
-			if dice == 1 && r.Method != http.MethodGet {
-				if response, err := next.RoundTrip(r); err == nil {
-					_ = response.Body.Close()
+	inMemory(t, func(t *testing.T) {
+		w := auditedWorld(t)
+		var failing atomic.Bool
+		var mu sync.Mutex
+		random, fired := rand.New(rand.NewPCG(1, 2)), w.mustHappen("a failed request")
+		w.start(func(next http.RoundTripper) http.RoundTripper {
+			return transport(func(r *http.Request) (*http.Response, error) {
+				mu.Lock()
+				dice := random.IntN(20)
+				mu.Unlock()
+				if !failing.Load() || dice > 1 {
+					return next.RoundTrip(r)
 				}
-			}
-			fired()
-			return status(r, http.StatusInternalServerError, metav1.StatusReasonInternalError), nil
+				if dice == 1 && r.Method != http.MethodGet {
+					if response, err := next.RoundTrip(r); err == nil {
+						_ = response.Body.Close()
+					}
+				}
+				fired()
+				return status(r, http.StatusInternalServerError, metav1.StatusReasonInternalError), nil
+			})
 		})
+		failing.Store(true)
+		w.sizedPool(2, 1)
+		w.serveMany(lives)
+		failing.Store(false)
+		w.eventually("rest", w.settled)
+		w.end()
 	})
-	failing.Store(true)
-	w.pool(2, 1)
-	w.serveMany(lives)
-	failing.Store(false)
-	w.eventually("rest", w.settled)
-	w.end(quietLong)
 }
 
 // TestRightsTakenAway: every request of the controllers is forbidden for a
 // while, in the midst of provisioning, binding and releasing.
 func TestRightsTakenAway(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	var forbidden atomic.Bool
-	fired := w.mustHappen("a forbidden request")
-	w.start(func(next http.RoundTripper) http.RoundTripper {
-		return transport(func(r *http.Request) (*http.Response, error) {
-			if forbidden.Load() && !strings.Contains(r.URL.Path, "accessreviews") {
-				fired()
-				return status(r, http.StatusForbidden, metav1.StatusReasonForbidden), nil
-			}
-			return next.RoundTrip(r)
+	inMemory(t, func(t *testing.T) {
+		w := auditedWorld(t)
+		var forbidden atomic.Bool
+		fired := w.mustHappen("a forbidden request")
+		w.start(func(next http.RoundTripper) http.RoundTripper {
+			return transport(func(r *http.Request) (*http.Response, error) {
+				if forbidden.Load() && !strings.Contains(r.URL.Path, "accessreviews") {
+					fired()
+					return status(r, http.StatusForbidden, metav1.StatusReasonForbidden), nil
+				}
+				return next.RoundTrip(r)
+			})
 		})
+		w.sizedPool(3, 2)
+		w.lease("first", nil)
+		w.bound("first")
+		forbidden.Store(true)
+		w.release("first")
+		w.lease("second", nil)
+		w.lease("third", nil)
+		time.Sleep(3 * time.Second) // how long the fault lasts
+		forbidden.Store(false)
+		w.bound("second")
+		w.bound("third")
+		w.eventually("rest", w.settled)
+		w.end()
 	})
-	w.pool(3, 2)
-	w.lease("first", nil)
-	w.bound("first")
-	forbidden.Store(true)
-	w.release("first")
-	w.lease("second", nil)
-	w.lease("third", nil)
-	time.Sleep(3 * time.Second) // how long the fault lasts
-	forbidden.Store(false)
-	w.bound("second")
-	w.bound("third")
-	w.eventually("rest", w.settled)
-	w.end(quietLong)
 }
 
 // TestClockJumps: a clock that jumps back ends no lease; one that jumps forward
@@ -250,11 +251,11 @@ func TestRightsTakenAway(t *testing.T) {
 func TestClockJumps(t *testing.T) {
 	t.Parallel()
 	for _, by := range []time.Duration{-time.Hour, time.Hour, -30 * 24 * time.Hour, 30 * 24 * time.Hour} {
-		t.Run(by.String(), func(t *testing.T) {
-			t.Parallel()
-			w := newWorld(t)
+		runInMemory(t, by.String(), func(t *testing.T) {
+			w := auditedWorld(t)
+			w.clock = &skewed{}
 			set := w.start()
-			w.pool(2, 0)
+			w.sizedPool(2, 0)
 			w.lease(job, func(s *v1alpha1.ClusterLeaseSpec) {
 				s.TTL = &v1alpha1.Duration{Duration: metav1.Duration{Duration: 30 * time.Minute}}
 			})
@@ -282,7 +283,7 @@ func TestClockJumps(t *testing.T) {
 				}
 				return w.settled(ctx)
 			})
-			w.end(briefly)
+			w.end()
 		})
 	}
 }
@@ -292,7 +293,7 @@ func TestClockJumps(t *testing.T) {
 func (w *world) reconcileInThePast(behind time.Duration) {
 	w.t.Helper()
 	_, err := w.leases.Patch(w.t.Context(), job, types.MergePatchType, []byte(`{"spec":{"ttl":"40m"}}`), metav1.PatchOptions{})
-	w.must(err)
+	w.succeeds(err)
 	broker.Await(w.t, w.leases, job, func(l *v1alpha1.ClusterLease, found bool) string {
 		if !found || l.Status.EffectiveTTL == nil || l.Status.EffectiveTTL.Duration.Duration != 40*time.Minute {
 			return "the longer ttl is not in effect"
@@ -310,5 +311,17 @@ func (w *world) reconcileInThePast(behind time.Duration) {
 	})
 	if age := time.Since(ended.Status.EndedTime.Time); age < behind {
 		w.t.Errorf("endedTime is %s ago, want at least %s: the controller did not see the jump", age, behind)
+	}
+}
+
+// writeOf matches requests by a part of their path and a part of their body.
+func writeOf(path, content string) func(*http.Request) bool {
+	return func(r *http.Request) bool {
+		if r.Body == nil || !strings.Contains(r.URL.Path, path) {
+			return false
+		}
+		body, err := io.ReadAll(r.Body)
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		return err == nil && bytes.Contains(body, []byte(content))
 	}
 }
