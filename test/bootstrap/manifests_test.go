@@ -7,11 +7,17 @@ import (
 	"testing"
 )
 
-// OpenShift's program skips a definition whose object exists, but still takes a missing status from it.
-func TestFirstDefinitionIsUsed(t *testing.T) {
+// The order matters: converge checks the Events that every later run would also leave.
+func TestManifests(t *testing.T) {
 	c := newCluster(t)
+	t.Run("they converge", c.converge)
+	t.Run("the first definition is used", c.firstDefinition)
+}
+
+// OpenShift's program skips a definition whose object exists, but still takes a missing status from it.
+func (c *cluster) firstDefinition(t *testing.T) {
 	operator := func(rest string) string {
-		return object("operator.openshift.io/v1", "KubeScheduler", "", "cluster", rest)
+		return object("operator.openshift.io/v1", "KubeScheduler", "", "twice", rest)
 	}
 	output(t, c.start(c.assets(files{
 		"00-ns.yaml":       object("v1", "Namespace", "", "twice", ""),
@@ -22,15 +28,14 @@ func TestFirstDefinitionIsUsed(t *testing.T) {
 		"99-valid.yaml":    object("v1", "ConfigMap", "twice", "a", "data: {k: second}"),
 		"crd.yaml":         operatorCRD(t, "kubeschedulers"),
 	})))
-	got := output(t, c.kubectl("get", "-n=twice", "namespace/twice", "kubescheduler/cluster", "configmap/a",
+	got := output(t, c.kubectl("get", "-n=twice", "namespace/twice", "kubescheduler/twice", "configmap/a",
 		"-o=jsonpath=[{.items[0].metadata.labels.from}] {.items[1].spec.logLevel} {.items[1].status.version} {.items[2].data.k}"))
 	if want := "[] Debug second second"; got != want {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
 
-func TestManifestsConverge(t *testing.T) {
-	c := newCluster(t)
+func (c *cluster) converge(t *testing.T) {
 	manifests := func(value string) files {
 		return files{
 			"0-operator.yaml": object("operator.openshift.io/v1", "KubeScheduler", "ignored", "cluster", "spec: {}\nstatus: {version: "+value+"}"),

@@ -30,7 +30,7 @@ func TestKubectlWaitsForConditionsOfALeaseWithHeartbeats(t *testing.T) {
 		t.Helper()
 		renewals++
 		patch(fmt.Sprintf(`{"spec":{"renewTime":"2030-01-01T00:00:%02dZ"}}`, renewals))
-		w.shell("kubectl wait clease/job --timeout=20s --for=condition=" + condition).start().exits(0)
+		w.shell(fmt.Sprintf("kubectl wait clease/job --timeout=%s --for=condition=%s", broker.Patience/2, condition)).start().exits(0)
 	}
 	renewAndWait("Bound")
 	renewAndWait("Ready")

@@ -48,7 +48,7 @@ func TestMain(m *testing.M) {
 			signal.Notify(make(chan os.Signal, 1), sig)
 		}
 	}
-	server.Main(m, server.Options{Tekton: true, ControllerManager: true, Prepare: install}, &shared)
+	server.Main(m, server.Options{Tekton: true, ControllerManager: true, Token: true, Prepare: install}, &shared)
 }
 
 func install(ctx context.Context, s *server.Server) error {

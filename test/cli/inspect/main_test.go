@@ -47,7 +47,7 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	server.Main(m, server.Options{Tekton: true, ControllerManager: true, Prepare: install}, &shared)
+	server.Main(m, server.Options{Tekton: true, ControllerManager: true, Token: true, Prepare: install}, &shared)
 }
 
 // install applies what ko would, with image names that nothing pulls.
