@@ -24,31 +24,11 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/pkg/steps/virt"
 	"opdev.io/guestcluster/test/internal/server"
-	virtualization "opdev.io/guestcluster/test/rig/standins/crds"
 )
-
-// installVirtualization applies the real kinds of KubeVirt and CDI.
-func installVirtualization(t *testing.T) {
-	t.Helper()
-	manifests, err := virtualization.Manifests()
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, text := range manifests {
-		crd, err := server.Parse(string(text))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := shared.Apply(t.Context(), crd); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
 
 // The objects that steps make, as their packages' golden files show them, are
 // accepted by the real schemas, and no field is pruned.
 func TestTheObjectsOfCRCAreAccepted(t *testing.T) {
-	installVirtualization(t)
 	for pattern, resource := range map[string]schema.GroupVersionResource{
 		"createdatavolume": virt.DataVolumesResource,
 		"bootvm":           virt.MachinesResource,
@@ -136,7 +116,6 @@ func goldenVolume(t *testing.T, claims *kube.Objects[corev1.PersistentVolumeClai
 // The step's own client speaks with a real API server: it makes, reads,
 // adopts and understands refusals.
 func TestCreateDataVolumeOnARealServer(t *testing.T) {
-	installVirtualization(t)
 	namespace := shared.Namespace(t, nil)
 	clients, err := virt.NewClients(server.Fast(shared.Config), namespace)
 	if err != nil {
@@ -148,23 +127,28 @@ func TestCreateDataVolumeOnARealServer(t *testing.T) {
 	}
 	goldenVolume(t, sources, "golden", "sha256:0")
 	goldenVolume(t, sources, "unfinished", "")
-	run := func(uid, volume string) error {
+	// The garbage collector would delete the volume of an owner that does not exist.
+	owner, err := crcInstances.client(namespace).Create(t.Context(), crcInstances.object(t, "metadata: {name: crc-pool-0}"), metav1.CreateOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	run := func(uid types.UID, volume string) error {
 		c := &createdatavolume.Creator{
 			Sources: sources,
-			Options: createdatavolume.Options{Owner: kube.Owner{Name: "crc-pool-0", Namespace: namespace, UID: types.UID(uid)}, Name: "gc-x",
+			Options: createdatavolume.Options{Owner: kube.Owner{Name: "crc-pool-0", Namespace: namespace, UID: uid}, Name: "gc-x",
 				SourceNamespace: guestcluster.BundleNamespace, SourceVolume: volume, Size: "80Gi", Timeout: time.Minute},
 			Clients: clients, Progress: io.Discard, Pause: wait.Backoff{Duration: 20 * time.Millisecond}, Now: time.Now,
 		}
 		return c.Run(t.Context())
 	}
 	for _, volume := range []string{"unfinished", "missing"} {
-		if err := run("a", volume); step.ExitCode(err) != step.ExitInfra {
+		if err := run(owner.GetUID(), volume); step.ExitCode(err) != step.ExitInfra {
 			t.Errorf("%s source: %v", volume, err)
 		}
 	}
 	volumes := shared.Dynamic.Resource(virt.DataVolumesResource).Namespace(namespace)
 	done := make(chan error, 1)
-	go func() { done <- run("a", "golden") }()
+	go func() { done <- run(owner.GetUID(), "golden") }()
 	err = wait.PollUntilContextTimeout(t.Context(), 20*time.Millisecond, time.Minute, true, func(ctx context.Context) (bool, error) {
 		_, err := volumes.Patch(ctx, "gc-x", types.MergePatchType, []byte(`{"status":{"phase":"WaitForFirstConsumer"}}`), metav1.PatchOptions{}, "status")
 		return err == nil, nil
@@ -175,10 +159,10 @@ func TestCreateDataVolumeOnARealServer(t *testing.T) {
 	if err := <-done; err != nil {
 		t.Errorf("made: %v", err)
 	}
-	if err := run("a", "golden"); err != nil {
+	if err := run(owner.GetUID(), "golden"); err != nil {
 		t.Errorf("adopted: %v", err)
 	}
-	if err := run("a", "other"); step.ExitCode(err) != step.ExitUser {
+	if err := run(owner.GetUID(), "other"); step.ExitCode(err) != step.ExitUser {
 		t.Errorf("another source: %v", err)
 	}
 	if err := run("b", "golden"); step.ExitCode(err) != step.ExitUser {

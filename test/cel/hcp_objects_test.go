@@ -14,7 +14,6 @@ import (
 // What provision-hcp makes passes the schemas and rules of HyperShift, and no
 // field is pruned. The names are those of the golden files' packages.
 func TestTheObjectsOfHCPAreAccepted(t *testing.T) {
-	installVirtualization(t)
 	for step, resource := range map[string]string{"createhostedcluster": "hostedclusters", "createnodepool": "nodepools"} {
 		files, err := filepath.Glob(filepath.Join(server.Root(), "pkg", "steps", step, "testdata", "*.yaml"))
 		if err != nil || len(files) == 0 {

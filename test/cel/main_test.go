@@ -3,13 +3,45 @@
 package cel_test
 
 import (
+	"context"
+	"path/filepath"
 	"testing"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/test/internal/olmroles"
+	"opdev.io/guestcluster/test/internal/process"
 	"opdev.io/guestcluster/test/internal/server"
 )
 
 var shared *server.Server
 
 func TestMain(m *testing.M) {
-	server.Main(m, server.Options{}, &shared)
+	server.Main(m, server.Options{Tekton: true, ControllerManager: true, Token: true, Prepare: install}, &shared)
+}
+
+// install applies the shipped RBAC, OLM's roles, the policy, and the kinds of KubeVirt, CDI and HyperShift.
+func install(ctx context.Context, s *server.Server) error {
+	if err := process.Install(ctx, s, nil); err != nil {
+		return err
+	}
+	roles, err := olmroles.Shipped(server.Root())
+	if err != nil {
+		return err
+	}
+	for _, role := range roles {
+		if _, err := s.Kube.RbacV1().ClusterRoles().Create(ctx, &role, metav1.CreateOptions{}); err != nil {
+			return err
+		}
+	}
+	objects, err := server.ReadFile(filepath.Join(server.Root(), "config", "policy", "admission-policy.yaml"))
+	if err != nil {
+		return err
+	}
+	for _, object := range objects {
+		if err := s.Apply(ctx, object); err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -1,11 +1,10 @@
 //go:build integration
 
-package admission
+package cel_test
 
 import (
 	"context"
 	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -24,20 +23,19 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
-	"opdev.io/guestcluster/test/internal/olmroles"
 	"opdev.io/guestcluster/test/internal/process"
 	"opdev.io/guestcluster/test/internal/server"
 )
 
 const (
-	ours     = "apiVersion: guestcluster.opdev.io/v1alpha1, "
-	claimRef = "claimRef: {leaseNamespace: ci, leaseName: mine, leaseUID: u}"
-	consumer = "consumerRef: {kind: ClusterInstance, name: i, uid: u, role: Worker}"
-	claim    = "claim: {clusterUID: c, hostUID: h, consumerUID: u}"
-	lease    = ours + "kind: ClusterLease, spec: {poolRef: {name: p}}"
-	pool     = ours + "kind: ClusterPool, spec: {type: custom, maxSize: 1, provisioning: {pipeline: up}, template: {}}"
-	machine  = "apiVersion: infrastructure.cluster.x-k8s.io/v1alpha1, kind: SSHMachine, spec: {}"
-	template = "apiVersion: infrastructure.cluster.x-k8s.io/v1alpha1, kind: SSHMachineTemplate, spec: {template: {spec: {}}}"
+	ours       = "apiVersion: guestcluster.opdev.io/v1alpha1, "
+	claimedBy  = "claimRef: {leaseNamespace: ci, leaseName: mine, leaseUID: u}"
+	consumer   = "consumerRef: {kind: ClusterInstance, name: i, uid: u, role: Worker}"
+	hostClaim  = "claim: {clusterUID: c, hostUID: h, consumerUID: u}"
+	plainLease = ours + "kind: ClusterLease, spec: {poolRef: {name: p}}"
+	pool       = ours + "kind: ClusterPool, spec: {type: custom, maxSize: 1, provisioning: {pipeline: up}, template: {}}"
+	machine    = "apiVersion: infrastructure.cluster.x-k8s.io/v1alpha1, kind: SSHMachine, spec: {}"
+	template   = "apiVersion: infrastructure.cluster.x-k8s.io/v1alpha1, kind: SSHMachineTemplate, spec: {template: {spec: {}}}"
 )
 
 func instance(spec string) string {
@@ -49,40 +47,8 @@ func host(spec string) string {
 }
 
 // claimedHost is what a backup holds.
-var claimedHost = host("hostKey: k, machineID: m, "+consumer+", "+claim) +
+var claimedHost = host("hostKey: k, machineID: m, "+consumer+", "+hostClaim) +
 	", metadata: {finalizers: [guestcluster.opdev.io/host], labels: {guestcluster.opdev.io/consumer-uid: u, guestcluster.opdev.io/inventory: lab}}"
-
-var shared *server.Server
-
-func TestMain(m *testing.M) {
-	server.Main(m, server.Options{Tekton: true, ControllerManager: true, Prepare: install}, &shared)
-}
-
-// install applies the shipped RBAC, OLM's roles and the policy.
-func install(ctx context.Context, s *server.Server) error {
-	if err := process.Install(ctx, s, nil); err != nil {
-		return err
-	}
-	roles, err := olmroles.Shipped(server.Root())
-	if err != nil {
-		return err
-	}
-	for _, role := range roles {
-		if _, err := s.Kube.RbacV1().ClusterRoles().Create(ctx, &role, metav1.CreateOptions{}); err != nil {
-			return err
-		}
-	}
-	objects, err := server.ReadFile(filepath.Join(server.Root(), "config", "policy", "admission-policy.yaml"))
-	if err != nil {
-		return err
-	}
-	for _, object := range objects {
-		if err := s.Apply(ctx, object); err != nil {
-			return err
-		}
-	}
-	return nil
-}
 
 func must(t *testing.T, err error) {
 	t.Helper()
@@ -155,28 +121,28 @@ func (w write) send(t *testing.T, client dynamic.Interface, namespace string) er
 }
 
 var writes = map[string]write{
-	"claim an instance":           {instance(""), "spec: {" + claimRef + "}", "spec.claimRef"},
-	"create a claimed instance":   {instance(claimRef), "", "spec.claimRef"},
+	"claim an instance":           {instance(""), "spec: {" + claimedBy + "}", "spec.claimRef"},
+	"create a claimed instance":   {instance(claimedBy), "", "spec.claimRef"},
 	"reserve a host":              {host(""), "spec: {" + consumer + "}", "spec.consumerRef"},
-	"claim a host":                {host(consumer), "spec: {" + claim + "}", "spec.claim"},
+	"claim a host":                {host(consumer), "spec: {" + hostClaim + "}", "spec.claim"},
 	"detach a host":               {claimedHost, "spec: {consumerRef: null}", "spec.consumerRef"},
-	"reset a host":                {host(claim), "spec: {reset: {hostUID: h, generation: 1, mode: Force}}", "spec.reset"},
+	"reset a host":                {host(hostClaim), "spec: {reset: {hostUID: h, generation: 1, mode: Force}}", "spec.reset"},
 	"replace a host key":          {claimedHost, "spec: {hostKey: other}", "spec.hostKey"},
 	"pin a bastion's key":         {host(""), "spec: {bastionHostKey: other}", "spec.bastionHostKey"},
 	"change a machine-id":         {claimedHost, "spec: {machineID: other}", "spec.machineID"},
 	"hide a host from a release":  {claimedHost, "metadata: {labels: null}", "the label guestcluster.opdev.io/consumer-uid, the label guestcluster.opdev.io/inventory"},
 	"restore a host":              {claimedHost, "", "spec.consumerRef, spec.claim, spec.hostKey, spec.machineID"},
-	"reserve an instance":         {lease, "status: {instanceRef: {namespace: a, name: i, uid: u}}", "status"},
+	"reserve an instance":         {plainLease, "status: {instanceRef: {namespace: a, name: i, uid: u}}", "status"},
 	"make an instance Ready":      {instance(""), "status: {phase: Ready}", "status"},
 	"write a pool's status":       {pool, "status: {holdGrants: null}", "status"},
 	"end a quarantine":            {host(""), "status: {phase: Available}", "status"},
 	"write a machine's status":    {machine, "status: {failureDomain: a}", "status"},
 	"write a template's capacity": {template, "status: {capacity: {cpu: '64'}}", "status"},
 	"create an instance":          {instance(""), "", ""},
-	"annotate a claimed instance": {instance(claimRef), "metadata: {annotations: {guestcluster.opdev.io/skip-deprovision: u}}", ""},
+	"annotate a claimed instance": {instance(claimedBy), "metadata: {annotations: {guestcluster.opdev.io/skip-deprovision: u}}", ""},
 	"annotate a claimed host":     {claimedHost, "metadata: {annotations: {guestcluster.opdev.io/force-reset: m}}", ""},
 	"remove a host's finalizer":   {claimedHost, "metadata: {finalizers: null}", ""},
-	"release a lease":             {lease, "spec: {release: true}", ""},
+	"release a lease":             {plainLease, "spec: {release: true}", ""},
 	"pause a machine":             {machine, "metadata: {annotations: {cluster.x-k8s.io/paused: ''}}", ""},
 }
 
@@ -242,7 +208,7 @@ func TestPolicyHasNoTypeErrors(t *testing.T) {
 func TestGarbageCollectorDeletesAClaimedHost(t *testing.T) {
 	namespace := enforced(t)
 	hosts := shared.Dynamic.Resource(v1alpha1.SchemeGroupVersion.WithResource("hosts")).Namespace(namespace)
-	object, err := server.Parse("{" + host(consumer+", "+claim) + ", metadata: {name: h}}")
+	object, err := server.Parse("{" + host(consumer+", "+hostClaim) + ", metadata: {name: h}}")
 	must(t, err)
 	object, err = hosts.Create(t.Context(), object, metav1.CreateOptions{})
 	must(t, err)

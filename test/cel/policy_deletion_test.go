@@ -1,6 +1,6 @@
 //go:build integration
 
-package admission
+package cel_test
 
 import (
 	"context"
