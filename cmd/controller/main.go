@@ -10,7 +10,7 @@ import (
 	"os"
 	"strconv"
 	"time"
-	_ "time/tzdata"
+	_ "time/tzdata" // for schedules, in a base image without zone files
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"

@@ -206,6 +206,8 @@ func TestDeletedRouteComesBackAtOnce(t *testing.T) {
 			}
 			return ""
 		})
-		t.Logf("after %s", time.Since(began))
+		if waited := time.Since(began); waited > time.Second {
+			t.Errorf("it came back after %s", waited)
+		}
 	})
 }

@@ -29,18 +29,35 @@ func pointsOf(counts map[string]int) (all []point) {
 // with the numbers of ways, so the sample moves through them.
 const sampleStep = 31
 
-// inSample says whether to inject a scenario's fault with this number, from 0. make faults injects all.
-func inSample(scenario, fault int) bool { return broker.Whole() || (scenario+fault)%sampleStep == 0 }
+// inject plays a scenario with each fault, which is one of the ways at one of the points.
+// Unless make faults asks for all, it takes a sample that has at least one.
+func inject[W any](t *testing.T, scenario int, points []point, ways []W, name string, play func(*testing.T, point, W) (fired bool)) {
+	step := min(sampleStep, len(points)*len(ways))
+	for p, at := range points {
+		for w, way := range ways {
+			if !broker.Whole() && (scenario+p*len(ways)+w)%step != 0 {
+				continue
+			}
+			t.Run(fmt.Sprintf(name, at.name, at.n, way), func(t *testing.T) {
+				t.Parallel()
+				// The counts vary a little between plays. The sample then takes an earlier point.
+				for at, done := at, false; !done && at.n > 0; at.n-- {
+					inBubble(t, func(t *testing.T) { done = play(t, at, way) || broker.Whole() })
+				}
+			})
+		}
+	}
+}
 
 // forEachScenario plays each scenario without a fault, and passes on what that has counted.
-func forEachScenario(t *testing.T, inject func(t *testing.T, n int, s scenario, writes, events []point)) {
+func forEachScenario(t *testing.T, test func(t *testing.T, n int, s scenario, writes, events []point)) {
 	t.Parallel()
 	for n, s := range selectedScenarios(t) {
 		t.Run(s.name, func(t *testing.T) {
 			t.Parallel()
 			var writes, events map[string]int
 			inBubble(t, func(t *testing.T) { writes, events = s.setUp(t).calmly() })
-			inject(t, n, s, pointsOf(writes), pointsOf(events))
+			test(t, n, s, pointsOf(writes), pointsOf(events))
 		})
 	}
 }
@@ -50,19 +67,12 @@ func forEachScenario(t *testing.T, inject func(t *testing.T, n int, s scenario, 
 func TestFaultAtEveryWrite(t *testing.T) {
 	forEachScenario(t, func(t *testing.T, n int, s scenario, writes, _ []point) {
 		tally := broker.NewTally(t)
-		for p, write := range writes {
-			for w, way := range broker.Ways {
-				if !inSample(n, p*len(broker.Ways)+w) {
-					continue
-				}
-				runInMemory(t, fmt.Sprint(write.name, " ", write.n, " ", way), func(t *testing.T) {
-					crash := broker.NewFailure(write.n, way.How, way.Survive)
-					crash.Only = func(r *http.Request) bool { return broker.WriteOf(r) == write.name }
-					defer tally.Crash(crash)
-					s.setUp(t).crash(crash)
-				})
-			}
-		}
+		inject(t, n, writes, broker.Ways, "%s %d %s", func(t *testing.T, write point, way broker.Way) bool {
+			crash := broker.NewFailure(write.n, way.How, way.Survive)
+			crash.Only = func(r *http.Request) bool { return broker.WriteOf(r) == write.name }
+			s.setUp(t).crash(crash)
+			return tally.Crash(crash)
+		})
 	})
 }
 
@@ -72,18 +82,11 @@ func TestFaultAtEveryEvent(t *testing.T) {
 	ways := []broker.Blindness{broker.Stale, broker.Missed, broker.Past}
 	forEachScenario(t, func(t *testing.T, n int, s scenario, _, events []point) {
 		tally := broker.NewTally(t)
-		for p, event := range events {
-			for w, way := range ways {
-				if !inSample(n, p*len(ways)+w) {
-					continue
-				}
-				runInMemory(t, fmt.Sprintf("%s %s from %d", way, event.name, event.n), func(t *testing.T) {
-					blind := broker.NewBlindfold(event.name, event.n, way)
-					defer tally.Watch(blind)
-					s.setUp(t).blind(blind)
-				})
-			}
-		}
+		inject(t, n, events, ways, "%[3]s %[1]s from %[2]d", func(t *testing.T, event point, way broker.Blindness) bool {
+			blind := broker.NewBlindfold(event.name, event.n, way)
+			s.setUp(t).blind(blind)
+			return tally.Watch(blind)
+		})
 	})
 }
 

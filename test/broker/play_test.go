@@ -33,6 +33,10 @@ type scenario struct {
 	setUp func(*testing.T) play
 }
 
+// mostRevisions is several times what any scenario needs. It ends a play whose controllers
+// create objects without a pause: three virtual minutes of that would take hours.
+const mostRevisions = 2000
+
 // scenariosIn gives each play a new setting, and says how to empty it.
 func scenariosIn[W setting](newSetting func(*testing.T) W, giveBack func(W), stories ...story[W]) (all []scenario) {
 	for _, s := range stories {
@@ -51,6 +55,9 @@ func scenariosIn[W setting](newSetting func(*testing.T) W, giveBack func(W), sto
 			}
 			s.begin(setting)
 			missing := func(ctx context.Context) string {
+				if w.recorder.Revisions() > mostRevisions {
+					t.Fatalf("the controllers have caused over %d revisions: %v", mostRevisions, w.meter.Writes())
+				}
 				if lacks := s.missing(ctx, setting); lacks != "" || s.unsettled {
 					return lacks
 				}
@@ -72,7 +79,8 @@ type play struct {
 
 // watched are the kinds whose events the controllers need.
 var watched = []string{
-	"clusterpools", "clusterinstances", "clusterleases", "crcbundles", "hosts", "hostinventories", "sshclusters", "sshmachines",
+	"clusterpools", "clusterinstances", "clusterleases", "crcbundles", "hosts", "hostinventories", "sshclusters", "sshmachines", "sshmachinetemplates",
+	"clusters", "machines", "namespaces", "resourcequotas",
 	"pipelineruns", "customruns", "pods", "routes", "virtualmachines", "virtualmachineinstances", "datavolumes", "hostedclusters", "nodepools",
 }
 
@@ -118,10 +126,10 @@ func (p play) awaitEndOr(fired <-chan struct{}) {
 func (p play) crash(c *broker.Crash) {
 	faulty := p.start(c.Wrap)
 	p.awaitEndOr(c.Dead())
+	if c.Survive || c.Call() == "" {
+		p.w.rest(lull) // the last writes can follow the end
+	}
 	if !c.Survive {
-		if c.Call() == "" {
-			p.w.rest(lull) // the last writes can follow the end
-		}
 		faulty.Stop()
 		p.start()
 	}
@@ -140,6 +148,7 @@ func (p play) blind(b *broker.Blindfold) {
 	}
 	p.w.rest(lull)
 	b.Release()
+	p.w.rest(lull)
 	p.w.eventually("the end after the blindness", p.missing)
 	p.end()
 }

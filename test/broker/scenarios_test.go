@@ -167,7 +167,7 @@ var leaseStories = []story[*world]{
 	holdGranted, holdExpiry, heartbeatLost,
 	deprovisionRetry, externalFailure,
 	selectorSpare, selectorDemand, selectorMove,
-	nodePortProvisioning,
+	nodePortProvisioning, nodePortRelease,
 }
 
 func (w *world) lacksSpare(ctx context.Context) string {

@@ -210,3 +210,16 @@ var nodePortProvisioning = story[*world]{name: "node port provision",
 	begin:   func(w *world) { w.pool(exposed(v1alpha1.ExposureNodePort, "192.0.2.7")) },
 	missing: func(ctx context.Context, w *world) string { return w.lacksSpare(ctx) },
 }
+
+var nodePortRelease = story[*world]{name: "node port release",
+	prepare: func(w *world) {
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			exposed(v1alpha1.ExposureNodePort, "192.0.2.7")(s)
+			s.WarmSpares = 0
+		})
+		w.lease(job, nil)
+		w.bound(job)
+	},
+	begin:   func(w *world) { w.release(job) },
+	missing: ended(v1alpha1.ReasonReleased, 0),
+}

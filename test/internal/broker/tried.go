@@ -31,18 +31,19 @@ func NewTally(t testing.TB) *Tally {
 	return tally
 }
 
-// Crash records a Crash after its run.
-func (t *Tally) Crash(c *Crash) { t.add(c.Call() != "", &Tried.Crashes) }
+// Crash records a Crash after its run, and says whether it fired.
+func (t *Tally) Crash(c *Crash) bool { return t.add(c.Call() != "", &Tried.Crashes) }
 
-// Watch records a Blindfold after its run.
-func (t *Tally) Watch(b *Blindfold) { t.add(b.hid.Load(), &Tried.Watches) }
+// Watch records a Blindfold after its run, and says whether it fired.
+func (t *Tally) Watch(b *Blindfold) bool { return t.add(b.hid.Load(), &Tried.Watches) }
 
-func (t *Tally) add(fired bool, total *atomic.Int64) {
+func (t *Tally) add(fired bool, total *atomic.Int64) bool {
 	t.armed.Add(1)
 	if fired {
 		t.fired.Add(1)
 		total.Add(1)
 	}
+	return fired
 }
 
 // Counting adds what was tried to file $FAULTS_TRIED after the tests, for
