@@ -11,7 +11,6 @@ import (
 
 var taskResult = regexp.MustCompile(`\$\(tasks\.([a-z0-9-]+)\.results\.([a-z0-9-]+)\)`)
 
-// Public reports: T32.
 func TestPipelinesGiveTasksExactlyTheirParams(t *testing.T) {
 	s := load(t)
 	for name, pipeline := range s.pipelines {
@@ -91,7 +90,6 @@ func TestPipelineParamsAndResultsExist(t *testing.T) {
 
 // A final task that refers to a result is skipped when the result is missing:
 // then the cluster would be held until the controller frees it.
-// Public reports: T5.
 func TestFinallyNeedsNoResults(t *testing.T) {
 	for name, pipeline := range load(t).pipelines {
 		if refs := taskResult.FindAllString(text(t, pipeline.Spec.Finally), -1); len(refs) > 0 {
@@ -131,7 +129,6 @@ func TestEveryAcquireHasItsRelease(t *testing.T) {
 }
 
 // With fewer than all three, a run that takes too long ends without finally.
-// Public reports: T4.
 func TestRunsSetAllTimeouts(t *testing.T) {
 	s := load(t)
 	for name, run := range s.runs {
@@ -153,7 +150,6 @@ func TestRunsSetAllTimeouts(t *testing.T) {
 }
 
 // A person who starts it without a terminal is asked for nothing else.
-// Public reports: T66.
 func TestPrepareBundleAsksForTheVersionOnly(t *testing.T) {
 	var asked []string
 	for _, p := range load(t).pipelines["prepare-bundle"].Spec.Params {

@@ -25,7 +25,6 @@ var (
 )
 
 // Flags and args must agree, or a step fails in the cluster and not here.
-// Public reports: R150.
 func TestEveryStepKnowsItsFlagsAndIsGivenAll(t *testing.T) {
 	found := 0
 	for where, spec := range load(t).taskSpecs() {
@@ -129,7 +128,6 @@ func TestEveryParamAndResultIsDescribed(t *testing.T) {
 
 // Pod Security restricted refuses the first three, a ResourceQuota the fourth,
 // an air-gapped registry the fifth.
-// Public reports: R125, T60, T61, T62.
 func TestEveryStepRunsEverywhere(t *testing.T) {
 	for where, spec := range load(t).taskSpecs() {
 		for _, step := range spec.Steps {
@@ -186,7 +184,6 @@ func checkImage(t *testing.T, at string, step *pipelinev1.Step) {
 }
 
 // A PVC workspace would start the affinity assistant.
-// Public reports: T63.
 func TestNoPersistentVolumeWorkspaces(t *testing.T) {
 	for name, run := range load(t).runs {
 		for _, w := range run.Spec.Workspaces {

@@ -11,7 +11,6 @@ import (
 
 const uid = "11111111-2222-3333-4444-555555555555"
 
-// Public reports: R114.
 func TestLeaseName(t *testing.T) {
 	for name, h := range map[string]Holder{
 		"run-" + uid:          {PipelineRunUID: uid, RunUID: "t"},

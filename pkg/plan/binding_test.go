@@ -32,7 +32,6 @@ func spare(name, hash string, readyFor time.Duration) *v1alpha1.ClusterInstance 
 	return i
 }
 
-// Public reports: R29, R44.
 func TestPairLeases(t *testing.T) {
 	one := []*v1alpha1.ClusterInstance{spare("a", currentHash, time.Minute)}
 	tests := map[string]struct {
@@ -222,7 +221,6 @@ func busyPool(changes ...func(*v1alpha1.ClusterPool)) *v1alpha1.ClusterPool {
 	return p
 }
 
-// Public reports: R54.
 func TestWaitFor(t *testing.T) {
 	const numbers = "position 2 of 5; pool clusters/crc has 3 of 4 instances, 2 leased, "
 	paused := func(p *v1alpha1.ClusterPool) { p.Spec.Paused = true }
@@ -305,7 +303,6 @@ func TestALongFailureIsToldOnce(t *testing.T) {
 	}
 }
 
-// Public reports: R14.
 func TestTellWait(t *testing.T) {
 	said := func(w Wait, age time.Duration) *v1alpha1.ClusterLease {
 		l := &v1alpha1.ClusterLease{}
@@ -346,7 +343,6 @@ func TestTellWait(t *testing.T) {
 	}
 }
 
-// Public reports: R2, R4, R34, R66, T49.
 func TestAvailable(t *testing.T) {
 	pool := &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: "pool", UID: "pool-uid"}}
 	slot := int32(0)

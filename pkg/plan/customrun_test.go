@@ -43,7 +43,6 @@ func bindLease(l *v1alpha1.ClusterLease) {
 	l.MarkBound(v1alpha1.BoundFacts{Secret: "access", OCPVersion: "4.19.3", Topology: "crc", APIEndpoint: "https://a"}, metav1.Time{Time: runStart})
 }
 
-// Public reports: T23, T24, T26.
 func TestCustomRun(t *testing.T) {
 	wrong := lessee.Invalid("param pool is empty: name a ClusterPool")
 	fail := func(reason v1alpha1.Reason, message string) CustomRunPlan {

@@ -13,7 +13,6 @@ import (
 
 var instanceNow = time.Date(2026, 8, 1, 12, 0, 0, 0, time.UTC)
 
-// Public reports: R116, T40.
 func TestRun(t *testing.T) {
 	rows := map[string]struct {
 		facts  RunFacts
@@ -58,7 +57,6 @@ func TestRun(t *testing.T) {
 	}
 }
 
-// Public reports: R25.
 func TestProbe(t *testing.T) {
 	ago := func(d time.Duration) time.Time { return instanceNow.Add(-d) }
 	rows := map[string]struct {
@@ -216,7 +214,6 @@ func TestKeepRun(t *testing.T) {
 	}
 }
 
-// Public reports: R91, R94.
 func TestLetGo(t *testing.T) {
 	secret, run := Remnant{Text: "Secret a"}, Remnant{Text: "PipelineRun r", Straggler: true}
 	rows := map[string]struct {
@@ -241,7 +238,6 @@ func TestLetGo(t *testing.T) {
 	}
 }
 
-// Public reports: R81, R92.
 func TestDestroyPauseGrows(t *testing.T) {
 	for age, want := range map[time.Duration]time.Duration{
 		0: time.Second, 20 * time.Second: 5 * time.Second, time.Hour: 15 * time.Second, -time.Hour: time.Second,

@@ -11,7 +11,6 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// Public reports: R65.
 func TestHoldDecisions(t *testing.T) {
 	bound := boundFor(time.Hour)
 	hold := func(l *v1alpha1.ClusterLease) { l.Spec.HoldOnFailure = span(2 * time.Hour) }

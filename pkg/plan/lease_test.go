@@ -59,7 +59,6 @@ func atCapacity(l *v1alpha1.ClusterLease) {
 	l.MarkWaiting(v1alpha1.ReasonAtCapacity, "position 3 of 3", 3, metav1.Time{Time: ago(time.Minute)})
 }
 
-// Public reports: R60, R62, R67, R68, T52, T54.
 func TestLease(t *testing.T) {
 	bound := boundFor(30 * time.Minute)
 	tests := map[string]struct {
@@ -154,7 +153,6 @@ func TestLease(t *testing.T) {
 }
 
 // TestLeaseByHoldAndPhase is the whole truth about a lease that need not end.
-// Public reports: R55, T54.
 func TestLeaseByHoldAndPhase(t *testing.T) {
 	const end = LeaseEnd
 	phases := map[string]*v1alpha1.ClusterLease{
@@ -198,7 +196,6 @@ func TestALostInstanceIsNamed(t *testing.T) {
 	}
 }
 
-// Public reports: R59, T50.
 func TestEffectiveTTL(t *testing.T) {
 	both := &v1alpha1.LeasePolicy{DefaultTTL: span(time.Hour), MaxTTL: span(2 * time.Hour)}
 	tests := map[string]struct {
@@ -226,7 +223,6 @@ func TestEffectiveTTL(t *testing.T) {
 	}
 }
 
-// Public reports: T8.
 func TestPendingLimit(t *testing.T) {
 	hour := &v1alpha1.LeasePolicy{MaxPending: span(time.Hour)}
 	tests := map[string]struct {

@@ -97,7 +97,6 @@ const (
 	whyHourOld  = "it failed an hour ago"
 )
 
-// Public reports: R1, R2, R6, R8, R13, R17, R18, R19, R26, R135, T69.
 func TestPoolSupply(t *testing.T) {
 	type spec = v1alpha1.ClusterPoolSpec
 	recreate := func(s *spec) { s.UpdateStrategy = v1alpha1.UpdateRecreate }
@@ -331,7 +330,6 @@ func TestPoolDeletesWhatItHasRead(t *testing.T) {
 
 // A cache that lags behind shows fewer objects, never others: the plan asks for
 // the same slot again, which the API server refuses.
-// Public reports: R16.
 func TestPoolAsksForTheSameSlotFromAStaleCache(t *testing.T) {
 	fresh := supply(nil, inSlot(0, claimed), inSlot(1), inSlot(2))
 	for name, lagging := range map[string]PoolFacts{
@@ -348,7 +346,6 @@ func TestPoolAsksForTheSameSlotFromAStaleCache(t *testing.T) {
 	}
 }
 
-// Public reports: R73.
 func TestPoolLooksAgain(t *testing.T) {
 	type spec = v1alpha1.ClusterPoolSpec
 	tests := map[string]struct {
@@ -387,7 +384,6 @@ func lastFailed(f PoolFacts, n int32) PoolFacts {
 	return f
 }
 
-// Public reports: R18.
 func TestPoolBreaker(t *testing.T) {
 	type outcome struct {
 		Failures int32
@@ -499,7 +495,6 @@ func TestPoolCountsAFailureOnce(t *testing.T) {
 	}
 }
 
-// Public reports: R7.
 func TestPoolCounts(t *testing.T) {
 	f := supply(func(s *v1alpha1.ClusterPoolSpec) { s.UpdateStrategy = v1alpha1.UpdateRecreate; s.MaxSize = 20 },
 		inSlot(0, claimed), inSlot(1, claimed, func(i *PoolInstance) { i.Ready = false }), inSlot(2, ready), inSlot(3, named),
@@ -584,7 +579,6 @@ func TestPoolVerdicts(t *testing.T) {
 
 // TestPoolInvariants plans for random facts, carries the plan out and looks at
 // what must hold whatever the facts were.
-// Public reports: R10.
 func TestPoolInvariants(t *testing.T) {
 	for seed := range int64(20000) {
 		rng := rand.New(rand.NewSource(seed))
@@ -702,7 +696,6 @@ func randomInstance(slot int32, chance func(int) bool, age func() time.Duration)
 
 // TestPoolSettles carries plans out until nothing changes: the supply must
 // arrive at what is wanted without creating and deleting in turns.
-// Public reports: R21, T36.
 func TestPoolSettles(t *testing.T) {
 	for seed := range int64(500) {
 		rng := rand.New(rand.NewSource(seed))
@@ -804,7 +797,6 @@ func TestPoolDeletion(t *testing.T) {
 	}
 }
 
-// Public reports: R120.
 func TestFailureText(t *testing.T) {
 	tests := map[string]struct {
 		failure *v1alpha1.FailureStatus

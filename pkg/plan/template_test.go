@@ -59,7 +59,6 @@ func TestTemplateHashIsPinned(t *testing.T) {
 	}
 }
 
-// Public reports: R8, R134.
 func TestTemplateHashSeesWhatInstancesAreMadeFrom(t *testing.T) {
 	type spec = v1alpha1.ClusterPoolSpec
 	tests := map[string]struct {

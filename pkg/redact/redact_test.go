@@ -5,7 +5,6 @@ import (
 	"testing"
 )
 
-// Public reports: R132.
 func TestCredentialsDisappear(t *testing.T) {
 	const canary = "Q2FuYXJ5"
 	for name, text := range map[string]string{

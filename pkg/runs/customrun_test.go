@@ -31,7 +31,6 @@ func customRun(kind string, params map[string]string, change func(*v1beta1.Custo
 
 func bare(run *v1beta1.CustomRun) { run.OwnerReferences = nil }
 
-// Public reports: R47.
 func TestCustomRunRequest(t *testing.T) {
 	held := lessee.Holder{Namespace: "ci", PipelineRun: "build", PipelineRunUID: "pr", RunUID: "cr", RunName: "build-acquire"}
 	all := customRun(KindAcquire, map[string]string{"pool": "p", "pool-namespace": "clusters", "ttl": "2h", "acquire-timeout": "20m",

@@ -21,7 +21,6 @@ func ended(status corev1.ConditionStatus, reason, message string) duckv1.Status 
 	return duckv1.Status{Conditions: duckv1.Conditions{{Type: apis.ConditionSucceeded, Status: status, Reason: reason, Message: message}}}
 }
 
-// Public reports: T33.
 func TestOutcome(t *testing.T) {
 	rows := map[string]struct {
 		status duckv1.Status
@@ -65,7 +64,6 @@ func failedTaskRun(name string, at int64, code int32, results ...pipelinev1.Task
 	return t
 }
 
-// Public reports: R112.
 func TestFailureNamesTheFirstFailedStep(t *testing.T) {
 	run := &pipelinev1.PipelineRun{ObjectMeta: metav1.ObjectMeta{Name: "run"}}
 	run.Status.Status = ended(corev1.ConditionFalse, "Failed", "Tasks Completed: 2 (Failed: 2)")

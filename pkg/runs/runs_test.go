@@ -82,7 +82,6 @@ func build(t *testing.T, change func(*Input)) *pipelinev1.PipelineRun {
 	return run
 }
 
-// Public reports: T39.
 func TestBuildOwnsNamesAndFills(t *testing.T) {
 	run := build(t, func(in *Input) { in.Attempt = 2 })
 	i := instance()
@@ -113,7 +112,6 @@ func TestBuildOwnsNamesAndFills(t *testing.T) {
 	}
 }
 
-// Public reports: T37.
 func TestBuildInlinesAndStaysSmall(t *testing.T) {
 	pipeline := goodPipeline()
 	run := build(t, func(in *Input) { in.Pipeline = pipeline })
@@ -134,7 +132,6 @@ func TestBuildInlinesAndStaysSmall(t *testing.T) {
 	}
 }
 
-// Public reports: R128, T32.
 func TestBuildSetsAllTimeouts(t *testing.T) {
 	for _, row := range []struct{ total, finally time.Duration }{
 		{time.Hour, 5 * time.Minute}, {10 * time.Minute, time.Minute}, {5 * time.Hour, 5 * time.Minute},

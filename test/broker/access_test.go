@@ -47,7 +47,6 @@ func shippedRights(t testing.TB, files ...string) *rest.Config {
 
 // TestControllerHasOnlyItsRights runs the controllers as the ServiceAccount
 // that config/ describes. It runs alone: they see all namespaces.
-// Public reports: T33.
 func TestControllerHasOnlyItsRights(t *testing.T) {
 	config := shippedRights(t, "201-controller-rbac.yaml", "202-namespace-roles.yaml", "206-bundle-controller-rbac.yaml")
 	w := newWorld(t, nil)

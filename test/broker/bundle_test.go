@@ -193,7 +193,6 @@ func TestLostPreparation(t *testing.T) {
 	}
 }
 
-// Public reports: R139.
 func TestBundleIsNotReadyWhileAPodMountsIt(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		b := newBundleWorld(t, func(string) prepareAct { return prepareAct{Pod: true} })

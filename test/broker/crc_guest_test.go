@@ -93,7 +93,6 @@ func TestStoppedMachineIsStartedAgain(t *testing.T) {
 }
 
 // TestRestartedMachineIsNotHandedOut replaces a spare whose VM restarted, though its API answers.
-// Public reports: R37, R142.
 func TestRestartedMachineIsNotHandedOut(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := runningCRC(t, nil)
@@ -153,7 +152,6 @@ func TestPausedMachineIsNotHandedOut(t *testing.T) {
 }
 
 // TestLostMachines loses machine or disk of a leased instance and of a spare.
-// Public reports: R37.
 func TestLostMachines(t *testing.T) {
 	t.Parallel()
 	for name, gvr := range map[string]schema.GroupVersionResource{

@@ -155,7 +155,6 @@ func TestCustomRunAcquiresAndReleases(t *testing.T) {
 	})
 }
 
-// Public reports: T13, T14.
 func TestCustomRunsOfOnePipelineRun(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, nil)
@@ -180,7 +179,6 @@ func TestCustomRunsOfOnePipelineRun(t *testing.T) {
 }
 
 // TestCustomRunCancelledWhileItWaits: only the one that made the lease takes it back.
-// Public reports: T26.
 func TestCustomRunCancelledWhileItWaits(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, always(broker.Act{Hang: true}))
@@ -237,7 +235,6 @@ func TestCustomRunOfItsOwn(t *testing.T) {
 	})
 }
 
-// Public reports: T8, T23.
 func TestCustomRunTimesOut(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, always(broker.Act{Hang: true}))
@@ -256,7 +253,6 @@ func TestCustomRunTimesOut(t *testing.T) {
 
 // TestCustomRunIsRetried: an attempt whose lease timed out is followed by one
 // with another lease, and Succeeded is not False in between.
-// Public reports: T23.
 func TestCustomRunIsRetried(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, nil)
@@ -293,7 +289,6 @@ func TestCustomRunIsRetried(t *testing.T) {
 
 // TestForeignCustomRunsAreNotTouched: neither a finalizer nor a status, also
 // when the controllers start and look at all.
-// Public reports: T27.
 func TestForeignCustomRunsAreNotTouched(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := newWorld(t, nil)

@@ -11,7 +11,6 @@ import (
 	"opdev.io/guestcluster/test/internal/broker"
 )
 
-// Public reports: R61, R86, R130.
 func TestLeaseIsBoundReleasedAndReplaced(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, nil)

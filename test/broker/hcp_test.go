@@ -67,7 +67,6 @@ func (w hcpWorld) condition(gvr schema.GroupVersionResource, name, kind, status,
 // TestHostedCluster leases one and gives it back: the Route stands beside the
 // control plane, the user's Secrets are left alone, and the copy of the pull
 // secret stays until HyperShift is done.
-// Public reports: R98, R105.
 func TestHostedCluster(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := runningHCP(t, nil)
@@ -120,7 +119,6 @@ func TestHostedCluster(t *testing.T) {
 
 // TestHostedClusterAils: what is no longer well is not handed out, and is well
 // again when HyperShift says so.
-// Public reports: R147.
 func TestHostedClusterAils(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := runningHCP(t, nil)

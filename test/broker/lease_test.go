@@ -23,7 +23,6 @@ func TestLeaseOfAnUnknownPool(t *testing.T) {
 	})
 }
 
-// Public reports: R3, R50, R56, R118.
 func TestPoolAtCapacity(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, nil)
@@ -43,7 +42,6 @@ func TestPoolAtCapacity(t *testing.T) {
 
 // TestLeaseDeletedInEveryPhase deletes leases while they wait, are claimed,
 // bound and released.
-// Public reports: R71, R79, T47.
 func TestLeaseDeletedInEveryPhase(t *testing.T) {
 	t.Parallel()
 	runInMemory(t, "Pending", func(t *testing.T) {
@@ -199,7 +197,6 @@ func TestForeignAccessSecret(t *testing.T) {
 	})
 }
 
-// Public reports: R7, R45.
 func TestPoolDeletedWithLeasedInstance(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, nil)
@@ -223,7 +220,6 @@ func TestPoolDeletedWithLeasedInstance(t *testing.T) {
 	})
 }
 
-// Public reports: R74, R108, R109, T1, T2, T3, T6, T9, T12, T16, T18, T41, T51.
 func TestHolderEndsTheLease(t *testing.T) {
 	t.Parallel()
 	for _, row := range []struct {
@@ -274,7 +270,6 @@ func TestHolderEndsTheLease(t *testing.T) {
 	}
 }
 
-// Public reports: T7.
 func TestTTLIsOver(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, nil)
@@ -291,7 +286,6 @@ func TestTTLIsOver(t *testing.T) {
 	})
 }
 
-// Public reports: R48, R75, T20.
 func TestAcquireTimeout(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, always(broker.Act{Hang: true}))
@@ -304,7 +298,6 @@ func TestAcquireTimeout(t *testing.T) {
 
 // TestTwoLeasesForOneInstance makes both before the controllers start, and with
 // the finalizer that they wait for, so that one pass sees them together.
-// Public reports: R44.
 func TestTwoLeasesForOneInstance(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := newWorld(t, nil)

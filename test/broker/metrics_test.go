@@ -116,7 +116,6 @@ func (w *world) wantValues(name string, want map[string]float64) {
 }
 
 // TestMetricsCountTransitionsOnce scrapes the endpoint that Prometheus does.
-// Public reports: R54, R78, R123.
 func TestMetricsCountTransitionsOnce(t *testing.T) {
 	if _, err := exporter(); err != nil {
 		t.Fatal(err)

@@ -14,7 +14,6 @@ import (
 )
 
 // TestChangedTemplateClosesTheBreaker does so before its pause has ended.
-// Public reports: R26.
 func TestChangedTemplateClosesTheBreaker(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, func(instance, _ string) broker.Act {
@@ -42,7 +41,6 @@ func TestChangedTemplateClosesTheBreaker(t *testing.T) {
 
 // TestScaleDownSparesWhatWasClaimedSince deletes as the pool does, from what
 // it read before a lease claimed the instance.
-// Public reports: R22.
 func TestScaleDownSparesWhatWasClaimedSince(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, nil)

@@ -79,7 +79,6 @@ func TestTwoControllersAtOnce(t *testing.T) {
 // TestTwoBindersOneInstance lets two processes announce and claim the same
 // instance for two leases: neither sees the other's lease, nor what becomes of
 // instances. Both claims are on their way before the first one arrives.
-// Public reports: R33.
 func TestTwoBindersOneInstance(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := auditedWorld(t)
@@ -181,7 +180,6 @@ func status(r *http.Request, code int, reason metav1.StatusReason) *http.Respons
 
 // TestTenthOfAllRequestsFails: watches, reads and writes, before or after the
 // server did them.
-// Public reports: R122, T36.
 func TestTenthOfAllRequestsFails(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := auditedWorld(t)

@@ -21,7 +21,6 @@ func one(s *v1alpha1.ClusterPoolSpec) {
 	s.MaxSize, s.WarmSpares, s.Provisioning.RetryLimit = 1, 1, 1
 }
 
-// Public reports: R85, R119.
 func TestBadRunsFailTheInstance(t *testing.T) {
 	t.Parallel()
 	for _, row := range []struct {
@@ -55,7 +54,6 @@ func TestBadRunsFailTheInstance(t *testing.T) {
 	}
 }
 
-// Public reports: R116, R119, T40.
 func TestLostRunIsMadeAgain(t *testing.T) {
 	t.Parallel()
 	kill := func(code int32) broker.Act { return broker.Act{Fail: true, ExitCode: code} }
@@ -83,7 +81,6 @@ func (w *world) wake(name string) {
 	}
 }
 
-// Public reports: R28, R115.
 func TestHangingRunIsEndedByTheDeadline(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, always(broker.Act{Hang: true}))
@@ -97,7 +94,6 @@ func TestHangingRunIsEndedByTheDeadline(t *testing.T) {
 
 // TestSilentGuestIsNotHandedOut takes a spare that stops answering out of use,
 // and back when it answers.
-// Public reports: R4, R25.
 func TestSilentGuestIsNotHandedOut(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := running(t, nil)

@@ -22,7 +22,6 @@ const (
 
 // TestTwoControllersRaceForClaims lets two complete sets of controllers, both
 // of which think they lead, serve many leases from few instances.
-// Public reports: R38, R51.
 func TestTwoControllersRaceForClaims(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := newWorld(t, nil)
@@ -66,7 +65,6 @@ func TestTwoControllersRaceForClaims(t *testing.T) {
 }
 
 // TestLeasesPairInOrder makes the queue before the first instance is Ready.
-// Public reports: R47, T56.
 func TestLeasesPairInOrder(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		hold := make(chan struct{})

@@ -19,7 +19,6 @@ import (
 
 // TestBundleIsDeletedWhileItIsCloned keeps the volume as long as a pod mounts
 // it, says so, and gives the name free afterwards.
-// Public reports: R100.
 func TestBundleIsDeletedWhileItIsCloned(t *testing.T) {
 	t.Parallel()
 	b := newBundleWorld(t, nil)

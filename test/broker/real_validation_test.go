@@ -78,7 +78,6 @@ func TestExposureNodePortIsRestored(t *testing.T) {
 	w.giveBack()
 }
 
-// Public reports: R49.
 func TestCustomRunFailsAtOnce(t *testing.T) {
 	t.Parallel()
 	w := running(t, nil)

@@ -27,7 +27,6 @@ import (
 
 // TestSweepDeletesWhatAnInstanceLeft quotes invariant 8, with no more rights
 // than config/ gives.
-// Public reports: R69, R84, R87, T44, T45.
 func TestSweepDeletesWhatAnInstanceLeft(t *testing.T) {
 	w := newSweepWorld(t)
 	config := w.rights()
@@ -67,7 +66,6 @@ func TestSweepDeletesWhatAnInstanceLeft(t *testing.T) {
 	}
 }
 
-// Public reports: R84.
 func TestSweepInADryRunOnlyReports(t *testing.T) {
 	w := newSweepWorld(t)
 	i := w.born("slot")
@@ -84,7 +82,6 @@ func TestSweepInADryRunOnlyReports(t *testing.T) {
 	}
 }
 
-// Public reports: T46.
 func TestSweepOnlyReportsWhatIsNotCertainlyOurs(t *testing.T) {
 	w := newSweepWorld(t)
 	i := w.born("slot")

@@ -20,7 +20,6 @@ import (
 // TestFaultsInRandomTraces plays random steps of users, runs and faults against one
 // or two pools and then wants rest, order and an audit without a breach. A failing
 // trace is shrunk; rapid prints its seed and how to repeat it.
-// Public reports: R14.
 func TestFaultsInRandomTraces(t *testing.T) {
 	t.Parallel()
 	began := time.Now()

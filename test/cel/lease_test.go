@@ -9,7 +9,6 @@ import (
 
 const holder = "{apiVersion: tekton.dev/v1, kind: PipelineRun, name: r, uid: u}"
 
-// Public reports: R60, R63, R72.
 func TestLeaseSpec(t *testing.T) {
 	run(t, leases, []row{
 		{name: "the base is accepted"},

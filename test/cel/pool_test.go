@@ -120,7 +120,6 @@ func TestPoolOfCRC(t *testing.T) {
 }
 
 // TestPoolOfHCP also refuses a cluster without nodes.
-// Public reports: R145.
 func TestPoolOfHCP(t *testing.T) {
 	const needs = "type hcp needs template.releaseImage, the image of an OpenShift release"
 	run(t, hcpPools, []row{

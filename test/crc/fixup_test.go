@@ -60,7 +60,6 @@ func (w *world) in(link *step.Link, line, want string) {
 
 // A disk whose certificates expired long ago becomes a cluster of its own, the
 // second run has nothing to do, and the cluster comes back after a reboot.
-// Public reports: R136.
 func TestAnExpiredDiskBecomesAClusterThatSurvivesAReboot(t *testing.T) {
 	w := newWorld(t, "certs=expired", "csr-foreign")
 	w.run(w.fixer(enough), 0, "")

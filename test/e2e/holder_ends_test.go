@@ -70,7 +70,6 @@ func endings() map[string]ending {
 
 // everyWayARunEnds: the cluster is destroyed within a minute of each. Nothing
 // else runs beside it, or the minute would tell of the machine.
-// Public reports: R42, R77, T21, T22.
 func everyWayARunEnds(t *testing.T) {
 	pool := strings.NewReplacer("name: "+poolName, "name: "+endsPool, "warmSpares: 1", "warmSpares: 0",
 		"maxSize: 4", "maxSize: 3").Replace(poolYAML)

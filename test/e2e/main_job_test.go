@@ -45,7 +45,6 @@ func TestLeases(t *testing.T) {
 	t.Run("every way a run ends frees the lease", everyWayARunEnds)
 }
 
-// Public reports: R130, R131, T58, T59.
 func pipelineTestsOnALeasedCluster(t *testing.T) {
 	t.Parallel()
 	ns := ciNamespace(t)

@@ -62,7 +62,6 @@ func TestFinalizerSkipsAnInstanceOfTheCache(t *testing.T) {
 	}
 }
 
-// Public reports: R111, T11.
 func TestFinalizerLeavesAStragglingRun(t *testing.T) {
 	i := deleted()
 	run := asChild(i, runGVR.GroupVersion(), "PipelineRun", i.RunName(0))

@@ -35,7 +35,6 @@ func guest(i *v1alpha1.ClusterInstance) (machine, running, volume, claim *unstru
 	return machine, running, volume, claim
 }
 
-// Public reports: R102, R104.
 func TestMachineGoesBeforeItsDisk(t *testing.T) {
 	i := crcInstance()
 	machine, running, volume, claim := guest(i)
@@ -62,7 +61,6 @@ func TestMachineGoesBeforeItsDisk(t *testing.T) {
 	}
 }
 
-// Public reports: R99.
 func TestOnlyOurGuestIsDestroyed(t *testing.T) {
 	stranger := func(o *unstructured.Unstructured) { o.SetOwnerReferences(nil) }
 	rows := map[string]struct {
@@ -109,7 +107,6 @@ func TestOnlyOurGuestIsDestroyed(t *testing.T) {
 	}
 }
 
-// Public reports: R103, T43.
 func TestAbsentVirtualizationCountsAsGone(t *testing.T) {
 	i := crcInstance()
 	w := newWorld(t, []runtime.Object{i.DeepCopy()}, nil)

@@ -94,7 +94,6 @@ func TestAnOldLeaseLeavesTheSecretOfItsSuccessor(t *testing.T) {
 	}
 }
 
-// Public reports: R39.
 func TestDeletedAccessSecretComesBackOrTheLeaseEnds(t *testing.T) {
 	rows := map[string]struct {
 		source bool

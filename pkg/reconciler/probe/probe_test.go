@@ -87,7 +87,6 @@ func kubeconfigFor(t *testing.T, server string, change func(*clientcmdapi.Cluste
 	return raw
 }
 
-// Public reports: R149.
 func TestProbeAnswers(t *testing.T) {
 	guest := &fakeGuest{namespaces: map[string]bool{}}
 	ca, o := serve(t, guest)

@@ -193,7 +193,6 @@ func TestTakesALeaseAndWaits(t *testing.T) {
 	}
 }
 
-// Public reports: T13, T17.
 func TestEarlierAttempts(t *testing.T) {
 	for name, tc := range map[string]struct {
 		left   func(*v1alpha1.ClusterLease)
@@ -254,7 +253,6 @@ func TestWaitsForADyingLeaseAndMakesAnother(t *testing.T) {
 	b.ends(0, "")
 }
 
-// Public reports: R49.
 func TestFailsAtOnceAndRemovesItsLease(t *testing.T) {
 	for _, reason := range []v1alpha1.Reason{v1alpha1.ReasonPoolNotFound, v1alpha1.ReasonNamespaceNotAllowed} {
 		t.Run(string(reason), func(t *testing.T) {
@@ -269,7 +267,6 @@ func TestFailsAtOnceAndRemovesItsLease(t *testing.T) {
 	}
 }
 
-// Public reports: R120.
 func TestEndsWhileWaiting(t *testing.T) {
 	for name, tc := range map[string]struct {
 		change func(*v1alpha1.ClusterLease)
@@ -297,7 +294,6 @@ func TestEndsWhileWaiting(t *testing.T) {
 	}
 }
 
-// Public reports: R75, T20.
 func TestSignalRemovesAWaitingLease(t *testing.T) {
 	b := newBench(t)
 	b.start()
@@ -310,7 +306,6 @@ func TestSignalRemovesAWaitingLease(t *testing.T) {
 	}
 }
 
-// Public reports: R75.
 func TestDeadlineRemovesAWaitingLease(t *testing.T) {
 	b := newBench(t)
 	b.step.AcquireTimeout, b.step.Grace = 300*time.Millisecond, 0
@@ -339,7 +334,6 @@ func TestSignalLeavesAForeignLease(t *testing.T) {
 	}
 }
 
-// Public reports: R124.
 func TestSurvivesCutWatchesAndOutages(t *testing.T) {
 	b := newBench(t)
 	b.start()
@@ -418,7 +412,6 @@ func TestBareTaskRunHasNoHolder(t *testing.T) {
 	}
 }
 
-// Public reports: T58.
 func TestWorkspaceGetsTheKubeconfig(t *testing.T) {
 	b := newBench(t)
 	b.step.WriteKubeconfig, b.step.KubeconfigDir = true, b.dir
@@ -440,7 +433,6 @@ func TestWorkspaceGetsTheKubeconfig(t *testing.T) {
 
 // All results of a Task share the termination message of 4 KiB with Tekton's
 // own data: ours stay below 1 KiB whatever the status says.
-// Public reports: R113, T64, T70.
 func TestResultsAreSmall(t *testing.T) {
 	b := newBench(t)
 	b.step.Holder.Slot = strings.Repeat("s", 20)

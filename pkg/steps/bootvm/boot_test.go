@@ -28,7 +28,6 @@ func status(s string) frame { return frame{vm: "status: {printableStatus: " + s 
 
 var running = frame{vm: "status: {printableStatus: Running}", vmi: runs}
 
-// Public reports: R23, T67.
 func TestTheGuestBoots(t *testing.T) {
 	for name, script := range map[string][]frame{
 		"as usual":                     {{}, status("Starting"), {vmi: "status: {phase: Scheduling}"}, {vmi: "status: {phase: Running}"}, running},
@@ -61,7 +60,6 @@ func removedByCDI(b *bench) {
 	b.api.Remove(volumePath)
 }
 
-// Public reports: R27.
 func TestWhatEndsTheWait(t *testing.T) {
 	for name, tc := range map[string]struct {
 		script []frame

@@ -12,7 +12,6 @@ import (
 
 var update = flag.Bool("update", false, "write the golden files")
 
-// Public reports: R142.
 func TestMachines(t *testing.T) {
 	for name, change := range map[string]func(*Options){
 		"amd64":       func(o *Options) { o.NodeSelector = "zone=a,disk=fast" },

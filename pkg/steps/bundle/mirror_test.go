@@ -234,7 +234,6 @@ func TestWhatMirrorsAnswer(t *testing.T) {
 	}
 }
 
-// Public reports: R124.
 func TestErrorsThatPassAreTriedAgain(t *testing.T) {
 	b := newBench(t)
 	n := 0

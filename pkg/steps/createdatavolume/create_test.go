@@ -52,7 +52,6 @@ func (b *bench) claim(ownerKind string, ownerUID types.UID, phase corev1.Persist
 	})
 }
 
-// Public reports: R140, R141.
 func TestWhatEndsTheWait(t *testing.T) {
 	for name, tc := range map[string]struct {
 		script []frame
@@ -97,7 +96,6 @@ func TestWhatEndsTheWait(t *testing.T) {
 	}
 }
 
-// Public reports: R141.
 func TestTheDeadlineSaysWhatWasSeenLast(t *testing.T) {
 	for name, tc := range map[string]struct {
 		script []frame
@@ -219,7 +217,6 @@ func TestWhatIsNotOursIsRefused(t *testing.T) {
 	}
 }
 
-// Public reports: R150.
 func TestTheDiskIsAtLeastItsGoldenVolume(t *testing.T) {
 	for name, tc := range map[string]struct {
 		size string

@@ -57,7 +57,6 @@ func TestTheControlPlaneIsAvailable(t *testing.T) {
 	}
 }
 
-// Public reports: R149.
 func TestWhatEndsTheWait(t *testing.T) {
 	for name, tc := range map[string]struct {
 		script []frame

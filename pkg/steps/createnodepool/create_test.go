@@ -91,7 +91,6 @@ func TestWhatEndsTheWait(t *testing.T) {
 }
 
 // Each phase has words of its own.
-// Public reports: R148.
 func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 	for name, tc := range map[string]struct {
 		script []frame

@@ -101,7 +101,6 @@ func (b *bench) clusterID() string {
 	return version.Spec.ClusterID
 }
 
-// Public reports: R137.
 func TestAParkedDiskBecomesAClusterOfItsOwn(t *testing.T) {
 	b := newBench(t)
 	b.run(0)
@@ -250,7 +249,6 @@ func TestAKeyThatComesBackIsRemovedAgain(t *testing.T) {
 	}
 }
 
-// Public reports: R90.
 func TestANewMachineHasANewPin(t *testing.T) {
 	b := newBench(t)
 	b.run(0)

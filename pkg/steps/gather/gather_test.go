@@ -102,7 +102,6 @@ func (b *bench) holds(data map[string]string, key, text string) {
 	}
 }
 
-// Public reports: R106.
 func TestGathersWhatThereIs(t *testing.T) {
 	b := newBench(t)
 	b.guest.StartKubelet()

@@ -20,7 +20,6 @@ import (
 
 const leasePath = "/apis/guestcluster.opdev.io/v1alpha1/namespaces/ci/clusterleases/run-uid-a"
 
-// Public reports: R43, R89, T53.
 func TestRelease(t *testing.T) {
 	holder := &lessee.Holder{Namespace: "ci", PipelineRun: "build-1", PipelineRunUID: "uid", Slot: "a"}
 	lease := func(change func(*v1alpha1.ClusterLease)) *v1alpha1.ClusterLease {

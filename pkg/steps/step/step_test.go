@@ -123,7 +123,6 @@ func TestURLsAreToldWithoutWhatIsSecret(t *testing.T) {
 	}
 }
 
-// Public reports: R112.
 func TestAFailureEndsWithTheLastLines(t *testing.T) {
 	path, log, long := filepath.Join(t.TempDir(), "failure"), &strings.Builder{}, false
 	command := Command{Name: "x", New: func(flags *flag.FlagSet, progress io.Writer) Runner {

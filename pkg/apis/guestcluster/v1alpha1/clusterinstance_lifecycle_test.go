@@ -130,7 +130,6 @@ func TestVersionMismatch(t *testing.T) {
 	}
 }
 
-// Public reports: R91, R97, R100.
 func TestDeletingNamesWhatItWaitsFor(t *testing.T) {
 	i := instance("clusters", "crc-0", "uid")
 	i.MarkDeleting("VirtualMachine x")

@@ -8,7 +8,6 @@ import (
 )
 
 // A count that is left out of a patch keeps its old value.
-// Public reports: R11.
 func TestPoolStatusWritesZeros(t *testing.T) {
 	raw, err := json.Marshal(ClusterPoolStatus{})
 	if err != nil {

@@ -14,7 +14,6 @@ func instance(namespace, name string, uid types.UID) *ClusterInstance {
 	return &ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: namespace, Name: name, UID: uid}}
 }
 
-// Public reports: R114.
 func TestDerivedNamesAreDNSLabels(t *testing.T) {
 	tests := map[string]string{
 		"a pool's instance":                     "crc-pool-0",
@@ -106,7 +105,6 @@ func TestHostnames(t *testing.T) {
 	}
 }
 
-// Public reports: R126.
 func TestDerivedNamesShareNothing(t *testing.T) {
 	first := instance("clusters", "crc-0", "uid-1")
 	tests := map[string]*ClusterInstance{

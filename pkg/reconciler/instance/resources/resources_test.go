@@ -118,7 +118,6 @@ func TestIdentityKeysFit(t *testing.T) {
 	}
 }
 
-// Public reports: T67.
 func TestChildrenAreOwned(t *testing.T) {
 	i := instance()
 	route, err := Route(i, "gc.apps.example.org")
