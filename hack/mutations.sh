@@ -15,7 +15,8 @@ names=("$@")
 # run_test "PACKAGE TAGS" PATTERN FLAG... All fault points exist only for FAULTS=all.
 # Without -v, a test that reaches the timeout would lose what it has logged.
 run_test() {
-  PATIENCE=${PATIENCE:-1m} FAULTS=all go test -v -count=1 -vet=off -parallel 8 -tags "${1#* }" "${1%% *}" -run "$2" "${@:3}" 2>&1
+  local unoptimized="-gcflags=opdev.io/guestcluster/test/broker_test=-N -l -dwarf=false" # each mutation compiles it again
+  PATIENCE=${PATIENCE:-1m} FAULTS=all go test "$unoptimized" -v -count=1 -vet=off -parallel 8 -tags "${1#* }" "${1%% *}" -run "$2" "${@:3}" 2>&1
 }
 
 declare -A suite pattern expect # by mutation; a suite is "PACKAGE TAGS"

@@ -78,6 +78,8 @@ func newPlant(t *testing.T) *plant {
 type factory struct {
 	*world
 	plant *plant
+	// struck counts the absences.
+	struck int
 }
 
 func (p *plant) open(t *testing.T) *factory {
@@ -86,7 +88,7 @@ func (p *plant) open(t *testing.T) *factory {
 	w.audit()
 	w.bystanders()
 	w.succeeds(process.Allow(t.Context(), p.Server, w.namespace))
-	return &factory{w, p}
+	return &factory{world: w, plant: p}
 }
 
 func (f *factory) run(name string) *process.Process {
@@ -237,7 +239,7 @@ var processFaults = []struct {
 		binding, err := bindings.Get(f.t.Context(), process.Account, metav1.GetOptions{})
 		f.succeeds(err)
 		f.succeeds(bindings.Delete(f.t.Context(), process.Account, metav1.DeleteOptions{}))
-		time.Sleep(missingFor()) // how long the fault lasts
+		time.Sleep(f.missingFor()) // how long the fault lasts
 		binding.ObjectMeta = metav1.ObjectMeta{Name: process.Account, Labels: binding.Labels}
 		_, err = bindings.Create(f.t.Context(), binding, metav1.CreateOptions{})
 		f.succeeds(err)
@@ -245,7 +247,7 @@ var processFaults = []struct {
 	{"kinds of KubeVirt are removed", func(f *factory, _ *crowd) {
 		kinds, err := process.VirtualKinds()
 		f.succeeds(err)
-		f.remove(kinds, func() { time.Sleep(missingFor()) })
+		f.remove(kinds, func() { time.Sleep(f.missingFor()) })
 	}},
 	{"kinds of Tekton are removed", func(f *factory, _ *crowd) {
 		// Release needs no Tekton.
@@ -259,9 +261,9 @@ var processFaults = []struct {
 	}},
 }
 
-// missingFor is how long something is taken away.
-func missingFor() time.Duration {
-	if broker.Whole() {
+// missingFor is how long something is taken away. make faults begins with a time that outlasts the short backoffs.
+func (f *factory) missingFor() time.Duration {
+	if f.struck++; broker.Whole() && f.struck == 1 {
 		return 30 * time.Second
 	}
 	return 3 * time.Second
