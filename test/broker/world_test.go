@@ -223,7 +223,7 @@ func tries(patience time.Duration, missing func(ctx context.Context) string) str
 // rest waits until the controllers have written nothing for a while.
 func (w *world) rest(quiet time.Duration) {
 	w.t.Helper()
-	end := time.Now().Add(broker.Patience + 2*quiet)
+	end := time.Now().Add(broker.Patience + 12*quiet) // TTLs and the deletion of runs cause writes for a while
 	for time.Sleep(quiet); ; {
 		since, last := w.meter.Quiet()
 		if since >= quiet {

@@ -1,6 +1,7 @@
 package broker
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
 	"errors"
@@ -332,9 +333,14 @@ func (a *Audit) seeSecret(s *corev1.Secret, gone bool) {
 		delete(a.secrets, key)
 		return
 	}
+	before := a.secrets[key]
 	a.secrets[key] = s
 	owner := metav1.GetControllerOf(s)
 	if owner == nil || owner.Kind != "ClusterLease" {
+		return
+	}
+	// Someone else may annotate the Secret while the lease ends.
+	if sameObject := before != nil && before.UID == s.UID; sameObject && maps.EqualFunc(before.Data, s.Data, bytes.Equal) {
 		return
 	}
 	uid, ok := a.served[owner.UID]
