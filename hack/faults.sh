@@ -66,7 +66,11 @@ last_lines() {
 
 if [ $# -gt 0 ]; then
   arguments=("$@") STAGES=selected
-  stage_selected() { prove go_test "${arguments[@]}"; }
+  stage_selected() {
+    prove go_test "${arguments[@]}" || return
+    [[ ${arguments[*]} != */* ]] || grep -qE '"Test":"[^"]*/' "$results/$stage.json" ||
+      { echo "test: no subtest matches: write _ for each space in the name of a scenario" >&2; return 1; }
+  }
 fi
 source hack/stages.sh
 run_stages "${stages[@]}"

@@ -187,6 +187,7 @@ var apiContract = map[string]func(contract){
 		c.answers("a patch of the status with another UID", patch(`"uid":"another"`, "status"), "")
 		c.answers("an outdated deletion", remove(metav1.Preconditions{ResourceVersion: &old.ResourceVersion}), conflict)
 		c.answers("a deletion with another UID", remove(metav1.Preconditions{UID: &other}), conflict)
+		_ = c.leases.Delete(c.ctx, job, metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}) // in memory it is refused, and must not delete either
 		c.answers("a deletion with its UID", remove(metav1.Preconditions{UID: &old.UID}), "")
 		c.answers("an update after that", update(func(*v1alpha1.ClusterLease) {}), notFound)
 	},

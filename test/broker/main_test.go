@@ -32,6 +32,8 @@ func TestMain(m *testing.M) {
 // bubbles has the server of each test that runs in memory, by the test's context.
 var bubbles sync.Map
 
+const needsRealServer = "this test needs the real API server: wrap it in inMemory, or move it to a file with the build tag integration"
+
 // serverOf returns the test's own server in memory, or else the real one that all other tests share.
 func serverOf(t testing.TB) *server.Server {
 	t.Helper()

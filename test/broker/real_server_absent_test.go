@@ -10,7 +10,7 @@ import (
 
 func realServer(t testing.TB) *server.Server {
 	t.Helper()
-	t.Fatal("this test needs the real API server: wrap it in inMemory, or move it to a file with the build tag integration")
+	t.Fatal(needsRealServer)
 	return nil
 }
 

@@ -3,9 +3,12 @@
 package broker_test
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
+	"runtime"
 	"sync"
 	"testing"
 
@@ -24,10 +27,29 @@ var startShared = sync.OnceValue(func() (err error) {
 
 func realServer(t testing.TB) *server.Server {
 	t.Helper()
+	if _, known := realTests.LoadOrStore(t.Name(), true); !known && !calledFromTaggedFile() {
+		t.Fatal(needsRealServer)
+	}
 	if err := startShared(); err != nil {
 		t.Fatal(err)
 	}
 	return shared
+}
+
+// realTests are the names of the tests that have asked for it.
+var realTests sync.Map
+
+// calledFromTaggedFile lets make test, which sets the tag, find a test that would fail in go test ./...
+func calledFromTaggedFile() bool {
+	for depth := 2; ; depth++ {
+		_, file, _, ok := runtime.Caller(depth)
+		if !ok {
+			return false
+		}
+		if text, _ := os.ReadFile(filepath.Base(file)); bytes.HasPrefix(text, []byte("//go:build integration")) {
+			return true
+		}
+	}
 }
 
 func withRealServer(m server.Runner) int {

@@ -1,6 +1,7 @@
 package broker_test
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"os"
@@ -23,13 +24,16 @@ import (
 func TestFaultsInRandomTraces(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
-	soak, err := time.ParseDuration(os.Getenv("SOAK"))
+	soak, err := time.ParseDuration(cmp.Or(os.Getenv("SOAK"), "0"))
+	if err != nil {
+		t.Fatalf("SOAK is %q: use a duration such as 10m or 1h", os.Getenv("SOAK"))
+	}
 	for worker := range traceWorkers {
 		t.Run(fmt.Sprint("worker ", worker), func(t *testing.T) {
 			t.Parallel()
 			for {
 				rapid.Check(t, func(r *rapid.T) { rapid.SyncTest(r, trace(t)) })
-				if err != nil || time.Since(began) > soak {
+				if time.Since(began) > soak {
 					return
 				}
 			}

@@ -26,5 +26,6 @@ func TestFaultsSumUpAcrossRuns(t *testing.T) {
 	c.expect(0, "hack/faults.sh", "calls2",
 		"have passed\n52 faults of real processes\nfaults: 13 crash points, 26 watch points, 39 random traces, 0 violations; mutations caught 3/3\n$")
 	c.expect(0, "STAGES='bundles guests' hack/faults.sh", "bundles guests", "faults: 2 crash points")
+	c.expect(1, "hack/faults.sh -run TestOne/typo", "selected", "no subtest matches")
 	c.expect(0, "hack/faults.sh -run TestOne", "selected", "faults: 1 crash points")
 }

@@ -16,6 +16,7 @@ import (
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/record"
+	"k8s.io/klog/v2"
 	"k8s.io/utils/clock"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
@@ -162,7 +163,8 @@ func runControllers(ctx context.Context, all []*controller.Impl) {
 func newRecorder(ctx context.Context, config *rest.Config) record.EventRecorder {
 	broadcaster := record.NewBroadcaster(record.WithContext(ctx))
 	broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: kubernetes.NewForConfigOrDie(config).CoreV1().Events("")})
-	return broadcaster.NewRecorder(scheme.Scheme, corev1.EventSource{Component: "guestcluster"})
+	// The zero logger drops the complaint about each Event that follows a stop.
+	return broadcaster.NewRecorder(scheme.Scheme, corev1.EventSource{Component: "guestcluster"}).WithLogger(klog.Logger{})
 }
 
 // Stop ends the set and waits for it.

@@ -187,8 +187,8 @@ func (a *API) delete(old *revision, r request) ([]byte, error) {
 	if err := json.Unmarshal(r.body, &options); err != nil && len(r.body) > 0 {
 		return nil, apierrors.NewBadRequest(err.Error())
 	}
-	if ptr.Deref(options.PropagationPolicy, "") == metav1.DeletePropagationOrphan {
-		return nil, apierrors.NewBadRequest("the in-memory API cannot orphan dependents: use the real API server")
+	if len(options.DryRun) > 0 || ptr.Deref(options.PropagationPolicy, "") == metav1.DeletePropagationOrphan {
+		return nil, apierrors.NewBadRequest("the in-memory API has no dryRun, and cannot orphan dependents: use the real API server")
 	}
 	wanted := ptr.Deref(options.Preconditions, metav1.Preconditions{})
 	otherUID := ptr.Deref(wanted.UID, old.GetUID()) != old.GetUID()
