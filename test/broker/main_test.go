@@ -4,9 +4,11 @@ import (
 	"flag"
 	"fmt"
 	"os"
+	"runtime/debug"
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"opdev.io/guestcluster/test/internal/broker"
 	"opdev.io/guestcluster/test/internal/server"
@@ -55,6 +57,11 @@ func runInMemory(t *testing.T, name string, test func(*testing.T)) {
 }
 
 func inBubble(t *testing.T, test func(*testing.T)) {
+	watchdog := time.AfterFunc(broker.Patience, func() {
+		debug.SetTraceback("all")
+		panic(t.Name() + " hangs: look for a goroutine in a bubble whose wait is not marked as durable")
+	})
+	defer watchdog.Stop()
 	synctest.Test(t, func(t *testing.T) {
 		bubbles.Store(t.Context(), broker.InMemory(broker.Releasing(t)))
 		t.Cleanup(func() { bubbles.Delete(t.Context()) })

@@ -88,7 +88,10 @@ func (p *Provisioner) installHosts(ctx context.Context, run *pipelinev1.Pipeline
 // runOnHosts simulates a check-hosts, reset-host or bootstrap-machine run.
 func (p *Provisioner) runOnHosts(ctx context.Context, run *pipelinev1.PipelineRun) error {
 	if owner := metav1.GetControllerOf(run); owner.Kind == "SSHMachine" {
-		return p.bootstrapMachine(ctx, run, p.script(owner.Name, run.Labels[guestcluster.AttemptLabel]))
+		p.mu.Lock()
+		act := p.script(owner.Name, run.Labels[guestcluster.AttemptLabel])
+		p.mu.Unlock()
+		return p.bootstrapMachine(ctx, run, act)
 	}
 	step := p.checkHosts
 	if metav1.GetControllerOf(run).Kind == "Host" {

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"strings"
-	"sync"
 	"testing"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
@@ -37,14 +36,20 @@ type Machine struct {
 
 // Lab simulates SSH hosts as the steps see them. Every address has a healthy machine until a test changes it.
 type Lab struct {
-	mu       sync.Mutex
+	mu       channelMutex
 	machines map[string]*Machine
 	breaches []string
 }
 
+// channelMutex may be held across a write. A wait for a sync.Mutex would stop a bubble's clock, and with it that write.
+type channelMutex chan struct{}
+
+func (m channelMutex) Lock()   { m <- struct{}{} }
+func (m channelMutex) Unlock() { <-m }
+
 // NewLab fails the test if a provisioning run reaches a machine that is not clean.
 func NewLab(t testing.TB) *Lab {
-	l := &Lab{machines: map[string]*Machine{}}
+	l := &Lab{mu: make(channelMutex, 1), machines: map[string]*Machine{}}
 	t.Cleanup(func() {
 		l.mu.Lock()
 		defer l.mu.Unlock()
