@@ -67,6 +67,12 @@ func (s *skewed) Now() time.Time {
 // Since implements clock.PassiveClock.
 func (s *skewed) Since(t time.Time) time.Duration { return s.Now().Sub(t) }
 
+func (s *skewed) set(off time.Duration) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.off = off
+}
+
 func (s *skewed) jump(d time.Duration) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -95,6 +95,7 @@ func TestControllerStartsWithoutTekton(t *testing.T) {
 			broker.Gone[*v1alpha1.ClusterInstance](t, w.instances, leased[name])
 		}
 
+		time.Sleep(time.Second) // leases of the same second are ordered by name
 		missing.on.Store(false)
 		w.lease("later", nil) // the run for "waiting" hangs
 		w.bound("waiting")

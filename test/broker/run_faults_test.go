@@ -7,7 +7,6 @@ import (
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -70,7 +69,7 @@ var runKinds = map[string]runKind{
 					}
 					return ""
 				})
-				w.clock.Step(time.Minute)
+				w.clock.jump(time.Minute)
 				w.wake(i.Name)
 			}
 			w.healthy = func() {
@@ -103,7 +102,7 @@ var runKinds = map[string]runKind{
 			w.healthy = func() { h.free(hostA) }
 			w.counted = func() {
 				h.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonCheckFailed, "low on memory")
-				w.clock.Step(time.Minute) // the backoff
+				w.clock.jump(time.Minute) // the backoff
 				h.list(hostA, hostB)
 			}
 		},
@@ -241,7 +240,7 @@ var runFaults = map[string]func(runKind, *runWorld){
 		w.succeeds(w.server.Tekton.TektonV1().PipelineRuns(run.Namespace).Delete(w.t.Context(), run.Name, metav1.DeleteOptions{}))
 		w.reports(k.missing, "tekton.dev")
 		if !k.repeats && w.skipBackoff == nil {
-			w.clock.Step(pastAnyTimeout)
+			w.clock.jump(pastAnyTimeout)
 			w.reports(k.timedOut, "tekton.dev")
 			return
 		}
@@ -263,7 +262,7 @@ func TestEveryRunMeetsEveryFault(t *testing.T) {
 }
 
 func (k runKind) meets(t *testing.T, fault func(runKind, *runWorld)) {
-	w := &runWorld{clock: clocktesting.NewFakeClock(time.Now()), held: make(chan *pipelinev1.PipelineRun, 100)}
+	w := &runWorld{clock: &skewed{}, held: make(chan *pipelinev1.PipelineRun, 100)}
 	w.hold.Store(true)
 	k.start(t, w)
 	fault(k, w)

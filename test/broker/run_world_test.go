@@ -14,7 +14,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/types"
-	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
@@ -65,7 +64,7 @@ func (r heldRun) patch(metadata string) {
 // after sets the controllers' clock, and has them reconcile.
 func (r heldRun) after(d time.Duration) {
 	r.t.Helper()
-	r.clock.SetTime(time.Now().Add(d))
+	r.clock.set(d)
 	r.patch(fmt.Sprintf(`"labels": {"test/wake": %q}`, r.server.Name("w")))
 }
 
@@ -81,14 +80,14 @@ func (r heldRun) replaced() {
 	if r.server.InMemory { // it has no foreground deletion
 		_ = r.server.Tekton.TektonV1().TaskRuns(r.Namespace).Delete(r.t.Context(), r.Name, metav1.DeleteOptions{}) // there may be none
 	}
-	r.clock.SetTime(time.Now())
+	r.clock.set(0)
 	r.patch(`"finalizers": null`)
 }
 
 // runWorld has one owner of runs. While hold is set, its runs of one kind are left to the test.
 type runWorld struct {
 	*world
-	clock      *clocktesting.FakeClock
+	clock      *skewed
 	hold, away atomic.Bool
 	held       chan *pipelinev1.PipelineRun
 	// conditions reads those of the owner; healthy waits until a run has done its work.

@@ -8,7 +8,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
-	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -45,8 +44,8 @@ func TestScheduleExample(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w, clock := newWorld(t, nil), clocktesting.NewFakeClock(time.Date(2026, 3, 30, 4, 59, 59, 0, time.UTC))
-		w.clock = clock
+		w := newWorld(t, nil)
+		w.clock = &skewed{off: time.Until(time.Date(2026, 3, 30, 4, 59, 0, 0, time.UTC))}
 		first := w.start()
 		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
 			s.WarmSpares, s.MaxSize, s.Schedules = example.Spec.WarmSpares, example.Spec.MaxSize, example.Spec.Schedules
@@ -54,7 +53,7 @@ func TestScheduleExample(t *testing.T) {
 		const base, working = "minSize 0, warmSpares 1 (base values)", "minSize 0, warmSpares 3 (schedule working-hours)"
 		w.scheduledSize(base + "; from 2026-03-30T05:00:00Z " + working)
 		w.available(1)
-		clock.Step(time.Second) // no event follows: the pool's own timer must notice
+		time.Sleep(time.Minute) // no event follows: the pool's own timer must notice
 		w.scheduledSize(working + "; from 2026-03-30T16:00:00Z " + base)
 		w.available(3)
 
@@ -72,7 +71,7 @@ func TestScheduleExample(t *testing.T) {
 		w.poolCondition(v1alpha1.ConditionSchedulesValid, v1alpha1.ReasonInvalidSchedule, `schedule holidays: timeZone "Europe/Berlim"`)
 		w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
 		w.scheduledSize(base)
-		clock.Step(plan.SurplusDelay)
+		time.Sleep(plan.SurplusDelay)
 		w.patchPool(poolName, `[{"op": "remove", "path": "/spec/schedules"}]`)
 		w.available(1)
 		if lacks := conditionLacks(w.scheduledSize("").Status.Conditions, v1alpha1.ConditionSchedulesValid, "", nil); lacks != "no condition SchedulesValid" {

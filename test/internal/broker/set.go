@@ -12,6 +12,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/apimachinery/pkg/util/uuid"
 	"k8s.io/client-go/kubernetes"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
@@ -162,9 +163,18 @@ func runControllers(ctx context.Context, all []*controller.Impl) {
 // its watches without ending the goroutines behind them, which then spin.
 func newRecorder(ctx context.Context, config *rest.Config) record.EventRecorder {
 	broadcaster := record.NewBroadcaster(record.WithContext(ctx))
-	broadcaster.StartRecordingToSink(&typedcorev1.EventSinkImpl{Interface: kubernetes.NewForConfigOrDie(config).CoreV1().Events("")})
+	broadcaster.StartRecordingToSink(uniqueNames{&typedcorev1.EventSinkImpl{Interface: kubernetes.NewForConfigOrDie(config).CoreV1().Events("")}})
 	// The zero logger drops the complaint about each Event that follows a stop.
 	return broadcaster.NewRecorder(scheme.Scheme, corev1.EventSource{Component: "guestcluster"}).WithLogger(klog.Logger{})
+}
+
+// uniqueNames keeps Events of the same virtual nanosecond apart. The recorder names an Event after its object and time.
+type uniqueNames struct{ record.EventSink }
+
+func (u uniqueNames) Create(event *corev1.Event) (*corev1.Event, error) {
+	event = event.DeepCopy()
+	event.Name += string(uuid.NewUUID())[:8]
+	return u.EventSink.Create(event)
 }
 
 // Stop ends the set and waits for it.
