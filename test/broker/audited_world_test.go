@@ -27,9 +27,14 @@ import (
 func auditedWorld(t testing.TB) *world {
 	t.Helper()
 	w := newWorld(t, nil)
+	w.auditWithBystanders()
+	return w
+}
+
+func (w *world) auditWithBystanders() {
+	w.t.Helper()
 	w.audit()
 	w.bystanders()
-	return w
 }
 
 // end requires that the writes stop, gives everything back, and requires that nothing is left.

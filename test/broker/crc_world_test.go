@@ -45,7 +45,7 @@ func newCRCWorld(t testing.TB, acts script) crcWorld {
 func runningCRC(t testing.TB, acts script) crcWorld {
 	t.Helper()
 	w := newCRCWorld(t, acts)
-	w.set = w.start()
+	w.start()
 	t.Cleanup(w.giveBack)
 	return w
 }

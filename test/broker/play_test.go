@@ -43,8 +43,7 @@ func scenariosIn[W setting](newSetting func(*testing.T) W, giveBack func(W), sto
 		all = append(all, scenario{s.name, func(t *testing.T) play {
 			setting := newSetting(t)
 			w := setting.base()
-			w.audit()
-			w.bystanders()
+			w.auditWithBystanders()
 			if !w.server.InMemory {
 				w.clock = &skewed{}
 			}

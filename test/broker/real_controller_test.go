@@ -85,8 +85,7 @@ type factory struct {
 func (p *plant) open(t *testing.T) *factory {
 	t.Helper()
 	w := newWorldOn(t, p.Server, nil)
-	w.audit()
-	w.bystanders()
+	w.auditWithBystanders()
 	w.succeeds(process.Allow(t.Context(), p.Server, w.namespace))
 	return &factory{world: w, plant: p}
 }

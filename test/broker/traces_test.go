@@ -46,8 +46,7 @@ func trace(t *testing.T) func(*rapid.T) {
 		broker.Tried.Traces.Add(1)
 		own := traceTest{t, r}
 		w := newWorldOn(own, broker.InMemory(own), nil)
-		w.audit()
-		w.bystanders()
+		w.auditWithBystanders()
 		m := &model{w: w, size: rapid.Int32Range(1, largest).Draw(r, "maxSize"), held: map[string]string{}}
 		m.sets = append(m.sets, w.start())
 		w.sizedPool(m.size, rapid.Int32Range(0, m.size).Draw(r, "warmSpares"))
@@ -208,12 +207,7 @@ func (m *model) vanish(r *rapid.T) {
 	_ = m.w.instances.Delete(context.Background(), i.Name, metav1.DeleteOptions{})
 }
 
-func (m *model) restart(*rapid.T) {
-	for _, set := range m.sets {
-		set.Stop()
-	}
-	m.sets = []*broker.Set{m.w.start()}
-}
+func (m *model) restart(*rapid.T) { m.restartWith() }
 
 func (m *model) second(r *rapid.T) {
 	if len(m.sets) > 1 {
@@ -230,11 +224,11 @@ func (m *model) callFails(r *rapid.T) {
 	m.restartWith(failure.Wrap)
 }
 
-func (m *model) restartWith(wrap wrapper) {
+func (m *model) restartWith(wraps ...wrapper) {
 	for _, set := range m.sets {
 		set.Stop()
 	}
-	m.sets = []*broker.Set{m.w.start(wrap)}
+	m.sets = []*broker.Set{m.w.start(wraps...)}
 }
 
 func (m *model) wait(r *rapid.T) {

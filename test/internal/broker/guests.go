@@ -77,7 +77,7 @@ func startGuests(t testing.TB, listener net.Listener, dial func(context.Context)
 	cert, ca := certificate(t, "*."+Domain)
 	g := &Guests{ca: ca, dial: dial, silent: map[string]bool{}}
 	g.server = &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.HandlerFunc(g.answer)}}
-	// A post-quantum key exchange would take most of the time of a probe.
+	// Each probe has a handshake, so they leave out the post-quantum key exchange.
 	g.server.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, GetCertificate: serviceCertificates(cert), CurvePreferences: []tls.CurveID{tls.X25519}}
 	g.server.Config.ErrorLog = log.New(io.Discard, "", 0)
 	g.server.StartTLS()
