@@ -70,6 +70,8 @@ type Reconciler struct {
 	// claimed are leases and instances of the last passes' pairs, told are leases
 	// whose wait was written: the cache does not show it yet. A claimed lease's note is its pool.
 	claimed, told index.Unseen
+	// outdated are the cached leases that a pass could not write to. The note is the time of the first attempt.
+	outdated index.Unseen
 	// selecting has, for each namespace of pools, how many leases with a selector waited at the last placement.
 	selecting sync.Map
 	// paired has the UIDs of the leases that passes are serving now. pairing guards a pass's choice among the others.
@@ -458,8 +460,11 @@ func eventType(reason v1alpha1.Reason) string {
 // dropLeaseConflict requeues the pool if the other write may have been a renewal, which enqueues nothing.
 func (r *Reconciler) dropLeaseConflict(l *v1alpha1.ClusterLease, err error) error {
 	if apierrors.IsConflict(err) && l.Spec.HeartbeatTimeout != nil {
-		r.EnqueueAfter(types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.PoolName()}, renewalDelay)
-		r.placeSoon(l.PoolNamespace())
+		delay := r.retryDelay(l)
+		r.EnqueueAfter(types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.PoolName()}, delay)
+		if l.Spec.PoolSelector != nil {
+			r.EnqueueAfter(placementKey(l.PoolNamespace()), delay)
+		}
 	}
 	return dropConflict(err)
 }

@@ -84,6 +84,6 @@ func (r *Reconciler) stillWaits(read *v1alpha1.ClusterLease) bool {
 // The event of a lease with a selector may go to another pool.
 func (r *Reconciler) retryVisitor(p plan.Pair) {
 	if p.Lease.Spec.PoolSelector != nil {
-		r.EnqueueAfter(types.NamespacedName{Namespace: p.Instance.Namespace, Name: p.Instance.Spec.PoolRef.Name}, renewalDelay)
+		r.EnqueueAfter(types.NamespacedName{Namespace: p.Instance.Namespace, Name: p.Instance.Spec.PoolRef.Name}, r.retryDelay(p.Lease))
 	}
 }
