@@ -48,6 +48,10 @@ rules:
 - apiGroups: [""]
   resources: [resourcequotas]
   verbs: [list, watch]
+# The pods of runs and nodes are fitted to their namespace.
+- apiGroups: [""]
+  resources: [limitranges]
+  verbs: [list, watch]
 - apiGroups: [""]
   resources: [events]
   verbs: [create, patch, update]

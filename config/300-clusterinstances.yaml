@@ -147,6 +147,15 @@ spec:
                     maximum: 100
                     minimum: 1
                     type: integer
+                  schedulingTimeout:
+                    description: SchedulingTimeout is how long a VM may wait for a
+                      node before its instance fails; default 5m (crc).
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a positive duration such as 90m or 48h
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        && duration(self) > duration('0s')
                   timeout:
                     default: 60m
                     description: Timeout of one instance's provisioning, over all
@@ -277,6 +286,45 @@ spec:
                     x-kubernetes-validations:
                     - message: address is for type NodePort only
                       rule: self.type == 'NodePort' || !has(self.address)
+                  hcp:
+                    description: HCP holds the network settings of the hosted cluster
+                      (hcp).
+                    properties:
+                      apiPublishing:
+                        description: APIPublishing is how the cluster's own nodes
+                          reach its API; default LoadBalancer. Lessees use a Route
+                          in both cases.
+                        enum:
+                        - LoadBalancer
+                        - NodePort
+                        type: string
+                      nodePortAddress:
+                        description: |-
+                          NodePortAddress is the DNS name or IP address at which the cluster's nodes reach node ports of the management cluster;
+                          default is the InternalIP of a Ready node.
+                        maxLength: 253
+                        type: string
+                      podCIDR:
+                        description: PodCIDR is the pod network; default 10.132.0.0/14.
+                          It must not overlap the networks of the management cluster.
+                        maxLength: 43
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an IPv4 CIDR such as 10.132.0.0/14
+                          rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
+                      serviceCIDR:
+                        description: ServiceCIDR is the Service network; default 172.31.0.0/16.
+                          It must not overlap the networks of the management cluster.
+                        maxLength: 43
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be an IPv4 CIDR such as 172.31.0.0/16
+                          rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
+                    type: object
+                    x-kubernetes-validations:
+                    - message: nodePortAddress needs apiPublishing NodePort
+                      rule: '!has(self.nodePortAddress) || (has(self.apiPublishing)
+                        && self.apiPublishing == ''NodePort'')'
                   hcpWorkerSSHKeyRef:
                     description: HCPWorkerSSHKeyRef names a Secret with key id_rsa.pub
                       in the pool's namespace, for SSH access to nodes (hcp).
@@ -727,6 +775,14 @@ spec:
                         x-kubernetes-validations:
                         - message: must be an IPv4 CIDR such as 198.18.0.0/16
                           rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
+                      publicEgress:
+                        description: PublicEgress says whether the NetworkPolicy of
+                          the node pods allows connections to public addresses; default
+                          Allow.
+                        enum:
+                        - Allow
+                        - Deny
+                        type: string
                       runtimeClassName:
                         description: RuntimeClassName is the RuntimeClass of the node
                           pods; default is the management cluster's runtime.
@@ -1059,6 +1115,10 @@ spec:
                 or use crcPreset openshift'
               rule: '!has(self.template.crcPreset) || self.template.crcPreset != ''okd''
                 || !has(self.template.crcArch) || self.template.crcArch == ''amd64'''
+            - message: template.hcp is for type hcp only
+              rule: self.type == 'hcp' || !has(self.template.hcp)
+            - message: provisioning.schedulingTimeout is for type crc only
+              rule: self.type == 'crc' || !has(self.provisioning) || !has(self.provisioning.schedulingTimeout)
           status:
             description: ClusterInstanceStatus is the observed cluster.
             properties:
@@ -1202,6 +1262,11 @@ spec:
                         description: InstanceUID is the UID of the failed instance.
                         maxLength: 64
                         type: string
+                      logTail:
+                        description: LogTail is the end of the failed step's log,
+                          if it could be read.
+                        maxLength: 4096
+                        type: string
                       message:
                         description: Message describes the failure.
                         maxLength: 2048
@@ -1290,6 +1355,11 @@ spec:
                   instanceUID:
                     description: InstanceUID is the UID of the failed instance.
                     maxLength: 64
+                    type: string
+                  logTail:
+                    description: LogTail is the end of the failed step's log, if it
+                      could be read.
+                    maxLength: 4096
                     type: string
                   message:
                     description: Message describes the failure.

@@ -286,6 +286,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              consecutiveFailures:
+                description: ConsecutiveFailures counts the preparations that failed
+                  for a cause that can pass.
+                format: int32
+                type: integer
               failure:
                 description: Failure reports why the bundle is Failed.
                 properties:
@@ -301,6 +306,11 @@ spec:
                   instanceUID:
                     description: InstanceUID is the UID of the failed instance.
                     maxLength: 64
+                    type: string
+                  logTail:
+                    description: LogTail is the end of the failed step's log, if it
+                      could be read.
+                    maxLength: 4096
                     type: string
                   message:
                     description: Message describes the failure.
@@ -349,6 +359,19 @@ spec:
                 - namespace
                 - uid
                 type: object
+              goldenVolumeSize:
+                anyOf:
+                - type: integer
+                - type: string
+                description: GoldenVolumeSize is the storage that the golden volume
+                  occupies.
+                pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                x-kubernetes-int-or-string: true
+              nextAttemptTime:
+                description: NextAttemptTime is when the bundle is prepared again
+                  after such a failure.
+                format: date-time
+                type: string
               notAfter:
                 description: NotAfter is when the bundle's own certificates expire;
                   informational, the fixups renew them at boot.

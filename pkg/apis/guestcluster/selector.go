@@ -11,4 +11,6 @@ const (
 	PoolMinorVersionLabel = GroupName + "/minor-version"
 	// PoolArchLabel is the architecture of its clusters, such as amd64.
 	PoolArchLabel = GroupName + "/arch"
+	// PoolDistributionLabel is the distribution of its clusters: openshift, okd or kubernetes.
+	PoolDistributionLabel = GroupName + "/distribution"
 )

@@ -2,6 +2,14 @@
 # the change as the test prints it, and the reason why it is compatible.
 # A reason speaks only of the releases from before the change.
 crds:
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'hcp' || !has(self.template.hcp)"
+    reason: It holds for every object without template.hcp, which no release has.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'crc' || !has(self.provisioning) || !has(self.provisioning.schedulingTimeout)"
+    reason: It holds for every object without schedulingTimeout, which no release has.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type == 'hcp' || !has(self.template.hcp)"
+    reason: It holds for every object without template.hcp, which no release has.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type == 'crc' || !has(self.provisioning) || !has(self.provisioning.schedulingTimeout)"
+    reason: It holds for every object without schedulingTimeout, which no release has.
   - change: 'CRCBundle v1alpha1: .spec.version: schema changed from {"type":"string","pattern":"^[0-9]+\\.[0-9]+\\.[0-9]+([-.+][0-9a-z.-]+)?$"} to {"type":"string"}'
     reason: A CEL rule has the same pattern.
   - change: 'ClusterInstance v1alpha1: .spec.template.crcVersion: schema changed from {"type":"string","pattern":"^[0-9]+\\.[0-9]+\\.[0-9]+([-.+][0-9A-Za-z.-]+)?$"} to {"type":"string"}'

@@ -58,6 +58,8 @@ type ClusterPool struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.template.appsRoutes)",message="template.appsRoutes is for type crc only"
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !(has(self.template.crcPreset) || has(self.template.vmCPURequest))",message="template.crcPreset and vmCPURequest are for type crc only"
 // +kubebuilder:validation:XValidation:rule="!has(self.template.crcPreset) || self.template.crcPreset != 'okd' || !has(self.template.crcArch) || self.template.crcArch == 'amd64'",message="OKD bundles exist only for amd64: remove template.crcArch, or use crcPreset openshift"
+// +kubebuilder:validation:XValidation:rule="self.type == 'hcp' || !has(self.template.hcp)",message="template.hcp is for type hcp only"
+// +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.provisioning) || !has(self.provisioning.schedulingTimeout)",message="provisioning.schedulingTimeout is for type crc only"
 type ClusterPoolSpec struct {
 	// Type is the topology of the clusters. Immutable.
 	Type ClusterType `json:"type"`
@@ -213,6 +215,9 @@ type Provisioning struct {
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=63
 	DeprovisionPipeline string `json:"deprovisionPipeline,omitempty"`
+	// SchedulingTimeout is how long a VM may wait for a node before its instance fails; default 5m (crc).
+	// +optional
+	SchedulingTimeout *Duration `json:"schedulingTimeout,omitempty"`
 }
 
 // ClusterPoolStatus is the observed state of a pool.
@@ -291,7 +296,7 @@ type ClusterPoolStatus struct {
 	// gave way. It is the number of the pool's leased, spare and coming instances that the budget covers.
 	// +optional
 	SizeInBudget *int32 `json:"sizeInBudget,omitempty"`
-	// Conditions: Ready, CapacityAvailable, ProvisioningAllowed, ProvisioningHealthy, AllInstancesCurrent, SchedulesValid.
+	// Conditions: Ready, CapacityAvailable, ProvisioningAllowed, ProvisioningHealthy, AllInstancesCurrent, SchedulesValid, APIRestricted.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

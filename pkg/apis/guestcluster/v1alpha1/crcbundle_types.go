@@ -104,7 +104,7 @@ const (
 	BundlePreparing BundlePhase = "Preparing"
 	// BundleReady can be cloned.
 	BundleReady BundlePhase = "Ready"
-	// BundleFailed is retried by deleting the bundle.
+	// BundleFailed is retried at status.nextAttemptTime, or by deleting the bundle.
 	BundleFailed BundlePhase = "Failed"
 )
 
@@ -152,6 +152,15 @@ type CRCBundleStatus struct {
 	// Failure reports why the bundle is Failed.
 	// +optional
 	Failure *FailureStatus `json:"failure,omitempty"`
+	// ConsecutiveFailures counts the preparations that failed for a cause that can pass.
+	// +optional
+	ConsecutiveFailures int32 `json:"consecutiveFailures,omitempty"`
+	// NextAttemptTime is when the bundle is prepared again after such a failure.
+	// +optional
+	NextAttemptTime *metav1.Time `json:"nextAttemptTime,omitempty"`
+	// GoldenVolumeSize is the storage that the golden volume occupies.
+	// +optional
+	GoldenVolumeSize *resource.Quantity `json:"goldenVolumeSize,omitempty"`
 	// Conditions: Ready, Progressing, SourceVerified.
 	// +optional
 	// +listType=map

@@ -40,7 +40,21 @@ type PodTemplate struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$`
 	RuntimeClassName string `json:"runtimeClassName,omitempty"`
+	// PublicEgress says whether the NetworkPolicy of the node pods allows connections to public addresses; default Allow.
+	// +optional
+	PublicEgress PublicEgress `json:"publicEgress,omitempty"`
 }
+
+// PublicEgress controls the connections from a cluster of type pod to public addresses.
+// +kubebuilder:validation:Enum=Allow;Deny
+type PublicEgress string
+
+const (
+	// PublicEgressAllow lets the cluster reach every public address.
+	PublicEgressAllow PublicEgress = "Allow"
+	// PublicEgressDeny leaves only DNS, the template's proxies and mirrors on private addresses, and what other NetworkPolicies allow.
+	PublicEgressDeny PublicEgress = "Deny"
+)
 
 // PodCNI selects the pod network of a cluster of type pod.
 // +kubebuilder:validation:Enum=Routed;None

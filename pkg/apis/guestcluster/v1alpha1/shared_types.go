@@ -175,6 +175,9 @@ type ClusterTemplate struct {
 	// +optional
 	// +kubebuilder:validation:XValidation:rule="type(self) == string ? (self.size() <= 32 && self.matches('^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$') && isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))) : int(self) > 0",message="must be a positive quantity such as 2 or 1500m"
 	VMCPURequest *resource.Quantity `json:"vmCPURequest,omitempty"`
+	// HCP holds the network settings of the hosted cluster (hcp).
+	// +optional
+	HCP *HCPTemplate `json:"hcp,omitempty"`
 }
 
 // LabelValue is the value of a label.
@@ -264,6 +267,10 @@ type FailureStatus struct {
 	// Time of the failure.
 	// +optional
 	Time metav1.Time `json:"time,omitempty"`
+	// LogTail is the end of the failed step's log, if it could be read.
+	// +optional
+	// +kubebuilder:validation:MaxLength=4096
+	LogTail string `json:"logTail,omitempty"`
 }
 
 // RunStatus names the current provisioning run of an instance.
