@@ -23,7 +23,7 @@ spec:
   tasks:
     - name: bootstrap-machine
       taskRef: {name: bootstrap-machine}
-      timeout: 29m
+      timeout: 29m0s
       params:
         - {name: namespace, value: $(params.namespace)}
         - {name: job, value: $(params.job)}

@@ -20,7 +20,7 @@ spec:
   tasks:
     - name: check-hosts
       taskRef: {name: check-hosts}
-      timeout: 9m
+      timeout: 9m0s
       params:
         - {name: namespace, value: $(params.namespace)}
         - {name: job, value: $(params.job)}

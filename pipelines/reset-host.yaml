@@ -20,7 +20,7 @@ spec:
   tasks:
     - name: reset-host
       taskRef: {name: reset-host}
-      timeout: 39m
+      timeout: 39m0s
       params:
         - {name: namespace, value: $(params.namespace)}
         - {name: job, value: $(params.job)}

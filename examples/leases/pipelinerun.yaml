@@ -2,20 +2,20 @@ apiVersion: tekton.dev/v1
 kind: PipelineRun
 metadata: {generateName: first-test-, namespace: ci}
 spec:
-  timeouts: {pipeline: 1h, tasks: 50m, finally: 10m}
+  timeouts: {pipeline: 1h0m0s, tasks: 50m0s, finally: 10m0s}
   taskRunTemplate: {serviceAccountName: pipeline}
   pipelineSpec:
     tasks:
       - name: acquire
         taskRef: {name: acquire-cluster}
-        timeout: 25m
+        timeout: 25m0s
         params:
           - {name: pool, value: crc-pool}
           - {name: pool-namespace, value: clusters}
           - {name: acquire-timeout, value: 20m}
           - {name: ttl, value: 1h}
       - name: test
-        timeout: 20m
+        timeout: 20m0s
         params:
           - {name: kubeconfig-secret, value: $(tasks.acquire.results.kubeconfig-secret)}
         taskSpec:
@@ -38,4 +38,4 @@ spec:
     finally:
       - name: release
         taskRef: {name: release-cluster}
-        timeout: 5m
+        timeout: 5m0s
