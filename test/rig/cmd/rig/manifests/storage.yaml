@@ -22,3 +22,11 @@ metadata:
     storageclass.kubevirt.io/is-default-virt-class: "true"
 provisioner: rig.guestcluster.opdev.io/local
 volumeBindingMode: WaitForFirstConsumer
+---
+# Like kind's class: the kubelet ignores fsGroup, and CDI knows neither a profile nor a CSI driver.
+apiVersion: storage.k8s.io/v1
+kind: StorageClass
+metadata:
+  name: rig-hostpath
+provisioner: rig.guestcluster.opdev.io/hostpath
+volumeBindingMode: WaitForFirstConsumer
