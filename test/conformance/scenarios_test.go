@@ -31,7 +31,7 @@ import (
 const (
 	name   = "machine"
 	image  = "http://mirror.rig.test/crc-4.22.7.qcow2"
-	noDisk = "https://mirror.openshift.com/pub/cgw/crc/bundles/openshift/4.22.7/sha256sum.txt"
+	noDisk = "http://mirror.rig.test/pub/cgw/crc/bundles/openshift/4.22.7/sha256sum.txt"
 )
 
 // bench is one machine in a namespace of its own.

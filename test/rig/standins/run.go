@@ -77,7 +77,7 @@ func Run(ctx context.Context, o Options) error {
 		return fmt.Errorf("read the authority: %w", err)
 	}
 	storage := volumes.New(o.Volumes, clients.Typed, clients.Watch)
-	importer := cdi.New(clients, o.Volumes, authority)
+	importer := cdi.New(clients, o.Volumes)
 	balancers := newLoadBalancers(clients.Typed, clients.Watch)
 	loops := []func(){
 		func() { loop.Run(ctx, storage.Changes, storage.Reconcile) },

@@ -121,12 +121,16 @@ func judgeSource(source Source) string {
 		if u, err := url.Parse(source.HTTP.URL); err != nil || u.Host == "" {
 			return "spec.source Invalid source URL: " + source.HTTP.URL
 		}
+	case source.Registry != nil:
+		if u, err := url.Parse(source.Registry.URL); err != nil || u.Scheme != "docker" {
+			return "Illegal registry source URL scheme " + source.Registry.URL
+		}
 	case source.PVC != nil:
 		if source.PVC.Namespace == "" || source.PVC.Name == "" {
 			return "spec.source.PVC source PVC is not valid"
 		}
 	case source.Blank == nil:
-		return "the rig's CDI knows the sources http, pvc and blank only"
+		return "the rig's CDI knows the sources http, registry, pvc and blank only"
 	}
 	return ""
 }

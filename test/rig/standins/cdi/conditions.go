@@ -2,6 +2,7 @@ package cdi
 
 import (
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -52,10 +53,15 @@ func (d *decision) ready(f facts, running objects.Condition) objects.Condition {
 
 // running speaks of the importer pod, which an error ends and which starts
 // again: CDI has no other word for a failed attempt.
-// Upstream: pkg/controller/datavolume/conditions.go, updateRunningCondition.
+// A clone's source pod that ends sets only the status: the reason stays that of the target's pod.
+// Upstream: pkg/controller/datavolume/conditions.go, updateRunningCondition; pkg/controller/util.go, setAnnotationsFromPodWithPrefix.
 func (d *decision) running(f facts) objects.Condition {
 	c := objects.Condition{Type: Running, Status: metav1.ConditionFalse}
 	switch {
+	case f.transfer.state == failed && f.volume.clones():
+		c.Reason = "Pod is running"
+	case f.transfer.state == failed && strings.Contains(f.transfer.message, cannotPull):
+		c.Reason, c.Message = "ImagePullFailed", f.transfer.message
 	case f.transfer.state == failed:
 		c.Reason, c.Message = "Error", f.transfer.message
 	case d.status.Phase == Succeeded || d.status.Phase == RebindInProgress:
@@ -64,4 +70,14 @@ func (d *decision) running(f facts) objects.Condition {
 		c.Status, c.Reason = metav1.ConditionTrue, "Pod is running"
 	}
 	return c
+}
+
+// sourcePodAnnotations are what the claim of a clone says of the source pod. A populator keeps them on a claim of its own.
+// Upstream: pkg/controller/clone-controller.go, updatePvcFromPod; pkg/controller/populators/clone-populator.go, addRunningAnnotations.
+func sourcePodAnnotations(f facts) map[string]string {
+	started := f.transfer.state == moving || f.transfer.state == failed
+	if f.claim == nil || !f.volume.clones() || f.populator || !started {
+		return nil
+	}
+	return map[string]string{annotationSourcePod: string(f.claim.UID) + "-source-pod", annotationSourceMessage: f.transfer.message}
 }

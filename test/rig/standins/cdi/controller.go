@@ -34,10 +34,7 @@ const pollInterval = 2 * time.Second
 
 // Controller fills DataVolumes.
 type Controller struct {
-	Changes *loop.Changes
-	// authority is a PEM certificate that imports trust, as by importProxy of
-	// CDI's configuration.
-	authority []byte
+	Changes   *loop.Changes
 	place     volumes.Place
 	client    kubernetes.Interface
 	dynamic   dynamic.Interface
@@ -64,7 +61,7 @@ type Clients struct {
 }
 
 // New returns a controller that watches what it decides on.
-func New(c Clients, place volumes.Place, authority []byte) *Controller {
+func New(c Clients, place volumes.Place) *Controller {
 	changes := loop.NewChanges()
 	core, storage := c.Watch.Core().V1(), c.Watch.Storage().V1()
 	dataVolumes := c.Objects.ForResource(Resource)
@@ -75,7 +72,7 @@ func New(c Clients, place volumes.Place, authority []byte) *Controller {
 		_, _ = informer.AddEventHandler(changes)
 	}
 	return &Controller{
-		Changes: changes, authority: authority, place: place, client: c.Typed, dynamic: c.Dynamic, recorder: c.Recorder,
+		Changes: changes, place: place, client: c.Typed, dynamic: c.Dynamic, recorder: c.Recorder,
 		transfers: newTransfers(changes), told: map[types.UID]telling{},
 		dataVolumes: dataVolumes.Lister(),
 		namespaces:  core.Namespaces().Lister(),
@@ -143,7 +140,9 @@ func (c *Controller) observe(volume *DataVolume) (facts, error) {
 			return f, err
 		}
 	}
-	f.populator = volume.clones()
+	classes, _ := c.classes.List(labels.Everything()) // listing a cache does not fail
+	f.class = targetClass(volume, classes)
+	f.populator = volume.clones() && !unknownToCDI(f.class)
 	if f.claim != nil {
 		f.populator = f.claim.Spec.DataSourceRef != nil
 		f.waits = c.waits(volume, f.claim)

@@ -19,9 +19,37 @@ const (
 	copyChunk = 16 << 20
 )
 
-// clone copies a volume's image, holes as holes.
+// errUnreadable is the termination message of the source pod: the end of its log, whose last lines are tar's.
+// Upstream: cmd/cdi-cloner/clone-source.go, execReader.
+var errUnreadable = errors.New(`VOLUME_MODE=filesystem
+MOUNT_POINT=/var/run/cdi/clone/source
+Subprocess did not execute successfully, result is: '\x02'
+/usr/bin/tar: disk.img: Cannot open: Permission denied
+/usr/bin/tar: Exiting with failure status due to previous errors`)
+
+// clonerMayRead applies the image's mode to the source pod, which has qemu as its user and its fsGroup.
+// Upstream: pkg/controller/common/util.go, SetRestrictedSecurityContext.
+func clonerMayRead(dir string) bool {
+	info, err := os.Stat(filepath.Join(dir, diskName))
+	if err != nil {
+		return true // there is nothing to read
+	}
+	switch owner := info.Sys().(*syscall.Stat_t); {
+	case owner.Uid == qemu:
+		return info.Mode()&0o400 != 0
+	case owner.Gid == qemu:
+		return info.Mode()&0o040 != 0
+	}
+	return info.Mode()&0o004 != 0
+}
+
+// clone copies a volume's image, holes as holes. An empty volume gives an empty clone.
+// Upstream: cmd/cdi-cloner/clone-source.go, newTarReader.
 func clone(ctx context.Context, from, to string, report func(done, total int64)) error {
 	source, err := os.Open(filepath.Join(from, diskName))
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
 	if err != nil {
 		return fmt.Errorf("open the source image: %w", err)
 	}
@@ -105,6 +133,9 @@ func copyRange(target, source *os.File, offset, length int64) (int64, error) {
 func settleImage(dir string, size int64, expand bool) error {
 	file := filepath.Join(dir, diskName)
 	info, err := os.Stat(file)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil // the clone of an empty volume
+	}
 	if err != nil {
 		return fmt.Errorf("find the image: %w", err)
 	}

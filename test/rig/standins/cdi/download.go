@@ -25,6 +25,7 @@ const writeChunk = 64 << 10
 const (
 	cannotConnect = "Unable to connect to http data source"
 	cannotInspect = "Unable to obtain information about data source"
+	cannotPull    = "failed to pull image"
 )
 
 var qcow2Magic = []byte("QFI\xfb")
@@ -48,8 +49,12 @@ func (d download) run(ctx context.Context, dir string, report func(done, total i
 		return fmt.Errorf("%s: %w", cannotConnect, err)
 	}
 	defer response.Body.Close()
+	return d.write(ctx, response.Body, response.ContentLength, dir, report)
+}
+
+func (d download) write(ctx context.Context, image io.Reader, size int64, dir string, report func(done, total int64)) error {
 	sum := sha256.New()
-	body := &counting{reader: io.TeeReader(response.Body, sum), total: response.ContentLength, report: report}
+	body := &counting{reader: io.TeeReader(image, sum), total: size, report: report}
 	buffered := bufio.NewReaderSize(body, writeChunk)
 	head, err := buffered.Peek(len(qcow2Magic))
 	if err != nil {
@@ -67,14 +72,23 @@ func (d download) run(ctx context.Context, dir string, report func(done, total i
 	return convert(ctx, scratch, file, d.limit)
 }
 
-// Upstream: pkg/importer, createHTTPReader.
-func (d download) get(ctx context.Context) (*http.Response, error) {
+// Upstream: pkg/importer/http-datasource.go, createCertPool.
+func (d download) transport() (*http.Transport, error) {
 	roots, err := x509.SystemCertPool()
 	if err != nil {
 		return nil, err
 	}
 	for _, pem := range d.roots {
 		roots.AppendCertsFromPEM(pem)
+	}
+	return &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}, nil
+}
+
+// Upstream: pkg/importer, createHTTPReader.
+func (d download) get(ctx context.Context) (*http.Response, error) {
+	transport, err := d.transport()
+	if err != nil {
+		return nil, err
 	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, d.source.URL, nil)
 	if err != nil {
@@ -87,7 +101,7 @@ func (d download) get(ctx context.Context) (*http.Response, error) {
 	if d.user != "" {
 		request.SetBasicAuth(d.user, d.password)
 	}
-	client := http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
+	client := http.Client{Transport: transport}
 	response, err := client.Do(request)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -88,6 +89,9 @@ func (c *Controller) act(ctx context.Context, f facts, d decision) error {
 	case lookAgain:
 		c.Changes.NotifyAfter(pollInterval)
 	}
+	if noted := sourcePodAnnotations(f); noted != nil {
+		return c.annotate(ctx, f.claim, noted)
+	}
 	return c.bindImmediately(ctx, f)
 }
 
@@ -114,12 +118,14 @@ func (c *Controller) bindImmediately(ctx context.Context, f facts) error {
 		!metav1.HasAnnotation(f.volume.ObjectMeta, annotationImmediate) || f.claim.Annotations[volumes.AnnotationSelected] != "" {
 		return nil
 	}
-	return c.annotate(ctx, f.claim, volumes.AnnotationSelected, c.place.Node)
+	return c.annotate(ctx, f.claim, map[string]string{volumes.AnnotationSelected: c.place.Node})
 }
 
-func (c *Controller) annotate(ctx context.Context, claim *corev1.PersistentVolumeClaim, name, value string) error {
+func (c *Controller) annotate(ctx context.Context, claim *corev1.PersistentVolumeClaim, annotations map[string]string) error {
 	changed := claim.DeepCopy()
-	metav1.SetMetaDataAnnotation(&changed.ObjectMeta, name, value)
+	if changed.Annotations = labels.Merge(claim.Annotations, annotations); maps.Equal(changed.Annotations, claim.Annotations) {
+		return nil
+	}
 	_, err := c.client.CoreV1().PersistentVolumeClaims(claim.Namespace).Update(ctx, changed, metav1.UpdateOptions{})
 	return loop.Outdated(err)
 }
@@ -127,7 +133,7 @@ func (c *Controller) annotate(ctx context.Context, claim *corev1.PersistentVolum
 func (c *Controller) start(ctx context.Context, f facts) error {
 	dir := c.place.Path(primePrefix + string(f.volume.UID))
 	if !f.populator {
-		bound, err := c.directory(f.claim)
+		bound, _, err := c.directory(f.claim)
 		if err != nil {
 			return err
 		}
@@ -154,13 +160,25 @@ func (c *Controller) work(ctx context.Context, f facts, dir string) (attempt, er
 	source := f.volume.Spec.Source
 	switch {
 	case source.PVC != nil:
-		from, err := c.directory(f.source)
+		from, appliesFSGroup, err := c.directory(f.source)
 		if err != nil {
 			return nil, err
 		}
-		return func(ctx context.Context, report func(done, total int64)) error { return clone(ctx, from, dir, report) }, nil
+		return func(ctx context.Context, report func(done, total int64)) error {
+			if !appliesFSGroup && !clonerMayRead(from) {
+				return errUnreadable
+			}
+			return clone(ctx, from, dir, report)
+		}, nil
+	case source.Registry != nil:
+		d := download{source: HTTPSource{URL: source.Registry.URL, SecretRef: source.Registry.SecretRef, CertConfigMap: source.Registry.CertConfigMap}}
+		d.limit = usable(requested(&f.claim.Spec))
+		if err := c.equip(ctx, f.volume.Namespace, &d); err != nil {
+			return nil, err
+		}
+		return func(ctx context.Context, report func(done, total int64)) error { return d.pull(ctx, dir, report) }, nil
 	case source.HTTP != nil:
-		d := download{source: *source.HTTP, roots: [][]byte{c.authority}, limit: usable(requested(&f.claim.Spec))}
+		d := download{source: *source.HTTP, limit: usable(requested(&f.claim.Spec))}
 		if err := c.equip(ctx, f.volume.Namespace, &d); err != nil {
 			return nil, err
 		}
@@ -178,8 +196,11 @@ func (c *Controller) equip(ctx context.Context, namespace string, d *download) e
 		if err != nil {
 			return fmt.Errorf("read the certificates: %w", err)
 		}
-		for _, pem := range found.Data {
-			d.roots = append(d.roots, []byte(pem))
+		for key, pem := range found.Data {
+			// Upstream: pkg/importer/registry-datasource.go, collectCerts.
+			if !strings.HasPrefix(d.source.URL, "docker://") || slices.Contains([]string{".crt", ".pem"}, filepath.Ext(key)) {
+				d.roots = append(d.roots, []byte(pem))
+			}
 		}
 	}
 	if name := d.source.SecretRef; name != "" {
@@ -192,15 +213,18 @@ func (c *Controller) equip(ctx context.Context, namespace string, d *download) e
 	return nil
 }
 
-func (c *Controller) directory(claim *corev1.PersistentVolumeClaim) (string, error) {
+func (c *Controller) directory(claim *corev1.PersistentVolumeClaim) (dir string, appliesFSGroup bool, err error) {
 	volume, err := c.volumes.Get(claim.Spec.VolumeName)
 	if err != nil {
-		return "", fmt.Errorf("find the volume of claim %s: %w", claim.Name, err)
+		return "", false, fmt.Errorf("find the volume of claim %s: %w", claim.Name, err)
 	}
-	if volume.Spec.Local == nil {
-		return "", fmt.Errorf("volume %s is not of the rig", volume.Name)
+	switch {
+	case volume.Spec.Local != nil:
+		return volume.Spec.Local.Path, true, nil
+	case volume.Spec.HostPath != nil:
+		return volume.Spec.HostPath.Path, false, nil
 	}
-	return volume.Spec.Local.Path, nil
+	return "", false, fmt.Errorf("volume %s is not of the rig", volume.Name)
 }
 
 // finish notes a filled claim; a populator's gets its volume only now.
@@ -210,7 +234,7 @@ func (c *Controller) finish(ctx context.Context, f facts) error {
 			return err
 		}
 	}
-	return c.annotate(ctx, f.claim, annotationPodPhase, string(corev1.PodSucceeded))
+	return c.annotate(ctx, f.claim, map[string]string{annotationPodPhase: string(corev1.PodSucceeded)})
 }
 
 func (c *Controller) rebind(ctx context.Context, f facts) error {

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/test/rig/standins/faults"
@@ -16,7 +17,9 @@ const errTooSmall = "target resources requests storage size is smaller than the 
 type facts struct {
 	volume *DataVolume
 	faults faults.Faults
-	claim  *corev1.PersistentVolumeClaim
+	// class is that of the claim, which need not exist yet.
+	class *storagev1.StorageClass
+	claim *corev1.PersistentVolumeClaim
 	// waits is true while the claim waits for a consumer.
 	waits bool
 	// populator is true when the claim is bound after it is filled.
@@ -72,9 +75,11 @@ func decide(f facts, now metav1.Time) decision {
 	return d
 }
 
-// Upstream: pkg/controller/datavolume/pvc-clone-controller.go, validateCloneAndSourcePVC.
+// Upstream: pkg/controller/datavolume/pvc-clone-controller.go, validateCloneAndSourcePVC; util.go, getDefaultVolumeAndAccessMode.
 func (d *decision) beforeClaim(f facts) {
 	switch {
+	case unknownToCDI(f.class) && len(f.volume.target().AccessModes) == 0:
+		d.warn("ErrClaimNotValid", "no accessMode specified in StorageProfile "+f.class.Name)
 	case f.volume.clones() && f.source == nil:
 		d.warn("CloneWithoutSource", fmt.Sprintf("The source pvc %s doesn't exist", f.volume.Spec.Source.PVC.Name))
 	case f.volume.clones() && f.volume.Spec.PVC != nil && requested(f.volume.Spec.PVC) < requested(&f.source.Spec):
@@ -114,6 +119,8 @@ func (d *decision) withClaim(f facts) {
 func (d *decision) transfer(f facts) {
 	idle := f.transfer.state == idle
 	switch {
+	case idle && f.volume.clones() && f.source == nil:
+		d.warn("CloneWithoutSource", fmt.Sprintf("The source pvc %s doesn't exist", f.volume.Spec.Source.PVC.Name))
 	case idle && f.source != nil && requested(&f.claim.Spec) < requested(&f.source.Spec):
 		d.event = &event{kind: corev1.EventTypeWarning, reason: "ErrIncompatiblePVC", message: errTooSmall, onClaim: true}
 		d.do = lookAgain
@@ -132,7 +139,7 @@ func (d *decision) transfer(f facts) {
 		d.enter(f)
 		d.status.Progress = fmt.Sprintf("%.2f%%", f.transfer.percent)
 	}
-	if f.transfer.state == failed {
+	if f.transfer.state == failed && !f.volume.clones() {
 		d.event = &event{kind: corev1.EventTypeWarning, reason: "Error", message: f.transfer.message}
 	}
 	d.status.RestartCount = max(d.status.RestartCount, f.transfer.restarts)

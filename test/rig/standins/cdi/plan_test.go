@@ -5,9 +5,11 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	storagev1 "k8s.io/api/storage/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/test/rig/standins/objects"
+	"opdev.io/guestcluster/test/rig/standins/volumes"
 )
 
 func volumeIn(phase string, source Source) *DataVolume {
@@ -72,6 +74,15 @@ func TestDecide(t *testing.T) {
 		{
 			name: "the legacy flow waits in its own phase", phase: Pending, source: importing, claim: pendingClaim, want: WaitForFirstConsumer,
 			change: func(f *facts) { f.waits = true },
+		},
+		{
+			name: "a class without a profile needs an access mode", source: importing, do: lookAgain, event: "ErrClaimNotValid",
+			change: func(f *facts) { f.class = &storagev1.StorageClass{Provisioner: volumes.HostPathProvisioner} },
+		},
+		{name: "a clone waits for a source that was deleted", phase: CloneScheduled, source: cloning, claim: boundClaim, want: CloneScheduled, do: lookAgain, event: "CloneWithoutSource"},
+		{
+			name: "a failed source pod leaves no cause on the DataVolume", phase: CloneInProgress, source: cloning, claim: boundClaim,
+			change: moves(transferState{state: failed, message: "tar failed"}), want: CloneInProgress, running: "Pod is running",
 		},
 		{name: "an unbound claim is pending", phase: Pending, source: importing, claim: pendingClaim, want: Pending},
 		{name: "a bound claim is told", phase: WaitForFirstConsumer, source: importing, claim: boundClaim, want: PVCBound},

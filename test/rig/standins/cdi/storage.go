@@ -3,10 +3,13 @@ package cdi
 import (
 	corev1 "k8s.io/api/core/v1"
 	storagev1 "k8s.io/api/storage/v1"
+
+	"opdev.io/guestcluster/test/rig/standins/volumes"
 )
 
 const (
 	annotationVirtClass = "storageclass.kubevirt.io/is-default-virt-class"
+	annotationDefault   = "storageclass.kubernetes.io/is-default-class"
 	annotationFallback  = "cdi.kubevirt.io/cloneFallbackReason"
 )
 
@@ -25,6 +28,27 @@ func preferVirtClass(claim *corev1.PersistentVolumeClaim, classes []*storagev1.S
 	if best != nil && claim.Spec.StorageClassName == nil {
 		claim.Spec.StorageClassName = new(best.Name)
 	}
+}
+
+// targetClass is the class that a DataVolume's claim will have, or nil.
+func targetClass(v *DataVolume, classes []*storagev1.StorageClass) *storagev1.StorageClass {
+	claim := &corev1.PersistentVolumeClaim{Spec: *v.target()}
+	if v.Spec.Storage != nil {
+		preferVirtClass(claim, classes)
+	}
+	for _, c := range classes {
+		name := claim.Spec.StorageClassName
+		if (name != nil && *name == c.Name) || (name == nil && c.Annotations[annotationDefault] == "true") {
+			return c
+		}
+	}
+	return nil
+}
+
+// unknownToCDI is true for a class like local-path. Its StorageProfile is empty, and it has no CSIDriver, so no populator is used.
+// Upstream: pkg/storagecapabilities, CapabilitiesByProvisionerKey; pkg/controller/datavolume/controller-base.go, shouldUseCDIPopulator.
+func unknownToCDI(class *storagev1.StorageClass) bool {
+	return class != nil && class.Provisioner == volumes.HostPathProvisioner
 }
 
 // noteCopy records that a clone is a copy, as all are on storage without snapshots. For a CSI driver that is the

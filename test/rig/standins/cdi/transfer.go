@@ -107,7 +107,6 @@ func (t *transfers) run(ctx context.Context, uid types.UID, work attempt) {
 		t.update(uid, func(s *transferState) {
 			if s.state = done; err != nil {
 				s.state, s.message, s.fatal = failed, simplify(err.Error()), errors.As(err, &fatal)
-				s.restarts++
 				fmt.Println(time.Now().Format(time.TimeOnly), "fill volume:", err)
 			}
 		})
@@ -120,7 +119,9 @@ func (t *transfers) run(ctx context.Context, uid types.UID, work attempt) {
 		case <-time.After(pause):
 		}
 		pause = min(2*pause, longestPause)
-		t.update(uid, func(s *transferState) { s.state, s.percent = moving, 0 })
+		// The count rises when the container starts again, which also clears its error.
+		// Upstream: pkg/controller/util.go, setAnnotationsFromPodWithPrefix.
+		t.update(uid, func(s *transferState) { *s = transferState{state: moving, restarts: s.restarts + 1} })
 	}
 }
 

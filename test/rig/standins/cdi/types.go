@@ -42,6 +42,9 @@ const (
 	annotationPopulator = "cdi.kubevirt.io/storage.usePopulator"
 	annotationCloneType = "cdi.kubevirt.io/cloneType"
 	annotationPodPhase  = "cdi.kubevirt.io/storage.pod.phase"
+
+	annotationSourcePod     = "cdi.kubevirt.io/storage.sourceClonePodName"
+	annotationSourceMessage = "cdi.kubevirt.io/storage.condition.source.running.message"
 )
 
 // DataVolume is what the stand-ins read of one.
@@ -62,9 +65,10 @@ type Spec struct {
 
 // Source is one of its fields.
 type Source struct {
-	HTTP  *HTTPSource `json:"http,omitempty"`
-	PVC   *PVCSource  `json:"pvc,omitempty"`
-	Blank *struct{}   `json:"blank,omitempty"`
+	HTTP     *HTTPSource     `json:"http,omitempty"`
+	Registry *RegistrySource `json:"registry,omitempty"`
+	PVC      *PVCSource      `json:"pvc,omitempty"`
+	Blank    *struct{}       `json:"blank,omitempty"`
 }
 
 // HTTPSource is a disk image on a web server.
@@ -74,6 +78,13 @@ type HTTPSource struct {
 	CertConfigMap string   `json:"certConfigMap,omitempty"`
 	ExtraHeaders  []string `json:"extraHeaders,omitempty"`
 	Checksum      string   `json:"checksum,omitempty"`
+}
+
+// RegistrySource is a container image with a disk image in /disk.
+type RegistrySource struct {
+	URL           string `json:"url"`
+	SecretRef     string `json:"secretRef,omitempty"`
+	CertConfigMap string `json:"certConfigMap,omitempty"`
 }
 
 // PVCSource is a claim to clone.

@@ -1,2 +1,2 @@
-// Package volumes provisions local volumes for the rig's storage classes.
+// Package volumes provisions local and hostPath volumes for the rig's storage classes.
 package volumes

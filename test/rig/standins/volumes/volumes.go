@@ -24,11 +24,14 @@ const (
 	provisionerName = "rig.guestcluster.opdev.io/local"
 	annotationBy    = "pv.kubernetes.io/provisioned-by"
 
+	// HostPathProvisioner creates hostPath volumes, as rancher/local-path-provisioner does by default.
+	HostPathProvisioner = "rig.guestcluster.opdev.io/hostpath"
+
 	// AnnotationSelected names the node that a consumer of a claim runs on.
 	AnnotationSelected = "volume.kubernetes.io/selected-node"
 )
 
-// Provisioner makes a directory and a local PersistentVolume for each claim of
+// Provisioner makes a directory and a PersistentVolume for each claim of
 // its storage classes. Local volumes, unlike hostPath, honour fsGroup.
 type Provisioner struct {
 	Changes *loop.Changes
@@ -90,10 +93,14 @@ func (p *Provisioner) class(claim *corev1.PersistentVolumeClaim) *storagev1.Stor
 		return nil
 	}
 	class, err := p.classes.Get(*claim.Spec.StorageClassName)
-	if err != nil || class.Provisioner != provisionerName {
+	if err != nil || !known(class.Provisioner) {
 		return nil
 	}
 	return class
+}
+
+func known(provisioner string) bool {
+	return provisioner == provisionerName || provisioner == HostPathProvisioner
 }
 
 // wanted waits for a consumer when the class says so: the scheduler then notes
@@ -112,15 +119,16 @@ func wanted(claim *corev1.PersistentVolumeClaim, class *storagev1.StorageClass) 
 }
 
 func released(volume *corev1.PersistentVolume) bool {
-	return volume.Annotations[annotationBy] == provisionerName &&
+	return known(volume.Annotations[annotationBy]) &&
 		volume.Status.Phase == corev1.VolumeReleased &&
 		volume.Spec.PersistentVolumeReclaimPolicy == corev1.PersistentVolumeReclaimDelete
 }
 
 func (p *Provisioner) provision(ctx context.Context, claim *corev1.PersistentVolumeClaim, class *storagev1.StorageClass) error {
 	volume := p.place.Volume(claim, class)
-	// The mode lets any user write, as a fresh network volume with fsGroup would.
-	err := errors.Join(os.MkdirAll(volume.Spec.Local.Path, 0o777), os.Chmod(volume.Spec.Local.Path, 0o777))
+	// Upstream: rancher/local-path-provisioner, the setup script in deploy/local-path-storage.yaml.
+	dir := p.place.Path(volume.Name)
+	err := errors.Join(os.MkdirAll(dir, 0o777), os.Chmod(dir, 0o777))
 	if err != nil {
 		return fmt.Errorf("make the directory of claim %s: %w", claim.Name, err)
 	}
@@ -153,7 +161,7 @@ func (p Place) Volume(claim *corev1.PersistentVolumeClaim, class *storagev1.Stor
 		reclaim = *class.ReclaimPolicy
 	}
 	return &corev1.PersistentVolume{
-		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{annotationBy: provisionerName}},
+		ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{annotationBy: class.Provisioner}},
 		Spec: corev1.PersistentVolumeSpec{
 			AccessModes:                   claim.Spec.AccessModes,
 			Capacity:                      corev1.ResourceList{corev1.ResourceStorage: claim.Spec.Resources.Requests[corev1.ResourceStorage]},
@@ -164,7 +172,7 @@ func (p Place) Volume(claim *corev1.PersistentVolumeClaim, class *storagev1.Stor
 				APIVersion: "v1", Kind: "PersistentVolumeClaim",
 				Namespace: claim.Namespace, Name: claim.Name, UID: claim.UID, ResourceVersion: claim.ResourceVersion,
 			},
-			PersistentVolumeSource: corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: p.Path(name)}},
+			PersistentVolumeSource: source(class, p.Path(name)),
 			NodeAffinity: &corev1.VolumeNodeAffinity{Required: &corev1.NodeSelector{NodeSelectorTerms: []corev1.NodeSelectorTerm{{
 				MatchExpressions: []corev1.NodeSelectorRequirement{{
 					Key: corev1.LabelHostname, Operator: corev1.NodeSelectorOpIn, Values: []string{p.Node},
@@ -172,4 +180,12 @@ func (p Place) Volume(claim *corev1.PersistentVolumeClaim, class *storagev1.Stor
 			}}}},
 		},
 	}
+}
+
+// Upstream: rancher/local-path-provisioner, provisioner.go, createPersistentVolumeSource.
+func source(class *storagev1.StorageClass, dir string) corev1.PersistentVolumeSource {
+	if class.Provisioner == HostPathProvisioner {
+		return corev1.PersistentVolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: dir, Type: new(corev1.HostPathDirectoryOrCreate)}}
+	}
+	return corev1.PersistentVolumeSource{Local: &corev1.LocalVolumeSource{Path: dir}}
 }
