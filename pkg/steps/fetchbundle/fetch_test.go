@@ -102,7 +102,7 @@ func (b *bench) full() {
 		b.Fatalf("the disk differs: %v", err)
 	}
 	info, _ := os.Stat(path)
-	if used := info.Sys().(*syscall.Stat_t).Blocks * 512; info.Mode().Perm() != 0o660 || !isSparse(used) {
+	if used := info.Sys().(*syscall.Stat_t).Blocks * 512; info.Mode().Perm() != 0o664 || !isSparse(used) {
 		b.Errorf("mode %v, %d bytes used", info.Mode(), used)
 	}
 	if left, _ := filepath.Glob(filepath.Join(b.step.VolumeDir, "*")); len(left) != 1 {

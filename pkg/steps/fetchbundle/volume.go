@@ -27,7 +27,8 @@ const (
 
 // diskMode lets the group read and write, which is the volume's own: KubeVirt
 // opens the disk as a member of it, under a user that nobody knows here.
-const diskMode = 0o660
+// Where the storage ignores fsGroup, CDI's cloner reads it as any other user.
+const diskMode = 0o664
 
 // budget is how much of an image may wait for its tables before a line says
 // that this one takes twice the writes.
@@ -64,7 +65,7 @@ func explain(doing string, err error) error {
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT), errors.Is(err, syscall.EFBIG):
 		return step.UserError("%s: %w: set a larger goldenVolumeSize, or another storage class", doing, err)
 	case errors.Is(err, os.ErrPermission):
-		return step.UserError("%s: %w: the storage class must honour fsGroup", doing, err)
+		return step.UserError("%s: %w: the storage class must apply fsGroup, or create volumes that every user can write", doing, err)
 	}
 	return step.InfraError("%s: %w", doing, err)
 }
