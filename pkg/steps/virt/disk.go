@@ -44,6 +44,7 @@ type Disks struct {
 	Warnings *Warnings
 
 	transfer transfer
+	cause    cause
 }
 
 // Look says where the disk of that name stands, and refuses one of another owner.
@@ -59,7 +60,8 @@ func (d *Disks) Look(ctx context.Context, name string) (Disk, error) {
 	case volume.DeletionTimestamp != nil:
 		return Disk{Volume: volume, Leaving: true, Said: "DataVolume is being deleted"}, nil
 	}
-	disk := judge(volume)
+	d.followCause(ctx, volume)
+	disk := judge(volume, d.cause)
 	d.followTransfer(ctx, &disk)
 	if warning := d.Warnings.Newest(ctx, name, volume.CreationTimestamp.Time); warning != nil && waiting(volume) && disk.Trouble.Kind == "" {
 		disk.Trouble = explain(warning.Reason, warning.Message)
@@ -96,8 +98,8 @@ func ownedByVolume(claim *corev1.PersistentVolumeClaim) bool {
 
 // judge reads what a DataVolume says of itself. WaitForFirstConsumer, or
 // PendingPopulation as newer CDI says, waits for the machine: so make it.
-func judge(volume *cdiv1.DataVolume) Disk {
-	disk := Disk{Volume: volume, Said: said(volume), Trouble: ownTrouble(volume)}
+func judge(volume *cdiv1.DataVolume, c cause) Disk {
+	disk := Disk{Volume: volume, Said: said(volume), Trouble: ownTrouble(volume, c)}
 	switch volume.Status.Phase {
 	case cdiv1.Succeeded:
 		disk.Usable, disk.Filled, disk.Trouble = true, true, Trouble{}

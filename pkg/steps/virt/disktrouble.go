@@ -46,20 +46,21 @@ func explain(reason, message string) Trouble {
 }
 
 // ownTrouble is what the DataVolume's own status says is wrong.
-func ownTrouble(volume *cdiv1.DataVolume) Trouble {
+func ownTrouble(volume *cdiv1.DataVolume, c cause) Trouble {
 	running, bound := condition(volume, cdiv1.DataVolumeRunning), condition(volume, cdiv1.DataVolumeBound)
-	why := Brief(cmp.Or(running.Message, running.Reason, bound.Message, "CDI reports no reason"))
+	why := cmp.Or(c.text(), Brief(cmp.Or(running.Message, running.Reason, bound.Message, "CDI reports no reason")))
 	switch {
+	case c.unreadableSource(volume):
+		return c.unreadable(volume)
 	case volume.Status.RestartCount >= maxRestarts:
-		return Trouble{Kind: "restarts", Code: step.ExitInfra, Text: fmt.Sprintf(
-			"DataVolume %s: its transfer was restarted %d times: %s; check the source and the size of the disk", volume.Name, volume.Status.RestartCount, why)}
+		return c.restarted(volume)
 	case volume.Status.Phase == cdiv1.Failed:
 		return Trouble{Kind: "failed", Code: step.ExitInfra, Grace: flap, Text: fmt.Sprintf("DataVolume %s: Failed: %s", volume.Name, why)}
 	case bound.Status == corev1.ConditionFalse && known[bound.Reason].Text != "":
 		return explain(bound.Reason, bound.Message)
 	case running.Status == corev1.ConditionFalse && known[running.Reason].Text != "":
 		return explain(running.Reason, running.Message)
-	case running.Status == corev1.ConditionFalse && running.Reason == "Error":
+	case running.Status == corev1.ConditionFalse && c.text() != "":
 		return Trouble{Kind: "error", Code: step.ExitInfra, Grace: Forever, Text: "the transfer failed and is being retried: " + why}
 	}
 	return Trouble{}
