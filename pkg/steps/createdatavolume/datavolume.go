@@ -28,11 +28,12 @@ func (o *Options) Build() *cdiv1.DataVolume {
 			}},
 		},
 	}
+	// CDI has no default for a provisioner that it does not know, such as local-path.
+	volume.Spec.Storage.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}
 	if o.SourceVolume != "" {
 		// As the golden volume's: where a class prefers another mode (Block on Ceph
 		// RBD), CDI would copy the whole disk instead of letting the storage clone it.
 		volume.Spec.Storage.VolumeMode = ptr.To(corev1.PersistentVolumeFilesystem)
-		volume.Spec.Storage.AccessModes = []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce}
 	}
 	metav1.SetMetaDataAnnotation(&volume.ObjectMeta, keepAnnotation, "false")
 	if o.StorageClass != "" {
@@ -46,9 +47,18 @@ func (o *Options) source() *cdiv1.DataVolumeSource {
 	case o.SourceVolume != "":
 		return &cdiv1.DataVolumeSource{PVC: &cdiv1.DataVolumeSourcePVC{Namespace: o.SourceNamespace, Name: o.SourceVolume}}
 	case strings.HasPrefix(o.SourceURL, "docker://"):
-		return &cdiv1.DataVolumeSource{Registry: &cdiv1.DataVolumeSourceRegistry{URL: &o.SourceURL}}
+		return &cdiv1.DataVolumeSource{Registry: &cdiv1.DataVolumeSourceRegistry{
+			URL: &o.SourceURL, CertConfigMap: optional(o.SourceCA), SecretRef: optional(o.SourceLogin),
+		}}
 	}
-	return &cdiv1.DataVolumeSource{HTTP: &cdiv1.DataVolumeSourceHTTP{URL: o.SourceURL}}
+	return &cdiv1.DataVolumeSource{HTTP: &cdiv1.DataVolumeSourceHTTP{URL: o.SourceURL, CertConfigMap: o.SourceCA, SecretRef: o.SourceLogin}}
+}
+
+func optional(name string) *string {
+	if name == "" {
+		return nil
+	}
+	return &name
 }
 
 // origin names what a DataVolume is made from, to compare and for people.

@@ -19,6 +19,12 @@ func TestDataVolumes(t *testing.T) {
 			o.SourceVolume, o.SourceURL, o.StorageClass = "", "https://files.example.com/crc.qcow2", "fast"
 		},
 		"registry": func(o *Options) { o.SourceVolume, o.SourceURL = "", "docker://quay.io/example/crc-disk:4.22.7" },
+		"private-import": func(o *Options) {
+			o.SourceVolume, o.SourceURL, o.SourceCA = "", "https://files.example.com/crc.qcow2", "ca"
+		},
+		"private-registry": func(o *Options) {
+			o.SourceVolume, o.SourceURL, o.SourceCA, o.SourceLogin = "", "docker://quay.io/example/crc-disk:4.22.7", "ca", "login"
+		},
 	} {
 		t.Run(name, func(t *testing.T) {
 			o := options()

@@ -21,6 +21,8 @@ type Options struct {
 	// SourceNamespace and SourceVolume name the golden volume to clone; or else
 	// SourceURL is the disk image to import.
 	SourceNamespace, SourceVolume, SourceURL string
+	// SourceCA names a ConfigMap with certificates for SourceURL, and SourceLogin a Secret with its login. Both may be empty.
+	SourceCA, SourceLogin string
 	// Size of the disk.
 	Size string
 	// StorageClass of the disk; empty is that of its source, or the cluster's default.
@@ -36,6 +38,8 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.SourceNamespace, "source-namespace", "", "namespace of the golden volume")
 	flags.StringVar(&o.SourceVolume, "source-volume", "", "golden volume to clone")
 	flags.StringVar(&o.SourceURL, "source-url", "", "disk image to import instead")
+	flags.StringVar(&o.SourceCA, "source-ca", "", "ConfigMap with the certificates that the import trusts")
+	flags.StringVar(&o.SourceLogin, "source-login", "", "Secret with the login of the import")
 	flags.StringVar(&o.Size, "size", "", "size of the disk")
 	flags.StringVar(&o.StorageClass, "storage-class", "", "StorageClass of the disk")
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long to wait until the disk is usable")

@@ -20,6 +20,8 @@ spec:
     http:
       url: https://files.example.com/crc.qcow2
   storage:
+    accessModes:
+    - ReadWriteOnce
     resources:
       requests:
         storage: 80Gi

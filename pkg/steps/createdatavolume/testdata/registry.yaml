@@ -20,6 +20,8 @@ spec:
     registry:
       url: docker://quay.io/example/crc-disk:4.22.7
   storage:
+    accessModes:
+    - ReadWriteOnce
     resources:
       requests:
         storage: 80Gi
