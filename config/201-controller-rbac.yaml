@@ -51,7 +51,7 @@ rules:
 # The pods of runs and nodes are fitted to their namespace.
 - apiGroups: [""]
   resources: [limitranges]
-  verbs: [list, watch]
+  verbs: [list]
 - apiGroups: [""]
   resources: [events]
   verbs: [create, patch, update]

@@ -21,6 +21,9 @@ rules:
   resources: [persistentvolumeclaims]
   verbs: [get]
 - apiGroups: [""]
+  resources: [limitranges]
+  verbs: [list]
+- apiGroups: [""]
   resources: [events]
   verbs: [list, create]
 ---

@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -45,10 +46,11 @@ func InventoryTemplate(inventory *v1alpha1.HostInventory) *v1alpha1.ChildTemplat
 }
 
 // keepsSpares is true while the template is invalid, since no spare could be replaced.
-// Only the condition shows invalid egress settings, which may depend on a ConfigMap.
+// Only the condition shows invalid egress settings, which may depend on a ConfigMap, and a size that a LimitRange refuses.
 func keepsSpares(pool *v1alpha1.ClusterPool) bool {
 	c := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed)
-	reported := c != nil && c.Reason == string(v1alpha1.ReasonInvalidTemplate) && c.ObservedGeneration == pool.Generation
+	unusable := []v1alpha1.Reason{v1alpha1.ReasonInvalidTemplate, v1alpha1.ReasonLimitRangeExceeded}
+	reported := c != nil && slices.Contains(unusable, v1alpha1.Reason(c.Reason)) && c.ObservedGeneration == pool.Generation
 	return reported || TemplateProblem(pool.Spec.Type, &pool.Spec.Template) != ""
 }
 

@@ -7,6 +7,7 @@ import (
 
 	rbacv1 "k8s.io/api/rbac/v1"
 
+	"opdev.io/guestcluster/internal/base/limitrange"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -31,6 +32,8 @@ type Topology struct {
 	MinimumVM *VMSize
 	// Size returns what an instance counts against a budget; nil if it counts nothing.
 	Size func(*v1alpha1.ClusterTemplate) Size
+	// Fits returns an error if a LimitRange refuses the nodes or VMs; nil if they are not in the instance's namespace.
+	Fits func(*v1alpha1.ClusterTemplate, limitrange.Set) error
 	// StepRules returns additional permissions for an instance's steps. It may be nil.
 	StepRules func(*v1alpha1.ClusterInstance) []rbacv1.PolicyRule
 }
@@ -47,6 +50,7 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 		// crc-org/crc, pkg/crc/validation/validation.go: ValidateCPUs, ValidateMemory, ValidateDiskSize.
 		MinimumVM: &VMSize{Cores: 4, Memory: 10752 << 20, Disk: 31 << 30},
 		Size:      crcSize,
+		Fits:      crcFits,
 		Kinds: []Kind{
 			{Resource: VirtualMachines, Label: guestcluster.InstanceUIDLabel},
 			{Resource: VirtualMachineInstances, Label: guestcluster.EndpointLabel, Condition: ConditionPaused},
@@ -61,6 +65,7 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 		// An idle control plane and its node's own processes take about 760Mi.
 		MinimumVM: &VMSize{Cores: 1, Memory: 1 << 30},
 		Size:      podSize,
+		Fits:      podFits,
 		PodRole:   PodNodesRole,
 	},
 	v1alpha1.TypeHCP: {

@@ -98,6 +98,11 @@ func (d *drive) start(ctx context.Context) error {
 		return err
 	}
 	d.Catalog.PullSecrets.AddTo(want)
+	limits, err := kit.LimitRanges(ctx, d.Kube, d.job.Namespace)
+	if err != nil {
+		return err
+	}
+	fit(want, limits)
 	run, err := kit.EnsureOwned(ctx, d.Tekton.TektonV1().PipelineRuns(d.job.Namespace), d.job.Owner, "PipelineRun", want)
 	if err != nil {
 		return tektonError(err)

@@ -10,8 +10,8 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podjob"
 )
@@ -69,10 +69,7 @@ func Spec(job *podjob.Job, node int) corev1.PodSpec {
 		TTY:             true,
 		SecurityContext: &corev1.SecurityContext{Privileged: new(true), RunAsUser: new(int64(0))},
 		VolumeMounts:    []corev1.VolumeMount{{Name: "data", MountPath: volumePath}},
-		Resources: corev1.ResourceRequirements{
-			Requests: corev1.ResourceList{corev1.ResourceMemory: job.Memory, corev1.ResourceCPU: resource.MustParse("100m")},
-			Limits:   corev1.ResourceList{corev1.ResourceMemory: job.Memory, corev1.ResourceCPU: *resource.NewQuantity(int64(job.Cores), resource.DecimalSI)},
-		},
+		Resources:       topology.NodeResources(job.Cores, job.Memory),
 	}
 	if node == 0 {
 		container.Ports = []corev1.ContainerPort{{Name: "api", ContainerPort: kubeadm.APIPort}}

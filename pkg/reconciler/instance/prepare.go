@@ -34,6 +34,9 @@ func (r *Reconciler) assign(ctx context.Context, i *v1alpha1.ClusterInstance) er
 	if fits := r.provider(i).CheckNamespace(i.Namespace); !fits.OK {
 		return &kit.RefusedError{Reason: fits.Reason, Message: fits.Message}
 	}
+	if err := kit.CheckLimits(ctx, r.kube, i.Namespace, i.Spec.Type, &i.Spec.Template); err != nil {
+		return err
+	}
 	if err := r.provider(i).Admit(ctx, i); err != nil {
 		return err
 	}

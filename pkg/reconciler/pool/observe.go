@@ -184,6 +184,9 @@ func (r *Reconciler) allowed(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	if valid, err := r.checkEgress(ctx, pool); err != nil || !valid.OK {
 		return valid, err
 	}
+	if valid, err := r.checkLimits(ctx, pool); err != nil || !valid.OK {
+		return valid, err
+	}
 	if valid, err := r.checkSetup(ctx, pool); err != nil || !valid.OK {
 		return valid, err
 	}

@@ -7,6 +7,7 @@ import (
 	"io"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -27,6 +28,7 @@ type Booter struct {
 	Pause wait.Backoff
 	Now   func() time.Time
 
+	limitRanges    *kube.Objects[corev1.LimitRange]
 	disks          *virt.Disks
 	log            *virt.Log
 	ofDisk, ofVM   virt.Patience
@@ -48,7 +50,10 @@ func Command() step.Command {
 }
 
 func (b *Booter) connect(config *rest.Config) (err error) {
-	b.Clients, err = virt.NewClients(config, b.Owner.Namespace)
+	if b.Clients, err = virt.NewClients(config, b.Owner.Namespace); err != nil {
+		return err
+	}
+	b.limitRanges, err = kube.NewObjects[corev1.LimitRange](config, corev1.SchemeGroupVersion.WithResource("limitranges"), b.Owner.Namespace)
 	return err
 }
 
@@ -139,7 +144,11 @@ func (b *Booter) machine(ctx context.Context) (*virtv1.VirtualMachine, error) {
 }
 
 func (b *Booter) create(ctx context.Context) (*virtv1.VirtualMachine, error) {
-	vm, err := b.Clients.Machines.Create(ctx, b.Build())
+	want, err := b.fitted(ctx)
+	if err != nil {
+		return nil, err
+	}
+	vm, err := b.Clients.Machines.Create(ctx, want)
 	if err != nil {
 		return nil, virt.Made("create VirtualMachine", err)
 	}

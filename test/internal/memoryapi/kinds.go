@@ -29,7 +29,7 @@ var builtIn = func() Kinds {
 	withStatus := []string{"Node", "Service", "Pod", "PersistentVolumeClaim", "ResourceQuota"}
 	kinds := Kinds{}
 	for version, names := range map[string]string{
-		"v1":                           "Namespace Secret ConfigMap ServiceAccount Event " + strings.Join(withStatus, " "),
+		"v1":                           "Namespace Secret ConfigMap ServiceAccount Event LimitRange " + strings.Join(withStatus, " "),
 		"apiextensions.k8s.io/v1":      "CustomResourceDefinition",
 		"discovery.k8s.io/v1":          "EndpointSlice",
 		"networking.k8s.io/v1":         "NetworkPolicy",

@@ -21,6 +21,8 @@ import (
 // linkLocal holds the metadata services of clouds.
 const linkLocal = "169.254.0.0/16"
 
+var privateRanges = []string{"10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"}
+
 // EnsureNetwork isolates the nodes and exposes the API. It is first called before the pods exist.
 func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	if err := p.EnsurePolicy(ctx, i, isolation(i)); err != nil {
@@ -37,22 +39,7 @@ func isolation(i *v1alpha1.ClusterInstance) *networkingv1.NetworkPolicy {
 		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: guestcluster.NodeLabel, Operator: metav1.LabelSelectorOpExists}},
 	}
 	peers := []networkingv1.NetworkPolicyPeer{{PodSelector: &nodes}}
-	egress := []networkingv1.NetworkPolicyEgressRule{
-		{To: peers},
-		// OpenShift's DNS pods listen on 5353.
-		{Ports: slices.Concat(ports(corev1.ProtocolUDP, 53, 5353), ports(corev1.ProtocolTCP, 53, 5353))},
-		{To: []networkingv1.NetworkPolicyPeer{
-			block("0.0.0.0/0", "10.0.0.0/8", "100.64.0.0/10", linkLocal, "172.16.0.0/12", "192.168.0.0/16"),
-			block("2000::/3"),
-		}},
-	}
-	// A policy cannot name a host, so these ports are open on all of them.
-	if numbers := egressPorts(&i.Spec.Template); len(numbers) > 0 {
-		egress = append(egress, networkingv1.NetworkPolicyEgressRule{
-			To:    []networkingv1.NetworkPolicyPeer{block("0.0.0.0/0", linkLocal), {NamespaceSelector: &metav1.LabelSelector{}}},
-			Ports: ports(corev1.ProtocolTCP, numbers...),
-		})
-	}
+	egress := append([]networkingv1.NetworkPolicyEgressRule{{To: peers}}, outsideRules(&i.Spec.Template)...)
 	return &networkingv1.NetworkPolicy{
 		ObjectMeta: i.ChildMeta(i.DerivedName()),
 		Spec: networkingv1.NetworkPolicySpec{
@@ -62,6 +49,32 @@ func isolation(i *v1alpha1.ClusterInstance) *networkingv1.NetworkPolicy {
 			Egress:      egress,
 		},
 	}
+}
+
+// outsideRules are for connections that leave the cluster.
+func outsideRules(t *v1alpha1.ClusterTemplate) []networkingv1.NetworkPolicyEgressRule {
+	allPods := networkingv1.NetworkPolicyPeer{NamespaceSelector: &metav1.LabelSelector{}}
+	// OpenShift's DNS pods listen on 5353.
+	dns := networkingv1.NetworkPolicyEgressRule{Ports: slices.Concat(ports(corev1.ProtocolUDP, 53, 5353), ports(corev1.ProtocolTCP, 53, 5353))}
+	// A policy cannot name a host, so these ports are open on all of them.
+	proxies := networkingv1.NetworkPolicyEgressRule{Ports: ports(corev1.ProtocolTCP, egressPorts(t)...)}
+	var rules []networkingv1.NetworkPolicyEgressRule
+	if t.Pod.PublicEgress == v1alpha1.PublicEgressDeny {
+		proxies.To = []networkingv1.NetworkPolicyPeer{allPods}
+		for _, cidr := range privateRanges {
+			proxies.To = append(proxies.To, block(cidr))
+		}
+		dns.To = append(slices.Clone(proxies.To), block(linkLocal)) // for a DNS cache on each node
+		rules = append(rules, dns)
+	} else {
+		proxies.To = []networkingv1.NetworkPolicyPeer{block("0.0.0.0/0", linkLocal), allPods}
+		public := block("0.0.0.0/0", slices.Insert(slices.Clone(privateRanges), 2, linkLocal)...)
+		rules = append(rules, dns, networkingv1.NetworkPolicyEgressRule{To: []networkingv1.NetworkPolicyPeer{public, block("2000::/3")}})
+	}
+	if len(proxies.Ports) > 0 {
+		rules = append(rules, proxies)
+	}
+	return rules
 }
 
 // egressPorts returns the ports of a template's proxies and mirrors.

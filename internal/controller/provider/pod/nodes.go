@@ -25,9 +25,17 @@ import (
 // earlier one, whose step may have left them in any state.
 func (p *Provider) startNodes(ctx context.Context, i *v1alpha1.ClusterInstance, job *podjob.Job) error {
 	pods := p.Kube.CoreV1().Pods(i.Namespace)
+	limits, err := kit.LimitRanges(ctx, p.Kube, i.Namespace)
+	if err != nil {
+		return err
+	}
 	var ending []string
 	for n := range job.Pods {
-		live, err := kit.EnsureOwned(ctx, pods, kit.Owner{Object: i}, "Pod", nodePod(i, job, n))
+		want := nodePod(i, job, n)
+		if err := limits.FitNode(&want.Spec.Containers[0].Resources); err != nil {
+			return &kit.RefusedError{Reason: v1alpha1.ReasonLimitRangeExceeded, Message: err.Error()}
+		}
+		live, err := kit.EnsureOwned(ctx, pods, kit.Owner{Object: i}, "Pod", want)
 		if err != nil && len(ending) > 0 {
 			continue // the old pods may still count against a quota
 		} else if err != nil {
@@ -63,31 +71,15 @@ func attempt(i *v1alpha1.ClusterInstance) int {
 	return int(i.Status.Run.Attempt)
 }
 
-// nodePod adds to a node's spec what concerns the management cluster.
+// nodePod is the pod of node n.
 func nodePod(i *v1alpha1.ClusterInstance, job *podjob.Job, n int) *corev1.Pod {
-	t := &i.Spec.Template
 	pod := &corev1.Pod{ObjectMeta: i.ChildMeta(job.Pods[n]), Spec: podnode.Spec(job, n)}
 	pod.Labels[guestcluster.NodeLabel] = strconv.Itoa(n)
 	pod.Labels[guestcluster.AttemptLabel] = strconv.Itoa(attempt(i))
 	if n == 0 {
 		pod.Labels[guestcluster.EndpointLabel] = string(i.UID)
 	}
-	spec := &pod.Spec
-	spec.ServiceAccountName = guestcluster.NodeServiceAccount
-	spec.Containers[0].TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
-	if name := t.Pod.RuntimeClassName; name != "" {
-		spec.RuntimeClassName = &name
-	}
-	if ref := t.PullSecretRef; ref != nil {
-		spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: ref.Name}}
-	}
-	spec.NodeSelector = map[string]string{}
-	for key, value := range t.VMNodeSelector {
-		spec.NodeSelector[key] = string(value)
-	}
-	for _, given := range t.VMTolerations {
-		spec.Tolerations = append(spec.Tolerations, corev1.Toleration(given))
-	}
+	podnode.Place(&pod.Spec, &i.Spec.Template)
 	return pod
 }
 

@@ -54,6 +54,20 @@ func reaches(policy *networkingv1.NetworkPolicy, address string) bool {
 	})
 }
 
+func TestPublicEgressCanBeDenied(t *testing.T) {
+	i := instance()
+	i.Spec.Template.Pod.PublicEgress = v1alpha1.PublicEgressDeny
+	i.Spec.Template.ImageMirrors = []v1alpha1.ImageMirror{{Source: "docker.io", Mirrors: []v1alpha1.ImageLocation{"cache.example.org/hub"}}}
+	for address, want := range map[string]bool{
+		"203.0.113.1:443": false, "203.0.113.1:53": false, "[2001:db8::1]:443": false, "[2001:db8::1]:53": false, "169.254.0.1:443": false, "10.0.0.1:80": false,
+		"10.96.0.10:53": true, "169.254.20.10:53": true, "10.0.0.1:443": true,
+	} {
+		if got := reaches(isolation(i), address); got != want {
+			t.Errorf("%s is allowed: %t, want %t", address, got, want)
+		}
+	}
+}
+
 func TestEgressRules(t *testing.T) {
 	plain, configured := instance(), instance()
 	configured.Spec.Template.Proxy = &v1alpha1.Proxy{HTTPProxy: "http://proxy.example.org", HTTPSProxy: "http://proxy.example.org:3128"}

@@ -49,9 +49,14 @@ func (p *Provider) ensureRescuer(ctx context.Context, i *v1alpha1.ClusterInstanc
 	if !running {
 		return nil
 	}
+	limits, err := kit.LimitRanges(ctx, p.Kube, node.Namespace)
+	if err != nil {
+		return err
+	}
+	limits.FitSteps(&spec.Containers[0].Resources)
 	rescuer := &corev1.Pod{ObjectMeta: i.ChildMeta(fmt.Sprintf("%s-thaw-%.5s", node.Name, node.UID)), Spec: spec}
 	rescuer.OwnerReferences = []metav1.OwnerReference{{APIVersion: "v1", Kind: "Pod", Name: node.Name, UID: node.UID, Controller: new(true)}}
-	_, err := kit.EnsureOwned(ctx, p.Kube.CoreV1().Pods(node.Namespace), kit.Owner{Object: node}, "Pod", rescuer)
+	_, err = kit.EnsureOwned(ctx, p.Kube.CoreV1().Pods(node.Namespace), kit.Owner{Object: node}, "Pod", rescuer)
 	return err
 }
 

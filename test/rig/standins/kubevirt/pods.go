@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
@@ -66,7 +65,7 @@ func buildPod(i *instance, images Images, told faults.Faults, temporary bool) *c
 	compute := corev1.Container{
 		Name: "compute", Image: images.Launcher,
 		SecurityContext: &corev1.SecurityContext{Privileged: ptr.To(true), RunAsUser: ptr.To[int64](0)},
-		Resources:       corev1.ResourceRequirements{Requests: requests(i)},
+		Resources:       resources(i),
 		ReadinessProbe:  i.Spec.ReadinessProbe,
 	}
 	for _, v := range i.Spec.Volumes {
@@ -85,7 +84,7 @@ func buildPod(i *instance, images Images, told faults.Faults, temporary bool) *c
 	} else {
 		compute.Command = command(i, compute.VolumeMounts, told)
 	}
-	pod.Spec.Containers = []corev1.Container{compute}
+	pod.Spec.InitContainers, pod.Spec.Containers = consoleLog(i, images.Pause), []corev1.Container{compute}
 	return pod
 }
 
@@ -143,18 +142,4 @@ func nodeSelector(i *instance) map[string]string {
 		selector[corev1.LabelArchStable] = i.Spec.Architecture
 	}
 	return selector
-}
-
-// Upstream: services/renderresources.go, WithoutDedicatedCPU.
-func requests(i *instance) corev1.ResourceList {
-	cpu := i.Spec.Domain.CPU
-	cores := max(cpu.Cores, 1) * max(cpu.Sockets, 1) * max(cpu.Threads, 1)
-	list := corev1.ResourceList{corev1.ResourceCPU: *resource.NewMilliQuantity(cores*1000/overcommit, resource.DecimalSI)}
-	if guest := i.Spec.Domain.Memory.Guest; guest != nil {
-		list[corev1.ResourceMemory] = *resource.NewQuantity(guest.Value()/overcommit, resource.BinarySI)
-	}
-	for name, quantity := range i.Spec.Domain.Resources.Requests {
-		list[name] = quantity
-	}
-	return list
 }

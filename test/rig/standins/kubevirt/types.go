@@ -126,9 +126,11 @@ type domain struct {
 	} `json:"memory,omitempty"`
 	Resources struct {
 		Requests corev1.ResourceList `json:"requests,omitempty"`
+		Limits   corev1.ResourceList `json:"limits,omitempty"`
 	} `json:"resources,omitempty"`
 	Devices struct {
-		Interfaces []device `json:"interfaces,omitempty"`
+		Interfaces       []device `json:"interfaces,omitempty"`
+		LogSerialConsole *bool    `json:"logSerialConsole,omitempty"`
 	} `json:"devices,omitempty"`
 }
 

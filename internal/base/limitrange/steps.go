@@ -1,0 +1,61 @@
+package limitrange
+
+import (
+	"cmp"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+// FitSteps fits the containers of one pod whose size is only a preference. It raises requests to the minimums and
+// ratios, lowers limits to the maximums, and writes the defaults out where they could contradict a value that is set.
+func (s Set) FitSteps(containers ...*corev1.ResourceRequirements) {
+	for _, name := range fitted {
+		each, pod := s.rules(corev1.LimitTypeContainer, name), s.rules(corev1.LimitTypePod, name)
+		if len(containers) > 0 && (each.exist() || pod.exist()) {
+			fitSteps(containers, each, pod)
+		}
+	}
+}
+
+func fitSteps(containers []*corev1.ResourceRequirements, each, pod rules) {
+	name, count := each.name, int64(len(containers))
+	each.min.value = max(each.min.value, (pod.min.value+count-1)/count)
+	each.ratio = least(each.ratio, pod.ratio)
+
+	requests, limits, total := make([]int64, count), make([]int64, count), int64(0)
+	for n, c := range containers {
+		// Tekton divides the default request among the steps.
+		request, limit := valueOf(c.Requests, name), valueOf(c.Limits, name)
+		requests[n] = cmp.Or(request, least(each.defaultRequest/count, limit))
+		if limit == 0 && (each.bindsLimit() || pod.bindsLimit()) {
+			limit = max(cmp.Or(each.defaultLimit, pod.max.value/count, int64(float64(requests[n])*each.ratio)), requests[n])
+		}
+		if limit > 0 {
+			limits[n] = least(max(limit, each.min.value), each.max.value)
+		}
+		total += limits[n]
+	}
+	for n, c := range containers {
+		limit := limits[n]
+		if pod.max.value > 0 && total > pod.max.value {
+			limit = min(limit, pod.max.value/count)
+		}
+		request := max(requests[n], each.leastRequest(limit))
+		if limit > 0 {
+			request = min(cmp.Or(request, limit), limit)
+		}
+		store(c, name, request, limit)
+	}
+}
+
+// Admits reports whether the only container of a pod needs no change of the values that it sets.
+func (s Set) Admits(container corev1.ResourceRequirements) bool {
+	fit := *container.DeepCopy()
+	s.FitSteps(&fit)
+	for name := range container.Limits {
+		if !fit.Requests[name].Equal(container.Requests[name]) || !fit.Limits[name].Equal(container.Limits[name]) {
+			return false
+		}
+	}
+	return true
+}
