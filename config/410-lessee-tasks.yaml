@@ -143,8 +143,8 @@ data:
             - name: TASK_RUN_UID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
           computeResources:
-            requests: {cpu: 10m, memory: 32Mi}
-            limits: {cpu: 500m, memory: 128Mi}
+            requests: {memory: 32Mi}
+            limits: {memory: 128Mi}
           securityContext:
             runAsNonRoot: true
             allowPrivilegeEscalation: false
@@ -228,8 +228,8 @@ data:
               mountPath: /tmp
           # The limit leaves room for an archive of zstd --long.
           computeResources:
-            requests: {cpu: 50m, memory: 64Mi}
-            limits: {cpu: "2", memory: 384Mi}
+            requests: {memory: 64Mi}
+            limits: {memory: 384Mi}
           securityContext:
             runAsNonRoot: true
             allowPrivilegeEscalation: false
@@ -305,8 +305,8 @@ data:
             - name: TASK_RUN_UID
               valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
           computeResources:
-            requests: {cpu: 10m, memory: 32Mi}
-            limits: {cpu: 500m, memory: 128Mi}
+            requests: {memory: 32Mi}
+            limits: {memory: 128Mi}
           securityContext:
             runAsNonRoot: true
             allowPrivilegeEscalation: false

@@ -160,8 +160,8 @@ spec:
             command: [kubectl]
             args: [create, --filename=/workload/workload.yaml]
             computeResources: &resources
-              requests: {cpu: 20m, memory: 64Mi}
-              limits: {cpu: 500m, memory: 256Mi}
+              requests: {memory: 64Mi}
+              limits: {memory: 256Mi}
             securityContext: &restricted
               runAsNonRoot: true
               allowPrivilegeEscalation: false

@@ -95,8 +95,8 @@ spec:
             command: [cp]
             args: [/hub/kubeconfig, /tmp/hub]
             computeResources: &resources
-              requests: {cpu: 20m, memory: 64Mi}
-              limits: {cpu: 500m, memory: 256Mi}
+              requests: {memory: 64Mi}
+              limits: {memory: 256Mi}
             securityContext: &restricted
               runAsNonRoot: true
               allowPrivilegeEscalation: false

@@ -91,8 +91,8 @@ spec:
             command: [cp]
             args: [/cluster/kubeconfig, /tmp/kubeconfig]
             computeResources: &resources
-              requests: {cpu: 20m, memory: 64Mi}
-              limits: {cpu: 500m, memory: 256Mi}
+              requests: {memory: 64Mi}
+              limits: {memory: 256Mi}
             securityContext: &restricted
               runAsNonRoot: true
               allowPrivilegeEscalation: false

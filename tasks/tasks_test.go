@@ -129,17 +129,20 @@ func TestEveryParamAndResultIsDescribed(t *testing.T) {
 // Pod Security restricted refuses the first three, a ResourceQuota the fourth,
 // an air-gapped registry the fifth.
 func TestEveryStepRunsEverywhere(t *testing.T) {
-	for where, spec := range load(t).taskSpecs() {
+	s := load(t)
+	for where, spec := range s.taskSpecs() {
+		// The controller fits the Tasks of its own namespaces. No other CPU value suits every LimitRange.
+		task := s.tasks[strings.TrimPrefix(where, "Task ")]
+		fitted := task != nil && (task.Namespace == guestcluster.SystemNamespace || task.Namespace == guestcluster.BundleNamespace)
 		for _, step := range spec.Steps {
 			at := where + ", step " + step.Name
 			if step.Name == "" {
 				t.Errorf("%s: a step has no name", where)
 			}
 			checkSecurity(t, at, step.SecurityContext)
-			for _, name := range []corev1.ResourceName{corev1.ResourceCPU, corev1.ResourceMemory} {
-				_, requested := step.ComputeResources.Requests[name]
-				if _, limited := step.ComputeResources.Limits[name]; !requested || !limited {
-					t.Errorf("%s: computeResources lack %s", at, name)
+			for _, list := range []corev1.ResourceList{step.ComputeResources.Requests, step.ComputeResources.Limits} {
+				if list.Memory().IsZero() || list.Cpu().IsZero() == fitted {
+					t.Errorf("%s: computeResources have %v, want memory, and CPU only if the controller fits it", at, list)
 				}
 			}
 			if len(step.Command) == 0 {

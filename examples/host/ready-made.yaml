@@ -70,8 +70,8 @@ spec:
             - {name: manifests, mountPath: /manifests, readOnly: true}
             - {name: tmp, mountPath: /tmp}
           computeResources:
-            requests: {cpu: 20m, memory: 64Mi}
-            limits: {cpu: 500m, memory: 256Mi}
+            requests: {memory: 64Mi}
+            limits: {memory: 256Mi}
           securityContext:
             runAsNonRoot: true
             allowPrivilegeEscalation: false

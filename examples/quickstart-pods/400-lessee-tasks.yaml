@@ -134,8 +134,8 @@ spec:
         - name: TASK_RUN_UID
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
       computeResources:
-        requests: {cpu: 10m, memory: 32Mi}
-        limits: {cpu: 500m, memory: 128Mi}
+        requests: {memory: 32Mi}
+        limits: {memory: 128Mi}
       securityContext:
         runAsNonRoot: true
         allowPrivilegeEscalation: false
@@ -220,8 +220,8 @@ spec:
           mountPath: /tmp
       # The limit leaves room for an archive of zstd --long.
       computeResources:
-        requests: {cpu: 50m, memory: 64Mi}
-        limits: {cpu: "2", memory: 384Mi}
+        requests: {memory: 64Mi}
+        limits: {memory: 384Mi}
       securityContext:
         runAsNonRoot: true
         allowPrivilegeEscalation: false
@@ -298,8 +298,8 @@ spec:
         - name: TASK_RUN_UID
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
       computeResources:
-        requests: {cpu: 10m, memory: 32Mi}
-        limits: {cpu: 500m, memory: 128Mi}
+        requests: {memory: 32Mi}
+        limits: {memory: 128Mi}
       securityContext:
         runAsNonRoot: true
         allowPrivilegeEscalation: false

@@ -132,8 +132,8 @@ spec:
         - name: TASK_RUN_UID
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/taskRunUID']"}}
       computeResources:
-        requests: {cpu: 10m, memory: 32Mi}
-        limits: {cpu: 500m, memory: 128Mi}
+        requests: {memory: 32Mi}
+        limits: {memory: 128Mi}
       securityContext:
         runAsNonRoot: true
         allowPrivilegeEscalation: false

@@ -74,8 +74,8 @@ spec:
           mountPath: /tmp
       # The limit leaves room for an archive of zstd --long.
       computeResources:
-        requests: {cpu: 50m, memory: 64Mi}
-        limits: {cpu: "2", memory: 384Mi}
+        requests: {memory: 64Mi}
+        limits: {memory: 384Mi}
       securityContext:
         runAsNonRoot: true
         allowPrivilegeEscalation: false

@@ -1,5 +1,5 @@
 // Package check tests the prerequisites of a cluster and a namespace, and
-// names the command that fixes each. It only reads and asks for access reviews.
+// names the command that fixes each. It only reads, asks for access reviews and submits pods in a dry run.
 package check
 
 import (
@@ -72,7 +72,9 @@ func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interfa
 	if use.forCI {
 		c.ciNamespace(ctx, use)
 	}
-	if !use.forPools && !use.forCI {
+	if use.forPools || use.forCI {
+		c.ifReadable(func() { c.admission(ctx, use) })
+	} else {
 		c.unused(use.err)
 	}
 	return &c.Report, nil
@@ -93,7 +95,9 @@ type usage struct {
 	// nodePods is set if type pod is enabled or used.
 	nodePods bool
 	// specs come from pools, standalone instances and the request.
-	specs       []v1alpha1.ClusterPoolSpec
+	specs []v1alpha1.ClusterPoolSpec
+	// existing is the number of specs before those of the request.
+	existing    int
 	pools       []v1alpha1.ClusterPool
 	inventories []v1alpha1.HostInventory
 	leasedPools []types.NamespacedName
@@ -119,6 +123,7 @@ func (c *checker) usage(ctx context.Context, request Request) usage {
 			use.specs = append(use.specs, v1alpha1.ClusterPoolSpec{Type: i.Spec.Type, Provisioning: i.Spec.Provisioning, Template: i.Spec.Template})
 		}
 	}
+	use.existing = len(use.specs)
 	if request.Preset != "" && !slices.ContainsFunc(use.specs, func(s v1alpha1.ClusterPoolSpec) bool {
 		return s.Type == v1alpha1.TypeCRC && cmp.Or(s.Template.CRCPreset, v1alpha1.PresetOpenShift) == request.Preset
 	}) {

@@ -110,7 +110,9 @@ func (in Installer) changes(ctx context.Context, request Request) (changes []cha
 		return changes, fmt.Errorf("%w; install Tekton Pipelines and run init again", err)
 	}
 	catalog, err := ReadCatalog(ctx, in.REST)
+	limits, _ := LimitRanges(ctx, in.REST, request.CI) // check reports Tasks that do not fit
 	for _, task := range catalog.Tasks {
+		err = errors.Join(err, fitTask(task, limits))
 		changes = append(changes, installTask(request.CI, task))
 	}
 	return changes, err
