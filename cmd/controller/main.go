@@ -35,7 +35,7 @@ func main() {
 	var settings wiring.Settings
 	flag.StringVar(&settings.Instances.IngressDomain, "ingress-domain", "", "base domain of guest cluster hostnames; defaults to spec.domain of ingresses.config.openshift.io/cluster")
 	settings.Instances.Routes.Bind(flag.CommandLine)
-	threads := flag.Int("threads-per-controller", wiring.Threads, "number of concurrent reconciles per controller")
+	flag.IntVar(&settings.Threads, "threads-per-controller", wiring.Threads, "number of concurrent reconciles per controller")
 	flag.BoolVar(&settings.SweepDryRun, "sweep-dry-run", false, "report orphaned objects of deleted instances without deleting them")
 	flag.Var(&settings.PullSecrets, "step-pull-secret", "name of an image pull secret for the pods of all runs, in each run's namespace; can be repeated")
 	uninstall := flag.Bool("check-uninstall", false, "start no controller, and exit with status 1 if clusters exist")
@@ -54,7 +54,6 @@ func main() {
 	}
 	cfg.Burst = max(cfg.Burst, int(2*cfg.QPS), 1)
 	cfg.DisableCompression = true // a start waits for lists: packing them takes longer than sending them
-	wiring.Register(*threads)
 
 	ready := answerProbes()
 	ctx, err := wiring.Connect(signals.NewContext(), cfg, settings)
@@ -62,6 +61,7 @@ func main() {
 		log.Fatal(err)
 	}
 	ready()
+	wiring.Register(wiring.ConfiguredThreads(ctx))
 	if ctx, err = elected(ctx, kubernetes.NewForConfigOrDie(cfg)); err != nil {
 		log.Fatalf("prepare the leader election: %v", err)
 	}

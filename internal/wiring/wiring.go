@@ -15,6 +15,9 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
 
+	controllerconfig "opdev.io/guestcluster/internal/controller/config"
+	"opdev.io/guestcluster/internal/controller/expose"
+	"opdev.io/guestcluster/internal/inputs/settings"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/binding"
 	"opdev.io/guestcluster/pkg/reconciler/bundle"
@@ -34,25 +37,26 @@ import (
 // Threads is the default number of concurrent reconciles per controller.
 const Threads = 32
 
-// Register changes knative's global defaults. Call it once, before any informer is created.
+// Register changes knative's global defaults. Call it once, before the injected informers are created.
 func Register(threads int) {
 	controller.DefaultThreadsPerController = threads
 	injection.Default.RegisterClient(index.ListPlainly)
 	injection.Default.RegisterInformerFactory(catalog.TolerateMissingTekton)
 }
 
-// Settings are what the controller's flags set.
+// Settings are what the controller's flags set. A key of its ConfigMap replaces the flag.
 type Settings struct {
 	Instances   instance.Config
 	PullSecrets catalog.PullSecrets
 	SweepDryRun bool
+	Threads     int
 	// ServerClock replaces the clock that follows the API server's responses.
 	ServerClock clock.Clock
 }
 
 type serverClockKey struct{}
 
-// Connect wraps the transport of config and waits until the Pipelines and Tasks are read.
+// Connect wraps the transport of config and waits until the settings, Pipelines and Tasks are read.
 // The controllers need the context that it returns.
 func Connect(ctx context.Context, config *rest.Config, s Settings) (context.Context, error) {
 	if s.ServerClock == nil {
@@ -63,18 +67,30 @@ func Connect(ctx context.Context, config *rest.Config, s Settings) (context.Cont
 	if err := index.LimitSizes(ctx, config); err != nil {
 		return nil, fmt.Errorf("limit the size of cached objects: %w", err)
 	}
+	kube := kubernetes.NewForConfigOrDie(config)
+	ctx = instance.WithConfig(ctx, s.Instances)
+	routes := expose.SettingsFrom(ctx)
+	store, err := controllerconfig.Watch(ctx, kube, settings.Values{
+		IngressDomain: routes.IngressDomain, RouteLabels: routes.RouteLabels, RouteSourceRanges: routes.AlwaysAllowed,
+		StepPullSecrets: s.PullSecrets, SweepDryRun: s.SweepDryRun, Threads: s.Threads,
+	})
+	if err != nil {
+		return nil, fmt.Errorf("read ConfigMap %s: %w", settings.Name, err)
+	}
+	ctx = controllerconfig.With(ctx, store)
 	pipelines := catalog.New(ctx, tekton.NewForConfigOrDie(config))
 	pipelines.PullSecrets = s.PullSecrets
 	if err := pipelines.Start(ctx.Done()); err != nil {
 		return nil, fmt.Errorf("read Pipelines and Tasks: %w", err)
 	}
-	reviews := kubernetes.NewForConfigOrDie(config).AuthorizationV1().SelfSubjectAccessReviews()
+	reviews := kube.AuthorizationV1().SelfSubjectAccessReviews()
 	ctx = catalog.WithCatalog(ctx, pipelines)
 	ctx = access.WithChecker(ctx, access.New(reviews, clock.RealClock{}))
-	ctx = instance.WithConfig(ctx, s.Instances)
-	ctx = sweep.WithDryRun(ctx, s.SweepDryRun)
 	return context.WithValue(ctx, serverClockKey{}, s.ServerClock), nil
 }
+
+// ConfiguredThreads returns the argument of Register, from the context that Connect has returned.
+func ConfiguredThreads(ctx context.Context) int { return controllerconfig.From(ctx).Threads() }
 
 // PrepareInformers trims the shared informers and registers the gauges. Call it before anything starts them.
 func PrepareInformers(ctx context.Context) error {

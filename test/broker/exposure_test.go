@@ -246,6 +246,6 @@ func TestUnreachableGuestNamesItsRoute(t *testing.T) {
 		w := running(t, nil)
 		w.guests.Silence("api-", true)
 		w.pool(func(s *v1alpha1.ClusterPoolSpec) { s.Template.AllowedSourceRanges = []string{"192.0.2.0/24"} })
-		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestAPIUnreachable, "--route-labels", "allowedSourceRanges")
+		w.instanceCondition("pool-0", v1alpha1.ConditionReady, v1alpha1.ReasonGuestAPIUnreachable, "route-labels in the ConfigMap", "allowedSourceRanges")
 	})
 }

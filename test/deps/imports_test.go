@@ -94,7 +94,7 @@ var mayImport = map[string][]string{
 	"internal/inputs":          inputsLayer,
 	"internal/remote":          remoteLayer,
 	"internal/version":         nil,
-	"internal/wiring":          {"pkg/reconciler"},
+	"internal/wiring":          {"pkg/reconciler", "internal/controller", "internal/inputs"},
 	"pkg/apis":                 {"pkg/apis/guestcluster"},
 	"pkg/client":               {"pkg/apis", "pkg/client"},
 	"pkg/lessee":               baseLayer,

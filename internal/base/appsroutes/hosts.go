@@ -41,7 +41,7 @@ func For(i *v1alpha1.ClusterInstance, apiHost string) (Hosts, error) {
 		longest = validation.DNS1123LabelMaxLength + len("."+apps)
 	}
 	if excess := longest - validation.DNS1123SubdomainMaxLength; excess > 0 {
-		return Hosts{}, fmt.Errorf("the ingress domain has %d characters and %s allows %d: set a shorter --ingress-domain", len(domain), mode, len(domain)-excess)
+		return Hosts{}, fmt.Errorf("the ingress domain has %d characters and %s allows %d: set a shorter ingress-domain in the ConfigMap config-controller", len(domain), mode, len(domain)-excess)
 	}
 	return h, nil
 }

@@ -27,7 +27,7 @@ func TestHostsFitDNS(t *testing.T) {
 		if got, err := Load(dir); err != nil || got != hosts || !got.Enabled() {
 			t.Errorf("%s: loaded %+v, %v; want %+v", mode, got, err, hosts)
 		}
-		for host, want := range map[string]string{i.Hostname("x" + domain): "--ingress-domain", "192.0.2.1": "exposure.type"} {
+		for host, want := range map[string]string{i.Hostname("x" + domain): "ingress-domain in the ConfigMap", "192.0.2.1": "exposure.type"} {
 			if _, err := For(i, host); err == nil || !strings.Contains(err.Error(), want) {
 				t.Errorf("%s at %s: got %v, want %q", mode, host, err, want)
 			}

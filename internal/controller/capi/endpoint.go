@@ -160,6 +160,7 @@ func (r *clusterAPI) target(ctx context.Context, c *infrav1.SSHCluster, inventor
 			return &kit.WaitError{Reason: v1alpha1.ReasonEndpointLost, After: repairInterval, Message: message + "; restore the endpoint, or recreate the Cluster"}
 		},
 	}
+	api.Settings = api.Current()
 	if e := c.Spec.ControlPlaneEndpoint; e != nil {
 		api.Endpoint = "https://" + net.JoinHostPort(e.Host, strconv.Itoa(int(e.Port)))
 	}

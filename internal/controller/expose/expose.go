@@ -15,13 +15,14 @@ import (
 	"k8s.io/client-go/kubernetes"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/controller/config"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
 
-// Settings are the controller's flags that apply to every Target.
+// Settings are those of the controller that apply to every Target.
 type Settings struct {
 	IngressDomain string
 	RouteLabels   map[string]string
@@ -29,6 +30,16 @@ type Settings struct {
 	AlwaysAllowed []string
 	// Dial replaces the default dialer of probes if it is set.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
+	store *config.Store
+}
+
+// Current replaces the values of the flags with those in force now. Call it for each Target.
+func (s Settings) Current() Settings {
+	if now, ok := s.store.Load(); ok {
+		s.IngressDomain, s.RouteLabels, s.AlwaysAllowed = now.IngressDomain, now.RouteLabels, now.RouteSourceRanges
+	}
+	return s
 }
 
 type settingsKey struct{}
@@ -41,6 +52,7 @@ func WithSettings(ctx context.Context, s Settings) context.Context {
 // SettingsFrom returns the settings of a context, or the defaults.
 func SettingsFrom(ctx context.Context) Settings {
 	s, _ := ctx.Value(settingsKey{}).(Settings)
+	s.store = config.From(ctx)
 	return s
 }
 

@@ -51,7 +51,7 @@ func (c Client) Domain(ctx context.Context) (string, error) {
 	if domain, _, err := c.ingressConfig(ctx); err != nil || domain != "" {
 		return domain, err
 	}
-	return "", kit.Waitf(v1alpha1.ReasonIngressDomainMissing, "ingresses.config.openshift.io/cluster has no spec.domain: set it, or start the controller with --ingress-domain")
+	return "", kit.Waitf(v1alpha1.ReasonIngressDomainMissing, "ingresses.config.openshift.io/cluster has no spec.domain: set it, or ingress-domain in the ConfigMap config-controller")
 }
 
 func (c Client) ingressConfig(ctx context.Context) (domain string, found bool, err error) {
@@ -98,7 +98,7 @@ func checkAdmitted(route *unstructured.Unstructured) error {
 	if admitted > 0 || len(refusals) == 0 {
 		return nil
 	}
-	causes, advice := strings.Join(refusals, "; "), "free its host, or correct the controller's --ingress-domain or --route-labels"
+	causes, advice := strings.Join(refusals, "; "), "free its host, or correct ingress-domain or route-labels in the ConfigMap config-controller"
 	if strings.Contains(causes, "wildcard routes are not allowed") {
 		advice = "set template.appsRoutes to Console, or allow them: kubectl patch ingresscontroller default -n openshift-ingress-operator " +
 			`--type=merge -p '{"spec":{"routeAdmission":{"wildcardPolicy":"WildcardsAllowed"}}}'`
@@ -129,10 +129,10 @@ func RouteHint(route *unstructured.Unstructured) string {
 	if err := checkAdmitted(route); err != nil {
 		hint = "; " + err.Error()
 	} else if admitted, _ := admissions(route); admitted == 0 {
-		hint = "; no router reports on its Route: if routers select Routes by label, set the controller's --route-labels"
+		hint = "; no router reports on its Route: if routers select Routes by label, set route-labels in the ConfigMap config-controller"
 	}
 	if route.GetAnnotations()[AllowlistAnnotation] != "" {
-		hint += "; template.allowedSourceRanges or the controller's --route-source-ranges must include the addresses from which pods reach the router"
+		hint += "; template.allowedSourceRanges, or route-source-ranges in the ConfigMap config-controller, must include the addresses from which pods reach the router"
 	}
 	return hint
 }

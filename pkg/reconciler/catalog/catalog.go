@@ -17,6 +17,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/system"
 
+	"opdev.io/guestcluster/internal/controller/config"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/runs"
@@ -38,6 +39,7 @@ type Catalog struct {
 	// PullSecrets give access to the images of the Tasks. Set them before Start.
 	PullSecrets PullSecrets
 
+	settings              *config.Store
 	client                versioned.Interface
 	provisioning, bundles shelf
 	tekton                outage
@@ -55,6 +57,7 @@ type shelf struct {
 // New makes a Catalog. It must be started.
 func New(ctx context.Context, client versioned.Interface) *Catalog {
 	return &Catalog{
+		settings:       config.From(ctx),
 		client:         client,
 		provisioning:   newShelf(ctx, client, system.Namespace()),
 		bundles:        newShelf(ctx, client, guestcluster.BundleNamespace),

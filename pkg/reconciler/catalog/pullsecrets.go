@@ -33,3 +33,12 @@ func (p *PullSecrets) AddTo(run *pipelinev1.PipelineRun) {
 		pod.ImagePullSecrets = append(pod.ImagePullSecrets, corev1.LocalObjectReference{Name: name})
 	}
 }
+
+// AddPullSecrets adds those of the controller's settings to a run, or else c.PullSecrets.
+func (c *Catalog) AddPullSecrets(run *pipelinev1.PipelineRun) {
+	secrets := c.PullSecrets
+	if now, ok := c.settings.Load(); ok {
+		secrets = now.StepPullSecrets
+	}
+	secrets.AddTo(run)
+}

@@ -19,6 +19,7 @@ import (
 	"knative.dev/pkg/logging"
 
 	"opdev.io/guestcluster/internal/controller/budget"
+	controllerconfig "opdev.io/guestcluster/internal/controller/config"
 	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
@@ -107,6 +108,16 @@ func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
 		}))
 	}
 	kit.Must(ctx, r.catalog.AddHandler(func() { r.enqueueUnready(impl, corev1.NamespaceAll) }))
+	controllerconfig.From(ctx).AddHandler(func() { r.repairAll(impl) })
+}
+
+// repairAll applies changed settings to the Service and Routes of every instance.
+func (r *Reconciler) repairAll(impl *controller.Impl) {
+	list, _ := r.instances.List(labels.Everything()) // a cache does not fail
+	for _, i := range list {
+		r.repaired.forget(i.UID)
+		impl.EnqueueSlow(i)
+	}
 }
 
 // leaseHandler enqueues the instance that a lease names. An instance asks of its lease only

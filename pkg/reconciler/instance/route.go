@@ -2,14 +2,13 @@ package instance
 
 import (
 	"flag"
-	"fmt"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/labels"
 
 	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/provider"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/internal/inputs/settings"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -27,21 +26,13 @@ func (c *RouteConfig) Bind(flags *flag.FlagSet) {
 }
 
 func (c *RouteConfig) addLabels(text string) error {
-	set, err := labels.ConvertSelectorToLabelsMap(text)
-	if err != nil {
-		return fmt.Errorf("%w: write key=value,key=value", err)
-	}
-	for key := range set {
-		if key == guestcluster.ManagedByLabel || strings.HasPrefix(key, guestcluster.GroupName+"/") {
-			return fmt.Errorf("label %s is set by the controller: use another key", key)
-		}
-	}
+	set, err := settings.RouteLabels(text)
 	c.labels = labels.Merge(c.labels, set)
-	return nil
+	return err
 }
 
 func (c *RouteConfig) addSourceRanges(text string) error {
-	ranges, err := plan.SourceRanges(strings.Fields(strings.ReplaceAll(text, ",", " ")))
+	ranges, err := plan.SourceRanges(settings.List(text))
 	c.sourceRanges = append(c.sourceRanges, ranges...)
 	return err
 }
@@ -49,7 +40,7 @@ func (c *RouteConfig) addSourceRanges(text string) error {
 // withRouteHint adds possible causes in the Route to a message about the instance's endpoint.
 func (r *Reconciler) withRouteHint(i *v1alpha1.ClusterInstance, message string) string {
 	if i.Status.Exposure.IsService() && len(i.Spec.Template.AllowedSourceRanges) > 0 && strings.Contains(message, i.Status.APIEndpoint) {
-		return message + "; template.allowedSourceRanges or --route-source-ranges must include the controller's address, and the load balancer must work without node ports"
+		return message + "; template.allowedSourceRanges, or route-source-ranges in the ConfigMap config-controller, must include the controller's address, and the load balancer must work without node ports"
 	}
 	for _, namespace := range []string{i.Namespace, i.ControlPlaneNamespace()} {
 		if route := r.kinds.get(provider.Routes, namespace, i.DerivedName()); route != nil && strings.Contains(message, provider.EndpointHost(i)) {

@@ -14,6 +14,7 @@ import (
 	"knative.dev/pkg/logging"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/controller/config"
 	"opdev.io/guestcluster/internal/controller/kit"
 	client "opdev.io/guestcluster/pkg/client/injection/client"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
@@ -49,6 +50,7 @@ func New(ctx context.Context) *Sweeper {
 		Instances: instanceinformer.Get(ctx).Lister(), Namespaces: namespaceinformer.Get(ctx).Lister(),
 		Events: event.NewRecorder(ctx, queueName), Metrics: metrics.New(ctx), Clock: clocks.From(ctx),
 		Namespace: injection.GetNamespaceScope(ctx), DryRun: dryRun, Say: func(text string) { logger.Warn(text) },
+		settings: config.From(ctx),
 	}
 }
 

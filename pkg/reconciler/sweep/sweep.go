@@ -23,6 +23,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/base/foreign"
+	"opdev.io/guestcluster/internal/controller/config"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
@@ -44,10 +45,12 @@ type Sweeper struct {
 	Clock      clock.PassiveClock
 	// Namespace is the only one that is swept besides guestcluster-bundles; empty is all that opted in.
 	Namespace string
-	// DryRun only reports.
+	// DryRun only reports, unless the controller's settings say otherwise.
 	DryRun bool
 	// Say tells the log what a pass cannot see.
 	Say func(string)
+
+	settings *config.Store
 
 	denied map[string]string            // by namespace: what the log was told
 	told   map[types.UID]bool           // of whom an Event told
@@ -211,8 +214,12 @@ func (s *Sweeper) judge(ctx context.Context, p *pass, client metadata.ResourceIn
 	if step == plan.SweepKeep {
 		return false
 	}
-	s.tell(p, k, object, plan.SweepText(object, naming, s.DryRun))
-	if step != plan.SweepDelete || s.DryRun {
+	dryRun := s.DryRun
+	if now, ok := s.settings.Load(); ok {
+		dryRun = now.SweepDryRun
+	}
+	s.tell(p, k, object, plan.SweepText(object, naming, dryRun))
+	if step != plan.SweepDelete || dryRun {
 		return true
 	}
 	deleted, err := s.delete(ctx, client, k, object)
