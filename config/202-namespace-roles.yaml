@@ -43,6 +43,10 @@ rules:
 - apiGroups: [""]
   resources: [events]
   verbs: [list]
+# A failure keeps the end of its step's log.
+- apiGroups: [""]
+  resources: [pods/log]
+  verbs: [get]
 # crc: steps make machine and disk; the controller starts a machine that was
 # stopped, and destroys both.
 - apiGroups: [kubevirt.io]

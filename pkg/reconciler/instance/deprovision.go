@@ -64,7 +64,7 @@ func (r *Reconciler) deprovision(ctx context.Context, i *v1alpha1.ClusterInstanc
 	facts := plan.DeprovisionFacts{Instance: i, Pipeline: pipeline, Timeout: job.Timeout}
 	var run driver.Result
 	if s := i.Status.Deprovision; s != nil && s.Run != nil && s.Run.UID != "" {
-		run, err = driver.Drive(ctx, r.clients(), job, *s.Run)
+		run, err = r.drive(ctx, i, job, *s.Run)
 		if facts.State, facts.Failure = run.State, run.Failure; run.Step == plan.RunFail && run.Reason == v1alpha1.ReasonProvisioningTimeout {
 			facts.State = plan.RunTimedOut
 		}

@@ -58,7 +58,7 @@ func (r *Reconciler) provision(ctx context.Context, i *v1alpha1.ClusterInstance)
 		failure.Message = r.withRouteHint(i, failure.Message)
 		return failure
 	}
-	next, err := driver.Drive(ctx, r.clients(), job, status)
+	next, err := r.drive(ctx, i, job, status)
 	following := next.Step == plan.RunWait && next.Run != nil && next.Run.UID == status.UID && !next.Run.IsDone()
 	if following && err == nil && next.Reason != v1alpha1.ReasonRunBlocked {
 		var cause string

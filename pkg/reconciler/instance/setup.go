@@ -6,7 +6,6 @@ import (
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 
-	"opdev.io/guestcluster/internal/controller/driver"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -20,7 +19,7 @@ func (r *Reconciler) setUp(ctx context.Context, i *v1alpha1.ClusterInstance) (ti
 	job := r.job(ctx, i)
 	job.Name, job.Timeout, job.Decide = i.SetupRunName, runs.SetupTimeout(i.Spec.Template.Setup), plan.SetupRun
 	job.Build = func(timeout time.Duration) (*pipelinev1.PipelineRun, error) { return r.buildSetup(ctx, i, timeout) }
-	next, err := driver.Drive(ctx, r.clients(), job, *i.Status.SetupRun)
+	next, err := r.drive(ctx, i, job, *i.Status.SetupRun)
 	switch {
 	case err != nil:
 	case next.Step == plan.RunAccept:

@@ -35,6 +35,8 @@ type Act struct {
 	Fail     bool
 	ExitCode int32
 	Message  string
+	// Pod is the pod of that task. The test creates it.
+	Pod string
 	// Cancel: somebody cancels the run. Delete: somebody deletes it.
 	Cancel, Delete bool
 	// TimeOut: Tekton ends the run by its own timeout.
@@ -225,9 +227,9 @@ func (p *Provisioner) fail(ctx context.Context, run *pipelinev1.PipelineRun, act
 		return err
 	}
 	now := metav1.Now()
-	taskRun.Status.CompletionTime = &now
+	taskRun.Status.CompletionTime, taskRun.Status.PodName = &now, act.Pod
 	taskRun.Status.Conditions = duckv1.Conditions{{Type: apis.ConditionSucceeded, Status: corev1.ConditionFalse, Reason: "Failed", Message: `"step-boot" exited`}}
-	taskRun.Status.Steps = []pipelinev1.StepState{{Name: "boot", ContainerState: corev1.ContainerState{
+	taskRun.Status.Steps = []pipelinev1.StepState{{Name: "boot", Container: "step-boot", ContainerState: corev1.ContainerState{
 		Terminated: &corev1.ContainerStateTerminated{ExitCode: act.ExitCode, Reason: "Error"}}}}
 	taskRun.Status.Results = []pipelinev1.TaskRunResult{{Name: runs.ResultFailure, Type: pipelinev1.ResultsTypeString, Value: *pipelinev1.NewStructuredValues(act.Message)}}
 	if _, err := taskRuns.UpdateStatus(ctx, taskRun, metav1.UpdateOptions{}); err != nil {
