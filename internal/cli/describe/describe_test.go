@@ -6,11 +6,66 @@ import (
 	"net/http/httptest"
 	"path"
 	"regexp"
+	"strings"
 	"testing"
 
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 )
+
+// describeFrom describes a target on a server that has these responses, by the last element of their path.
+func describeFrom(t *testing.T, responses map[string]string, target string, tail int64) *Node {
+	t.Helper()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if body, ok := responses[path.Base(r.URL.Path)]; ok {
+			fmt.Fprint(w, body)
+		} else {
+			http.NotFound(w, r)
+		}
+	}))
+	defer server.Close()
+	d := Describer{Core: coreclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), Tail: tail}
+	tree, err := d.Describe(t.Context(), "clusters", target)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return tree
+}
+
+func TestKeptLogIsShownOnce(t *testing.T) {
+	const (
+		failure = `{"reason":"RunFailed","instanceUID":"i0","run":"up-0","task":"boot","step":"cloud","logTail":"one\n\u001b[2Jtwo\nkubectl failed"}`
+		failed  = `"conditions":[{"type":"Succeeded","status":"False","reason":"Failed"}]`
+		kept    = `Step cloud: Failed\n.*Log kept from: PipelineRun up-0, task boot\n.*> two\n.*> kubectl failed\n`
+	)
+	instance := func(uid, status string) string {
+		return `{"items":[{"metadata":{"namespace":"clusters","name":"p-0","uid":"` + uid + `"},"spec":{"poolRef":{"uid":"p"}},"status":{` + status + `}}]}`
+	}
+	failedInstance := instance("i0", `"run":{"name":"up-0"},"failure":`+failure)
+	run := `{"metadata":{"namespace":"clusters","name":"up-0","uid":"r0"},"status":{` + failed + `}}`
+	tasks := `{"items":[{"metadata":{"namespace":"clusters","name":"boot","ownerReferences":[{"uid":"r0","controller":true}]},
+		"status":{` + failed + `,"podName":"pod","steps":[{"name":"cloud","terminated":{"exitCode":3}}]}}]}`
+	for name, tt := range map[string]struct {
+		responses map[string]string
+		tail      int64
+		want      string
+		lines     int
+	}{
+		"the instance was replaced":   {map[string]string{"clusterinstances": instance("i1", "")}, 2, kept, 2},
+		"its run was deleted":         {map[string]string{"clusterinstances": failedInstance}, 2, kept, 2},
+		"its pod's log is unreadable": {map[string]string{"clusterinstances": failedInstance, "up-0": run, "taskruns": tasks}, 2, kept, 2},
+		"its pod has the log":         {map[string]string{"clusterinstances": failedInstance, "up-0": run, "taskruns": tasks, "log": "live"}, 2, "> live\n", 1},
+		"a deprovisioning failed too": {map[string]string{"clusterinstances": instance("i0", `"failure":`+failure+`,"deprovision":{"lastFailure":`+failure+`}`)}, 2, kept, 4},
+		"no lines are wanted":         {map[string]string{"clusterinstances": failedInstance}, 0, "Last failure", 0},
+	} {
+		tt.responses["p"] = `{"metadata":{"namespace":"clusters","name":"p","uid":"p"},"status":{"consecutiveFailures":1,"lastFailure":` + failure + `}}`
+		tree := describeFrom(t, tt.responses, "pool/p", tt.tail)
+		tree.EditMessages(strings.NewReplacer("kubectl", "kubectl --context=management").Replace)
+		if text := tree.Text(ASCII); !regexp.MustCompile(tt.want).MatchString(text) || strings.Count(text, " > ") != tt.lines {
+			t.Errorf("%s: want %d lines of log and %s:\n%s", name, tt.lines, tt.want, text)
+		}
+	}
+}
 
 // During the backoff, status.deprovision.run names an attempt that does not exist yet.
 func TestDeprovisionBackoffShowsTheFailedStep(t *testing.T) {
@@ -23,19 +78,7 @@ func TestDeprovisionBackoffShowsTheFailedStep(t *testing.T) {
 			"status":{` + failed + `,"podName":"pod","steps":[{"name":"cloud","terminated":{"exitCode":3}}]}}]}`,
 		"log": "the credentials have expired",
 	}
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if body, ok := responses[path.Base(r.URL.Path)]; ok {
-			fmt.Fprint(w, body)
-		} else {
-			http.NotFound(w, r)
-		}
-	}))
-	defer server.Close()
-	d := Describer{Core: coreclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), Tail: 10}
-	tree, err := d.Describe(t.Context(), "clusters", "instance/p-0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	tree := describeFrom(t, responses, "instance/p-0", 10)
 	want := regexp.MustCompile(`(?s)PipelineRun undo-0: Failed.*Step cloud: Error, exit code 3.*> the credentials have expired\n$`)
 	if text := tree.Text(ASCII); !want.MatchString(text) {
 		t.Errorf("want %s:\n%s", want, text)

@@ -73,7 +73,7 @@ func (n *Node) failed(err error) bool {
 // EditMessages edits the text that is about the management cluster. It skips what the steps of a run wrote,
 // which may be about the leased cluster, unless the run prepares a bundle.
 func (n *Node) EditMessages(edit func(string) string) {
-	if n.Kind == "PipelineRun" && n.Namespace != guestcluster.BundleNamespace {
+	if (n.Kind == "PipelineRun" || n.Kind == "Step") && n.Namespace != guestcluster.BundleNamespace {
 		return
 	}
 	for i, d := range n.Details {

@@ -105,7 +105,13 @@ func (d Describer) supply(ctx context.Context, n *Node, p *v1alpha1.ClusterPool)
 	slices.SortStableFunc(own, func(a, b *v1alpha1.ClusterInstance) int {
 		return slices.Index(order, a.Status.Phase) - slices.Index(order, b.Status.Phase)
 	})
-	for _, i := range firstOf(n, "instances", own) {
+	own = firstOf(n, "instances", own)
+	if last := p.Status.LastFailure; last != nil && p.Status.ConsecutiveFailures > 0 {
+		if !slices.ContainsFunc(own, func(i *v1alpha1.ClusterInstance) bool { return i.UID == last.InstanceUID }) {
+			d.keptLog(n, last)
+		}
+	}
+	for _, i := range own {
 		d.instance(ctx, n, i)
 	}
 }
@@ -137,6 +143,7 @@ func (d Describer) instance(ctx context.Context, parent *Node, i *v1alpha1.Clust
 	}
 	d.recordedRun(ctx, n, "provision", i.Namespace, s.Run)
 	d.recordedRun(ctx, n, "setup", i.Namespace, s.SetupRun)
+	d.keptLog(n, s.Failure)
 	if s.Deprovision != nil {
 		n.failure("Last deprovision failure", s.Deprovision.LastFailure)
 		n.time("Next deprovision attempt", s.Deprovision.NextAttemptTime)
@@ -145,6 +152,7 @@ func (d Describer) instance(ctx context.Context, parent *Node, i *v1alpha1.Clust
 			run = &v1alpha1.RunStatus{Name: failure.Run} // the next attempt has not started
 		}
 		d.recordedRun(ctx, n, "deprovision", i.Namespace, run)
+		d.keptLog(n, s.Deprovision.LastFailure)
 	}
 	return n
 }
