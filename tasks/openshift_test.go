@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -38,7 +39,9 @@ func forbid(t *testing.T, pattern, why string, roots ...string) {
 
 func TestNothingShippedConflictsWithSCCs(t *testing.T) {
 	forbid(t, `(runAsUser|runAsGroup|fsGroup): \d+`, "OpenShift assigns IDs", ".", "../pipelines", "../config", "../examples", "../docs", "../README.md")
-	forbid(t, `pod-security.kubernetes.io/enforce\W+(baseline|restricted)`, "the namespace belongs to the user; only type pod needs a level", "../examples")
+	examples, _ := filepath.Glob("../examples/*")
+	examples[slices.Index(examples, "../examples/gitops")] = "../examples/gitops/clusters" // the rest labels guestcluster-system
+	forbid(t, `pod-security.kubernetes.io/enforce\W+(baseline|restricted)`, "the namespace belongs to the user; only type pod needs a level", examples...)
 	forbid(t, `tektonconfig.*"set-security-context": ?true`, "no SCC would admit image builds", "../docs", "../README.md")
 	for name, run := range load(t).runs {
 		if pod := run.Spec.TaskRunTemplate.PodTemplate; pod != nil && pod.SecurityContext != nil {

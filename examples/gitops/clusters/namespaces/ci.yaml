@@ -1,0 +1,42 @@
+# A namespace for CI. For the Tasks, also add the release's lessee-tasks.yaml with this namespace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: ci
+---
+# Allows the controller to manage the kubeconfig Secrets of leases here.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: guestcluster-lease-namespace
+  namespace: ci
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: guestcluster-lease-namespace
+subjects:
+  - kind: ServiceAccount
+    name: guestcluster-controller
+    namespace: guestcluster-system
+---
+# For plain Kubernetes. OpenShift Pipelines creates it automatically.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: pipeline
+  namespace: ci
+---
+# Allows runs of ServiceAccount pipeline to create and release leases.
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: guestcluster-lessee
+  namespace: ci
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: ClusterRole
+  name: guestcluster-lessee
+subjects:
+  - kind: ServiceAccount
+    name: pipeline
+    namespace: ci
