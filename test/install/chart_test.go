@@ -73,6 +73,7 @@ func TestChart(t *testing.T) {
 		for part in manifests chart; do "$BIN/release" -version v0.1.0 -out "$DIST" $part; done`)
 	for name, scenario := range map[string]func(chartUser){
 		"defaults": chartUser.defaults, "values": chartUser.values, "bad values": chartUser.badValues, "lifecycle": chartUser.lifecycle,
+		"null values": chartUser.nullValues, "hook": chartUser.hook, "config": chartUser.config, "gitops examples": chartUser.gitOpsExamples,
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
@@ -134,6 +135,9 @@ args: [--sweep-dry-run]
 logLevel: debug
 proxy: {httpsProxy: "http://proxy.test:3128", noProxy: .example.com}
 monitoring: {enabled: true, labels: {release: prometheus}}
+podLabels: {cost-center: "42"}
+podAnnotations: {sidecar.istio.io/inject: "false"}
+config: {ingress-domain: apps.test}
 `
 
 func (u chartUser) values() {
@@ -143,6 +147,7 @@ func (u chartUser) values() {
 	objects := u.objects(template + "--values values.yaml")
 	must(u.t, runtime.DefaultUnstructuredConverter.FromUnstructured(objects[deploymentKey].Object, &got))
 	want.Spec.Replicas = new(int32(2))
+	want.Spec.Template.Labels["cost-center"], want.Spec.Template.Annotations = "42", map[string]string{"sidecar.istio.io/inject": "false"}
 	must(u.t, yaml.UnmarshalStrict([]byte(placement), &want.Spec.Template.Spec))
 	container := &want.Spec.Template.Spec.Containers[0]
 	container.Image, container.Resources.Limits = strings.Replace(container.Image, "registry.test/gc", "mirror.test:5000/team", 1), nil
@@ -158,7 +163,8 @@ func (u chartUser) values() {
 		"Task guestcluster-bundles/fetch-bundle": {
 			`"GOMEMLIMIT"`, `{"name":"HTTPS_PROXY","value":"http://proxy.test:3128"},{"name":"NO_PROXY","value":"$(KUBERNETES_SERVICE_HOST),.example.com"}`},
 		"Pod guestcluster-system/guestcluster-uninstall-check": {
-			container.Image, `"imagePullSecrets":[{"name":"a"}`, `"role":"infra"`, `"key":"infra"`, `"key":"zone"`, `"args":["--check-uninstall"]`},
+			container.Image, `"imagePullSecrets":[{"name":"a"}`, `"role":"infra"`, `"key":"infra"`, `"key":"zone"`, `"args":["--check-uninstall"]`,
+			`"cost-center":"42"`, `"sidecar.istio.io/inject":"false"`, `"helm.sh/hook":"pre-delete"`, `"app.kubernetes.io/name":"guestcluster-uninstall-check"`},
 	} {
 		text, err := objects[key].MarshalJSON()
 		must(u.t, err)
@@ -175,18 +181,26 @@ func (u chartUser) values() {
 
 func (u chartUser) badValues() {
 	for flags, want := range map[string]string{
-		"-n default":                                   "pass --namespace guestcluster-system",
-		"--kube-version 1.28.0":                        "kubeVersion",
-		"--set replicaCount=2":                         "replicaCount",
-		"--set replicas=-1":                            "replicas",
-		"--set 'imagePullSecrets={a}'":                 "imagePullSecrets",
-		"--set imagePullSecrets[0].name=ns/a":          "name",
-		"--set images.repository=https://mirror.test":  "repository",
-		"--set 'images.steps=a b'":                     "steps",
-		"--set resources.limits.memory=1GB":            "memory",
-		"--set proxy.httpsProxy=http://a:b@proxy.test": "httpsProxy",
-		"--set logLevel=verbose":                       "logLevel",
-		"--set nodeSelector.infra=true":                "infra",
+		"-n default":                                      "pass --namespace guestcluster-system",
+		"--kube-version 1.28.0":                           "kubeVersion",
+		"--set replicaCount=2":                            "replicaCount",
+		"--set replicas=-1":                               "replicas",
+		"--set 'imagePullSecrets={a}'":                    "imagePullSecrets",
+		"--set imagePullSecrets[0].name=ns/a":             "name",
+		"--set images.repository=https://mirror.test":     "repository",
+		"--set 'images.steps=a b'":                        "steps",
+		"--set resources.limits.memory=1GB":               "memory",
+		"--set proxy.httpsProxy=http://a:b@proxy.test":    "httpsProxy",
+		"--set logLevel=verbose":                          "logLevel",
+		"--set nodeSelector.infra=true":                   "infra",
+		"--set uninstallCheck.enabled=no":                 "enabled",
+		"--set podLabels.team=a/b":                        "team",
+		"--set podAnnotations.inject=false":               "inject",
+		`--set 'podLabels.app\.kubernetes\.io/name=mine'`: "app.kubernetes.io/name",
+		`--set 'podAnnotations.helm\.sh/hook=test'`:       "helm.sh/hook",
+		"--set config.ingressDomain=apps.test":            "ingressDomain",
+		"--set config.threads-per-controller=0":           "threads-per-controller",
+		"--set config.sweep-dry-run=yes":                  "sweep-dry-run",
 	} {
 		u.expect(1, "", template+flags, want)
 	}

@@ -11,10 +11,22 @@ images:
 imagePullSecrets: []
 
 # The controller. Each of its reconcilers runs in one replica, and another takes over if that fails.
+# null removes a request or a limit, or all of them.
 CONTROLLER_VALUES
 # Its flags, such as [--ingress-domain=apps.example.com].
 args: []
 logLevel: info
+# Its settings, such as {ingress-domain: apps.example.com}, for the ConfigMap config-controller. Each replaces its flag.
+# While this is empty, the chart has no such ConfigMap, and you can manage your own.
+config: {}
+
+# For the controller's pods and the uninstall check's. A sidecar would keep the check running, so opt out of meshes here.
+podLabels: {}
+podAnnotations: {}
+
+# A hook that refuses to uninstall while clusters exist.
+uninstallCheck:
+  enabled: true
 
 # The controller's placement. Pools place their steps with template.stepPlacement.
 nodeSelector: {}

@@ -13,12 +13,21 @@
 {{- $text -}}
 {{- end -}}
 
+{{/* Prints "true" unless the uninstall check is disabled. A missing value does not disable it. */}}
+{{- define "guestcluster.checksUninstall" -}}
+{{- if dig "enabled" true (.Values.uninstallCheck | default dict) }}true{{ end -}}
+{{- end -}}
+
 {{/* The following templates change .object in place, and print nothing. */}}
 
 {{- define "guestcluster.editController" -}}
 {{- $pod := .object.spec.template.spec -}}
 {{- $container := first $pod.containers -}}
 {{- $_ := set .object.spec "replicas" .Values.replicas -}}
+{{- $metadata := .object.spec.template.metadata -}}
+{{- range $field, $added := dict "labels" .Values.podLabels "annotations" .Values.podAnnotations -}}
+{{- with $added }}{{ $_ := set $metadata $field (mergeOverwrite (get $metadata $field | default dict) .) }}{{ end -}}
+{{- end -}}
 {{- range $field := list "imagePullSecrets" "nodeSelector" "tolerations" "affinity" "topologySpreadConstraints" "priorityClassName" -}}
 {{- with get $.Values $field }}{{ $_ := set $pod $field . }}{{ end -}}
 {{- end -}}

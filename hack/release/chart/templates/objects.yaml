@@ -2,6 +2,12 @@
 {{- if ne .Release.Namespace "guestcluster-system" -}}
 {{- fail (printf "Guestcluster cannot run in the namespace %s: pass --namespace guestcluster-system" .Release.Namespace) -}}
 {{- end -}}
+{{- if hasKey (.Values.podLabels | default dict) "app.kubernetes.io/name" -}}
+{{- fail "podLabels cannot set app.kubernetes.io/name: the Deployment and the Service select by it" -}}
+{{- end -}}
+{{- range $key, $_ := .Values.podAnnotations -}}
+{{- if hasPrefix "helm.sh/" $key }}{{ fail (printf "podAnnotations cannot set %s: it would change the uninstall hook" $key) }}{{ end -}}
+{{- end -}}
 {{- $groups := list "core" -}}
 {{- if and .Values.admissionPolicy.enabled (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}{{ $groups = append $groups "policy" }}{{ end -}}
 {{- if .Values.monitoring.enabled }}{{ $groups = append $groups "monitoring" }}{{ end -}}
