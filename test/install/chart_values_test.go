@@ -10,13 +10,16 @@ import (
 	"strings"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"opdev.io/guestcluster/internal/inputs/settings"
 )
 
 const (
 	hookKey   = "Pod guestcluster-system/guestcluster-uninstall-check"
-	configKey = "ConfigMap guestcluster-system/config-controller"
+	configKey = "ConfigMap guestcluster-system/" + settings.Name
 )
 
 // valuePaths returns the paths of all values and groups of values, as --set takes them.
@@ -82,6 +85,10 @@ func (u chartUser) config() {
 	}
 	if diff := cmp.Diff(want, got); diff != "" {
 		u.t.Errorf("the settings (-want +got):\n%s", diff)
+	}
+	parsed, err := settings.Parse(settings.Values{}, &corev1.ConfigMap{Data: got})
+	if err != nil || len(strings.Fields(parsed.String())) != len(got) {
+		u.t.Errorf("the chart must accept exactly the controller's keys, and the controller read %s: %v", parsed, err)
 	}
 }
 
