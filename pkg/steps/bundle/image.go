@@ -135,7 +135,7 @@ func (m *Mirror) choose(about *remote.Descriptor) (v1.Image, error) {
 // explainImage tells errors that trying again cannot mend.
 func (m *Mirror) explainImage(err error) error {
 	var answer *transport.Error
-	if err == nil || !errors.As(err, &answer) || answer.Temporary() {
+	if err == nil || !errors.As(err, &answer) || answer.Temporary() || busy(answer.StatusCode) {
 		return classify(err)
 	}
 	if m.Source.publicImage() && answer.StatusCode == http.StatusNotFound {

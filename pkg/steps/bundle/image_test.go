@@ -22,6 +22,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/empty"
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -321,5 +322,14 @@ func TestAPullSecretOpensTheRegistry(t *testing.T) {
 	}
 	if _, _, err := b.download(); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestABusyRegistryIsNoMistakeOfTheUser(t *testing.T) {
+	for _, code := range []int{http.StatusTooManyRequests, http.StatusServiceUnavailable, 520} {
+		answer := &transport.Error{StatusCode: code, Errors: []transport.Diagnostic{{Code: "BUSY"}}}
+		if err := (&Mirror{}).explainImage(answer); step.Final(err) {
+			t.Errorf("status %d is final: %v", code, err)
+		}
 	}
 }

@@ -213,13 +213,18 @@ func (m *Mirror) Refuse(err error) error {
 	return step.UserError("%s: %w: use another bundle, such as those at %s, or fix this one", m.Source.URL(), err, m.Source.publisher())
 }
 
+// busy is true for an answer that another request may not get.
+func busy(code int) bool {
+	return code >= 500 || code == http.StatusTooManyRequests || code == http.StatusRequestTimeout
+}
+
 func (m *Mirror) judge(url string, response *http.Response) error {
 	switch code := response.StatusCode; {
 	case code == http.StatusOK, code == http.StatusPartialContent:
 		return nil
 	case code == http.StatusNotFound, code == http.StatusGone:
 		return step.UserError("%s: %s: %w; available versions are listed at %s", url, response.Status, errMissing, m.Source.versionsURL())
-	case code >= 500, code == http.StatusTooManyRequests, code == http.StatusRequestTimeout:
+	case busy(code):
 		return fmt.Errorf("%s: %s", url, response.Status)
 	case code == http.StatusRequestedRangeNotSatisfiable:
 		return errNoRange
