@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
@@ -35,6 +36,8 @@ type BundleVolume struct {
 	CertificatesEnd, ChecksumOrigin string
 	// Progress of the run that writes it.
 	Progress string
+	// Size is its capacity, or its request until it is bound.
+	Size resource.Quantity
 }
 
 // SealedBy says whether a run has finished its work on the volume: then it is

@@ -63,13 +63,15 @@ func stalled(b *v1alpha1.CRCBundle) bool {
 }
 
 // TrackBundleStall updates the condition Progressing. A run that replaces a refused one
-// ends the stall only when its download begins, or the stall would begin anew every minute.
+// or a failed one ends the stall only when its download begins, or the stall would begin anew every minute.
 func TrackBundleStall(b *v1alpha1.CRCBundle) {
 	s := &b.Status
+	replaced := s.Phase == v1alpha1.BundlePreparing && s.Run != nil && s.Run.Attempt > 0
+	retried := s.ConsecutiveFailures > 0
 	switch {
 	case stalled(b):
 		b.MarkStalled()
-	case s.Phase != v1alpha1.BundlePreparing || s.Run == nil || s.Run.Attempt == 0 || s.Progress != "":
+	case (!replaced && !retried) || s.Progress != "":
 		meta.RemoveStatusCondition(&s.Conditions, v1alpha1.ConditionProgressing)
 	}
 }

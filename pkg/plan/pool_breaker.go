@@ -56,10 +56,14 @@ func (p *poolPlanner) breaker() {
 		return
 	}
 	p.breakerOpen = true
-	pause := breakerBase << min(s.ConsecutiveFailures-limit, 10)
-	next := last.Add(min(pause, breakerMax))
+	next := last.Add(backoff(breakerBase, breakerMax, s.ConsecutiveFailures-limit))
 	s.NextAttemptTime = ptrTime(next)
 	p.lookAgain(next.Sub(p.now))
+}
+
+// backoff doubles the first delay for each earlier one, up to a limit.
+func backoff(first, limit time.Duration, earlier int32) time.Duration {
+	return min(first<<min(max(earlier, 0), 10), limit)
 }
 
 // notLaterThanNow mends the time that a wrong clock gave a failure: else no

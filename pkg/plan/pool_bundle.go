@@ -27,6 +27,8 @@ func BundleUsable(template *v1alpha1.ClusterTemplate, bundle *v1alpha1.CRCBundle
 		return not(v1alpha1.ReasonBundleNotReady, " is waiting for spec.allowExpiredBundle: a pool sets it on a bundle that a pool created; otherwise ask a cluster administrator to set it")
 	case bundle.ReadyReason() == v1alpha1.ReasonBundleExpired:
 		return not(v1alpha1.ReasonBundleExpired, ": %s", bundle.ReadyMessage())
+	case bundle.IsFailed() && bundle.Status.NextAttemptTime != nil:
+		return not(v1alpha1.ReasonBundleFailed, " failed%s; %s", settingsOrigin(bundle), bundle.ReadyMessage())
 	case bundle.IsFailed():
 		return not(v1alpha1.ReasonBundleFailed, " failed%s: %s; correct the template, or ask a cluster administrator to fix the cause and run: kubectl delete crcbundle %s",
 			settingsOrigin(bundle), bundle.ReadyMessage(), name)

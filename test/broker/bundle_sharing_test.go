@@ -70,7 +70,7 @@ func (w *bundleWorld) unschedulable(run heldRun) {
 
 func (w *bundleWorld) failed(run heldRun) {
 	w.t.Helper()
-	run.succeeds((&preparer{server: w.server}).failPreparation(w.t.Context(), run.PipelineRun, prepareAct{ExitCode: 11, Message: "no space left on device"}))
+	run.succeeds((&preparer{server: w.server}).failPreparation(w.t.Context(), run.PipelineRun, prepareAct{ExitCode: 10, Message: "no space left on device"}))
 	w.phase(v1alpha1.BundleFailed, v1alpha1.ReasonBundleFailed)
 }
 

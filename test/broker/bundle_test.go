@@ -256,7 +256,7 @@ func TestEndedRunsGo(t *testing.T) {
 		kept  time.Duration
 	}{
 		{"ten minutes after it became Ready", prepareAct{}, v1alpha1.BundleReady, 10 * time.Minute},
-		{"an hour after it failed", prepareAct{Fail: true, ExitCode: 11}, v1alpha1.BundleFailed, time.Hour},
+		{"an hour after it failed", prepareAct{Fail: true, ExitCode: 10}, v1alpha1.BundleFailed, time.Hour},
 	} {
 		runInMemory(t, row.name, func(t *testing.T) {
 			b := newBundleWorld(t, func(string) prepareAct { return row.act })

@@ -54,6 +54,8 @@ func (r *Reconciler) accept(ctx context.Context, b *v1alpha1.CRCBundle) (time.Du
 			return 0, err
 		}
 		b.MarkReady(next.Prepared)
+		b.Status.ConsecutiveFailures = 0
+		recordSize(b, volume)
 	}
 	return 0, nil
 }

@@ -64,7 +64,7 @@ func (r *Reconciler) advance(ctx context.Context, b *v1alpha1.CRCBundle) (time.D
 	case next != nil:
 		return r.restart(ctx, b, *next)
 	case b.IsFailed():
-		return r.dropRuns(ctx, b)
+		return r.failed(ctx, b)
 	case b.Status.Phase == v1alpha1.BundleReady:
 		return r.guard(ctx, b)
 	case b.Status.Run == nil:
@@ -137,6 +137,7 @@ func (r *Reconciler) guard(ctx context.Context, b *v1alpha1.CRCBundle) (time.Dur
 	if err != nil {
 		return 0, err
 	}
+	recordSize(b, volume)
 	if lost := plan.BundleLost(b, volume, key); lost != "" {
 		b.MarkLost(lost, metav1.NewTime(r.clients.Clock.Now()))
 		return 0, nil

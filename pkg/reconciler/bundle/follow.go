@@ -18,7 +18,7 @@ import (
 )
 
 // prepare drives the prepare-bundle run. It retries runs that start no step until
-// the timeout ends, because nothing replaces a failed bundle.
+// the timeout ends, which keeps the volume.
 func (r *Reconciler) prepare(ctx context.Context, b *v1alpha1.CRCBundle) (time.Duration, error) {
 	status, outOfMemory := *b.Status.Run, ""
 	job := driver.Job{
@@ -106,4 +106,5 @@ func resume(b *v1alpha1.CRCBundle) {
 func (r *Reconciler) fail(b *v1alpha1.CRCBundle, reason v1alpha1.Reason, failure v1alpha1.FailureStatus) {
 	failure.Reason, failure.Time = string(reason), metav1.NewTime(r.clients.Clock.Now())
 	b.MarkFailed(failure, plan.FailureText(&failure))
+	r.scheduleRetry(b)
 }

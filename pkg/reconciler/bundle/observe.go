@@ -31,6 +31,10 @@ func (r *reader) volume(ctx context.Context, b *v1alpha1.CRCBundle) (*plan.Bundl
 	if err != nil {
 		return nil, nil, fmt.Errorf("read PersistentVolumeClaim %s: %w", b.Name, err)
 	}
+	size, bound := pvc.Status.Capacity[corev1.ResourceStorage]
+	if !bound {
+		size = pvc.Spec.Resources.Requests[corev1.ResourceStorage]
+	}
 	return &plan.BundleVolume{
 		UID: pvc.UID, Deleting: pvc.DeletionTimestamp != nil, Foreign: plan.ForeignToBundle(b, pvc.OwnerReferences),
 		Run:        types.UID(pvc.Annotations[guestcluster.PrepareRunAnnotation]),
@@ -41,6 +45,7 @@ func (r *reader) volume(ctx context.Context, b *v1alpha1.CRCBundle) (*plan.Bundl
 		CertificatesEnd: pvc.Annotations[guestcluster.CertificatesEndAnnotation],
 		ChecksumOrigin:  pvc.Annotations[guestcluster.ChecksumOriginAnnotation],
 		Progress:        pvc.Annotations[guestcluster.ProgressAnnotation],
+		Size:            size,
 	}, &pvc.ObjectMeta, nil
 }
 

@@ -35,6 +35,7 @@ func (r *Reconciler) restart(ctx context.Context, b *v1alpha1.CRCBundle, next pl
 	}
 	meta.RemoveStatusCondition(&b.Status.Conditions, v1alpha1.ConditionProgressing)
 	b.Status.Failure, b.Status.Progress = nil, ""
+	b.Status.ConsecutiveFailures, b.Status.NextAttemptTime, b.Status.GoldenVolumeSize = 0, nil, nil
 	if len(left) > 0 {
 		b.Status.Phase = v1alpha1.BundlePreparing
 		b.MarkWaiting(v1alpha1.ReasonBundlePreparing, "starting again with other settings, after the deletion of "+strings.Join(left, ", "))

@@ -64,3 +64,11 @@ func (r *Reconciler) reportDenial(ctx context.Context, cached *v1alpha1.CRCBundl
 	}
 	return r.writeStatus(ctx, cached, b)
 }
+
+// recordSize reports the storage that deleting the bundle would free. The volume may be nil.
+func recordSize(b *v1alpha1.CRCBundle, volume *plan.BundleVolume) {
+	b.Status.GoldenVolumeSize = nil
+	if volume != nil && !volume.Foreign {
+		b.Status.GoldenVolumeSize = &volume.Size
+	}
+}
