@@ -28,7 +28,8 @@ func newStatusCommand(o *options) *cobra.Command {
 		Use:   "status",
 		Short: "Show pools, leases, the queue and hosts",
 		Long: `Show the pools, leases and hosts of a namespace, the pools that its leases name,
-and the leases that other namespaces have on its pools.`,
+and the leases that other namespaces have on its pools. For all namespaces, or one
+with a crc pool, also show the CRCBundles, their size and which of them are unused.`,
 		Example: `  # Follow the leases of a CI namespace
   kubectl guestcluster status -n ci --watch
 

@@ -29,6 +29,8 @@ type Report struct {
 	Unread   []string `json:"unread,omitempty"`
 	// Budgets has the limits of the namespaces that have a budget.
 	Budgets []plan.BudgetUse `json:"budgets,omitempty"`
+	// Bundles is set for all namespaces, and for one that has a crc pool.
+	Bundles []Bundle `json:"bundles,omitempty"`
 }
 
 // Pool counts a pool's slots. Unavailable instances are failed, terminating, unreachable or outdated.

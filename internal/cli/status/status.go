@@ -73,6 +73,7 @@ type reader struct {
 	hosts       feeds[*v1alpha1.Host]
 	inventories feeds[*v1alpha1.HostInventory]
 	quotas      feeds[*corev1.ResourceQuota]
+	bundles     feeds[*v1alpha1.CRCBundle]
 
 	unread   []string
 	readable bool
@@ -95,10 +96,17 @@ func (all *feeds[T]) read(ctx context.Context, r *reader, resource schema.GroupV
 		}
 	}
 	objects, err := f.snapshot()
-	if err != nil {
+	if err != nil && !slices.Contains(r.unread, err.Error()) {
 		r.unread = append(r.unread, err.Error())
 	}
 	return objects
+}
+
+// readAll returns the objects of all namespaces, and whether they are complete and current.
+func (all *feeds[T]) readAll(ctx context.Context, r *reader, resource schema.GroupVersionResource) ([]T, bool) {
+	all.read(ctx, r, resource, metav1.NamespaceAll, "")
+	objects, err := (*all)[types.NamespacedName{}].snapshot()
+	return objects, err == nil
 }
 
 func (r *reader) notify() {
@@ -136,6 +144,7 @@ func (r *reader) report(ctx context.Context) *Report {
 	}
 	report := summarize(pools, leases, hosts, inventories)
 	report.Budgets = r.budgets(ctx, pools)
+	report.Bundles = r.bundleRows(ctx, pools)
 	report.Unread = r.unread
 	return report
 }

@@ -39,6 +39,7 @@ func (r *Report) Text(s Style) string {
 		s.leases(r.Leases),
 		table("QUEUED LEASE\tPOOL\tPOSITION\tWAITING\tREASON\tHOLDER", r.Queue, s.Limit, s.queued),
 		table("HOST\tADDRESS\tPHASE\tCONSUMER\tPROBLEM", r.Hosts, s.Limit, s.host),
+		s.bundles(r.Bundles),
 		r.footer(s.Namespace),
 	}
 	return cmp.Or(strings.Join(slices.DeleteFunc(sections, func(text string) bool { return text == "" }), "\n"), s.empty())
@@ -51,7 +52,7 @@ func (s Style) empty() string {
 	return "No pools, leases or hosts in namespace " + s.Namespace + ". Try --all-namespaces.\n"
 }
 
-func table[T Pool | Lease | Host | plan.BudgetUse](header string, rows []T, limit int, cells func(T) []string) string {
+func table[T Pool | Lease | Host | Bundle | plan.BudgetUse](header string, rows []T, limit int, cells func(T) []string) string {
 	if len(rows) == 0 {
 		return ""
 	}
