@@ -50,6 +50,15 @@ spec:
     - name: cpu-request
       description: CPU that the VM reserves on its node; empty for KubeVirt's default.
       default: ""
+    - name: source-ca
+      description: ConfigMap with the certificates that the import of source-url trusts; may be empty.
+      default: ""
+    - name: source-login
+      description: Secret with the login for source-url; may be empty.
+      default: ""
+    - name: scheduling-timeout
+      description: How long the VM may wait for a node; set by the pool's provisioning.schedulingTimeout.
+      default: 5m # another VM may still be terminating
     - name: step-deadline
       description: Time or duration after which steps fail and report what they were waiting for; set by the controller.
       default: 54m
@@ -80,6 +89,10 @@ spec:
           value: $(params.source-volume)
         - name: source-url
           value: $(params.source-url)
+        - name: source-ca
+          value: $(params.source-ca)
+        - name: source-login
+          value: $(params.source-login)
         - name: size
           value: $(params.root-volume-size)
         - name: storage-class
@@ -110,7 +123,7 @@ spec:
         - name: arch
           value: $(params.arch)
         - name: schedule-grace
-          value: 5m # another VM may still be terminating
+          value: $(params.scheduling-timeout)
         - name: timeout
           value: $(params.step-deadline)
     - name: fix-up-guest

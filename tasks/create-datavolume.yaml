@@ -28,6 +28,12 @@ spec:
       description: PersistentVolumeClaim to clone; empty with source-url.
     - name: source-url
       description: Disk image to import, https://, http:// or docker://; empty with source-volume.
+    - name: source-ca
+      description: ConfigMap with PEM certificates in tls.crt, which the import of source-url trusts.
+      default: ""
+    - name: source-login
+      description: Secret with the user (accessKeyId) and the password (secretKey) for source-url.
+      default: ""
     - name: size
       description: Size of the disk, at least that of its source.
     - name: storage-class
@@ -50,6 +56,8 @@ spec:
         - --source-namespace=$(params.source-namespace)
         - --source-volume=$(params.source-volume)
         - --source-url=$(params.source-url)
+        - --source-ca=$(params.source-ca)
+        - --source-login=$(params.source-login)
         - --size=$(params.size)
         - --storage-class=$(params.storage-class)
         - --timeout=$(params.timeout)

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -61,4 +62,29 @@ func CloneSourceLost(chosen v1alpha1.BundleIdentity, bundle *v1alpha1.CRCBundle,
 		return claim + " was replaced"
 	}
 	return ""
+}
+
+// CloneFacts describe a clone and the golden volume that has the name of its source now.
+type CloneFacts struct {
+	// Volume is the UID of that volume, or empty if there is none.
+	Volume        types.UID
+	VolumeCreated time.Time
+	// Started is true once CDI reads the source.
+	Started bool
+	// Filled is when the clone succeeded, or zero.
+	Filled time.Time
+}
+
+// CloneSourceChanged says why a disk may not be a clone of the chosen volume; nothing if it is.
+// CDI finds the source by name whenever it starts, which may be long after the DataVolume was created.
+func CloneSourceChanged(chosen v1alpha1.BundleIdentity, f CloneFacts) string {
+	claim := "PersistentVolumeClaim " + guestcluster.BundleNamespace + "/" + chosen.Name
+	filledEarlier := !f.Filled.IsZero() && f.Filled.Before(f.VolumeCreated)
+	switch {
+	case f.Volume == "" && !f.Started:
+		return claim + " was deleted"
+	case f.Volume == "" || f.Volume == chosen.VolumeUID || filledEarlier:
+		return ""
+	}
+	return claim + " was replaced"
 }

@@ -1,8 +1,10 @@
 package plan
 
 import (
+	"math/rand/v2"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -95,5 +97,32 @@ func TestCloneSourceLost(t *testing.T) {
 				t.Errorf("got %q, want %q", got, row.want)
 			}
 		})
+	}
+}
+
+// Whatever the order of events, a clone that read another volume is refused, and one that ended before there was another is kept.
+func TestCloneSourceChangedProperties(t *testing.T) {
+	chosen := v1alpha1.BundleIdentity{Name: bundleName, VolumeUID: "chosen"}
+	for seed := range uint64(2000) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		after := func(t time.Time) time.Time { return t.Add(time.Duration(random.IntN(6)) * time.Second) }
+		begin := time.Unix(1e9, 0)
+		deleted, started := after(begin), after(begin)
+		replaced, filled, now := after(deleted), after(started), after(after(begin))
+		f := CloneFacts{Started: !now.Before(started)}
+		if !now.Before(filled) {
+			f.Filled = filled
+		}
+		if now.Before(deleted) {
+			f.Volume = chosen.VolumeUID
+		} else if !now.Before(replaced) {
+			f.Volume, f.VolumeCreated = "other", replaced
+		}
+		readsAnother := f.Volume == "other" && !started.Before(replaced)
+		cannotStart := f.Volume == "" && !f.Started
+		safe := f.Volume == chosen.VolumeUID || (f.Started && filled.Before(replaced))
+		if got := CloneSourceChanged(chosen, f); ((readsAnother || cannotStart) && got == "") || (safe && got != "") {
+			t.Fatalf("seed %d: got %q for %+v", seed, got, f)
+		}
 	}
 }

@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/url"
@@ -160,7 +161,7 @@ func Validate(kind v1alpha1.ClusterType, pipeline *pipelinev1.Pipeline, tasks ma
 // an upgrade in mid-run cannot break it and no resolver is needed.
 func Build(in Input) (*pipelinev1.PipelineRun, error) {
 	i := in.Instance
-	if err := Validate(i.Spec.Type, in.Pipeline, in.Tasks, &i.Spec.Template); err != nil {
+	if err := cmp.Or(Validate(i.Spec.Type, in.Pipeline, in.Tasks, &i.Spec.Template), ValidateProvisioning(in.Pipeline, i.Spec.Provisioning)); err != nil {
 		return nil, err
 	}
 	return buildInlined(in, i.RunName(in.Attempt), i.DerivedName())

@@ -10,6 +10,7 @@ import (
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 
+	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -22,8 +23,22 @@ const (
 	defaultRootVolumeSize = topology.DefaultCRCDisk
 )
 
-// paramCPURequest is filled only if the template sets it, so a Pipeline gives it a default.
-const paramCPURequest = "cpu-request"
+// These are filled only for some pools, so a Pipeline gives them a default.
+const (
+	paramCPURequest        = "cpu-request"
+	paramSchedulingTimeout = "scheduling-timeout"
+	paramSourceCA          = "source-ca"
+	paramSourceLogin       = "source-login"
+)
+
+// ValidateProvisioning refuses a Pipeline that would ignore a setting of provisioning, which may be nil.
+func ValidateProvisioning(pipeline *pipelinev1.Pipeline, p *v1alpha1.Provisioning) error {
+	if p == nil || p.SchedulingTimeout == nil || declares(pipeline.Spec.Params, paramSchedulingTimeout) {
+		return nil
+	}
+	return &InvalidError{Pipeline: pipeline.Name, Problem: fmt.Sprintf(
+		"declare the param %q and pass it to Task boot-vm as schedule-grace, or remove provisioning.schedulingTimeout", paramSchedulingTimeout)}
+}
 
 // cpuRequestProblem refuses a Pipeline that would ignore template.vmCPURequest.
 func cpuRequestProblem(declared pipelinev1.ParamSpecs, t *v1alpha1.ClusterTemplate) string {
@@ -49,9 +64,13 @@ func crcValues(i *v1alpha1.ClusterInstance) map[string]string {
 	if t.VMCPURequest != nil {
 		values[paramCPURequest] = t.VMCPURequest.String()
 	}
+	if p := i.Spec.Provisioning; p != nil && p.SchedulingTimeout != nil {
+		values[paramSchedulingTimeout] = p.SchedulingTimeout.Duration.Duration.String()
+	}
 	switch bundle := i.ChosenBundle(); {
 	case i.Bundle() == "":
 		values[ParamSourceURL] = t.ReleaseImage
+		values[paramSourceCA], values[paramSourceLogin] = crcbundle.ImportCAName(i), crcbundle.ImportLoginName(i)
 	case bundle != nil:
 		values[ParamSourceNamespace], values[ParamSourceVolume] = guestcluster.BundleNamespace, bundle.Name
 	}

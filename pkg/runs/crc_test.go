@@ -89,3 +89,15 @@ func TestCPURequestNeedsItsParam(t *testing.T) {
 		t.Errorf("the last param is %+v", last)
 	}
 }
+
+func TestSchedulingTimeoutNeedsItsParam(t *testing.T) {
+	in := Input{Instance: &v1alpha1.ClusterInstance{}, Pipeline: crcPipeline(), Tasks: goodTasks()}
+	in.Instance.Spec.Type, in.Instance.Spec.Provisioning = v1alpha1.TypeCRC, &v1alpha1.Provisioning{}
+	if _, err := Build(in); err != nil {
+		t.Errorf("without the field: %v", err)
+	}
+	in.Instance.Spec.Provisioning.SchedulingTimeout = &v1alpha1.Duration{}
+	if _, err := Build(in); err == nil {
+		t.Error("a Pipeline that would ignore the field is accepted")
+	}
+}

@@ -58,6 +58,7 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	if i.Bundle() != "" {
 		setup.RoleBindings = []*rbacv1.RoleBinding{resources.CloneBinding(i)}
 	}
+	equipImport(i, &setup)
 	return setup, err
 }
 
@@ -73,7 +74,7 @@ func (*Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 		{Resource: corev1.SchemeGroupVersion.WithResource("persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Name: name, Of: &volume, Last: true},
 		{Resource: provider.ConfigMaps, Kind: "ConfigMap", Name: i.GatherName(), Evidence: true},
 	}, provider.CommonChildren(i)...)}
-	teardown.Children = append(teardown.Children, appsChildren(i)...)
+	teardown.Children = slices.Concat(teardown.Children, importChildren(i), appsChildren(i))
 	teardown.Children = append(teardown.Children, provider.PolicyChild(i))
 	if i.Bundle() != "" {
 		teardown.Permissions = []provider.Child{

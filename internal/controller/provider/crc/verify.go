@@ -22,6 +22,9 @@ const errRestarted = provider.InterruptedError("ended, but its VirtualMachine th
 
 // Verify records the machine behind a kubeconfig, or says why it is refused.
 func (p *Provider) Verify(ctx context.Context, i *v1alpha1.ClusterInstance, secret *corev1.Secret) (string, error) {
+	if err := p.checkClone(ctx, i); err != nil {
+		return "", err
+	}
 	wrote := types.UID(secret.Data[guestcluster.VMIUIDKey])
 	for _, key := range []string{guestcluster.VMIUIDKey, guestcluster.SSHHostKeyKey} {
 		if len(secret.Data[key]) == 0 {
