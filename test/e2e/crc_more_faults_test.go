@@ -25,7 +25,7 @@ func TestCRCSources(t *testing.T) {
 	t.Run("the query of a bundle's URL is shown nowhere", queriesStayHidden)
 }
 
-// clusterFromADiskImage is the path without a public bundle, up to a lease.
+// clusterFromADiskImage is the path without a public bundle, up to a lease, with a private CA and a class that CDI does not know.
 func clusterFromADiskImage(t *testing.T) {
 	t.Parallel()
 	const pool, keySecret = "e2e-manual", "e2e-boot-key"
@@ -48,7 +48,8 @@ func clusterFromADiskImage(t *testing.T) {
 	}
 	yaml := strings.ReplaceAll(crcPoolYAML, crcPool, pool)
 	yaml, _, _ = strings.Cut(yaml, "  template:")
-	yaml += "  template:\n    releaseImage: http://mirror.rig.test/crc-" + crcVersion + ".qcow2\n    bundleSSHKeyRef: {name: " + keySecret + "}\n"
+	yaml += "  template:\n    releaseImage: https://mirror.rig.test/crc-" + crcVersion + ".qcow2\n    bundleSSHKeyRef: {name: " + keySecret + "}\n" +
+		"    storageClassName: rig-hostpath\n    trustedCARef: {name: " + mirrorCA(t) + "}\n"
 	if err := rig.ApplyText(t.Context(), "", yaml); err != nil {
 		t.Fatal(err)
 	}
@@ -71,6 +72,26 @@ func clusterFromADiskImage(t *testing.T) {
 		t.Fatal(err)
 	}
 	waitCRCDestroyed(t, *bound.Status.InstanceRef)
+}
+
+// mirrorCA stores the mirror's CA beside the pools, and returns the ConfigMap's name.
+func mirrorCA(t *testing.T) string {
+	t.Helper()
+	ca, err := rig.Authority()
+	if err != nil {
+		t.Fatal(err)
+	}
+	configMaps := rig.Kube.CoreV1().ConfigMaps(poolNamespace)
+	stored := &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "e2e-mirror-ca"}, Data: map[string]string{"ca.crt": string(ca)}}
+	if _, err := configMaps.Create(t.Context(), stored, metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := configMaps.Delete(context.Background(), stored.Name, metav1.DeleteOptions{}); err != nil {
+			t.Error(err)
+		}
+	})
+	return stored.Name
 }
 
 // queriesStayHidden prepares a bundle that fails and one that reports progress. A query may be a credential.
