@@ -14,6 +14,9 @@ const (
 	maxBundleBackoff = time.Hour
 )
 
+// maxRetriedFailure leaves room for the time of the retry in the conditions of a pool and its leases.
+const maxRetriedFailure = 600
+
 // exitUser is the exit code of a step that needs other input, such as after a 404 or a wrong checksum.
 const exitUser = 10
 
@@ -44,7 +47,8 @@ func BundleRetry(b *v1alpha1.CRCBundle, now time.Time) (BundleRetryPlan, bool) {
 		next.At = now
 	}
 	next.At = next.At.Truncate(time.Second) // as it is stored
-	next.Message = fmt.Sprintf("retrying at %s after failure %d: %s", next.At.UTC().Format(time.RFC3339), next.Failures, FailureText(s.Failure))
+	next.Message = fmt.Sprintf("%s; retrying at %s after failure %d",
+		v1alpha1.Truncate(FailureText(s.Failure), maxRetriedFailure), next.At.UTC().Format(time.RFC3339), next.Failures)
 	return next, true
 }
 

@@ -28,7 +28,7 @@ func BundleUsable(template *v1alpha1.ClusterTemplate, bundle *v1alpha1.CRCBundle
 	case bundle.ReadyReason() == v1alpha1.ReasonBundleExpired:
 		return not(v1alpha1.ReasonBundleExpired, ": %s", bundle.ReadyMessage())
 	case bundle.IsFailed() && bundle.Status.NextAttemptTime != nil:
-		return not(v1alpha1.ReasonBundleFailed, " failed%s; %s", settingsOrigin(bundle), bundle.ReadyMessage())
+		return not(v1alpha1.ReasonBundleFailed, " failed%s: %s", settingsOrigin(bundle), bundle.ReadyMessage())
 	case bundle.IsFailed():
 		return not(v1alpha1.ReasonBundleFailed, " failed%s: %s; correct the template, or ask a cluster administrator to fix the cause and run: kubectl delete crcbundle %s",
 			settingsOrigin(bundle), bundle.ReadyMessage(), name)
