@@ -22,6 +22,9 @@ import (
 //go:embed csv.yaml
 var csvTemplate []byte
 
+// pullSecret is optional. It must be in the bundle, because OLM reverts those that are added to the Deployment or its ServiceAccount.
+const pullSecret = "guestcluster-registry"
+
 var convert = runtime.DefaultUnstructuredConverter.FromUnstructured
 
 // newCSV returns a ClusterServiceVersion that installs nothing yet.
@@ -74,6 +77,7 @@ func addDeployment(csv *olm.ClusterServiceVersion, o *object, marker string) err
 	if err := convert(o.Object, &deployment); err != nil {
 		return err
 	}
+	deployment.Spec.Template.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: pullSecret}}
 	container := &deployment.Spec.Template.Spec.Containers[0]
 	container.EnvFrom = append(container.EnvFrom, corev1.EnvFromSource{
 		ConfigMapRef: &corev1.ConfigMapEnvSource{LocalObjectReference: corev1.LocalObjectReference{Name: marker}},

@@ -17,6 +17,8 @@ import (
 const (
 	controller      = "guestcluster-controller"
 	systemNamespace = "guestcluster-system"
+	packageName     = "guestcluster"
+	channelName     = "candidate"
 	csvFile         = "olm/bundle/manifests/guestcluster.clusterserviceversion.yaml"
 )
 
@@ -27,9 +29,9 @@ var bundleAnnotations = map[string]string{
 	"operators.operatorframework.io.bundle.mediatype.v1":       "registry+v1",
 	"operators.operatorframework.io.bundle.manifests.v1":       "manifests/",
 	"operators.operatorframework.io.bundle.metadata.v1":        "metadata/",
-	"operators.operatorframework.io.bundle.package.v1":         "guestcluster",
-	"operators.operatorframework.io.bundle.channels.v1":        "candidate",
-	"operators.operatorframework.io.bundle.channel.default.v1": "candidate",
+	"operators.operatorframework.io.bundle.package.v1":         packageName,
+	"operators.operatorframework.io.bundle.channels.v1":        channelName,
+	"operators.operatorframework.io.bundle.channel.default.v1": channelName,
 }
 
 // writeOLM splits release.yaml into a bundle and resources.yaml. See docs/adr/0026-olm-installs-the-controller.md.
@@ -61,7 +63,7 @@ func (r release) writeOLM() error {
 	}
 	extension := strings.ReplaceAll(extensionTemplate, "BUNDLE_VERSION", csv.Spec.Version.String())
 	if err := errors.Join(writeYAML(r, csvFile, csv), writeYAML(r, "olm/resources.yaml", append(rest, marker)...),
-		r.write("olm/extension.yaml", []byte(extension)), r.writeBundleMetadata()); err != nil {
+		r.write("olm/extension.yaml", []byte(extension)), r.writeBundleMetadata(), r.writeCatalog(csv)); err != nil {
 		return err
 	}
 	return validateBundle(filepath.Join(r.out, "olm", "bundle"))

@@ -7,11 +7,14 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/blang/semver/v4"
 	"github.com/google/go-cmp/cmp"
 	"github.com/operator-framework/api/pkg/manifests"
 	olm "github.com/operator-framework/api/pkg/operators/v1alpha1"
 	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	rbacv1 "k8s.io/api/rbac/v1"
+	"sigs.k8s.io/yaml"
 )
 
 func newBundle(t *testing.T, version string) (release, *manifests.Bundle) {
@@ -51,6 +54,7 @@ func TestOLMInstallsWhatReleaseYAMLDoes(t *testing.T) {
 	container.EnvFrom = nil
 
 	deployment := take[appsv1.Deployment](t, want, "Deployment/guestcluster-system/"+controller)
+	deployment.Spec.Template.Spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: pullSecret}}
 	binding := take[rbacv1.ClusterRoleBinding](t, want, "ClusterRoleBinding//"+controller)
 	role := take[rbacv1.ClusterRole](t, want, "ClusterRole//"+binding.RoleRef.Name)
 	// No Permissions: OLM would grant them in every namespace.
@@ -125,5 +129,35 @@ func TestOLMV1CanInstallTheBundle(t *testing.T) {
 	if catalog := extension.Source.Catalog; catalog.Version != "1.2.3-rc.1" || catalog.PackageName != bundleAnnotations["operators.operatorframework.io.bundle.package.v1"] ||
 		objects["ServiceAccount/"+systemNamespace+"/"+extension.ServiceAccount.Name] == nil || extension.Namespace != systemNamespace {
 		t.Errorf("the ClusterExtension does not install this bundle: %+v", extension)
+	}
+}
+
+// OLM v0 ignores the skipRange of a ClusterServiceVersion in a file-based catalog.
+func TestCatalogUpgradesEveryEarlierVersion(t *testing.T) {
+	r, bundle := newBundle(t, "v1.2.3")
+	var channel catalogChannel
+	for document := range strings.SplitSeq(string(r.text(t, "olm/catalog.yaml")), "---\n") {
+		if strings.Contains(document, "schema: olm.channel") {
+			must(t, yaml.Unmarshal([]byte(document), &channel))
+		}
+	}
+	if len(channel.Entries) != 1 || channel.Entries[0].Name != bundle.CSV.Name {
+		t.Fatalf("the channel does not list the bundle: %+v", channel)
+	}
+	skips, err := semver.ParseRange(channel.Entries[0].SkipRange)
+	must(t, err)
+	for version, want := range map[string]bool{"0.1.0": true, "1.2.3-rc.1": true, "1.2.3": false, "1.3.0": false} {
+		if skips(semver.MustParse(version)) != want {
+			t.Errorf("an upgrade from %s: want %t", version, want)
+		}
+	}
+
+	objects := byName(r.objects(t, "olm/subscription.yaml"))
+	source := take[olm.CatalogSource](t, objects, "CatalogSource/guestcluster-system/guestcluster")
+	want := &olm.SubscriptionSpec{CatalogSource: source.Name, CatalogSourceNamespace: source.Namespace,
+		Package: channel.Package, Channel: channel.Name, InstallPlanApproval: olm.ApprovalManual}
+	if diff := cmp.Diff(want, take[olm.Subscription](t, objects, "Subscription/guestcluster-system/guestcluster").Spec) +
+		cmp.Diff([]string{pullSecret}, source.Spec.Secrets); diff != "" {
+		t.Errorf("subscription.yaml (-want +got):\n%s", diff)
 	}
 }
