@@ -162,7 +162,7 @@ func (c *Catalog) Check(kind v1alpha1.ClusterType, p *v1alpha1.Provisioning, tem
 	if err != nil {
 		return err
 	}
-	return cmp.Or(runs.Validate(kind, pipeline, tasks, template), c.CheckDeprovision(kind, p, template))
+	return cmp.Or(runs.Validate(kind, pipeline, tasks, template), runs.ValidateProvisioning(pipeline, p), c.CheckDeprovision(kind, p, template))
 }
 
 // CheckDeprovision is the part of Check that concerns provisioning.deprovisionPipeline.
