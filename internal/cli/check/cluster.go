@@ -65,6 +65,7 @@ func (c *checker) installation(ctx context.Context) {
 		problem, fix = "it is scaled to zero", "kubectl scale deployment "+optin.Controller+" --replicas=1 -n "+guestcluster.SystemNamespace
 	}
 	c.require("Controller", c.controller.Status.AvailableReplicas > 0, c.controllerErr, problem, fix)
+	c.ifReadable(func() { c.validSettings(ctx) })
 	if c.controller.Labels["olm.operatorframework.io/owner-kind"] == "ClusterExtension" {
 		c.add(Note, "OLM v1", "deleting the ClusterExtension leaves all clusters without a controller, so first destroy them with the options --clusters-only and --context of uninstall.sh", "")
 	}

@@ -21,6 +21,7 @@ const (
 	proxyPath      = "/apis/config.openshift.io/v1/proxies/cluster"
 	defaultsPath   = "/api/v1/namespaces/tekton-pipelines/configmaps/config-defaults"
 	poolsPath      = "/apis/guestcluster.opdev.io/v1alpha1/namespaces/clusters/clusterpools"
+	settingsPath   = "/api/v1/namespaces/guestcluster-system/configmaps/config-controller"
 	forbidden      = "forbidden"
 	controllerPath = "/apis/apps/v1/namespaces/guestcluster-system/deployments/guestcluster-controller"
 )
@@ -92,6 +93,10 @@ func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 		"Services":              {objects: objects{"/apis/route.openshift.io/v1": "", defaultsPath: podTemplate("localhost")}, want: "note +Proxy: .*add .svc to"},
 		"the controller's domain": {objects: objects{proxyPath: fmt.Sprintf(proxied, ",example.com"),
 			controllerPath: "spec: {template: {spec: {containers: [{args: [--ingress-domain, ci.test]}]}}}"}, want: "note +Proxy: .*add .ci.test to"},
+		"the setting replaces the flag": {objects: objects{proxyPath: fmt.Sprintf(proxied, ""), settingsPath: "data: {ingress-domain: key.test}",
+			controllerPath: "spec: {template: {spec: {containers: [{args: [--ingress-domain=ci.test]}]}}}"}, want: "note +Proxy: .*add .key.test to"},
+		"invalid settings": {objects: objects{settingsPath: "data: {route-lables: a=b}"}, want: "fail +Controller settings: .*route-lables: unknown key"},
+		"hidden settings":  {objects: objects{settingsPath: forbidden}, want: "(?s)note +Controller settings.*pass +Ingress domain"},
 
 		"OpenShift":               {want: "fail +Secret pull-secret"},
 		"OKD":                     {preset: "okd", want: "KubeVirt and CDI", absent: "pull-secret"},

@@ -1,20 +1,13 @@
 package check
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
-	"slices"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
-	"opdev.io/guestcluster/internal/cli/optin"
-	"opdev.io/guestcluster/internal/cli/plaintext"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -68,22 +61,6 @@ func (c *checker) serviceExposure(spec v1alpha1.ClusterPoolSpec, name string, ex
 	default:
 		c.add(Pass, name, string(exposure)+why, "")
 	}
-}
-
-func (c *checker) ingressDomain(ctx context.Context) {
-	var args []string
-	if containers := c.controller.Spec.Template.Spec.Containers; len(containers) > 0 {
-		args = containers[0].Args
-	}
-	config, err := kubeapi.Get[ingress](ctx, c.client, ingressConfigs, "", "cluster")
-	if config.Spec.Domain != "" || slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(strings.TrimLeft(arg, "-"), "ingress-domain") }) {
-		c.add(Pass, "Ingress domain", "", "")
-		return
-	}
-	value, _ := json.Marshal(append(slices.Clone(args), "--ingress-domain=DOMAIN")) // strings always encode
-	patch := fmt.Sprintf(`[{"op":"add","path":"/spec/template/spec/containers/0/args","value":%s}]`, value)
-	c.require("Ingress domain", false, cmp.Or(c.controllerErr, err), "neither ingresses.config.openshift.io/cluster nor the controller's --ingress-domain sets one",
-		fmt.Sprintf("kubectl patch deployment %s -n %s --type=json -p %s", optin.Controller, guestcluster.SystemNamespace, plaintext.Quote(patch)))
 }
 
 func (c *checker) wildcardRoutes(ctx context.Context) {

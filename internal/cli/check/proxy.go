@@ -69,7 +69,8 @@ func (c *checker) endpointSuffix(ctx context.Context, spec v1alpha1.ClusterPoolS
 		return ".svc"
 	case v1alpha1.ExposureRoute:
 		config, _ := kubeapi.Get[ingress](ctx, c.client, ingressConfigs, "", "cluster") // ingressDomain reports the error
-		if domain := cmp.Or(c.ingressDomainFlag(), config.Spec.Domain); domain != "" {
+		own, _, _ := c.controllerSettings(ctx)
+		if domain := cmp.Or(own.IngressDomain, config.Spec.Domain); domain != "" {
 			return "." + domain
 		}
 	}

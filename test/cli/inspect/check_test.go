@@ -128,7 +128,11 @@ func TestCheckFixesVirtualTopologies(t *testing.T) {
 	f.apply("apiVersion: v1, kind: Namespace, metadata: {name: openshift-ingress-operator}", "")
 	f.apply("apiVersion: operator.openshift.io/v1, kind: IngressController, metadata: {namespace: openshift-ingress-operator, name: default}", "")
 	f.repair("-n $NS", "Tekton set-security-context", check.Warn)
-	f.match(f.result("-n $NS", "Ingress domain").Fix, "--route-labels=a=b")
+	f.Cleanup(func() {
+		f.shell("kubectl delete configmap config-controller -n guestcluster-system --ignore-not-found", "")
+	})
+	f.repair("-n $NS", "Ingress domain", check.Fail, "DOMAIN", "apps.example.com")
+	f.shell(`kubectl patch configmap config-controller -n guestcluster-system -p '{"data":{"ingress-domain":null}}'`, "")
 	f.repair("-n $NS", "Ingress domain", check.Fail, "DOMAIN", "apps.example.com")
 	f.repair("-n $NS", "Source ranges", check.Warn, "POOL", "crc", "CIDR", "192.0.2.0/24")
 	f.repair("-n $NS", "ClusterRole guestcluster-provision-crc", check.Fail)
