@@ -3,6 +3,7 @@ package plan
 import (
 	"cmp"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -79,10 +80,33 @@ func minorVersion(version string) string {
 }
 
 // platformKeys are the labels that a change of the template can change.
-var platformKeys = []string{guestcluster.PoolVersionLabel, guestcluster.PoolMinorVersionLabel, guestcluster.PoolArchLabel}
+var platformKeys = []string{guestcluster.PoolVersionLabel, guestcluster.PoolMinorVersionLabel, guestcluster.PoolArchLabel, guestcluster.PoolDistributionLabel}
 
-func (p Platform) labels() labels.Set {
-	set := labels.Set{guestcluster.PoolVersionLabel: p.Version, guestcluster.PoolMinorVersionLabel: minorVersion(p.Version), guestcluster.PoolArchLabel: p.Architecture}
+// namesOKD matches OKD's repositories and versions, such as okd/scos-release and 4.20.0-okd-scos.1.
+var namesOKD = regexp.MustCompile(`\bokd\b`)
+
+// distribution is empty for a type that can provide any.
+func distribution(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) string {
+	_, release, _ := strings.Cut(t.ReleaseImage, "/")
+	switch kind {
+	case v1alpha1.TypeCRC:
+		return string(cmp.Or(t.CRCPreset, v1alpha1.PresetOpenShift))
+	case v1alpha1.TypeHCP:
+		if namesOKD.MatchString(release + " " + t.OCPVersion) {
+			return string(v1alpha1.PresetOKD)
+		}
+		return string(v1alpha1.PresetOpenShift)
+	case v1alpha1.TypeHost, v1alpha1.TypePod:
+		return "kubernetes"
+	}
+	return ""
+}
+
+func (p Platform) labels(distribution string) labels.Set {
+	set := labels.Set{
+		guestcluster.PoolVersionLabel: p.Version, guestcluster.PoolMinorVersionLabel: minorVersion(p.Version),
+		guestcluster.PoolArchLabel: p.Architecture, guestcluster.PoolDistributionLabel: distribution,
+	}
 	maps.DeleteFunc(set, func(_, value string) bool { return value == "" })
 	return set
 }
@@ -90,7 +114,7 @@ func (p Platform) labels() labels.Set {
 // PoolLabels are what a poolSelector is matched against. The template goes before the status, which lags behind an edit.
 func PoolLabels(pool *v1alpha1.ClusterPool) labels.Set {
 	p := TemplatePlatform(pool.Spec.Type, &pool.Spec.Template)
-	set := Platform{cmp.Or(p.Version, pool.Status.Version), cmp.Or(p.Architecture, pool.Status.Architecture)}.labels()
+	set := Platform{cmp.Or(p.Version, pool.Status.Version), cmp.Or(p.Architecture, pool.Status.Architecture)}.labels(distribution(pool.Spec.Type, &pool.Spec.Template))
 	set[guestcluster.PoolTypeLabel] = string(pool.Spec.Type)
 	maps.Copy(set, pool.Labels)
 	return set
@@ -103,7 +127,7 @@ func Selects(l *v1alpha1.ClusterLease, poolLabels labels.Set) bool {
 }
 
 // Accepts reports whether a lease takes an instance of a pool that it matches. One that was
-// made from an older template must itself have the version and architecture that the lease selects.
+// made from an older template must itself have the distribution, version and architecture that the lease selects.
 func Accepts(l *v1alpha1.ClusterLease, i *v1alpha1.ClusterInstance, currentHash string) bool {
 	if l.Spec.PoolSelector == nil || !IsStale(i, currentHash) {
 		return true
@@ -114,9 +138,10 @@ func Accepts(l *v1alpha1.ClusterLease, i *v1alpha1.ClusterInstance, currentHash 
 	}
 	p := TemplatePlatform(i.Spec.Type, &i.Spec.Template)
 	p.Version = cmp.Or(p.Version, strings.TrimPrefix(i.Status.OCPVersion, "v"))
+	own := p.labels(distribution(i.Spec.Type, &i.Spec.Template))
 	requirements, _ := selector.Requirements()
 	return !slices.ContainsFunc(requirements, func(r labels.Requirement) bool {
-		return slices.Contains(platformKeys, r.Key()) && !r.Matches(p.labels())
+		return slices.Contains(platformKeys, r.Key()) && !r.Matches(own)
 	})
 }
 

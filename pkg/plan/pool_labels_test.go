@@ -23,15 +23,20 @@ func TestPoolLabels(t *testing.T) {
 		own      map[string]string
 		want     string
 	}{
-		{kind: "crc", template: template{CRCVersion: "4.22.7"}, status: Platform{"4.21.0", "arm64"}, want: "arch=amd64,minor-version=4.22,type=crc,version=4.22.7"},
-		{kind: "crc", template: template{ReleaseImage: "https://disks/a:1.2", CRCArch: "arm64"}, want: "arch=arm64,type=crc"},
-		{kind: "hcp", template: template{ReleaseImage: "quay.io/ocp-release:4.20.0-rc.1-multi"}, want: "arch=amd64,minor-version=4.20,type=hcp,version=4.20.0-rc.1"},
-		{kind: "hcp", template: template{ReleaseImage: "mirror:5000/release@sha256:12", OCPVersion: "4.20.5"}, want: "arch=amd64,minor-version=4.20,type=hcp,version=4.20.5"},
-		{kind: "pod", template: onARM, want: "arch=arm64,minor-version=1.35,type=pod,version=1.35.0"},
-		{kind: "pod", template: image("10.0.0.1:5000/node"), want: "type=pod"},
-		{kind: "pod", template: image("node:latest"), want: "type=pod"},
-		{kind: "host", template: template{Host: &v1alpha1.HostTemplate{KubernetesVersion: "v1.36.3"}}, want: "minor-version=1.36,type=host,version=1.36.3"},
-		{kind: "host", template: template{Host: &v1alpha1.HostTemplate{}}, status: Platform{"1.35.1", "arm64"}, want: "arch=arm64,minor-version=1.35,type=host,version=1.35.1"},
+		{kind: "crc", template: template{CRCVersion: "4.22.7"}, status: Platform{"4.21.0", "arm64"}, want: "arch=amd64,distribution=openshift,minor-version=4.22,type=crc,version=4.22.7"},
+		{kind: "crc", template: template{ReleaseImage: "https://disks/a:1.2", CRCArch: "arm64"}, want: "arch=arm64,distribution=openshift,type=crc"},
+		{kind: "hcp", template: template{ReleaseImage: "quay.io/ocp-release:4.20.0-rc.1-multi"}, want: "arch=amd64,distribution=openshift,minor-version=4.20,type=hcp,version=4.20.0-rc.1"},
+		{kind: "hcp", template: template{ReleaseImage: "mirror:5000/release@sha256:12", OCPVersion: "4.20.5"}, want: "arch=amd64,distribution=openshift,minor-version=4.20,type=hcp,version=4.20.5"},
+		{kind: "crc", template: template{CRCPreset: "okd", CRCVersion: "4.22.0-okd-scos.6"}, want: "arch=amd64,distribution=okd,minor-version=4.22,type=crc,version=4.22.0-okd-scos.6"},
+		{kind: "crc", template: template{CRCPreset: "okd", ReleaseImage: "https://disks/a"}, want: "arch=amd64,distribution=okd,type=crc"},
+		{kind: "hcp", template: template{ReleaseImage: "quay.io/okd/scos-release@sha256:12"}, want: "arch=amd64,distribution=okd,type=hcp"},
+		{kind: "hcp", template: template{ReleaseImage: "mirror.okd.test/bookdb/release@sha256:12"}, want: "arch=amd64,distribution=openshift,type=hcp"},
+		{kind: "hcp", template: template{ReleaseImage: "mirror.test/release@sha256:12", OCPVersion: "4.20.0-okd-scos.1"}, want: "arch=amd64,distribution=okd,minor-version=4.20,type=hcp,version=4.20.0-okd-scos.1"},
+		{kind: "pod", template: onARM, want: "arch=arm64,distribution=kubernetes,minor-version=1.35,type=pod,version=1.35.0"},
+		{kind: "pod", template: image("10.0.0.1:5000/node"), want: "distribution=kubernetes,type=pod"},
+		{kind: "pod", template: image("node:latest"), want: "distribution=kubernetes,type=pod"},
+		{kind: "host", template: template{Host: &v1alpha1.HostTemplate{KubernetesVersion: "v1.36.3"}}, want: "distribution=kubernetes,minor-version=1.36,type=host,version=1.36.3"},
+		{kind: "host", template: template{Host: &v1alpha1.HostTemplate{}}, status: Platform{"1.35.1", "arm64"}, want: "arch=arm64,distribution=kubernetes,minor-version=1.35,type=host,version=1.35.1"},
 		{kind: "custom", template: template{OCPVersion: "nightly"}, own: map[string]string{"tier": "small", guestcluster.PoolVersionLabel: "5"}, want: "type=custom,version=5,tier=small"},
 	} {
 		pool := &v1alpha1.ClusterPool{
@@ -69,6 +74,16 @@ func TestAStaleSpareMustHaveTheSelectedVersion(t *testing.T) {
 	got := PairLeases([]WaitingLease{{Lease: exact}, {Lease: anyVersion}}, []*v1alpha1.ClusterInstance{old}, currentHash)
 	if len(got.Pairs) != 1 || got.Pairs[0].Lease != anyVersion || len(got.Waiting) != 1 || got.Waiting[0].Lease != exact {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestAStaleSpareMustHaveTheSelectedDistribution(t *testing.T) {
+	old := spare("old", "earlier", time.Hour)
+	old.Spec.Type, old.Spec.Template.CRCPreset = v1alpha1.TypeCRC, v1alpha1.PresetOKD
+	for selected, want := range map[string]bool{"=okd": true, "=openshift": false, "!=okd": false} {
+		if got := Accepts(selectorLease("l", guestcluster.PoolDistributionLabel+selected, 0), old, currentHash); got != want {
+			t.Errorf("a lease that selects distribution%s accepts a spare of OKD: %t", selected, got)
+		}
 	}
 }
 

@@ -4,7 +4,7 @@ package v1alpha1
 const ReasonNoMatchingPool Reason = "NoMatchingPool"
 
 // PoolSelector selects ClusterPools of one namespace by label. Without matchLabels and matchExpressions it selects all.
-// Pools also match by guestcluster.opdev.io/type, /version, /minor-version and /arch.
+// Pools also match by guestcluster.opdev.io/type, /distribution, /version, /minor-version and /arch.
 type PoolSelector struct {
 	// Namespace of the ClusterPools; default is the lease's own.
 	// +optional
