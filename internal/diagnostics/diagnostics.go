@@ -16,6 +16,8 @@ import (
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
+
+	"opdev.io/guestcluster/internal/base/router"
 )
 
 // Defaults of Limits.
@@ -140,7 +142,7 @@ func (c *collector) get(ctx context.Context, path, accept string, query url.Valu
 	request.Header.Set("Accept", accept)
 	response, err := c.client.Do(request)
 	if err != nil {
-		return nil, err
+		return nil, router.Explain(err)
 	}
 	if response.StatusCode != http.StatusOK {
 		defer response.Body.Close()

@@ -46,3 +46,24 @@ func TestProbeFailsWithAnUntrustedClientCertificate(t *testing.T) {
 		t.Errorf("got %v, want status 401", err)
 	}
 }
+
+func TestProbeNamesARouterThatDoesNotServeTheHost(t *testing.T) {
+	for name, router := range map[string]bool{"*.apps.test": true, "api.apps.test": false} {
+		certificate, key, err := cert.GenerateSelfSignedCertKey(name, nil, nil)
+		pair, pairErr := tls.X509KeyPair(certificate, key)
+		if err != nil || pairErr != nil {
+			t.Fatal(err, pairErr)
+		}
+		server := httptest.NewUnstartedServer(nil)
+		server.TLS = &tls.Config{Certificates: []tls.Certificate{pair}}
+		server.StartTLS()
+		defer server.Close()
+		g, err := newGuest(&Credentials{ServerName: "api.apps.test"}, server.URL, nil, clock.RealClock{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := g.version(t.Context()); err == nil || strings.Contains(err.Error(), "a router that does not serve this host") != router {
+			t.Errorf("a certificate for %s gives: %v", name, err)
+		}
+	}
+}

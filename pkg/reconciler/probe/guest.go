@@ -17,6 +17,8 @@ import (
 	"time"
 
 	"k8s.io/utils/clock"
+
+	"opdev.io/guestcluster/internal/base/router"
 )
 
 const (
@@ -128,7 +130,7 @@ func (g *guest) do(ctx context.Context, method, path string, body, into any) err
 	}
 	response, err := g.client.Do(request)
 	if err != nil {
-		return fmt.Errorf("%s %s: %w", method, path, cause(err))
+		return fmt.Errorf("%s %s: %w", method, path, router.Explain(cause(err)))
 	}
 	defer response.Body.Close()
 	limited := io.LimitReader(response.Body, maxResponse+1)

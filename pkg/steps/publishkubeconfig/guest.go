@@ -10,6 +10,8 @@ import (
 	"net/http"
 	"strings"
 	"time"
+
+	"opdev.io/guestcluster/internal/base/router"
 )
 
 // maxAnswer bounds what is read of an answer: the guest is not trusted.
@@ -95,7 +97,7 @@ func (g *guest) get(ctx context.Context, path string, into any) error {
 	}
 	response, err := g.client.Do(request)
 	if err != nil {
-		return err
+		return router.Explain(err)
 	}
 	defer response.Body.Close()
 	switch response.StatusCode {

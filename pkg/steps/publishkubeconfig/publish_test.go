@@ -10,6 +10,9 @@ import (
 	"crypto/x509"
 	"crypto/x509/pkix"
 	"encoding/pem"
+	"io"
+	"log"
+	"math"
 	"math/big"
 	"net"
 	"net/http"
@@ -17,6 +20,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -270,4 +274,35 @@ func TestAGuestWithAnotherCertificateIsNotTrusted(t *testing.T) {
 	b := newBench(t, http.HandlerFunc(kubernetes))
 	b.step.Timeout, b.step.APIHost = 200*time.Millisecond, "other.example.com"
 	b.run(step.ExitTimeout, "certificate")
+}
+
+// OpenShift's router presents its default certificate until it has loaded the Route.
+func TestARouterThatDoesNotServeTheHost(t *testing.T) {
+	behindRouter := func(t *testing.T, misses int32) *bench {
+		b := newBench(t, http.HandlerFunc(kubernetes))
+		b.secret("demo-0")
+		pair, err := tls.X509KeyPair(b.selfSigned("*.apps.example.com"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		router := httptest.NewUnstartedServer(nil)
+		router.TLS, router.Config.ErrorLog = &tls.Config{Certificates: []tls.Certificate{pair}}, log.New(io.Discard, "", 0)
+		router.StartTLS()
+		t.Cleanup(router.Close)
+		var dials atomic.Int32
+		served := b.step.Dial
+		b.step.Dial = func(ctx context.Context, network, address string) (net.Conn, error) {
+			if dials.Add(1) > misses {
+				return served(ctx, network, address)
+			}
+			return (&net.Dialer{}).DialContext(ctx, network, router.Listener.Addr().String())
+		}
+		return b
+	}
+	t.Run("is waited for", func(t *testing.T) { behindRouter(t, 3).run(0, "") })
+	t.Run("is named at the deadline", func(t *testing.T) {
+		b := behindRouter(t, math.MaxInt32)
+		b.step.Timeout = time.Second
+		b.run(step.ExitTimeout, "*.apps.example.com, like that of a router that does not serve this host")
+	})
 }

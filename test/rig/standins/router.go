@@ -38,6 +38,7 @@ type router struct {
 	slices   discoverylisters.EndpointSliceLister
 
 	balancers balancers
+	fallback  defaultCertificate
 
 	mu       sync.RWMutex
 	admitted map[string]*unstructured.Unstructured
@@ -124,7 +125,11 @@ func (r *router) pass(outside net.Conn) {
 	}
 	pattern, route := r.match(name)
 	client, _, _ := net.SplitHostPort(outside.RemoteAddr().String())
-	if route == nil || !allows(route.GetAnnotations(), net.ParseIP(client)) {
+	if route == nil {
+		r.unavailable(outside, hello)
+		return
+	}
+	if !allows(route.GetAnnotations(), net.ParseIP(client)) {
 		return
 	}
 	addresses, err := r.backend(route)

@@ -2,8 +2,12 @@ package standins
 
 import (
 	"crypto/tls"
+	"crypto/x509"
+	"errors"
 	"net"
+	"net/http"
 	"net/http/httptest"
+	"slices"
 	"strings"
 	"testing"
 
@@ -81,5 +85,32 @@ func TestRouterIgnoresOtherShardsAndRefusesInvalidHosts(t *testing.T) {
 	got := decide([]*unstructured.Unstructured{other, route("long", strings.Repeat("a", 64)+".test", "passthrough", 0)}, "apps.test")
 	if len(got) != 1 || got[0].reason != "InvalidHost" {
 		t.Errorf("got %+v", got)
+	}
+}
+
+func TestRouterAnswersForAHostThatItDoesNotServe(t *testing.T) {
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer listener.Close()
+	go (&router{domain: "apps.test"}).serve(listener)
+	get := func(config *tls.Config) (*http.Response, error) {
+		client := &http.Client{Transport: &http.Transport{TLSClientConfig: config, ForceAttemptHTTP2: true}}
+		return client.Get("https://" + listener.Addr().String() + "/version")
+	}
+	_, err = get(&tls.Config{ServerName: "api.apps.test", RootCAs: x509.NewCertPool()})
+	if _, unknown := errors.AsType[x509.UnknownAuthorityError](err); !unknown {
+		t.Errorf("a client that verifies gets %v", err)
+	}
+	for _, name := range []string{"api.apps.test", ""} {
+		response, err := get(&tls.Config{ServerName: name, InsecureSkipVerify: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer response.Body.Close()
+		if names := response.TLS.PeerCertificates[0].DNSNames; response.StatusCode != http.StatusServiceUnavailable || !slices.Equal(names, []string{"*.apps.test"}) {
+			t.Errorf("server name %q: got %s with a certificate for %v", name, response.Status, names)
+		}
 	}
 }
