@@ -41,7 +41,16 @@ func (s clusterSpec) proxiesOnlyOutside() bool {
 	ignition := slices.ContainsFunc(strings.Split(proxy.NoProxy, ","), func(entry string) bool {
 		return entry != "" && strings.HasSuffix("."+s.DNS.BaseDomain, entry)
 	})
-	return proxy.HTTPSProxy != "" && api && ignition
+	return proxy.HTTPSProxy != "" && api && ignition && s.exemptsNodePort()
+}
+
+// exemptsNodePort reports whether kubelets reach a node port directly. Their kubeconfig has its address
+// (CPO v2/kas/kubeconfig.go, adaptBootstrapKubeconfigSecret), which defaultProxyStatus does not exempt.
+func (s clusterSpec) exemptsNodePort() bool {
+	address := s.published(apiServer).Strategy.NodePort.Address
+	return address == "" || slices.ContainsFunc(strings.Split(s.Configuration.Proxy.NoProxy, ","), func(entry string) bool {
+		return entry == address || within(entry, address)
+	})
 }
 
 // archProblem follows HO nodepool/nodepool_controller.go, validateHCPayloadSupportsNodePoolCPUArch.

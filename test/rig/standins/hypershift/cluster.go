@@ -128,12 +128,42 @@ func (f clusterFacts) invalid() string {
 			}
 		}
 	}
+	if problem := f.cluster.Spec.hiddenAddress(); problem != "" {
+		return problem
+	}
+	// HyperShift's own certificate also names the address of a node port.
+	own := append(slices.Clone(ownNames), f.cluster.Spec.published(apiServer).Strategy.NodePort.Address)
 	for _, name := range f.names {
-		if slices.Contains(ownNames, name) {
+		if slices.Contains(own, name) {
 			return fmt.Sprintf("spec.configuration.apiServer.servingCerts.namedCertificates: conflicting SANs with the API server's own certificate: %s", name)
 		}
 	}
 	return f.badTrust
+}
+
+// hiddenAddress follows HO hostedcluster/hostedcluster_controller.go,
+// checkAdvertiseAddressOverlapping and validateNodePortVsServiceNetwork.
+func (s clusterSpec) hiddenAddress() string {
+	const advertised = "172.20.0.1"
+	for _, n := range slices.Concat(s.Networking.Cluster, s.Networking.Service, s.Networking.Machine) {
+		if within(n.CIDR, advertised) {
+			return fmt.Sprintf("%s overlaps with the defined AdvertiseAddress %s", n.CIDR, advertised)
+		}
+	}
+	address := s.published(apiServer).Strategy.NodePort.Address
+	for _, n := range s.Networking.Service {
+		if within(n.CIDR, address) {
+			return fmt.Sprintf("Nodeport IP is within the service network range: %s is within %s", address, n.CIDR)
+		}
+	}
+	return ""
+}
+
+// within is false unless it is given a CIDR and an IP address.
+func within(cidr, address string) bool {
+	prefix, _ := netip.ParsePrefix(cidr)
+	ip, _ := netip.ParseAddr(address)
+	return prefix.Contains(ip)
 }
 
 // ownNames are some of those in the certificate that HyperShift makes for the
@@ -168,8 +198,7 @@ func (f clusterFacts) unpublished() string {
 	return ""
 }
 
-// endpoint is where the API server is published, or nil. The rig has no load
-// balancers: the Service's own address stands for one (CPO kas/service.go, ReconcileServiceStatus).
+// endpoint is where the API server is published, or nil (CPO kas/service.go, ReconcileServiceStatus).
 func (f clusterFacts) endpoint() *endpoint {
 	api := f.cluster.Spec.published(apiServer).Strategy
 	switch {
@@ -179,8 +208,10 @@ func (f clusterFacts) endpoint() *endpoint {
 		return &endpoint{api.Route.Hostname, 443}
 	case api.Type == nodePort:
 		return &endpoint{api.NodePort.Address, int64(f.service.Spec.Ports[0].NodePort)}
+	case len(f.service.Status.LoadBalancer.Ingress) == 0:
+		return nil
 	}
-	return &endpoint{f.service.Spec.ClusterIP, apiPort}
+	return &endpoint{f.service.Status.LoadBalancer.Ingress[0].IP, apiPort}
 }
 
 func (d *clusterDecision) conditions(f clusterFacts, now metav1.Time) {
@@ -197,6 +228,9 @@ func (d *clusterDecision) conditions(f clusterFacts, now metav1.Time) {
 	infrastructure := finding{"InfrastructureReady", f.unpublished(), "InfraStatusFailure", "All is well"}
 	if infrastructure.problem == "" && f.endpoint() == nil {
 		infrastructure.problem, infrastructure.reason = "Cluster infrastructure is still provisioning", "WaitingOnInfrastructureReady"
+		if f.service != nil && f.service.Spec.Type == corev1.ServiceTypeLoadBalancer {
+			infrastructure.problem = planeName + " load balancer is not provisioned"
+		}
 	}
 	generation := f.cluster.Generation
 	d.status.Conditions = rise(d.status.Conditions, []finding{

@@ -37,13 +37,22 @@ func clusterWith(change func(*hostedCluster)) *hostedCluster {
 
 func same(*hostedCluster) {}
 
+func atNodePort(address string) func(*hostedCluster) {
+	return func(c *hostedCluster) {
+		c.Spec.Services[0].Strategy.Type, c.Spec.Services[0].Strategy.NodePort.Address = nodePort, address
+	}
+}
+
 func deleted(c *hostedCluster) { c.DeletionTimestamp = &start }
 
 // running are the facts of a cluster whose control plane answers.
 func running(change func(*hostedCluster)) clusterFacts {
 	return clusterFacts{
 		cluster: clusterWith(change), namespace: &corev1.Namespace{}, deployed: true, etcd: true, api: true, credentials: true,
-		service: &corev1.Service{Spec: corev1.ServiceSpec{ClusterIP: "10.96.1.2"}},
+		service: &corev1.Service{
+			Spec:   corev1.ServiceSpec{ClusterIP: "10.96.1.2", Ports: []corev1.ServicePort{{NodePort: 30443}}},
+			Status: corev1.ServiceStatus{LoadBalancer: corev1.LoadBalancerStatus{Ingress: []corev1.LoadBalancerIngress{{IP: "10.89.1.2"}}}},
+		},
 	}
 }
 
@@ -117,6 +126,19 @@ func TestClusterTellsWhatIsWrong(t *testing.T) {
 			`spec.networking.ClusterNetwork: Invalid value: "10.132.0.0/14": spec.networking.ClusterNetwork and spec.networking.ServiceNetwork overlap: 10.132.0.0/14 and 10.132.0.0/16`,
 		},
 		{
+			"a network with the API's address on nodes", clusterFacts{cluster: clusterWith(func(c *hostedCluster) { c.Spec.Networking.Service[0].CIDR = "172.20.0.0/16" })},
+			"ValidConfiguration", "InvalidConfiguration", "172.20.0.0/16 overlaps with the defined AdvertiseAddress 172.20.0.1",
+		},
+		{
+			"a node port in the Service network", clusterFacts{cluster: clusterWith(atNodePort("172.31.0.7"))},
+			"ValidConfiguration", "InvalidConfiguration", "Nodeport IP is within the service network range: 172.31.0.7 is within 172.31.0.0/16",
+		},
+		{
+			"a certificate for the node port", clusterFacts{cluster: clusterWith(atNodePort("nodes.example.org")), names: []string{"nodes.example.org"}},
+			"ValidConfiguration", "InvalidConfiguration",
+			`spec.configuration.apiServer.servingCerts.namedCertificates: conflicting SANs with the API server's own certificate: nodes.example.org`,
+		},
+		{
 			"a route without a host", clusterFacts{cluster: clusterWith(func(c *hostedCluster) { c.Spec.Services[0].Strategy.Type = route })},
 			"InfrastructureReady", "InfraStatusFailure", "route hostname is required for service APIServer",
 		},
@@ -150,7 +172,7 @@ func TestClusterRisesStepByStep(t *testing.T) {
 			}
 		}
 	}
-	if s := f.cluster.Status; s.Version.History[0].State != "Partial" || s.Kubeconfig.Name != "h1-admin-kubeconfig" || s.Endpoint.Host != "10.96.1.2" {
+	if s := f.cluster.Status; s.Version.History[0].State != "Partial" || s.Kubeconfig.Name != "h1-admin-kubeconfig" || s.Endpoint.Host != "10.89.1.2" {
 		t.Errorf("got %+v", s)
 	}
 	pool.Status.Conditions = []objects.Condition{{Type: "Ready", Status: metav1.ConditionTrue}}

@@ -13,6 +13,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/dynamic/dynamicinformer"
 	"k8s.io/client-go/informers"
@@ -168,6 +169,13 @@ func TestLifeWithTheRealKinds(t *testing.T) {
 	if _, err := w.kube.CoreV1().ConfigMaps("default").Update(t.Context(), bundle, metav1.UpdateOptions{}); err != nil {
 		t.Fatal(err)
 	}
+	w.until("the load balancer is awaited", func() bool {
+		return strings.Contains(objects.Find(w.cluster().Status.Conditions, "InfrastructureReady").Message, "load balancer is not provisioned")
+	})
+	address := []byte(`{"status": {"loadBalancer": {"ingress": [{"ip": "192.0.2.7"}]}}}`)
+	if _, err := w.kube.CoreV1().Services("default-h1").Patch(t.Context(), planeName, types.MergePatchType, address, metav1.PatchOptions{}, "status"); err != nil {
+		t.Fatal(err)
+	}
 	w.until("the control plane is asked for", func() bool {
 		_, err := w.kube.AppsV1().Deployments("default-h1").Get(t.Context(), planeName, metav1.GetOptions{})
 		s := w.cluster().Status
@@ -186,5 +194,22 @@ func TestLifeWithTheRealKinds(t *testing.T) {
 	err := w.try(Clusters, strings.Replace(manifest, "  - {service: Ignition, servicePublishingStrategy: {type: Route}}", "", 1))
 	if err == nil || !strings.Contains(err.Error(), "spec.services in body should have at least 4 items") {
 		t.Errorf("got %v for three services", err)
+	}
+}
+
+func TestANodePortNeedsNoLoadBalancer(t *testing.T) {
+	w := newWorld(t)
+	pull := &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "pull"}, Data: map[string][]byte{corev1.DockerConfigJsonKey: []byte("{}")}}
+	if _, err := w.kube.CoreV1().Secrets("default").Create(t.Context(), pull, metav1.CreateOptions{}); err != nil {
+		t.Fatal(err)
+	}
+	w.create(Clusters, strings.NewReplacer("{type: LoadBalancer}", "{type: NodePort, nodePort: {address: 192.0.2.7}}", "  additionalTrustBundle: {name: trusted}\n", "").Replace(manifest))
+	w.until("there is a kubeconfig", func() bool { return w.cluster().Status.Kubeconfig != nil })
+	service, err := w.kube.CoreV1().Services("default-h1").Get(t.Context(), planeName, metav1.GetOptions{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, want := *w.cluster().Status.Endpoint, (endpoint{"192.0.2.7", int64(service.Spec.Ports[0].NodePort)}); got != want || want.Port == 0 {
+		t.Errorf("the endpoint is %v, want %v", got, want)
 	}
 }

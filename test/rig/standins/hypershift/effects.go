@@ -132,8 +132,12 @@ func (c *Controller) build(ctx context.Context, f clusterFacts) error {
 		_, err := c.client.CoreV1().Services(name).Create(ctx, buildService(f.cluster), metav1.CreateOptions{})
 		return loop.Outdated(err)
 	}
+	at := f.endpoint()
+	if at == nil {
+		return nil // CPO hostedcontrolplane_controller.go, update, waits for the infrastructure
+	}
 	plan := c.place.planOf(f.cluster)
-	kubeconfig, err := identify(plan, f.cluster, *f.endpoint(), f.faults[faults.RotateKubeconfig])
+	kubeconfig, err := identify(plan, f.cluster, *at, f.faults[faults.RotateKubeconfig])
 	if err != nil {
 		return err
 	}

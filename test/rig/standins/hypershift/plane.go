@@ -36,17 +36,20 @@ func buildNamespace(c *hostedCluster) *corev1.Namespace {
 	}}}
 }
 
-// buildService has a single port (CPO kas/service.go, ReconcileService).
+// buildService has a single port without a name (CPO kas/service.go, ReconcileService).
 func buildService(c *hostedCluster) *corev1.Service {
 	s := &corev1.Service{
 		ObjectMeta: metav1.ObjectMeta{Name: planeName, Namespace: namespaceOf(c), Labels: map[string]string{labelApp: planeName}},
 		Spec: corev1.ServiceSpec{
 			Selector: map[string]string{labelApp: planeName},
-			Ports:    []corev1.ServicePort{{Name: "client", Port: apiPort, TargetPort: intstr.FromInt32(apiPort)}},
+			Ports:    []corev1.ServicePort{{Port: apiPort, TargetPort: intstr.FromInt32(apiPort)}},
 		},
 	}
-	if c.Spec.published(apiServer).Strategy.Type == nodePort {
+	switch c.Spec.published(apiServer).Strategy.Type {
+	case nodePort:
 		s.Spec.Type = corev1.ServiceTypeNodePort
+	case loadBalancer:
+		s.Spec.Type = corev1.ServiceTypeLoadBalancer
 	}
 	return s
 }
