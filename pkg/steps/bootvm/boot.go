@@ -103,7 +103,7 @@ func (b *Booter) look(ctx context.Context) error {
 }
 
 func (b *Booter) tell(s state) {
-	if s.trouble.Text != "" {
+	if s.trouble.Text != "" && !s.usual {
 		s.said += "; " + s.trouble.Text
 	}
 	b.log.Say("vm", s.said)

@@ -37,6 +37,8 @@ type state struct {
 	// said is a few words for people.
 	said    string
 	trouble virt.Trouble
+	// usual is true for trouble that every new machine has at first, which progress does not mention.
+	usual bool
 }
 
 // judge reads a machine and its instance, which is nil while there is none.
@@ -51,6 +53,10 @@ func judge(vm *virtv1.VirtualMachine, vmi *virtv1.VirtualMachineInstance, schedu
 	}
 	if s.address == "" {
 		s.trouble = trouble(vm, vmi, scheduleGrace)
+	}
+	noStatus := vm.Status.PrintableStatus == "" && len(vm.Status.Conditions) == 0
+	if noStatus && vmi == nil {
+		s.trouble, s.usual = virt.NoStatus("VirtualMachine "+vm.Name, "KubeVirt's virt-controller"), true
 	}
 	return s
 }
