@@ -50,6 +50,16 @@ spec:
       description: Node selector of the VMs, as key=value,key=value; may be empty.
     - name: arch
       description: Architecture of the nodes.
+    # These do not overlap OpenShift's default networks, 10.128.0.0/14 and 172.30.0.0/16.
+    - name: cluster-network
+      description: Network of the guest's pods, from template.hcp.podCIDR.
+      default: 10.132.0.0/14
+    - name: service-network
+      description: Network of the guest's Services, from template.hcp.serviceCIDR.
+      default: 172.31.0.0/16
+    - name: api-publishing
+      description: How the nodes reach the API, from template.hcp.apiPublishing.
+      default: LoadBalancer
     - name: step-deadline
       description: Time or duration after which steps fail and report what they were waiting for; set by the controller.
       default: 54m
@@ -88,12 +98,12 @@ spec:
           value: $(params.availability-policy)
         - name: storage-class
           value: $(params.storage-class)
-        # These do not overlap OpenShift's default networks, 10.128.0.0/14
-        # and 172.30.0.0/16. Change them if they overlap the management cluster's.
         - name: cluster-network
-          value: 10.132.0.0/14
+          value: $(params.cluster-network)
         - name: service-network
-          value: 172.31.0.0/16
+          value: $(params.service-network)
+        - name: api-publishing
+          value: $(params.api-publishing)
         - name: timeout
           value: $(params.step-deadline)
     - name: create-node-pool

@@ -11,8 +11,8 @@ spec:
   description: >-
     Creates a HostedCluster on platform KubeVirt and waits until its control
     plane is available. An existing one is adopted if the instance owns it and
-    it has the same release. Fails early if HyperShift rejects it, or if its API
-    server has no load balancer after five minutes.
+    it has the same release. Fails early if HyperShift rejects it or writes no
+    status for two minutes, or if its API server is not published after five.
   params:
     - name: instance
       description: Name of the ClusterInstance.
@@ -40,6 +40,9 @@ spec:
       description: Network of the guest's pods; it must not overlap any network of the management cluster.
     - name: service-network
       description: Network of the guest's Services; it must not overlap any network of the management cluster.
+    - name: api-publishing
+      description: How the nodes reach the API, LoadBalancer or NodePort. NodePort needs the key node-port-address in the identity Secret.
+      default: LoadBalancer
     - name: timeout
       description: How long to wait; shorter than the timeout of the pipeline task.
   results:
@@ -58,6 +61,7 @@ spec:
           - {key: ca-bundle.crt, path: ca-bundle.crt}
           - {key: management-pod-networks, path: management-pod-networks}
           - {key: management-service-networks, path: management-service-networks}
+          - {key: node-port-address, path: node-port-address}
   steps:
     - name: create-hosted-cluster
       image: ko://opdev.io/guestcluster/cmd/steps
@@ -78,6 +82,7 @@ spec:
         - --storage-class=$(params.storage-class)
         - --cluster-network=$(params.cluster-network)
         - --service-network=$(params.service-network)
+        - --api-publishing=$(params.api-publishing)
         - --timeout=$(params.timeout)
         - --template=$(TEMPLATE)
         - --failure-path=$(results.failure.path)

@@ -18,5 +18,6 @@ spec:
   template:
     releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.5-multi
     nodePoolReplicas: 1
+    # Without a load balancer, or for other networks: network-pool.yaml.
     pullSecretRef:
       name: pull-secret

@@ -54,16 +54,16 @@ func exposureProblem(t *v1alpha1.ClusterTemplate) string {
 	if t.Exposure == nil {
 		return ""
 	}
-	return cmp.Or(addressProblem("template", t.Exposure.Address, "use one that pods can reach, or use ClusterIP with kubectl port-forward"), ExposureConflict(t.Exposure.Type, t))
+	return cmp.Or(addressProblem("template.exposure.address", t.Exposure.Address, "use one that pods can reach, or use ClusterIP with kubectl port-forward"), ExposureConflict(t.Exposure.Type, t))
 }
 
 func addressProblem(field, address, ifLocal string) string {
 	switch ip, err := netip.ParseAddr(address); {
 	case address == "":
 	case strings.HasSuffix("."+address, ".localhost") || (err == nil && (ip.Zone() != "" || !ip.IsGlobalUnicast())):
-		return fmt.Sprintf("%s.exposure.address %q is a local address: %s", field, address, ifLocal)
+		return fmt.Sprintf("%s %q is a local address: %s", field, address, ifLocal)
 	case err != nil && (len(validation.IsDNS1123Subdomain(address)) > 0 || strings.Trim(address, "0123456789.") == ""):
-		return fmt.Sprintf("%s.exposure.address %q is invalid: write a lowercase DNS name or an IP address, without scheme, port or brackets", field, address)
+		return fmt.Sprintf("%s %q is invalid: write a lowercase DNS name or an IP address, without scheme, port or brackets", field, address)
 	}
 	return ""
 }

@@ -67,6 +67,13 @@ func nodeAddresses(service *corev1.Service, nodes []corev1.Node) []string {
 	return slices.Concat(byType[corev1.NodeInternalIP], byType[corev1.NodeExternalIP])
 }
 
+// NodePortAddress returns the IPv4 address of a node for the node port of a named cluster, or "".
+func NodePortAddress(name string, nodes []corev1.Node) string {
+	service := &corev1.Service{Spec: corev1.ServiceSpec{IPFamilies: []corev1.IPFamily{corev1.IPv4Protocol}}}
+	service.Name = name
+	return cmp.Or(nodeAddresses(service, EndpointNodes(nodes))...)
+}
+
 // EndpointNodes returns the nodes whose address a new instance may get.
 func EndpointNodes(nodes []corev1.Node) []corev1.Node {
 	ready := func(c corev1.NodeCondition) bool {

@@ -61,5 +61,5 @@ func ClusterExposureProblem(spec *infrav1.SSHClusterSpec, exposure v1alpha1.Expo
 	case invalid != nil:
 		return "spec.allowedSourceRanges: " + invalid.Error()
 	}
-	return addressProblem("spec", asked.Address, "use one that hosts and pods can reach")
+	return addressProblem("spec.exposure.address", asked.Address, "use one that hosts and pods can reach")
 }

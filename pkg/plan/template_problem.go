@@ -20,6 +20,7 @@ func TemplateProblem(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) str
 		crcVersionProblem(t),
 		unusedFieldProblem(kind, t),
 		exposureProblem(t),
+		hostedNetworkProblem(t),
 		sourceRangesProblem(t.AllowedSourceRanges),
 		vmProblem(topology.Of(kind).MinimumVM, t),
 		tolerationsProblem("template.vmTolerations", t.VMTolerations),

@@ -61,3 +61,48 @@ func TestParamsOfHCP(t *testing.T) {
 		})
 	}
 }
+
+func TestHCPSettingsNeedTheirParams(t *testing.T) {
+	for name, tt := range map[string]struct {
+		hcp   v1alpha1.HCPTemplate
+		value string
+	}{
+		"cluster-network": {v1alpha1.HCPTemplate{PodCIDR: "10.200.0.0/14"}, "10.200.0.0/14"},
+		"service-network": {v1alpha1.HCPTemplate{ServiceCIDR: "172.29.0.0/16"}, "172.29.0.0/16"},
+		"api-publishing":  {v1alpha1.HCPTemplate{APIPublishing: v1alpha1.PublishNodePort}, "NodePort"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			template, declaring := v1alpha1.ClusterTemplate{HCP: &tt.hcp}, hcpPipeline()
+			declaring.Spec.Params = append(declaring.Spec.Params, pipelinev1.ParamSpec{Name: name, Default: pipelinev1.NewStructuredValues("default")})
+			last := func(template v1alpha1.ClusterTemplate) string {
+				params := build(t, func(in *Input) {
+					in.Pipeline, in.Instance.Spec.Type, in.Instance.Spec.Template = declaring, v1alpha1.TypeHCP, template
+				}).Spec.Params
+				return params[len(params)-1].Name + "=" + params[len(params)-1].Value.StringVal
+			}
+			if Validate(v1alpha1.TypeHCP, hcpPipeline(), goodTasks(), &template) == nil {
+				t.Error("a Pipeline that would ignore the field is accepted")
+			}
+			if got := last(template); got != name+"="+tt.value {
+				t.Errorf("with the field, the last param is %s", got)
+			}
+			if got := last(v1alpha1.ClusterTemplate{HCP: &v1alpha1.HCPTemplate{}}); got != "arch=amd64" {
+				t.Errorf("without the field, the run has %s", got)
+			}
+			own := map[string]v1alpha1.ParamValue{name: "own"}
+			if got := last(v1alpha1.ClusterTemplate{Params: own}); got != name+"=own" {
+				t.Errorf("with template.params, the last param is %s", got)
+			}
+			if template.Params = own; Validate(v1alpha1.TypeHCP, declaring, goodTasks(), &template) == nil {
+				t.Error("template.params overrides the field")
+			}
+		})
+	}
+}
+
+func TestALoadBalancerNeedsNoParam(t *testing.T) {
+	template := &v1alpha1.ClusterTemplate{HCP: &v1alpha1.HCPTemplate{APIPublishing: v1alpha1.PublishLoadBalancer}}
+	if err := Validate(v1alpha1.TypeHCP, hcpPipeline(), goodTasks(), template); err != nil {
+		t.Error(err)
+	}
+}

@@ -17,6 +17,7 @@ func findProblem(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, tasks map[st
 		func() string { return paramProblem(kind, p.Spec.Params, template.Params) },
 		func() string { return templateProblem(kind, p.Spec.Params, template.Params) },
 		func() string { return cpuRequestProblem(p.Spec.Params, template) },
+		func() string { return hcpSettingProblem(p.Spec.Params, template) },
 		func() string { return resultProblem(p.Spec.Results, requiredResults) },
 		func() string { return workspaceProblem(p.Spec.Workspaces) },
 		func() string { return tasksProblem(slices.Concat(p.Spec.Tasks, p.Spec.Finally), tasks) },

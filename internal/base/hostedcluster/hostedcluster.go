@@ -8,5 +8,9 @@ const (
 	ServiceNetworksKey = "management-service-networks"
 )
 
+// NodePortAddressKey of the identity Secret is the address at which the nodes of a hosted cluster
+// reach the node port of its API server. It is absent with a load balancer.
+const NodePortAddressKey = "node-port-address"
+
 // TrustedCAName returns the name of the ConfigMap with a HostedCluster's trusted certificates.
 func TrustedCAName(cluster string) string { return cluster + "-trusted-ca" }

@@ -47,6 +47,7 @@ func TestTheControlPlaneIsAvailable(t *testing.T) {
 		"as usual": {{}, says("Available=False StatusUnknown: The hosted control plane is not found", "InfrastructureReady=Unknown StatusUnknown: "),
 			says("InfrastructureReady=False InfraStatusFailure: load balancer is not provisioned; 12s since creation"),
 			says("InfrastructureReady=True AsExpected: ", "EtcdAvailable=False EtcdWaitingForQuorum: "), available},
+		"after a slow operator":             {{}, later(110 * time.Second), says("EtcdAvailable=False X: "), later(time.Hour), available},
 		"after a slow load balancer":        {says("InfrastructureReady=False X: not provisioned"), later(4 * time.Minute), available},
 		"after the registry was away":       {says("ValidReleaseImage=False InvalidImage: 503"), later(time.Minute), available},
 		"after etcd waited for its volumes": {says("EtcdAvailable=False EtcdWaitingForQuorum: "), later(time.Hour), available},
@@ -71,6 +72,11 @@ func TestWhatEndsTheWait(t *testing.T) {
 			step.ExitUser, "no message; configure the HyperShift operator"},
 		"no load balancer": {[]frame{says("InfrastructureReady=False X: load balancer is not provisioned; 1m since creation"), later(6 * time.Minute)},
 			step.ExitInfra, "is waiting for its load balancer: InfrastructureReady is False: X: load balancer is not provisioned; 1m since creation; Service kube-apiserver in namespace clusters-" + hostedtest.Name + " needs an address"},
+		"no router for a cluster on a node port": {[]frame{{Cluster: "spec: {services: [{service: APIServer, servicePublishingStrategy: {type: NodePort, nodePort: {address: 192.0.2.7}}}]}"},
+			says("InfrastructureReady=False X: route is not admitted"), later(6 * time.Minute)},
+			step.ExitInfra, "is waiting for its node port and Routes: InfrastructureReady is False"},
+		"no operator": {[]frame{{}, later(2 * time.Minute), available},
+			step.ExitInfra, "HostedCluster clusters/" + hostedtest.Name + " has no status: check that HyperShift's operator is running"},
 		"somebody who deletes it": {[]frame{{}, {Do: func(b *hostedtest.Bench) { b.API.Remove(hostedtest.ClusterPath) }}},
 			step.ExitInfra, "was deleted during provisioning"},
 		"somebody who makes another one": {[]frame{{}, {Cluster: "metadata: {ownerReferences: [{kind: ClusterInstance, uid: other}]}"}},
@@ -85,7 +91,7 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 		script []frame
 		text   string
 	}{
-		"nobody looks at it":   {nil, "Available is Unknown: HyperShift has not reported this condition yet: check that its operator is running"},
+		"nobody looks at it":   {nil, "has no status: check that HyperShift's operator is running"},
 		"etcd":                 {[]frame{says("EtcdAvailable=False EtcdWaitingForQuorum: Waiting for etcd to reach quorum")}, "is waiting for etcd: EtcdAvailable is False: EtcdWaitingForQuorum: Waiting for etcd to reach quorum; see pods and PersistentVolumeClaims"},
 		"the API server":       {[]frame{says("EtcdAvailable=True X: ", "KubeAPIServerAvailable=False NotFound: no pod")}, "is waiting for its API server: KubeAPIServerAvailable is False: NotFound: no pod"},
 		"the operator":         {[]frame{says("ReconciliationSucceeded=False ReconcileError: namespace is taken")}, "ReconcileError: namespace is taken"},
@@ -180,6 +186,7 @@ func TestOptionsThatMakeNoSense(t *testing.T) {
 	for text, change := range map[string]func(*Options){
 		"set template.releaseImage":        func(o *Options) { o.ReleaseImage = "" },
 		"SingleReplica or HighlyAvailable": func(o *Options) { o.AvailabilityPolicy = "Best" },
+		"LoadBalancer or NodePort":         func(o *Options) { o.APIPublishing = "Route" },
 		"must be true or empty":            func(o *Options) { o.SSHKey = "yes" },
 		"networks such as 10.132.0.0/14":   func(o *Options) { o.ServiceNetwork = "172.31.0.0" },
 		"timeout must be":                  func(o *Options) { o.Timeout = 0 },

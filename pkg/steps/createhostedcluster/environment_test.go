@@ -77,9 +77,9 @@ func TestProxyAndTrustedCA(t *testing.T) {
 
 func TestOverlapWithTheManagementCluster(t *testing.T) {
 	for text, data := range map[string]map[string][]byte{
-		"cluster-network 10.132.0.0/14 overlaps 10.128.0.0/12": networks("fd01::/48 10.128.0.0/12", "172.30.0.0/16"),
-		"service-network 172.31.0.0/16 overlaps 172.31.4.0/24": networks("10.128.0.0/14", "172.31.4.0/24"),
-		"cluster-network 10.132.0.0/14 overlaps 10.133.0.0/16": networks("10.128.0.0/14", "10.133.0.0/16"),
+		"template.hcp.podCIDR 10.132.0.0/14 overlaps 10.128.0.0/12":     networks("fd01::/48 10.128.0.0/12", "172.30.0.0/16"),
+		"template.hcp.serviceCIDR 172.31.0.0/16 overlaps 172.31.4.0/24": networks("10.128.0.0/14", "172.31.4.0/24"),
+		"template.hcp.podCIDR 10.132.0.0/14 overlaps 10.133.0.0/16":     networks("10.128.0.0/14", "10.133.0.0/16"),
 	} {
 		t.Run(text, func(t *testing.T) {
 			b := bench(t, available)
@@ -88,6 +88,33 @@ func TestOverlapWithTheManagementCluster(t *testing.T) {
 			b.Expect(c, step.ExitUser, text)
 			if b.Posts() > 0 {
 				t.Error("a HostedCluster was created")
+			}
+		})
+	}
+}
+
+func TestNodePort(t *testing.T) {
+	for address, refusal := range map[string]string{
+		"192.0.2.7":         "",
+		"nodes.example.com": "",
+		"":                  "the identity Secret has no key node-port-address",
+		"172.31.0.7":        "template.hcp.serviceCIDR 172.31.0.0/16 overlaps 172.31.0.7/32",
+		"10.133.0.7":        "template.hcp.podCIDR 10.132.0.0/14 overlaps 10.133.0.7/32",
+	} {
+		t.Run(address, func(t *testing.T) {
+			b := bench(t, available)
+			c := creator(b)
+			c.APIPublishing, c.IdentityDir = "NodePort", mount(t, map[string][]byte{hostedcluster.NodePortAddressKey: []byte(address)})
+			if refusal != "" {
+				b.Expect(c, step.ExitUser, refusal)
+				return
+			}
+			b.Expect(c, 0, "")
+			var got hyperv1.HostedCluster
+			b.API.Get(hostedtest.ClusterPath, &got)
+			want := hyperv1.ServicePublishingStrategy{Type: hyperv1.NodePort, NodePort: &hyperv1.NodePortPublishingStrategy{Address: address}}
+			if diff := cmp.Diff(want, got.Spec.Services[0].ServicePublishingStrategy); diff != "" {
+				t.Error(diff)
 			}
 		})
 	}

@@ -34,7 +34,7 @@ func (o *Options) Build(mirrors []hyperv1.ImageContentSource) *hyperv1.HostedClu
 			},
 			Networking:          o.networking(),
 			Etcd:                o.etcd(),
-			Services:            services(),
+			Services:            o.services(),
 			Configuration:       &hyperv1.ClusterConfiguration{APIServer: o.apiServer()},
 			ImageContentSources: mirrors,
 			Labels:              hosted.PodLabels(o.Owner),
@@ -73,14 +73,18 @@ func (o *Options) etcd() hyperv1.EtcdSpec {
 	}
 }
 
-// services: nodes reach the API by a load balancer. A Route would need a router
-// for each cluster, a NodePort would hang on one node of the management cluster.
-func services() []hyperv1.ServicePublishingStrategyMapping {
+// services: nodes reach the API by a load balancer or a node port. A Route would
+// need a router for each cluster, and a load balancer in front of that.
+func (o *Options) services() []hyperv1.ServicePublishingStrategyMapping {
 	publish := func(service hyperv1.ServiceType, kind hyperv1.PublishingStrategyType) hyperv1.ServicePublishingStrategyMapping {
 		return hyperv1.ServicePublishingStrategyMapping{Service: service, ServicePublishingStrategy: hyperv1.ServicePublishingStrategy{Type: kind}}
 	}
+	api := publish(hyperv1.APIServer, hyperv1.LoadBalancer)
+	if o.nodePortAddress != "" {
+		api.Type, api.NodePort = hyperv1.NodePort, &hyperv1.NodePortPublishingStrategy{Address: o.nodePortAddress}
+	}
 	return []hyperv1.ServicePublishingStrategyMapping{
-		publish(hyperv1.APIServer, hyperv1.LoadBalancer),
+		api,
 		publish(hyperv1.OAuthServer, hyperv1.Route),
 		publish(hyperv1.Konnectivity, hyperv1.Route),
 		publish(hyperv1.Ignition, hyperv1.Route),

@@ -16,6 +16,10 @@ var update = flag.Bool("update", false, "write the golden files")
 func TestHostedClusters(t *testing.T) {
 	for name, change := range map[string]func(*Options) []hyperv1.ImageContentSource{
 		"plain": func(*Options) []hyperv1.ImageContentSource { return nil },
+		"node-port": func(o *Options) []hyperv1.ImageContentSource {
+			o.nodePortAddress = "192.0.2.7"
+			return nil
+		},
 		"full": func(o *Options) []hyperv1.ImageContentSource {
 			o.SSHKey, o.AvailabilityPolicy, o.StorageClass = "true", "HighlyAvailable", "fast"
 			return []hyperv1.ImageContentSource{{Source: "quay.io/openshift-release-dev", Mirrors: []string{"mirror.example.com/ocp"}}}

@@ -20,7 +20,11 @@ const refused = "was rejected by HyperShift"
 // judge says what the control plane waits for; the most telling comes first.
 func judge(cluster *hyperv1.HostedCluster) hosted.State {
 	bad, namespace := metav1.ConditionFalse, "namespace "+cluster.Namespace+"-"+cluster.Name
-	return hosted.Judge("HostedCluster "+cluster.Namespace+"/"+cluster.Name, cluster.Status.Conditions, []hosted.Rule{
+	subject := "HostedCluster " + cluster.Namespace + "/" + cluster.Name
+	if len(cluster.Status.Conditions) == 0 {
+		return hosted.NoStatus(subject)
+	}
+	return hosted.Judge(subject, cluster.Status.Conditions, []hosted.Rule{
 		{Condition: string(hyperv1.ValidReleaseImage), Bad: bad, Says: refused, Grace: hosted.Pull, Code: step.ExitUser,
 			Advice: "set template.releaseImage to a release that the HyperShift operator supports and the pull secret can pull"},
 		{Condition: string(hyperv1.SupportedHostedCluster), Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
@@ -29,8 +33,7 @@ func judge(cluster *hyperv1.HostedCluster) hosted.State {
 			Advice: "correct the pool's template or the management cluster accordingly"},
 		{Condition: string(hyperv1.ValidHostedControlPlaneConfiguration), Bad: bad, Says: refused, Grace: hosted.Flap, Code: step.ExitUser,
 			Advice: "correct the pool's template or the management cluster accordingly"},
-		{Condition: string(hyperv1.InfrastructureReady), Bad: bad, Says: "is waiting for its load balancer", Grace: balancerGrace, Code: step.ExitInfra,
-			Advice: "Service kube-apiserver in " + namespace + " needs an address: install MetalLB or another load balancer provider, or give it more addresses"},
+		infrastructure(cluster, namespace),
 		{Condition: string(hyperv1.EtcdAvailable), Bad: bad, Says: "is waiting for etcd", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "see pods and PersistentVolumeClaims of etcd in " + namespace + ": it needs a StorageClass and a node with free capacity"},
 		{Condition: string(hyperv1.KubeAPIServerAvailable), Bad: bad, Says: "is waiting for its API server", Grace: virt.Forever, Code: step.ExitInfra,
@@ -42,6 +45,18 @@ func judge(cluster *hyperv1.HostedCluster) hosted.State {
 		{Condition: string(hyperv1.ValidReleaseInfo), Bad: bad, Advice: "the release lacks these images"},
 		reconcileError(cluster),
 	})
+}
+
+// infrastructure is the rule for the Service of the API and the Routes of the other components.
+func infrastructure(cluster *hyperv1.HostedCluster, namespace string) hosted.Rule {
+	rule := hosted.Rule{
+		Condition: string(hyperv1.InfrastructureReady), Bad: metav1.ConditionFalse, Says: "is waiting for its load balancer", Grace: balancerGrace, Code: step.ExitInfra,
+		Advice: "Service kube-apiserver in " + namespace + " needs an address: set template.hcp.apiPublishing to NodePort, or install MetalLB or another load balancer provider with free addresses",
+	}
+	if hosted.NodePortAddress(cluster) != "" {
+		rule.Says, rule.Advice = "is waiting for its node port and Routes", "see Service kube-apiserver and the Routes in "+namespace+": they need a free node port and a router"
+	}
+	return rule
 }
 
 // reconcileError is the rule for the operator's own errors. HyperShift 4.19 to 4.22

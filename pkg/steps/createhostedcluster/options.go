@@ -2,6 +2,7 @@ package createhostedcluster
 
 import (
 	"flag"
+	"slices"
 	"time"
 
 	hyperv1 "github.com/openshift/hypershift/api/hypershift/v1beta1"
@@ -34,8 +35,13 @@ type Options struct {
 	StorageClass string
 	// ClusterNetwork and ServiceNetwork are the guest's, in CIDR notation.
 	ClusterNetwork, ServiceNetwork string
+	// APIPublishing is LoadBalancer or NodePort; empty is LoadBalancer.
+	APIPublishing string
 	// Timeout is how long to wait for the control plane.
 	Timeout time.Duration
+
+	// nodePortAddress comes from the identity Secret, and is empty with a load balancer.
+	nodePortAddress string
 }
 
 // Bind declares the flags.
@@ -52,6 +58,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.StorageClass, "storage-class", "", "StorageClass of etcd")
 	flags.StringVar(&o.ClusterNetwork, "cluster-network", "", "network of the guest's pods")
 	flags.StringVar(&o.ServiceNetwork, "service-network", "", "network of the guest's Services")
+	flags.StringVar(&o.APIPublishing, "api-publishing", "", "how nodes reach the API: LoadBalancer (default) or NodePort")
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long to wait for the control plane")
 	step.BindFailure(flags)
 }
@@ -74,6 +81,9 @@ func (o *Options) validate() error {
 		if _, err := ipnet.ParseCIDR(cidr); err != nil {
 			return step.UserError("cluster-network and service-network must be networks such as 10.132.0.0/14: %w", err)
 		}
+	}
+	if !slices.Contains([]string{"", string(hyperv1.LoadBalancer), string(hyperv1.NodePort)}, o.APIPublishing) {
+		return step.UserError("api-publishing %q must be LoadBalancer or NodePort", o.APIPublishing)
 	}
 	if o.Timeout <= 0 {
 		return step.UserError("timeout must be a positive duration such as 20m")

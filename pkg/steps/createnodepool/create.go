@@ -74,7 +74,7 @@ func (c *Creator) look(ctx context.Context) error {
 		return err
 	}
 	if !healthy(pool, c.Replicas) {
-		return c.wait.For("nodes", judgeNodes(pool, c.Replicas).Warn(hosted.OfPool(pool), warnings))
+		return c.wait.For("nodes", judgeNodes(cluster, pool, c.Replicas).Warn(hosted.OfPool(pool), warnings))
 	}
 	c.wait.Say("nodes", "all healthy")
 	if version := installed(cluster); version != "" {

@@ -91,12 +91,17 @@ func TestWhatEndsTheWait(t *testing.T) {
 }
 
 // Each phase has words of its own.
+func TestANodePoolWithoutStatusNamesTheOperator(t *testing.T) {
+	b := bench(t, frame{}, later(2*time.Minute), nodes("2"), done)
+	b.Expect(creator(b), step.ExitInfra, "NodePool clusters/"+hostedtest.Name+" has no status: check that HyperShift's operator is running")
+}
+
 func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 	for name, tc := range map[string]struct {
 		script []frame
 		text   string
 	}{
-		"no HyperShift": {nil, "is waiting for its nodes to join: AllNodesHealthy is Unknown: HyperShift has not reported this condition yet"},
+		"no HyperShift": {nil, "has no status: check that HyperShift's operator is running"},
 		"no room":       {[]frame{says("AllMachinesReady=False VMNotReady: 0/3 nodes are available")}, "is waiting for the VMs of its nodes: AllMachinesReady is False: VMNotReady: 0/3 nodes are available; see VirtualMachines"},
 		"no ignition":   {[]frame{says("AllMachinesReady=True X: ", "ReachedIgnitionEndpoint=False ignitionNotReached: ")}, "must reach Route ignition-server of namespace clusters-" + hostedtest.Name},
 		"no node joins": {[]frame{says("AllMachinesReady=True X: ", "AllNodesHealthy=False NodeProvisioning: no node")}, "is waiting for its nodes to join: AllNodesHealthy is False: NodeProvisioning: no node"},
@@ -120,7 +125,7 @@ func TestProgressIsToldWhenItChanges(t *testing.T) {
 		frame{Cluster: hostedtest.Conditions("ClusterVersionProgressing=True X: 5%")}, frame{Cluster: hostedtest.Conditions("ClusterVersionProgressing=True X: 6%")}, done)
 	b.Expect(creator(b), 0, "")
 	want := `created NodePool clusters/gc-hcp-0-0123456789abcdef of 2 nodes with 4 cores and 8Gi
-nodes: is waiting for its nodes to join: AllNodesHealthy is Unknown (0s)
+nodes: not reconciled by HyperShift yet (0s)
 nodes: is waiting for the VMs of its nodes: AllMachinesReady is False: VMNotReady (15s)
 nodes: has 1 of 2 nodes (45s)
 nodes: all healthy (60s)

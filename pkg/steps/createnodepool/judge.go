@@ -28,8 +28,15 @@ func healthy(pool *hyperv1.NodePool, wanted uint) bool {
 }
 
 // judgeNodes says what the nodes wait for; the most telling comes first.
-func judgeNodes(pool *hyperv1.NodePool, wanted uint) hosted.State {
+func judgeNodes(cluster *hyperv1.HostedCluster, pool *hyperv1.NodePool, wanted uint) hosted.State {
 	bad, subject, namespace := metav1.ConditionFalse, "NodePool "+pool.Namespace+"/"+pool.Name, "namespace "+pool.Namespace+"-"+pool.Name
+	if len(pool.Status.Conditions) == 0 {
+		return hosted.NoStatus(subject)
+	}
+	api := "the load balancer of Service kube-apiserver (proxy.noProxy)"
+	if address := hosted.NodePortAddress(cluster); address != "" {
+		api = "the node port of Service kube-apiserver at " + address + " (template.hcp.nodePortAddress)"
+	}
 	state := hosted.Judge(subject, hosted.OfPool(pool), []hosted.Rule{
 		{Condition: hyperv1.NodePoolValidReleaseImageConditionType, Bad: bad, Says: refused, Grace: hosted.Pull, Code: step.ExitUser,
 			Advice: "set template.releaseImage to a release that the HyperShift operator supports and the pull secret can pull"},
@@ -50,7 +57,7 @@ func judgeNodes(pool *hyperv1.NodePool, wanted uint) hosted.State {
 		{Condition: hyperv1.NodePoolReachedIgnitionEndpoint, Bad: bad, Says: "is waiting for its nodes to fetch their configuration", Grace: virt.Forever, Code: step.ExitInfra,
 			Advice: "the VMs must reach Route ignition-server of " + namespace + ": see DNS, NetworkPolicies and the VMs' consoles (virtctl console)"},
 		{Condition: hyperv1.NodePoolAllNodesHealthyConditionType, Says: "is waiting for its nodes to join", Grace: virt.Forever, Code: step.ExitInfra,
-			Advice: "see the consoles of the VMs in " + namespace + " (virtctl console): nodes must pull images (template.proxy, trustedCARef, imageMirrors) and reach the load balancer of Service kube-apiserver (proxy.noProxy)"},
+			Advice: "see the consoles of the VMs in " + namespace + " (virtctl console): nodes must pull images (template.proxy, trustedCARef, imageMirrors) and reach " + api},
 	})
 	if state.Kind != "" {
 		return state

@@ -18,7 +18,10 @@ import (
 // Stand-ins for the shipped Pipelines: params and results are theirs.
 var (
 	crcPipeline = shipped("provision-crc", "service", "source-namespace", "source-volume", "source-url")
-	hcpPipeline = shipped("provision-hcp", "hosted-cluster", "serving-secret", "ssh-key", "release-image", "availability-policy", "replicas")
+	hcpPipeline = shipped("provision-hcp", "hosted-cluster", "serving-secret", "ssh-key", "release-image", "availability-policy", "replicas") + `
+  - {name: cluster-network, type: string, default: 10.132.0.0/14}
+  - {name: service-network, type: string, default: 172.31.0.0/16}
+  - {name: api-publishing, type: string, default: LoadBalancer}`
 )
 
 func shipped(name string, params ...string) string {

@@ -78,7 +78,9 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	if i.Spec.Template.TrustedCARef != nil {
 		setup.DerivedConfigMap = trustedCA
 	}
-	setup.IdentityData, err = p.managementNetworks(ctx)
+	if inputs != nil { // otherwise the identity Secret exists
+		setup.IdentityData, err = p.networkKeys(ctx, i)
+	}
 	return setup, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/base/hostedcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/createhostedcluster"
 	"opdev.io/guestcluster/pkg/steps/createnodepool"
@@ -24,6 +25,8 @@ type provisioning struct {
 	cluster *createhostedcluster.Creator
 	pool    *createnodepool.Creator
 	faults  faults.Faults
+	// noBalancer leaves Services without an external address.
+	noBalancer bool
 }
 
 func newProvisioning(t *testing.T, fault string, config egress.Config) *provisioning {
@@ -53,6 +56,9 @@ func (p *provisioning) reconcile(b *hostedtest.Bench) {
 		c.Spec.DNS.BaseDomain = "apps.rig.test"
 	})
 	f.faults = p.faults
+	if f.service.Spec.Type = buildService(f.cluster).Spec.Type; p.noBalancer {
+		f.service.Status.LoadBalancer.Ingress = nil
+	}
 	if pool := poolWith(nil); b.API.Get(hostedtest.PoolPath, pool) {
 		f.pools = []*nodePool{pool}
 		facts := poolFacts{pool: pool, cluster: f.cluster, faults: p.faults, known: true, nodes: nodesOf(pool, f.cluster, p.faults)}
@@ -98,6 +104,31 @@ func TestStepsConfigureEgress(t *testing.T) {
 			with.Expect(with.pool, 0, "")
 		})
 	}
+}
+
+func TestStepsWithoutALoadBalancer(t *testing.T) {
+	t.Run("the default names the field", func(t *testing.T) {
+		p := newProvisioning(t, "", egress.Config{})
+		p.noBalancer = true
+		p.Expect(p.cluster, step.ExitInfra, "set template.hcp.apiPublishing to NodePort")
+	})
+	atNodePort := func(t *testing.T, fault string) *provisioning {
+		p := newProvisioning(t, fault, egress.Config{Proxy: v1alpha1.Proxy{HTTPSProxy: "http://proxy.test:3128"}})
+		p.noBalancer, p.cluster.APIPublishing = true, nodePort
+		if err := os.WriteFile(filepath.Join(p.cluster.IdentityDir, hostedcluster.NodePortAddressKey), []byte("192.0.2.7"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		p.Expect(p.cluster, 0, "")
+		return p
+	}
+	t.Run("nodes behind a proxy join through a node port", func(t *testing.T) {
+		p := atNodePort(t, faults.ProxyOnly)
+		p.Expect(p.pool, 0, "")
+	})
+	t.Run("a node that does not join names the address", func(t *testing.T) {
+		p := atNodePort(t, faults.LoseNode)
+		p.ExpectTimeout(p.pool, "at 192.0.2.7 (template.hcp.nodePortAddress)")
+	})
 }
 
 // The node is not replaced, and the false network conflict neither ends the wait nor hides its cause.
