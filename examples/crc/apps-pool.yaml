@@ -16,3 +16,6 @@ spec:
   template:
     crcVersion: "4.22.7"
     appsRoutes: All # or Console, if the router does not admit wildcard Routes
+    # Whoever reaches a crc cluster can administer it. Narrow these private networks to your clients
+    # and the addresses from which the management cluster's pods reach the router: docs/security.md.
+    allowedSourceRanges: [10.0.0.0/8, 172.16.0.0/12, 192.168.0.0/16]

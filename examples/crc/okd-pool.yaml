@@ -16,6 +16,8 @@ spec:
     maxTTL: 8h
     maxPerNamespace: 2
   template:
+    # Whoever reaches a crc cluster can administer it. This admits only pods and port forwarding: docs/security.md.
+    exposure: {type: ClusterIP}
     crcPreset: okd
     # A tag of quay.io/crcont/okd-bundle.
     crcVersion: "4.22.0-okd-scos.6"

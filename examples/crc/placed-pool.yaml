@@ -8,6 +8,8 @@ spec:
   type: crc
   maxSize: 3
   template:
+    # Whoever reaches a crc cluster can administer it. This admits only pods and port forwarding: docs/security.md.
+    exposure: {type: ClusterIP}
     crcVersion: "4.22.7"
     pullSecretRef:
       name: pull-secret

@@ -26,6 +26,8 @@ type Topology struct {
 	PodRole string
 	// ExternalHostOnly limits the serving certificate to the external hostname.
 	ExternalHostOnly bool
+	// PublicCredentials is set when the clusters accept credentials that everyone can download.
+	PublicCredentials bool
 	// SpareMaxAge is the default of a pool's spec.spareMaxAge; zero is no limit.
 	SpareMaxAge time.Duration
 	// MinimumVM is the smallest VM or node pod that a template may ask for; nil if the type creates none.
@@ -56,7 +58,8 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 			{Resource: VirtualMachineInstances, Label: guestcluster.EndpointLabel, Condition: ConditionPaused},
 			{Resource: DataVolumes, Label: guestcluster.InstanceUIDLabel},
 		},
-		SpareMaxAge: 480 * time.Hour,
+		PublicCredentials: true,
+		SpareMaxAge:       480 * time.Hour,
 		StepRules: func(i *v1alpha1.ClusterInstance) []rbacv1.PolicyRule {
 			return []rbacv1.PolicyRule{WriteRule("configmaps", i.GatherName())}
 		},

@@ -10,8 +10,10 @@ import (
 	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
+	"knative.dev/pkg/injection/clients/dynamicclient"
 
 	"opdev.io/guestcluster/internal/controller/budget"
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -51,6 +53,8 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		Catalog:    catalog.FromContext(ctx),
 		Clock:      clocks.From(ctx),
 		hosts:      hostclient.From(ctx),
+		dynamic:    dynamicclient.Get(ctx),
+		exposure:   expose.SettingsFrom(ctx),
 		budget:     budget.New(ctx),
 	}
 	impl := poolreconciler.NewImpl(ctx, r, func(*controller.Impl) controller.Options {

@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/tools/cache"
@@ -20,6 +21,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/controller/budget"
+	"opdev.io/guestcluster/internal/controller/expose"
 	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -55,6 +57,9 @@ type Reconciler struct {
 
 	unseen   index.Unseen
 	hosts    *hostclient.Client
+	dynamic  dynamic.Interface
+	exposure expose.Settings
+	routes   routeAPI
 	budget   *budget.Keeper
 	register sync.Once
 	registry provider.Registry
@@ -207,9 +212,11 @@ func (r *Reconciler) writeStatus(ctx context.Context, cached, pool *v1alpha1.Clu
 	pool.MarkCapacity(next.Capacity)
 	pool.MarkCurrent(next.Current)
 	pool.MarkSchedules(next.Schedules)
+	r.markRestricted(pool)
 	pool.MarkReady()
 	written, err := r.write(ctx, cached, pool)
-	for _, condition := range []string{v1alpha1.ConditionProvisioningAllowed, v1alpha1.ConditionProvisioningHealthy, v1alpha1.ConditionCapacityAvailable, v1alpha1.ConditionSchedulesValid} {
+	for _, condition := range []string{v1alpha1.ConditionProvisioningAllowed, v1alpha1.ConditionProvisioningHealthy, v1alpha1.ConditionCapacityAvailable,
+		v1alpha1.ConditionSchedulesValid, v1alpha1.ConditionAPIRestricted} {
 		if written && len(cached.Status.Conditions) > 0 { // a new pool changes nothing
 			event.Change(ctx, pool, condition, cached.Status.Conditions, pool.Status.Conditions)
 		}

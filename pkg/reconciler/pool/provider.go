@@ -14,7 +14,7 @@ import (
 // providers are built on first use, so that a Reconciler literal has them too.
 func (r *Reconciler) providers() provider.Registry {
 	r.register.Do(func() {
-		r.registry = builtin.Providers(provider.Base{Client: r.Client, Kube: r.Kube, Bundles: r.Bundles, Namespaces: r.Namespaces, Clock: r.Clock, Hosts: r.hosts})
+		r.registry = builtin.Providers(provider.Base{Client: r.Client, Kube: r.Kube, Dynamic: r.dynamic, Bundles: r.Bundles, Namespaces: r.Namespaces, Clock: r.Clock, Hosts: r.hosts})
 	})
 	return r.registry
 }

@@ -1,0 +1,55 @@
+package deps
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"strings"
+	"testing"
+
+	"sigs.k8s.io/yaml"
+
+	"opdev.io/guestcluster/internal/base/topology"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+var typeCRC = regexp.MustCompile(`\btype"?: *"?crc\b`)
+
+// The release's files and the demo use these examples.
+func TestCRCExamplesLimitWhoReachesTheAPI(t *testing.T) {
+	repository, pools := os.DirFS("../.."), 0
+	check := func(file string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() || strings.HasPrefix(path.Base(file), "300-") {
+			return err
+		}
+		text, err := fs.ReadFile(repository, file)
+		for document := range strings.SplitSeq(string(text), "\n---\n") {
+			if path.Ext(file) == ".go" || !typeCRC.MatchString(document) {
+				continue
+			}
+			pools++
+			var pool v1alpha1.ClusterPool
+			if err := yaml.Unmarshal([]byte(document), &pool); err != nil || pool.Spec.Type != v1alpha1.TypeCRC {
+				t.Errorf("%s shows type crc outside a manifest: link to an example instead", file)
+				continue
+			}
+			exposure := v1alpha1.ExposureRoute
+			if pool.Spec.Template.Exposure != nil {
+				exposure = pool.Spec.Template.Exposure.Type
+			}
+			if problem := topology.OpenToAll(exposure, &pool.Spec.Template, nil); problem != "" {
+				t.Errorf("%s: pool %s: %s", file, pool.Name, problem)
+			}
+		}
+		return err
+	}
+	for _, root := range []string{"README.md", "config", "docs", "examples", "hack/release", "test/demo"} {
+		if err := fs.WalkDir(repository, root, check); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if pools == 0 {
+		t.Error("found no example of type crc")
+	}
+}
