@@ -3,14 +3,12 @@ package check
 import (
 	"fmt"
 	"maps"
-	"net/http"
 	"net/http/httptest"
 	"regexp"
 	"testing"
 
 	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
-	"sigs.k8s.io/yaml"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -110,22 +108,7 @@ func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			all := maps.Clone(openShift)
 			maps.Copy(all, tt.objects)
-			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-				body, err := yaml.YAMLToJSON([]byte(all[r.URL.Path]))
-				if err != nil {
-					t.Error(err)
-				}
-				if all[r.URL.Path] == forbidden {
-					http.Error(w, forbidden, http.StatusForbidden)
-					return
-				}
-				if all[r.URL.Path] == "" {
-					http.NotFound(w, r)
-					return
-				}
-				w.Header().Set("Content-Type", "application/json")
-				_, _ = w.Write(body)
-			}))
+			server := httptest.NewServer(all)
 			defer server.Close()
 			report, err := Run(t.Context(), authorizationclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}),
 				Request{Namespace: "clusters", Types: []v1alpha1.ClusterType{v1alpha1.TypeCRC}, Preset: tt.preset})

@@ -3,10 +3,14 @@ package check
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -46,8 +50,8 @@ func (c *checker) exposure(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
 	if hosted || t.AppsRoutes == v1alpha1.AppsRoutesAll {
 		c.wildcardRoutes(ctx)
 	}
-	if spec.Type == v1alpha1.TypeCRC && len(t.AllowedSourceRanges) == 0 {
-		c.add(Warn, "Source ranges", "crc clusters trust public credentials, so whoever reaches the router can administer them", fmt.Sprintf(
+	if problem := openToAll(spec, v1alpha1.ExposureRoute); problem != "" {
+		c.add(Warn, "Source ranges", problem, fmt.Sprintf(
 			`kubectl patch clusterpool POOL -n %s --type=merge -p '{"spec":{"template":{"allowedSourceRanges":["CIDR"]}}}'`, c.Namespace))
 	}
 }
@@ -56,10 +60,29 @@ func (c *checker) serviceExposure(spec v1alpha1.ClusterPoolSpec, name string, ex
 	switch conflict := plan.ExposureConflict(exposure, &spec.Template); {
 	case conflict != "":
 		c.add(Fail, name, conflict, "")
-	case spec.Type == v1alpha1.TypeCRC && exposure != v1alpha1.ExposureClusterIP && len(spec.Template.AllowedSourceRanges) == 0:
-		c.add(Warn, name, "crc clusters trust public credentials, so whoever reaches them can administer them: use ClusterIP, or LoadBalancer with template.allowedSourceRanges", "")
+	case openToAll(spec, exposure) != "":
+		c.add(Warn, name, openToAll(spec, exposure), "")
 	default:
 		c.add(Pass, name, string(exposure)+why, "")
+	}
+}
+
+// openToAll is empty unless any address can use public credentials on the clusters.
+func openToAll(spec v1alpha1.ClusterPoolSpec, exposure v1alpha1.ExposureType) string {
+	if problem := topology.OpenToAll(exposure, &spec.Template, nil); problem != "" && topology.Of(spec.Type).PublicCredentials {
+		return topology.PublicCredentialsWarning + problem
+	}
+	return ""
+}
+
+// apiRestricted adds what only the controller knows: its own source ranges, and older instances.
+func (c *checker) apiRestricted(pool v1alpha1.ClusterPool) {
+	restricted := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionAPIRestricted)
+	if restricted == nil || restricted.Status != metav1.ConditionFalse {
+		return
+	}
+	if !slices.ContainsFunc(c.Checks, func(r Result) bool { return r.Message == restricted.Message }) {
+		c.add(Warn, "API access of "+pool.Name, restricted.Message, "")
 	}
 }
 

@@ -35,6 +35,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 	for _, spec := range use.specs {
 		c.pipelines(ctx, spec)
 		c.exposure(ctx, spec)
+		c.ifReadable(func() { c.loadBalancer(ctx, spec) })
 		c.asNotes(func() { c.proxy(ctx, spec) })
 		switch spec.Type {
 		case v1alpha1.TypeCRC:
@@ -43,6 +44,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 		case v1alpha1.TypeHCP:
 			c.virtualization(ctx, spec)
 			c.hyperShift(ctx)
+			c.ifReadable(func() { c.hostedNetworks(ctx, spec) })
 		case v1alpha1.TypeHost:
 			c.inventoryExists(spec.Template.Host, use)
 		case v1alpha1.TypePod:
@@ -58,6 +60,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 	defer cancel()
 	for _, pool := range use.pools {
 		c.poolCondition(c.afterAccess(patience, pool))
+		c.apiRestricted(pool)
 	}
 }
 
@@ -121,7 +124,12 @@ func preparesBundle(spec v1alpha1.ClusterPoolSpec) bool {
 
 func (c *checker) virtualization(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
 	err := c.served(ctx, topology.VirtualMachines, topology.VirtualMachineInstances, topology.DataVolumes)
-	c.require("KubeVirt and CDI", true, err, "their APIs are not served; install OpenShift Virtualization, or KubeVirt and CDI", "")
+	if c.require("KubeVirt and CDI", true, err, "their APIs are not served; install OpenShift Virtualization, or KubeVirt and CDI", "") {
+		c.ifReadable(func() {
+			c.operatorAvailable(ctx, "KubeVirt", kubeVirts)
+			c.operatorAvailable(ctx, "CDI", cdis)
+		})
+	}
 
 	if class := c.diskClass(ctx, spec); class != "" {
 		c.require("StorageClass "+class, true, c.exists(ctx, storageClasses, "", class), "it does not exist; correct storageClassName", "kubectl get storageclasses")
@@ -146,7 +154,9 @@ func (c *checker) diskClass(ctx context.Context, spec v1alpha1.ClusterPoolSpec) 
 
 func (c *checker) hyperShift(ctx context.Context) {
 	err := c.served(ctx, topology.HostedClusters, topology.NodePools)
-	c.require("HyperShift", true, err, "its API is not served; install "+topology.Of(v1alpha1.TypeHCP).Operator, "")
+	if c.require("HyperShift", true, err, "its API is not served; install "+topology.Of(v1alpha1.TypeHCP).Operator, "") {
+		c.ifReadable(func() { c.hyperShiftOperator(ctx) })
+	}
 	problem := plan.HostedNamespaceProblem(c.Namespace)
 	c.require("Namespace name", problem == "", nil, problem, "kubectl guestcluster init --pools SHORTER_NAME")
 	allowed, err := c.controllerCan(ctx, permission{Verb: "create", Group: routes.Group, Resource: routes.Resource})
