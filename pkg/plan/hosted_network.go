@@ -5,9 +5,8 @@ import (
 	"fmt"
 	"math/bits"
 	"net/netip"
-	"regexp"
+	"strings"
 
-	"opdev.io/guestcluster/internal/base/hostedcluster"
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -15,22 +14,19 @@ import (
 // nodePrefix is the length of each node's pod network: openshift/hypershift, support/globalconfig/network.go.
 const nodePrefix = 23
 
-// qualifiedName is the end of a name that HyperShift's NodePortPublishingStrategy accepts.
-var qualifiedName = regexp.MustCompile(`\.[a-z]{2,}$`)
-
 // hostedNetworkProblem validates template.hcp, as far as that needs no facts about the management cluster.
 func hostedNetworkProblem(t *v1alpha1.ClusterTemplate) string {
 	if t.HCP == nil {
 		return ""
 	}
-	n := hostedcluster.Networks{Pods: cmp.Or(t.HCP.PodCIDR, hostedcluster.DefaultPodCIDR), Services: cmp.Or(t.HCP.ServiceCIDR, hostedcluster.DefaultServiceCIDR)}
+	n := topology.HCPNetworks{Pods: cmp.Or(t.HCP.PodCIDR, topology.DefaultHCPPodCIDR), Services: cmp.Or(t.HCP.ServiceCIDR, topology.DefaultHCPServiceCIDR)}
 	nodeBits := bits.Len32(uint32(cmp.Or(t.NodePoolReplicas, topology.DefaultHCPNodes) - 1))
 	return cmp.Or(
 		cidrProblem("template.hcp.podCIDR", t.HCP.PodCIDR, 8, nodePrefix-nodeBits),
 		// kube-apiserver refuses a larger network, and OpenShift's own Services fill a smaller one.
 		cidrProblem("template.hcp.serviceCIDR", t.HCP.ServiceCIDR, 12, 24),
-		hostedcluster.Networks{Pods: n.Pods}.Overlap("template.hcp.serviceCIDR", n.Services),
-		n.Overlap("the address of the API on each node", hostedcluster.NodeLocalAPI+"/32"),
+		topology.HCPNetworks{Pods: n.Pods}.Overlap("template.hcp.serviceCIDR", n.Services),
+		n.Overlap("the address of the API on each node", topology.HCPNodeLocalAPI+"/32"),
 		// HyperShift sets one of the first two as the join network, depending on its version. The third is the transit network.
 		n.Overlap("which the cluster's OVN-Kubernetes uses", "100.65.0.0/16", "100.66.0.0/16", "100.88.0.0/16"),
 		n.Overlap("which is reserved", "0.0.0.0/8", "127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4"),
@@ -57,8 +53,14 @@ func nodePortAddressProblem(address string) string {
 	if problem := addressProblem(field, address, "use one that pods can reach"); problem != "" || address == "" {
 		return problem
 	}
-	if _, err := netip.ParseAddr(address); err != nil && !qualifiedName.MatchString(address) {
+	if _, err := netip.ParseAddr(address); err != nil && !qualified(address) {
 		return fmt.Sprintf("%s %q is not fully qualified: write a name such as nodes.example.com, or an IP address", field, address)
 	}
 	return ""
+}
+
+// qualified reports whether a name ends in a top-level domain, as HyperShift's NodePortPublishingStrategy demands.
+func qualified(name string) bool {
+	rest := strings.TrimRight(name, "abcdefghijklmnopqrstuvwxyz")
+	return strings.HasSuffix(rest, ".") && len(name)-len(rest) >= 2
 }

@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -82,8 +81,10 @@ func minorVersion(version string) string {
 // platformKeys are the labels that a change of the template can change.
 var platformKeys = []string{guestcluster.PoolVersionLabel, guestcluster.PoolMinorVersionLabel, guestcluster.PoolArchLabel, guestcluster.PoolDistributionLabel}
 
-// namesOKD matches OKD's repositories and versions, such as okd/scos-release and 4.20.0-okd-scos.1.
-var namesOKD = regexp.MustCompile(`\bokd\b`)
+// namesOKD recognizes OKD's repositories and versions, such as okd/scos-release and 4.20.0-okd-scos.1.
+func namesOKD(text string) bool {
+	return slices.Contains(strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune("/:@-_.", r) }), "okd")
+}
 
 // distribution is empty for a type that can provide any.
 func distribution(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) string {
@@ -92,7 +93,7 @@ func distribution(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) string
 	case v1alpha1.TypeCRC:
 		return string(cmp.Or(t.CRCPreset, v1alpha1.PresetOpenShift))
 	case v1alpha1.TypeHCP:
-		if namesOKD.MatchString(release + " " + t.OCPVersion) {
+		if namesOKD(release) || namesOKD(t.OCPVersion) {
 			return string(v1alpha1.PresetOKD)
 		}
 		return string(v1alpha1.PresetOpenShift)

@@ -7,7 +7,7 @@ import (
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 
-	"opdev.io/guestcluster/internal/base/hostedcluster"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -28,7 +28,7 @@ func TestShippedProvisionHCPKeepsTheContract(t *testing.T) {
 	if err := Validate(v1alpha1.TypeHCP, pipeline, tasks, &v1alpha1.ClusterTemplate{HCP: settings}); err != nil {
 		t.Error(err)
 	}
-	for name, want := range map[string]string{"cluster-network": hostedcluster.DefaultPodCIDR, "service-network": hostedcluster.DefaultServiceCIDR, "api-publishing": "LoadBalancer"} {
+	for name, want := range map[string]string{"cluster-network": topology.DefaultHCPPodCIDR, "service-network": topology.DefaultHCPServiceCIDR, "api-publishing": "LoadBalancer"} {
 		hasDefault := slices.ContainsFunc(pipeline.Spec.Params, func(p pipelinev1.ParamSpec) bool { return p.Name == name && p.Default.StringVal == want })
 		passed := slices.ContainsFunc(pipeline.Spec.Tasks[0].Params, func(p pipelinev1.Param) bool { return p.Name == name && p.Value.StringVal == "$(params."+name+")" })
 		if !hasDefault || !passed {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"opdev.io/guestcluster/internal/base/hostedcluster"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -92,11 +93,11 @@ func (c *checker) hostedNetworks(ctx context.Context, spec v1alpha1.ClusterPoolS
 	// pipelines reports a Pipeline that cannot be read.
 	p, _ := kubeapi.Get[pipelineParams](ctx, c.client, kubeapi.Pipelines, guestcluster.SystemNamespace, v1alpha1.PipelineName(spec.Type, spec.Provisioning))
 	hcp := cmp.Or(spec.Template.HCP, &v1alpha1.HCPTemplate{})
-	own := hostedcluster.Networks{
+	own := topology.HCPNetworks{
 		Pods:     cmp.Or(hcp.PodCIDR, p.value(hostedcluster.PodCIDRParam, &spec.Template)),
 		Services: cmp.Or(hcp.ServiceCIDR, p.value(hostedcluster.ServiceCIDRParam, &spec.Template)),
 	}
-	if own != (hostedcluster.Networks{}) {
+	if own != (topology.HCPNetworks{}) {
 		problem := own.ManagementProblem(management.Pods(), management.Spec.Services)
 		c.require(name, problem == "", nil, problem, "kubectl edit clusterpool POOL -n "+c.Namespace)
 	}

@@ -14,6 +14,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/internal/base/hostedcluster"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -36,7 +37,7 @@ func (o *Options) desired() (*hyperv1.HostedCluster, error) {
 		}
 		o.nodePortAddress = address[0]
 	}
-	own := hostedcluster.Networks{Pods: o.ClusterNetwork, Services: o.ServiceNetwork}
+	own := topology.HCPNetworks{Pods: o.ClusterNetwork, Services: o.ServiceNetwork}
 	if problem := cmp.Or(own.ManagementProblem(pods, services), own.NodePortProblem(o.nodePortAddress)); problem != "" {
 		return nil, step.UserError("%s", problem)
 	}
@@ -60,7 +61,7 @@ func (o *Options) setEgress(spec *hyperv1.HostedClusterSpec, config egress.Confi
 		// The ingress domain holds the ignition, konnectivity and OAuth Routes. Nodes forward
 		// API traffic directly only if noProxy itself names their address or a guest network.
 		_, domain, _ := strings.Cut(o.APIHost, ".")
-		direct := append([]string{"." + domain, hostedcluster.NodeLocalAPI, o.nodePortAddress, o.ClusterNetwork, o.ServiceNetwork}, nodeNetworks...)
+		direct := append([]string{"." + domain, topology.HCPNodeLocalAPI, o.nodePortAddress, o.ClusterNetwork, o.ServiceNetwork}, nodeNetworks...)
 		proxy.HTTPProxy, proxy.HTTPSProxy, proxy.NoProxy = config.Proxy.HTTPProxy, config.Proxy.HTTPSProxy, config.NoProxy(direct...)
 		spec.Configuration.Proxy = proxy
 	}

@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 
 	"opdev.io/guestcluster/internal/base/hostedcluster"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -27,7 +28,7 @@ func (p *Provider) CheckPool(ctx context.Context, pool *v1alpha1.ClusterPool) (v
 	if management == nil {
 		return provider.Allowed(), err
 	}
-	own := hostedcluster.Networks{Pods: hcp.PodCIDR, Services: hcp.ServiceCIDR}
+	own := topology.HCPNetworks{Pods: hcp.PodCIDR, Services: hcp.ServiceCIDR}
 	if problem := own.ManagementProblem(management.Pods(), management.Spec.Services); problem != "" {
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem}, nil
 	}
