@@ -14,7 +14,7 @@ import (
 var (
 	shellBlock = regexp.MustCompile("(?s)```sh\n(.*?)```")
 	// writesCRDs matches the commands that install Guestcluster's CRDs, or make OLM install them.
-	writesCRDs = regexp.MustCompile(`apply -f release\.yaml|-f config/ |helm upgrade|operator-sdk run bundle|olm/extension\.yaml`)
+	writesCRDs = regexp.MustCompile(`apply -f release\.yaml|-f config/ |helm upgrade|olm/(subscription|extension)\.yaml`)
 )
 
 // paste runs a block as a terminal does, which continues after an error. Each program is replaced by one
