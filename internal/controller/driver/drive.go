@@ -97,7 +97,7 @@ func (d *drive) start(ctx context.Context) error {
 	if want == nil || err != nil {
 		return err
 	}
-	d.Catalog.PullSecrets.AddTo(want)
+	d.Catalog.AddPullSecrets(want)
 	limits, err := kit.LimitRanges(ctx, d.Kube, d.job.Namespace)
 	if err != nil {
 		return err
