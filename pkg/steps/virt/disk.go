@@ -25,11 +25,14 @@ type Disk struct {
 	Said string
 	// Trouble keeps it from being filled.
 	Trouble Trouble
+
+	// usual is true for trouble that every new disk has at first, which Words does not mention.
+	usual bool
 }
 
 // Words are what is said of the disk, with its trouble.
 func (d Disk) Words() string {
-	if d.Trouble.Text == "" {
+	if d.Trouble.Text == "" || d.usual {
 		return d.Said
 	}
 	return d.Said + "; " + d.Trouble.Text
@@ -63,8 +66,13 @@ func (d *Disks) Look(ctx context.Context, name string) (Disk, error) {
 	d.followCause(ctx, volume)
 	disk := judge(volume, d.cause)
 	d.followTransfer(ctx, &disk)
-	if warning := d.Warnings.Newest(ctx, name, volume.CreationTimestamp.Time); warning != nil && waiting(volume) && disk.Trouble.Kind == "" {
+	noStatus := volume.Status.Phase == cdiv1.PhaseUnset && len(volume.Status.Conditions) == 0
+	switch warning := d.Warnings.Newest(ctx, name, volume.CreationTimestamp.Time); {
+	case disk.Trouble.Kind != "":
+	case warning != nil && waiting(volume):
 		disk.Trouble = explain(warning.Reason, warning.Message)
+	case noStatus:
+		disk.Trouble, disk.usual = NoStatus("DataVolume "+name, "CDI's controller (cdi-deployment)"), true
 	}
 	return disk, nil
 }

@@ -26,6 +26,7 @@ import (
 	"opdev.io/guestcluster/test/rig/standins/hypershift"
 	"opdev.io/guestcluster/test/rig/standins/kubevirt"
 	"opdev.io/guestcluster/test/rig/standins/loop"
+	"opdev.io/guestcluster/test/rig/standins/operators"
 	"opdev.io/guestcluster/test/rig/standins/scc"
 	"opdev.io/guestcluster/test/rig/standins/trust"
 	"opdev.io/guestcluster/test/rig/standins/volumes"
@@ -79,7 +80,9 @@ func Run(ctx context.Context, o Options) error {
 	storage := volumes.New(o.Volumes, clients.Typed, clients.Watch)
 	importer := cdi.New(clients, o.Volumes)
 	balancers := newLoadBalancers(clients.Typed, clients.Watch)
+	simulated := operators.Simulated{KubeVirt: o.Machines, HyperShift: !o.Plain, Pause: o.Images.Pause}
 	loops := []func(){
+		func() { simulated.Install(ctx, clients.Dynamic) },
 		func() { loop.Run(ctx, storage.Changes, storage.Reconcile) },
 		func() { loop.Run(ctx, importer.Changes, importer.Reconcile) },
 		func() { loop.Run(ctx, balancers.changes, balancers.reconcile) },
