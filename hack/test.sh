@@ -88,7 +88,8 @@ reads_faults() { tested && control_plane && manifests && built ./cmd/controller 
 prepare_race() { hack/need.sh gcc /usr/include/stdlib.h:libc6-dev; }
 stage_race() {
   local not_race=(TestMemory) # the detector's own memory would count against its limit
-  CGO_ENABLED=1 GOGC=100 PATIENCE=10m except not_race -race -count=1 -parallel 4 -timeout 40m ./pkg/reconciler/... ./internal/... ./test/broker
+  # On several threads, the timers of a synctest bubble share the detector's state and crash it: https://go.dev/issue/78156
+  CGO_ENABLED=1 GOGC=100 PATIENCE=10m except not_race -race -cpu 1 -count=1 -parallel 4 -timeout 40m ./pkg/reconciler/... ./internal/... ./test/broker
 }
 reads_race() { tested && manifests && shipped pkg internal cmd && files 'pkg/steps/.*/testdata'; }
 
@@ -140,7 +141,7 @@ prepare_capi() { hack/rig-deploy.sh; }
 stage_capi() { go_test -count=1 -tags integration,e2e ./test/capi; }
 reads_capi() { tested && deployed; }
 
-prepare_e2e() { make -s -o rig-up rig-pods && hack/rig-deploy.sh; }
+prepare_e2e() { { [ "$tier" = default ] || hack/need.sh ipset; } && make -s -o rig-up rig-pods && hack/rig-deploy.sh; }
 stage_e2e() {
   local overlap=true
   [ "$tier" = default ] || overlap=false
