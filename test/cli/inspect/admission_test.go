@@ -38,7 +38,7 @@ func TestCheckFindsPolicies(t *testing.T) {
 		f.becomes("-n $NS", name, check.Pass)
 	}
 	f.becomes("-n $NS --type crc", "LimitRanges for CDI", check.Warn, "podResourceRequirements")
-	f.becomes("-n $NS --type crc", "Dry run of pods", check.Note, "not tried for type crc: the pods of KubeVirt")
+	f.becomes("-n $NS --type crc", "Dry run of pods", check.Note, "^not tried for type crc: the pods of KubeVirt")
 
 	f.apply(`apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: $NS}, spec: {
  matchConstraints: {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}}, resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]},

@@ -101,7 +101,7 @@ func TestCheckFixesVirtualTopologies(t *testing.T) {
 	f.requests.take()
 	f.run(1, "check -n $NS --type hcp,crc,host --ci", "fail +Route API", "fail +HyperShift", "fail +KubeVirt", "fail +HostInventory", "pass +Pipeline .*prepare-bundle", "fail +ClusterRole guestcluster-provision-hcp")
 	for line := range strings.Lines(f.requests.take()) {
-		f.match(line, "^GET |^POST .*accessreviews")
+		f.match(line, `^GET |^POST .*(accessreviews|/pods\?dryRun=All)`)
 	}
 
 	f.pool("crc", `type: crc, template: {crcVersion: "4.22.7"}`, "")
