@@ -88,4 +88,12 @@ func TestInitCheckAndDescribe(t *testing.T) {
 		tree := plugin("ClusterPool", "describe", "pool/"+ns)
 		return failedStep.MatchString(tree), tree, nil
 	}))
+	noError(t, rigtest.Wait(ctx, "the log that the pool keeps", time.Minute, func(ctx context.Context) (bool, string, error) {
+		pool, err := rig.Guest.GuestclusterV1alpha1().ClusterPools(ns).Get(ctx, ns, metav1.GetOptions{})
+		if err != nil || pool.Status.LastFailure == nil {
+			return false, "no failure yet", err
+		}
+		kept := pool.Status.LastFailure.LogTail
+		return strings.Contains(kept, "unknown flag: --no-such-flag"), kept, nil
+	}))
 }
