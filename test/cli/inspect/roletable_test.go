@@ -50,6 +50,7 @@ func (f *fixture) tableRows() (rows []tableRow) {
 		tableRow{title: "A pool's `scale`", resources: []string{"guestcluster.opdev.io:clusterpools/scale"}},
 		tableRow{title: "Secret", resources: []string{":secrets"}},
 		tableRow{title: "Pod", resources: []string{":pods"}},
+		tableRow{title: "`pods/log`", resources: []string{":pods/log"}},
 		tableRow{title: "`pods/portforward`", resources: []string{":pods/portforward"}},
 		tableRow{title: "`serviceaccounts/token`", resources: []string{":serviceaccounts/token"}},
 		tableRow{title: "RoleBinding", resources: []string{"rbac.authorization.k8s.io:rolebindings"}},
