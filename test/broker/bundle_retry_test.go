@@ -14,8 +14,8 @@ import (
 
 var unreachableMirror = prepareAct{Fail: true, ExitCode: 11, Message: "gave up after 10 tries: 503 Service Unavailable"}
 
-// failing plays the first runs as acts, and lets the others succeed.
-func failing(acts ...prepareAct) prepareScript {
+// firstRuns plays the first runs as acts, and lets the others succeed.
+func firstRuns(acts ...prepareAct) prepareScript {
 	var count atomic.Int32
 	return func(string) prepareAct {
 		if n := int(count.Add(1)); n <= len(acts) {
@@ -38,7 +38,7 @@ func (w *bundleWorld) failures(n int32) *v1alpha1.CRCBundle {
 func TestABundleOutlastsAnOutageAndLostRuns(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		lost := prepareAct{Cancel: true}
-		b := newBundleWorld(t, failing(unreachableMirror, lost, lost, lost))
+		b := newBundleWorld(t, firstRuns(unreachableMirror, lost, lost, lost))
 		b.start()
 		w := running(t, nil)
 		w.pool(b.pool)
@@ -68,7 +68,7 @@ func TestARetryLeavesAUsersRun(t *testing.T) {
 		wait, open := gate(t)
 		act := unreachableMirror
 		act.Wait = wait
-		b := newBundleWorld(t, failing(act))
+		b := newBundleWorld(t, firstRuns(act))
 		b.start()
 		run := b.personsRun(map[string]string{})
 		b.phase(v1alpha1.BundlePreparing, v1alpha1.ReasonBundlePreparing, run.Name)
@@ -81,7 +81,7 @@ func TestARetryLeavesAUsersRun(t *testing.T) {
 // An earlier release stored neither a retry nor a size.
 func TestStoredBundlesGetTheirRetryAndSize(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
-		b := newBundleWorld(t, failing(unreachableMirror))
+		b := newBundleWorld(t, firstRuns(unreachableMirror))
 		set := b.start()
 		b.create(nil)
 		forget := func() {
