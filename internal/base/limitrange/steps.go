@@ -11,10 +11,24 @@ import (
 func (s Set) FitSteps(containers ...*corev1.ResourceRequirements) {
 	for _, name := range fitted {
 		each, pod := s.rules(corev1.LimitTypeContainer, name), s.rules(corev1.LimitTypePod, name)
-		if len(containers) > 0 && (each.exist() || pod.exist()) {
+		if len(containers) > 0 && (each.exist() || !pod.admitsSums(containers)) {
 			fitSteps(containers, each, pod)
 		}
 	}
+}
+
+// admitsSums applies the rules for a pod. LimitRanger adds up the values that are set, so one limit is enough.
+func (r rules) admitsSums(containers []*corev1.ResourceRequirements) bool {
+	var requests, limits int64
+	for _, c := range containers {
+		limit := valueOf(c.Limits, r.name)
+		requests, limits = requests+cmp.Or(valueOf(c.Requests, r.name), limit), limits+limit
+	}
+	if limits == 0 {
+		return !r.bindsLimit() && requests >= r.min.value
+	}
+	aboveMinimum := limits >= r.min.value && requests >= r.leastRequest(limits)
+	return aboveMinimum && r.holds("a pod", max(requests, limits)) == nil
 }
 
 func fitSteps(containers []*corev1.ResourceRequirements, each, pod rules) {
@@ -29,6 +43,9 @@ func fitSteps(containers []*corev1.ResourceRequirements, each, pod rules) {
 		requests[n] = cmp.Or(request, least(each.defaultRequest/count, limit))
 		if limit == 0 && (each.bindsLimit() || pod.bindsLimit()) {
 			limit = max(cmp.Or(each.defaultLimit, pod.max.value/count, int64(float64(requests[n])*each.ratio)), requests[n])
+		}
+		if limit > 0 && valueOf(c.Limits, name) == 0 {
+			requests[n] = max(requests[n], 1) // without a request, it would reserve the limit that it never asked for
 		}
 		if limit > 0 {
 			limits[n] = least(max(limit, each.min.value), each.max.value)
