@@ -2,6 +2,7 @@ package steplog
 
 import (
 	"cmp"
+	"encoding/base64"
 	"slices"
 	"strings"
 
@@ -43,12 +44,12 @@ func excerpt(log string, secrets []string) string {
 	return strings.Join(kept, "\n")
 }
 
-// hide removes each line of the secrets, and whatever has the form of a credential.
+// hide removes the parts of the secrets, and whatever has the form of a credential.
 // Known values go first, or a pattern could take a part of one and leave the rest. The exception
 // is a value such as "password", by which a pattern finds another credential.
 func hide(text string, secrets []string) string {
 	var early, late []string
-	for _, line := range secretLines(secrets) {
+	for _, line := range secretParts(secrets) {
 		if redact.Text(line+"=x") == line+"="+redact.Mark {
 			late = append(late, line, redact.Mark)
 		} else {
@@ -58,18 +59,40 @@ func hide(text string, secrets []string) string {
 	return strings.NewReplacer(late...).Replace(redact.Text(strings.NewReplacer(early...).Replace(text)))
 }
 
-// secretLines returns the lines that may be credentials, the longest first.
-func secretLines(secrets []string) (lines []string) {
+// secretParts returns what may be a credential, the longest first: each value in base64, its lines, and the credentials in those.
+func secretParts(secrets []string) (parts []string) {
 	for _, secret := range secrets {
+		if len(secret) >= shortestSecret {
+			parts = append(parts, base64.StdEncoding.EncodeToString([]byte(secret)))
+		}
 		text := strings.TrimSpace(printable.Text(secret))
 		for line := range strings.Lines(text) {
 			line = strings.TrimSpace(line)
 			yamlKeyOrPEMFrame := strings.HasSuffix(line, ":") || strings.HasPrefix(line, "-----")
-			if len(line) >= shortestSecret && (line == text || !yamlKeyOrPEMFrame) {
-				lines = append(lines, line)
+			if line == text || !yamlKeyOrPEMFrame {
+				parts = append(append(parts, line), credentialsIn(line)...)
 			}
 		}
 	}
-	slices.SortFunc(lines, func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
-	return lines
+	parts = slices.DeleteFunc(parts, func(part string) bool { return len(part) < shortestSecret })
+	slices.SortFunc(parts, func(a, b string) int { return cmp.Or(len(b)-len(a), strings.Compare(a, b)) })
+	return slices.Compact(parts)
+}
+
+// credentialsIn returns what redact.Text removes from a line. A step that parses a file can print those without their keys.
+func credentialsIn(line string) (found []string) {
+	kept := strings.Split(redact.Text(line), redact.Mark)
+	rest := strings.TrimPrefix(line, kept[0])
+	for n := 1; n < len(kept); n++ {
+		var removed string
+		if n == len(kept)-1 {
+			removed = strings.TrimSuffix(rest, kept[n])
+		} else {
+			removed, rest, _ = strings.Cut(rest, kept[n])
+		}
+		removed = strings.Trim(removed, `"'\`)
+		_, afterUser, _ := strings.Cut(removed, ":")
+		found = append(found, removed, afterUser)
+	}
+	return found
 }

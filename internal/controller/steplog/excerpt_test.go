@@ -42,6 +42,16 @@ func TestExcerpt(t *testing.T) {
 			log: strings.Repeat(". ", 497) + "open sesame", secrets: []string{"open sesame"}, want: strings.Repeat(". ", 497) + "[redac..."},
 		"a line of a file, but not its keys": {
 			log: "no clusters: pin: 12345678", secrets: []string{"clusters:\r\n  pin: 12345678\r\n"}, want: "no clusters: [redacted]"},
+		"a value from a credentials file": {
+			log: "+ SK=wJalrXUtnFEMI/K7MDENG in eu-west-1", secrets: []string{"[default]\naws_secret_access_key = wJalrXUtnFEMI/K7MDENG\nregion = eu-west-1\n"},
+			want: "+ SK=[redacted] in eu-west-1"},
+		"values from a line of JSON": {
+			log: "+ login robot open,sesame c2VzYW1l", secrets: []string{`{"password":"open,sesame","user":"robot","auth":"c2VzYW1l"}`},
+			want: "+ login robot [redacted] [redacted]"},
+		"the password of a URL": {
+			log: "+ login hunter22 git.test", secrets: []string{"https://robot:hunter22@git.test\n"}, want: "+ login [redacted] git.test"},
+		"a value as the API encodes it": {
+			log: "pin: b3BlbiBzZXNhbWU=", secrets: []string{"open sesame"}, want: "pin: [redacted]"},
 		"another key than the Secret's": {
 			log: key("b3RoZXI=", 1), secrets: []string{key("c2hvcnQ=", 1)}, want: "[redacted]"},
 		"a short value stays": {log: "true", secrets: []string{"true", ""}, want: "true"},
