@@ -4,12 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"regexp"
 	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 
@@ -23,6 +25,8 @@ import (
 
 const (
 	dryRuns = "Dry run of pods"
+	// tektonSizes is a key of Tekton's ConfigMap config-defaults.
+	tektonSizes = "default-container-resource-requirements"
 	// labelAdvice precedes a refusal, which can be long.
 	labelAdvice = "the API server refuses it; labels and annotations that a policy requires go in "
 )
@@ -37,7 +41,7 @@ func (c *checker) admission(ctx context.Context, use usage) {
 		return
 	}
 	for _, spec := range use.specs {
-		c.size(spec, limits)
+		c.size(ctx, spec, limits)
 	}
 	if allowed, err := c.userCan(ctx, c.to("create", kubeapi.Pods)); err != nil || !allowed {
 		c.add(Unknown, dryRuns, "you cannot create pods here, so the namespace's policies are not checked", "")
@@ -66,7 +70,7 @@ func (c *checker) admission(ctx context.Context, use usage) {
 	c.notTried(use)
 }
 
-func (c *checker) size(spec v1alpha1.ClusterPoolSpec, limits limitrange.Set) {
+func (c *checker) size(ctx context.Context, spec v1alpha1.ClusterPoolSpec, limits limitrange.Set) {
 	fits := topology.Of(spec.Type).Fits
 	if fits == nil || len(limits) == 0 {
 		return
@@ -77,8 +81,8 @@ func (c *checker) size(spec v1alpha1.ClusterPoolSpec, limits limitrange.Set) {
 		return
 	}
 	c.add(Pass, name, "", "")
-	if spec.Type == v1alpha1.TypeCRC && !limits.Admits(transferPod) {
-		c.add(Warn, "LimitRanges for CDI", "they refuse the default size of the pods that fill a VM's disk; unless that is changed, set spec.config.podResourceRequirements of the CDI object, "+
+	if spec.Type == v1alpha1.TypeCRC && !limits.Admits(c.transferSize(ctx)) {
+		c.add(Warn, "LimitRanges for CDI", "they refuse the pods that fill a VM's disk; change them, or set spec.config.podResourceRequirements of the CDI object, "+
 			"or spec.resourceRequirements.storageWorkloads of HyperConverged", fix)
 	}
 	if spec.Type == v1alpha1.TypePod {
@@ -87,6 +91,18 @@ func (c *checker) size(spec v1alpha1.ClusterPoolSpec, limits limitrange.Set) {
 			c.add(Note, "Disk of node pods", "a LimitRange limits it to "+disk.String()+", and a node whose images, logs and volumes exceed that is evicted", fix)
 		}
 	}
+}
+
+// transferSize is that of CDI's pods. Every user may read the CDIConfig.
+func (c *checker) transferSize(ctx context.Context) corev1.ResourceRequirements {
+	type cdiConfig struct {
+		Status struct{ DefaultPodResourceRequirements *corev1.ResourceRequirements }
+	}
+	config, err := kubeapi.Get[cdiConfig](ctx, c.client, cdis.GroupVersion().WithResource("cdiconfigs"), "", "config")
+	if err != nil || config.Status.DefaultPodResourceRequirements == nil {
+		return transferPod
+	}
+	return *config.Status.DefaultPodResourceRequirements
 }
 
 func (c *checker) poolPods(ctx context.Context, spec v1alpha1.ClusterPoolSpec, image string, limits limitrange.Set, severity Status) {
@@ -115,10 +131,14 @@ func (c *checker) taskPod(ctx context.Context, name string, limits limitrange.Se
 	refusal, title := c.dryRun(ctx, pod), "Pod of Task "+name
 	if fitted := optin.FitStep(step.ComputeResources, limits); refusal != nil && !equality.Semantic.DeepEqual(fitted, step.ComputeResources) {
 		c.judgePod(title, refusal, Fail, "its size does not fit the LimitRanges", "kubectl guestcluster init --ci "+c.Namespace)
-	} else if c.judgePod(title, refusal, Warn, labelAdvice+"the metadata of your PipelineRuns", "") {
+	} else if refusal != nil && aboutSize.MatchString(refusal.Error()) {
+		c.judgePod(title, refusal, Warn, "the API server refuses its size; add a LimitRange with defaults", "")
+	} else if c.judgePod(title, refusal, Note, labelAdvice+"the metadata of your PipelineRuns", "") {
 		c.initContainer(ctx, pod)
 	}
 }
+
+var aboutSize = regexp.MustCompile(`(?i)\b(cpu|memory|ephemeral-storage)\b`)
 
 type sizedTask struct {
 	Spec struct {
@@ -134,9 +154,23 @@ func (c *checker) initContainer(ctx context.Context, pod *corev1.Pod) {
 	prepare := *pod.Spec.Containers[0].DeepCopy()
 	prepare.Name, prepare.Resources = "prepare", corev1.ResourceRequirements{}
 	pod.Spec.InitContainers = []corev1.Container{prepare}
-	if refusal := c.dryRun(ctx, pod); refusal != nil {
-		c.judgePod("Tekton's init containers", refusal, Warn, "a container without resources is refused; add a LimitRange with defaults, or set Tekton's default-container-resource-requirements", "")
+	refusal := c.dryRun(ctx, pod)
+	if refusal == nil {
+		return
 	}
+	severity := Warn
+	if c.tektonMaySizeContainers(ctx) {
+		severity = Note
+	}
+	c.judgePod("Tekton's init containers", refusal, severity, "a container without resources is refused; add a LimitRange with defaults, or set Tekton's "+tektonSizes, "")
+}
+
+// tektonMaySizeContainers is also true if Tekton's defaults cannot be read.
+func (c *checker) tektonMaySizeContainers(ctx context.Context) bool {
+	return slices.ContainsFunc(tektonNamespaces, func(namespace string) bool {
+		defaults, err := kubeapi.Get[corev1.ConfigMap](ctx, c.client, kubeapi.ConfigMaps, namespace, "config-defaults")
+		return !apierrors.IsNotFound(err) && (err != nil || defaults.Data[tektonSizes] != "")
+	})
 }
 
 // dryRun returns the API server's answer to the creation of a pod.
@@ -168,12 +202,37 @@ func (c *checker) judgePod(name string, err error, severity Status, advice, fix 
 	switch {
 	case !refused || inconclusive:
 		c.add(Unknown, name, "not checked: "+text, "")
-	case strings.Contains(text, "exceeded quota"):
-		c.add(Warn, name, "the namespace's quota has no room for it now: "+text, "kubectl describe resourcequotas -n "+c.Namespace)
+	case exceedsWholeQuota(text):
+		c.add(Warn, name, "the namespace's quota is smaller than this pod: "+text, "kubectl describe resourcequotas -n "+c.Namespace)
+	case strings.Contains(text, "exceeded quota"): // as when a pool has all its instances
+		c.add(Note, name, "the namespace's quota has no room for it now: "+text, "kubectl describe resourcequotas -n "+c.Namespace)
 	case strings.Contains(text, "must specify"):
 		c.add(severity, name, "a quota requires a value that it does not set; add a LimitRange with defaults: "+text, "")
 	default:
 		c.add(severity, name, advice+": "+text, fix)
+	}
+	return false
+}
+
+// quotaRefusal is the message of the admission plugin ResourceQuota. Its lists have the same resources in the same order.
+var quotaRefusal = regexp.MustCompile(`exceeded quota: \S+, requested: (\S+), used: \S+, limited: (\S+)`)
+
+// exceedsWholeQuota reports whether a pod would also be refused in an empty namespace.
+func exceedsWholeQuota(refusal string) bool {
+	match := quotaRefusal.FindStringSubmatch(refusal)
+	if match == nil {
+		return false
+	}
+	requested, limited := strings.Split(match[1], ","), strings.Split(match[2], ",")
+	amount := func(entry string) *resource.Quantity {
+		_, text, _ := strings.Cut(entry, "=")
+		quantity, _ := resource.ParseQuantity(text) // the API server has printed it
+		return &quantity
+	}
+	for n := range min(len(requested), len(limited)) {
+		if amount(requested[n]).Cmp(*amount(limited[n])) > 0 {
+			return true
+		}
 	}
 	return false
 }
