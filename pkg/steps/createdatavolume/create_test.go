@@ -106,6 +106,7 @@ func TestTheDeadlineSaysWhatWasSeenLast(t *testing.T) {
 	}{
 		"a source in use":   {[]frame{{volume: "status: {phase: CloneScheduled}", warning: "CloneSourceInUse: pod x uses it"}}, "disk: CloneScheduled; the disk is not populated: CloneSourceInUse: pod x uses it; a pod still mounts the golden volume"},
 		"a quota":           {[]frame{{volume: "status: {phase: Pending}", warning: "ErrExceededQuota: exceeded quota: q"}}, "ErrExceededQuota: exceeded quota: q; raise the ResourceQuota"},
+		"a refused pod":     {[]frame{{volume: "status: {phase: CloneScheduled, conditions: [{type: Running, status: 'False', reason: ErrStartingPod, message: 'Error starting pod'}]}"}}, "Error starting pod; a LimitRange or another policy"},
 		"a stuck clone":     {[]frame{{volume: "status: {phase: CSICloneInProgress}", warning: "ProvisioningFailed: storage is full"}}, "disk: CSICloneInProgress; warning on PersistentVolumeClaim: ProvisioningFailed: storage is full"},
 		"no node":           {[]frame{{volume: "status: {phase: ImportScheduled, conditions: [{type: Running, status: 'False', reason: Unschedulable, message: 'Importer pod cannot be scheduled'}]}"}}, "Importer pod cannot be scheduled"},
 		"no CDI":            {nil, "not reconciled by CDI yet"},

@@ -32,6 +32,7 @@ var known = map[string]Trouble{
 	"ClaimLost":             {Code: step.ExitInfra, Grace: flap, Text: "the storage lost the volume"},
 	"Unschedulable":         {Code: step.ExitInfra, Grace: Forever, Text: "check the nodes' capacity and CDI's workload placement"},
 	"ErrExceededQuota":      {Code: step.ExitInfra, Grace: Forever, Text: "raise the ResourceQuota of the namespace, or lower maxSize of the pool"},
+	"ErrStartingPod":        {Code: step.ExitInfra, Grace: Forever, Text: "a LimitRange or another policy may refuse CDI's pod; the log of cdi-deployment has the cause"},
 	"CloneSourceInUse":      {Code: step.ExitInfra, Grace: Forever, Text: "a pod still mounts the golden volume: delete it"},
 }
 
