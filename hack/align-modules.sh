@@ -14,10 +14,13 @@ requirements() { sed -nE '/^(exclude|replace) /q; s/^(require |\t)([^ ]+) (v[^ ]
 # common joins two lists of MODULE@VERSION, and prints the second's entries for the modules in both.
 common() { join -t@ -o 2.1,2.2 "$1" "$2"; }
 
-# align DIRECTORY REFERENCE
+# OLM has Kubernetes' minor version, so it can share client-go and all that this imports. Its OpenTelemetry must be newer.
+clients='^(golang.org/x/|google.golang.org/|go.(yaml.in|uber.org)/|(sigs.)?k8s.io/[^@]*@v(0.0.0-|0.[1-9]|[1-9])|github.com/(prometheus|go-logr|spf13|go-openapi|fxamacker|antlr4-go|google)/)'
+
+# align DIRECTORY REFERENCE [PATTERN]
 align() {
   local wanted selected
-  wanted=$(common <(requirements "$1") <(requirements "$2") | grep -E "$libraries")
+  wanted=$(common <(requirements "$1") <(requirements "$2") | grep -E "${3:-$libraries}")
   while :; do
     awk '{ print "-require=" $0, "-dropexclude=" $0 }' <<<"$wanted" | xargs go -C "$1" mod edit
     selected=$(go -C "$1" list -mod=mod -m -f '{{.Path}}@{{.Version}}' all | sort -t@ -k1,1)
@@ -33,3 +36,4 @@ align etcd ../../..
 align node ../../..
 align ko ../../..
 align coredns kube
+align olm kube "$clients"

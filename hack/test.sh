@@ -11,7 +11,7 @@ source hack/test-env.sh
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults upgrade) ;;
-all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm conformance capi e2e plain install upgrade) ;;
+all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm conformance capi e2e plain install olm upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -40,6 +40,8 @@ slow_broker=(TestEveryDeniedWriteByType)
 slow_cli=(TestKilledRunLosesItsLease TestStatusWith5000Leases)
 slow_faults=('TestRealController*')
 [ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() slow_broker=() slow_cli=() slow_faults=()
+# Stage olm has these tests of test/install, whose helpers it needs.
+olm_tests=(TestOLM)
 
 # Stages that need no rig.
 
@@ -154,11 +156,15 @@ stage_plain() { only default_plain -count=1 -parallel 3 -tags integration,e2e ./
 reads_plain() { tested && deployed; }
 
 prepare_install() { hack/need.sh git; }
-stage_install() { go_test -count=1 -tags integration,e2e ./test/install; }
+stage_install() { except olm_tests -count=1 -tags integration,e2e ./test/install; }
 reads_install() {
-  tested && deployed && files 'docs/(quickstart.*|install|uninstall).md' LICENSE &&
+  tested && deployed && files 'docs/(quickstart.*|install|uninstall|security).md' LICENSE &&
     tree=HEAD shipped cmd internal pkg config tasks pipelines examples hack test/rig Makefile .ko.yaml 'go.(mod|sum)' # it also installs a clone
 }
+
+prepare_olm() { make -s -o rig-up rig-olm-prepare; }
+stage_olm() { only olm_tests -count=1 -tags integration,e2e ./test/install; }
+reads_olm() { tested && deployed && files 'docs/(quickstart.*|install|uninstall|security).md' LICENSE; }
 
 last_lines() { count_tests "$results/finished"; }
 

@@ -151,7 +151,7 @@ func enforced(t *testing.T) string {
 	t.Helper()
 	namespace := shared.Namespace(t, map[string]string{guestcluster.EnabledLabel: "true"})
 	probe := shared.Namespace(t, nil)
-	editor := user(t, "edit", probe)
+	editor := user(t, writer, probe)
 	eventually(t, "the policy to refuse an editor's claimRef", func(context.Context) (bool, error) {
 		return apierrors.IsForbidden(writes["claim an instance"].send(t, editor, probe)), nil
 	})
@@ -165,9 +165,8 @@ func TestOnlyTheControllerChangesClaims(t *testing.T) {
 		// status is set if RBAC lets the role write status subresources.
 		status, restores bool
 	}{
-		"edit":                         {client: user(t, "edit", namespace)},
-		"admin":                        {client: user(t, "admin", namespace)},
-		"admin of all namespaces":      {client: user(t, "admin", "")},
+		"writer":                       {client: user(t, writer, namespace)},
+		"writer of all namespaces":     {client: user(t, writer, "")},
 		"cluster-admin of a namespace": {client: user(t, "cluster-admin", namespace), status: true},
 		"cluster-admin":                {client: user(t, "cluster-admin", ""), status: true, restores: true},
 	} {

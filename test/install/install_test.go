@@ -19,6 +19,8 @@ const (
 	guestNamespaces = `NAME.*\ndefault .*\n(guestcluster-probe-.*\n)*kube-node-lease`
 	unprivileged    = "quickstart-unprivileged"
 	boundLease      = `first +Bound`
+	// resetRig is a maintainer's script that lacks its last word: whether the rig plays OpenShift.
+	resetRig = `"$RIG" exec -- hack/uninstall.sh --yes --purge; "$RIG" exec -- kubectl delete namespace ci clusters --ignore-not-found; "$RIG" openshift `
 )
 
 // user has one empty directory inside the rig's network.
@@ -28,17 +30,24 @@ type user struct {
 	dir string
 }
 
+func newUser(t *testing.T, rig *rigtest.Rig) user {
+	dir := t.TempDir()
+	return user{shell{t, []string{rig.Program(), "exec", "--", "env", "--chdir=" + dir}}, rig, dir}
+}
+
+// newMaintainer returns a shell in the repository, in which make release pushes to the rig and writes dist.
+func newMaintainer(t *testing.T, rig *rigtest.Rig, dist string) shell {
+	return inRepository(t, "--unset=KO_DOCKER_REPO", "RIG="+rig.Program(), "DIST="+dist)
+}
+
 func TestInstall(t *testing.T) {
 	rig, err := rigtest.Connect()
 	must(t, err)
 	dist := filepath.Join(t.TempDir(), "dist")
-	maintainer := func(t *testing.T) shell {
-		return inRepository(t, "--unset=KO_DOCKER_REPO", "RIG="+rig.Program(), "DIST="+dist)
-	}
-	const reset = `"$RIG" exec -- hack/uninstall.sh --yes --purge; "$RIG" exec -- kubectl delete namespace ci clusters --ignore-not-found; "$RIG" openshift `
+	maintainer := func(t *testing.T) shell { return newMaintainer(t, rig, dist) }
 	maintainer(t).run(`"$RIG" pods prepare`)
 	maintainer(t).run("make release VERSION=v0.1.0 PLATFORMS=linux/amd64")
-	t.Cleanup(func() { maintainer(t).run(reset + "yes") })
+	t.Cleanup(func() { maintainer(t).run(resetRig + "yes") })
 	t.Run("cluster-bootstrap", func(t *testing.T) { maintainer(t).runReleasedBootstrap() })
 	for _, c := range []struct {
 		name, openShift string
@@ -54,18 +63,17 @@ func TestInstall(t *testing.T) {
 		{"OpenShift and kubectl delete", "yes", func(u user) { u.withOnly(dist).recoverOnOpenShift() }},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			maintainer(t).run(reset + c.openShift)
-			dir := t.TempDir()
-			c.scenario(user{shell{t, []string{rig.Program(), "exec", "--", "env", "--chdir=" + dir}}, rig, dir})
+			maintainer(t).run(resetRig + c.openShift)
+			c.scenario(newUser(t, rig))
 		})
 	}
 }
 
 // withOnly leaves the user the files of a release, kubectl and a few standard programs.
-func (u user) withOnly(dist string) user {
+func (u user) withOnly(dist string, programs ...string) user {
 	must(u.t, os.CopyFS(u.dir, os.DirFS(dist)))
 	home, kubectl := u.t.TempDir(), strings.TrimSpace(u.run("command -v kubectl"))
-	path := onlyPrograms(u.t, kubectl, "bash", "cut", "sleep", "sha256sum", "mkdir", "tar", "gzip")
+	path := onlyPrograms(u.t, kubectl, append(programs, "bash", "cut", "sleep", "sha256sum", "mkdir", "tar", "gzip")...)
 	u.prefix = append(u.prefix, "HOME="+home, "PATH="+path+":"+home+"/.local/bin")
 	u.expect(1, "", "command -v go ko git")
 	return u

@@ -35,6 +35,10 @@ rig-capi: rig-hosts ## build Cluster API and clusterctl, and install them on the
 rig-capi-down: rig ## remove Cluster API from the rig
 	@$(RIG) capi down
 
+.PHONY: rig-olm-prepare
+rig-olm-prepare: rig-up
+	@$(RIG) olm prepare
+
 rig-down: rig ## stop the rig and remove its state
 	@$(RIG) down
 

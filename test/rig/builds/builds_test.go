@@ -10,7 +10,7 @@ import (
 func TestVersionsAreTheModules(t *testing.T) {
 	for module, version := range map[string]string{
 		"kube/go.mod k8s.io/kubernetes": KubeVersion, "kubevirt/go.mod kubevirt.io/kubevirt": KubeVirtVersion,
-		"clusterapi/go.mod " + ClusterAPIModule: ClusterAPIVersion,
+		"clusterapi/go.mod " + ClusterAPIModule: ClusterAPIVersion, "olm/go.mod " + registryModule: OPMVersion,
 	} {
 		file, name, _ := strings.Cut(module, " ")
 		text, err := os.ReadFile("../third_party/" + file)

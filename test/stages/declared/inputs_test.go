@@ -16,8 +16,9 @@ import (
 
 // unread has, by stage, prefixes of sources whose paths that stage does not read in the checkout.
 var unread = map[string][]string{
-	"faults":  {"test/compat/"}, // it only exports releases, as do the next two
+	"faults":  {"test/compat/"}, // it only exports releases, as do the next three
 	"install": {"test/compat/"},
+	"olm":     {"test/compat/"},
 	"upgrade": {"test/compat/metrics.go"},
 	"race":    {"test/rig/"},                                                     // it starts no server
 	"rig":     {"test/demo/", "test/rigtest/", "test/stages/", "test/rig/node/"}, // the demo does not run, and the others name fixtures

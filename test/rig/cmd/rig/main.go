@@ -42,6 +42,7 @@ const usage = `usage: rig COMMAND
   hosts exec N... -- COMMAND...  run a command on test hosts as root
   pods build|prepare          build the stand-in for kindest/node, also serve it
   capi prepare|up|down        build Cluster API and clusterctl, also install it, remove it
+  olm prepare|up|down         build the Operator Lifecycle Manager and opm, also install it, remove it with all operators
   node                        instead of up: only containerd and a kubelet with one pod; test hosts can boot
   controlplane up|down --dir D  an API server alone, on loopback`
 
@@ -102,6 +103,8 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		return r.pods(ctx, args)
 	case "capi":
 		return r.clusterAPI(ctx, args)
+	case "olm":
+		return r.olm(ctx, args)
 	case "status":
 		return r.status(ctx)
 	case "down":
