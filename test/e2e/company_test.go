@@ -67,7 +67,7 @@ func TestCompanyPolicies(t *testing.T) {
 				checkPrints(t, plugin, ns, "fail     LimitRanges for type "+pool.kind, "fail     Pool company: LimitRangeExceeded", "LimitRange company")
 				noError(t, rig.ApplyText(ctx, "", companyPolicies(t, ns, pool.maximum)))
 			}
-			checkPrints(t, plugin, ns, "pass     Step pod of type "+pool.kind, " 0 fail")
+			checkPrints(t, plugin, ns, "pass     Step pod of type "+pool.kind, "pass     Pool company")
 
 			run := runPipeline(t, ci, pool.kind, strings.NewReplacer("RUN", pool.kind, "POOLS", ns, "IMAGE", rigtest.PlaceholderImage).Replace(companyRun))
 			if pool.kind == "pod" {

@@ -17,6 +17,7 @@ func (d Describer) keptLog(parent *Node, f *v1alpha1.FailureStatus) {
 		return
 	}
 	n := parent.child("Step", parent.Namespace, f.Step, "Failed")
+	n.kept = true
 	n.detail("Log kept from", "PipelineRun "+f.Run+", task "+f.Task)
 	lines := strings.Split(f.LogTail, "\n")
 	for _, line := range lines[max(0, int64(len(lines))-d.Tail):] {

@@ -24,6 +24,9 @@ type Node struct {
 	Log       []string `json:"log,omitempty"`
 	Unread    []string `json:"unread,omitempty"`
 	Children  []*Node  `json:"children,omitempty"`
+
+	// kept marks the log of an instance's step that has outlived its run.
+	kept bool
 }
 
 // Detail is a field or a condition.
@@ -73,7 +76,7 @@ func (n *Node) failed(err error) bool {
 // EditMessages edits the text that is about the management cluster. It skips what the steps of a run wrote,
 // which may be about the leased cluster, unless the run prepares a bundle.
 func (n *Node) EditMessages(edit func(string) string) {
-	if (n.Kind == "PipelineRun" || n.Kind == "Step") && n.Namespace != guestcluster.BundleNamespace {
+	if n.kept || (n.Kind == "PipelineRun" && n.Namespace != guestcluster.BundleNamespace) {
 		return
 	}
 	for i, d := range n.Details {
