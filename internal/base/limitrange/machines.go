@@ -2,13 +2,15 @@ package limitrange
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"strings"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 )
 
-// FitNode fits the only container of a node's pod. It lowers no value: the error names a maximum that is too low.
+// FitNode fits the only container of a node's pod. It lowers no value: the error names each resource whose maximum is too low.
 func (s Set) FitNode(node *corev1.ResourceRequirements) error {
 	var errs []error
 	for _, name := range fitted {
@@ -22,7 +24,21 @@ func (s Set) FitNode(node *corev1.ResourceRequirements) error {
 		errs = append(errs, r.holds("a node", limit))
 		store(node, name, max(valueOf(node.Requests, name), r.leastRequest(limit)), limit)
 	}
-	return cmp.Or(errs...)
+	return Join(errs...)
+}
+
+// Join returns the errors that are not nil as one line, which suits the message of a condition.
+func Join(errs ...error) error {
+	var texts []string
+	for _, err := range errs {
+		if err != nil {
+			texts = append(texts, err.Error())
+		}
+	}
+	if len(texts) == 0 {
+		return nil
+	}
+	return errors.New(strings.Join(texts, "; "))
 }
 
 // VM is the size of a virtual machine. CPURequest is optional.
@@ -57,7 +73,7 @@ func memoryOverhead(cores int32, memory int64) int64 {
 	return (memory/512/mebibyte + 260 + 8*int64(cores)) * mebibyte
 }
 
-// FitVM fits the pod that KubeVirt creates for a VM. The error names a maximum that is too low.
+// FitVM fits the pod that KubeVirt creates for a VM. The error names each resource whose maximum is too low.
 // KubeVirt sets no limits, so a default limit would throttle the VM or be less than its request.
 // It takes a limit for the request too, so each limit comes with a request.
 func (s Set) FitVM(vm VM) (FittedVM, error) {
@@ -69,7 +85,7 @@ func (s Set) FitVM(vm VM) (FittedVM, error) {
 	if request := storage.leastRequest(storage.defaultLimit); request > launcherStorage {
 		store(&fit.Resources, storage.name, request-launcherStorage, 0)
 	}
-	return fit, cmp.Or(s.fitVMCPU(vm, &fit.Resources), s.fitVMMemory(vm, &fit.Resources))
+	return fit, Join(s.fitVMCPU(vm, &fit.Resources), s.fitVMMemory(vm, &fit.Resources))
 }
 
 func (s Set) fitVMCPU(vm VM, domain *corev1.ResourceRequirements) error {

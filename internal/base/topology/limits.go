@@ -26,12 +26,15 @@ func podFits(t *v1alpha1.ClusterTemplate, limits limitrange.Set) error {
 func crcFits(t *v1alpha1.ClusterTemplate, limits limitrange.Set) error {
 	memory, disk := cmp.Or(t.Memory, new(resource.MustParse(DefaultVMMemory))), cmp.Or(t.RootVolumeSize, new(resource.MustParse(DefaultCRCDisk)))
 	_, err := limits.FitVM(limitrange.VM{Cores: cmp.Or(t.Cores, DefaultVMCores), Memory: *memory, CPURequest: t.VMCPURequest})
-	return cmp.Or(explainLimit(err, "template.cores or template.memory"), explainLimit(limits.AllowsClaim("a VM's disk", *disk), "template.rootVolumeSize"))
+	return limitrange.Join(
+		explainLimit(err, "template.cores or template.memory"),
+		explainLimit(limits.AllowsClaim("a VM's disk", *disk), "template.rootVolumeSize; CDI can add 6% to that size"),
+	)
 }
 
 func explainLimit(err error, fields string) error {
 	if err == nil {
 		return nil
 	}
-	return fmt.Errorf("%w: change that limit, or %s", err, fields)
+	return fmt.Errorf("%w: change the LimitRange, or %s", err, fields)
 }
