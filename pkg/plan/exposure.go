@@ -30,7 +30,7 @@ func ExposureConflict(exposure v1alpha1.ExposureType, t *v1alpha1.ClusterTemplat
 	case restricted && exposure == v1alpha1.ExposureExternal:
 		return "template.allowedSourceRanges has no effect with exposure External: remove it, and restrict access in the provisioning Pipeline"
 	case restricted && exposure != v1alpha1.ExposureLoadBalancer:
-		return fmt.Sprintf("template.allowedSourceRanges cannot be enforced with exposure %s: remove it, or set template.exposure.type to LoadBalancer", exposure)
+		return fmt.Sprintf("template.allowedSourceRanges cannot be enforced with exposure %s: set template.exposure.type to Route or LoadBalancer, or remove the ranges", exposure)
 	case t.AppsRoutes != "":
 		return fmt.Sprintf("template.appsRoutes cannot be used with exposure %s: remove it, or set template.exposure.type to Route", exposure)
 	case exposure == v1alpha1.ExposureClusterIP && NodesUseEndpoint(t.Host):

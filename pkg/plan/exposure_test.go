@@ -37,6 +37,13 @@ func TestExposureHonoursOrRefusesEverySetting(t *testing.T) {
 	}
 }
 
+func TestExposureConflictNamesBothTypesForSourceRanges(t *testing.T) {
+	got := ExposureConflict(v1alpha1.ExposureClusterIP, &v1alpha1.ClusterTemplate{AllowedSourceRanges: []string{"192.0.2.0/24"}})
+	if !strings.Contains(got, "Route or LoadBalancer") {
+		t.Errorf("got %q", got)
+	}
+}
+
 func TestExposureAddress(t *testing.T) {
 	for want, addresses := range map[string][]string{
 		"":              {"", "nodes.example.com", "192.0.2.7", "fd00::7"},
