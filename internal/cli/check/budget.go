@@ -19,6 +19,9 @@ func (c *checker) budget(ctx context.Context, pools []v1alpha1.ClusterPool) {
 		return
 	}
 	for _, q := range quotas.Items {
+		for _, pool := range pools {
+			c.quotaHolds(q, pool)
+		}
 		if keys := plan.UnknownBudgetKeys(q); len(keys) > 0 {
 			c.add(Warn, "ResourceQuota "+q.Name, fmt.Sprintf("%s limits nothing; a budget has the keys %v", strings.Join(keys, ", "), plan.BudgetKeys()),
 				"kubectl edit resourcequota "+q.Name+" -n "+c.Namespace)

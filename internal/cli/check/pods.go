@@ -85,6 +85,13 @@ func (c *checker) size(ctx context.Context, spec v1alpha1.ClusterPoolSpec, limit
 		c.add(Warn, "LimitRanges for CDI", "they refuse the pods that fill a VM's disk; change them, or set spec.config.podResourceRequirements of the CDI object, "+
 			"or spec.resourceRequirements.storageWorkloads of HyperConverged", fix)
 	}
+	if spec.Type == v1alpha1.TypeCRC {
+		// CDI's default overhead of a file system.
+		claim := resource.NewQuantity(topology.SizeOf(spec.Type, &spec.Template).Storage*106/100>>20<<20, resource.BinarySI)
+		if err := limits.AllowsClaim("a VM's disk on a file system", *claim); err != nil {
+			c.add(Warn, "LimitRanges for disks", err.Error(), fix)
+		}
+	}
 	if spec.Type == v1alpha1.TypePod {
 		node := nodePod(&spec.Template, limits)
 		if disk, limited := node.Spec.Containers[0].Resources.Limits[corev1.ResourceEphemeralStorage]; limited {

@@ -6,8 +6,10 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"opdev.io/guestcluster/internal/base/limitrange"
+	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -30,10 +32,12 @@ func sized(cpuRequest, memoryRequest, cpuLimit, memoryLimit string) corev1.Resou
 	}
 }
 
-func trialPod(template *v1alpha1.ChildTemplate, managedBy string, spec corev1.PodSpec) *corev1.Pod {
+// trialPod has an owner, because policies often refuse a pod without one.
+func trialPod(template *v1alpha1.ChildTemplate, labels map[string]string, owner schema.GroupVersionKind, spec corev1.PodSpec) *corev1.Pod {
+	reference := metav1.OwnerReference{APIVersion: owner.GroupVersion().String(), Kind: owner.Kind, Name: trialName, UID: trialName, Controller: new(true)}
 	return &corev1.Pod{
 		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
-		ObjectMeta: template.Meta(metav1.ObjectMeta{Name: trialName, Labels: map[string]string{guestcluster.ManagedByLabel: managedBy}}),
+		ObjectMeta: template.Meta(metav1.ObjectMeta{Name: trialName, Labels: labels, OwnerReferences: []metav1.OwnerReference{reference}}),
 		Spec:       spec,
 	}
 }
@@ -46,7 +50,11 @@ func typicalStep(image string, template *v1alpha1.ChildTemplate, limits limitran
 }
 
 func stepPod(image string, resources corev1.ResourceRequirements, template *v1alpha1.ChildTemplate) *corev1.Pod {
-	pod := trialPod(template, "tekton-pipelines", corev1.PodSpec{
+	labels := map[string]string{guestcluster.ManagedByLabel: "tekton-pipelines"}
+	for _, key := range []string{"pipeline", "pipelineRun", "pipelineTask", "taskRun"} {
+		labels["tekton.dev/"+key] = trialName
+	}
+	pod := trialPod(template, labels, kubeapi.TaskRuns.GroupVersion().WithKind("TaskRun"), corev1.PodSpec{
 		RestartPolicy:   corev1.RestartPolicyNever,
 		SecurityContext: &corev1.PodSecurityContext{SeccompProfile: &corev1.SeccompProfile{Type: corev1.SeccompProfileTypeRuntimeDefault}},
 		Containers: []corev1.Container{{
@@ -74,7 +82,8 @@ func stepPod(image string, resources corev1.ResourceRequirements, template *v1al
 func nodePod(t *v1alpha1.ClusterTemplate, limits limitrange.Set) *corev1.Pod {
 	t = t.DeepCopy()
 	t.Pod = cmp.Or(t.Pod, &v1alpha1.PodTemplate{Image: trialNodeImage})
-	pod := trialPod(t.Children(), guestcluster.ManagedBy, podnode.Spec(podjob.New(t), 0))
+	labels := map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy, guestcluster.InstanceLabel: trialName, guestcluster.NodeLabel: "0"}
+	pod := trialPod(t.Children(), labels, v1alpha1.SchemeGroupVersion.WithKind("ClusterInstance"), podnode.Spec(podjob.New(t), 0))
 	podnode.Place(&pod.Spec, t)
 	_ = limits.FitNode(&pod.Spec.Containers[0].Resources) // size reports a maximum that is too low
 	return pod

@@ -110,9 +110,11 @@ func (in Installer) changes(ctx context.Context, request Request) (changes []cha
 		return changes, fmt.Errorf("%w; install Tekton Pipelines and run init again", err)
 	}
 	catalog, err := ReadCatalog(ctx, in.REST)
-	limits, _ := LimitRanges(ctx, in.REST, request.CI) // check reports Tasks that do not fit
+	// If these cannot be read, check reports the Tasks that do not fit.
+	limits, _ := LimitRanges(ctx, in.REST, request.CI)
+	quotas, _ := kubeapi.List[corev1.ResourceQuota](ctx, in.REST, kubeapi.Quotas, request.CI, "")
 	for _, task := range catalog.Tasks {
-		err = errors.Join(err, fitTask(task, limits))
+		err = errors.Join(err, fitTask(task, limits, requiresCPU(quotas.Items, limits)))
 		changes = append(changes, installTask(request.CI, task))
 	}
 	return changes, err

@@ -37,12 +37,15 @@ func TestCheckFindsPolicies(t *testing.T) {
 	for _, name := range []string{"LimitRanges for type pod", "Node pod", "Step pod of type pod"} {
 		f.becomes("-n $NS", name, check.Pass)
 	}
+	f.apply("apiVersion: v1, kind: LimitRange, metadata: {name: claims, namespace: $NS}, spec: {limits: [{type: PersistentVolumeClaim, max: {storage: 80Gi}}]}", "")
+	f.becomes("-n $NS --type crc", "LimitRanges for disks", check.Warn, "the maximum is 80Gi")
 	f.becomes("-n $NS --type crc", "LimitRanges for CDI", check.Warn, "podResourceRequirements")
 	f.becomes("-n $NS --type crc", "Dry run of pods", check.Note, "^not tried for type crc: the pods of KubeVirt")
 
 	f.apply(`apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicy, metadata: {name: $NS}, spec: {
  matchConstraints: {namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: $NS}}, resourceRules: [{apiGroups: [""], apiVersions: [v1], operations: [CREATE], resources: [pods]}]},
- validations: [{expression: "'team' in object.metadata.labels", message: each pod needs a team}]}`, "")
+ validations: [{expression: "'team' in object.metadata.labels", message: each pod needs a team},
+  {expression: has(object.metadata.ownerReferences), message: each pod needs an owner}]}`, "")
 	f.apply("apiVersion: admissionregistration.k8s.io/v1, kind: ValidatingAdmissionPolicyBinding, metadata: {name: $NS}, spec: {policyName: $NS, validationActions: [Deny]}", "")
 	f.becomes("-n $NS", "Node pod", check.Fail, "template.labels", "each pod needs a team")
 	f.becomes("-n $NS", "Step pod of type pod", check.Fail, "each pod needs a team")
@@ -62,6 +65,10 @@ func TestCheckFindsAQuotaWithoutDefaults(t *testing.T) {
 	}
 	f.becomes("-n $NS", "Tekton's init containers", check.Warn, "LimitRange with defaults", "limits.cpu")
 	f.becomes("-n $CI", "Pod of Task acquire-cluster", check.Warn, "LimitRange with defaults", "limits.cpu")
+	f.run(0, "init --ci $CI")
+	f.becomes("-n $CI", "Pod of Task acquire-cluster", check.Pass)
+	f.pool("pods", "type: pod, template: {pod: {image: example.org/node, workers: 1}}", "")
+	f.becomes("-n $NS", "Quota for pods", check.Warn, "one cluster needs 4 of limits.cpu, and ResourceQuota q allows 2")
 }
 
 func TestInitFitsTheTasks(t *testing.T) {
