@@ -7,9 +7,10 @@ source hack/inputs.sh
 source hack/records.sh
 
 # go_test ARGS... runs go test for the current stage and fails if no test ran. make verify runs go vet.
+# A second go_test of one stage sets half, to keep its results apart.
 go_test() {
-  "$gotestsum" --format pkgname --format-hide-empty-pkg --jsonfile "$results/$stage.json" -- -vet=off -timeout 90m "$@" || return
-  grep -q '"Test":' "$results/$stage.json" || { echo "test: stage $stage ran no test: correct hack/test.sh" >&2; return 1; }
+  "$gotestsum" --format pkgname --format-hide-empty-pkg --jsonfile "$results/$stage${half:-}.json" -- -vet=off -timeout 90m "$@" || return
+  grep -q '"Test":' "$results/$stage${half:-}.json" || { echo "test: stage $stage ran no test: correct hack/test.sh" >&2; return 1; }
 }
 
 # only LIST ARGS... runs the tests that array LIST names, or all if it is empty.

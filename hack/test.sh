@@ -87,11 +87,18 @@ stage_faults() {
 }
 reads_faults() { tested && control_plane && manifests && built ./cmd/controller && files 'pkg/steps/.*/testdata'; }
 
-prepare_race() { hack/need.sh gcc /usr/include/stdlib.h:libc6-dev; }
+# The compilation comes first, so that the stage's two processes share it.
+prepare_race() { hack/need.sh gcc /usr/include/stdlib.h:libc6-dev && CGO_ENABLED=1 go build -race ./pkg/reconciler/... ./test/internal/broker ./test/internal/memoryapi; }
 stage_race() {
-  local not_race=(TestMemory) # the detector's own memory would count against its limit
   # On several threads, the timers of a synctest bubble share the detector's state and crash it: https://go.dev/issue/78156
-  CGO_ENABLED=1 GOGC=100 PATIENCE=10m except not_race -race -cpu 1 -count=1 -parallel 4 -timeout 40m ./pkg/reconciler/... ./internal/... ./test/broker
+  local flags=(-race -cpu 1 -count=1 -parallel 4) code=0
+  local elsewhere=('TestFaultAt*' TestMemory) # the detector's own memory would count against that test's limit
+  local -x CGO_ENABLED=1 GOGC=100 PATIENCE=10m
+  half=.faults go_test "${flags[@]}" -run '^TestFaultAt' ./test/broker &
+  except elsewhere "${flags[@]}" ./test/broker ./pkg/reconciler/... ./internal/... || code=1
+  wait $! || code=1
+  [ ! -f "$results/race.faults.json" ] || cat "$results/race.faults.json" >>"$results/race.json"
+  return "$code"
 }
 reads_race() { tested && manifests && shipped pkg internal cmd && files 'pkg/steps/.*/testdata'; }
 
