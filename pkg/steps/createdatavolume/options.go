@@ -38,8 +38,14 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.SourceNamespace, "source-namespace", "", "namespace of the golden volume")
 	flags.StringVar(&o.SourceVolume, "source-volume", "", "golden volume to clone")
 	flags.StringVar(&o.SourceURL, "source-url", "", "disk image to import instead")
-	flags.StringVar(&o.SourceCA, "source-ca", "", "ConfigMap with the certificates that the import trusts")
-	flags.StringVar(&o.SourceLogin, "source-login", "", "Secret with the login of the import")
+	step.OptionalFunc(flags, "source-ca", "ConfigMap with the certificates that the import trusts", func(value string) error {
+		o.SourceCA = value
+		return nil
+	})
+	step.OptionalFunc(flags, "source-login", "Secret with the login of the import", func(value string) error {
+		o.SourceLogin = value
+		return nil
+	})
 	flags.StringVar(&o.Size, "size", "", "size of the disk")
 	flags.StringVar(&o.StorageClass, "storage-class", "", "StorageClass of the disk")
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long to wait until the disk is usable")

@@ -58,7 +58,10 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.StorageClass, "storage-class", "", "StorageClass of etcd")
 	flags.StringVar(&o.ClusterNetwork, "cluster-network", "", "network of the guest's pods")
 	flags.StringVar(&o.ServiceNetwork, "service-network", "", "network of the guest's Services")
-	flags.StringVar(&o.APIPublishing, "api-publishing", "", "how nodes reach the API: LoadBalancer (default) or NodePort")
+	step.OptionalFunc(flags, "api-publishing", "how nodes reach the API: LoadBalancer (default) or NodePort", func(value string) error {
+		o.APIPublishing = value
+		return nil
+	})
 	flags.DurationVar(&o.Timeout, "timeout", 0, "how long to wait for the control plane")
 	step.BindFailure(flags)
 }
