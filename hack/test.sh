@@ -95,8 +95,9 @@ stage_race() {
   local elsewhere=('TestFaultAt*' TestMemory) # the detector's own memory would count against that test's limit
   local -x CGO_ENABLED=1 GOGC=100 PATIENCE=10m
   half=.faults go_test "${flags[@]}" -run '^TestFaultAt' ./test/broker &
+  local faults=$! # except starts further processes
   except elsewhere "${flags[@]}" ./test/broker ./pkg/reconciler/... ./internal/... || code=1
-  wait $! || code=1
+  wait "$faults" || code=1
   [ ! -f "$results/race.faults.json" ] || cat "$results/race.faults.json" >>"$results/race.json"
   return "$code"
 }
