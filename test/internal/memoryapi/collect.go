@@ -27,16 +27,15 @@ func (a *API) collect() {
 	all := map[types.UID]*revision{}
 	for _, objects := range a.live {
 		for _, object := range objects {
-			all[object.GetUID()] = object
+			all[object.uid] = object
 		}
 	}
 	for _, object := range all {
-		owners := object.GetOwnerReferences()
-		owned := slices.ContainsFunc(owners, func(ref metav1.OwnerReference) bool {
+		owned := slices.ContainsFunc(object.owners, func(ref metav1.OwnerReference) bool {
 			owner := all[ref.UID]
-			return owner != nil && slices.Contains([]string{"", object.GetNamespace()}, owner.GetNamespace())
+			return owner != nil && slices.Contains([]string{"", object.namespace}, owner.namespace)
 		})
-		if orphan := len(owners) > 0 && !owned; orphan || a.namespaceIsMissing(object.GetNamespace()) {
+		if orphan := len(object.owners) > 0 && !owned; orphan || a.namespaceIsMissing(object.namespace) {
 			a.remove(object)
 		}
 	}

@@ -31,6 +31,10 @@ type revision struct {
 	event watch.EventType
 	// previous is nil for the object's first revision.
 	previous *revision
+	// uid, namespace and owners are read once, because each pass of the garbage collector needs those of all objects.
+	uid       types.UID
+	namespace string
+	owners    []metav1.OwnerReference
 }
 
 type key struct{ namespace, name string }
@@ -216,7 +220,7 @@ func (a *API) remove(old *revision) []byte {
 
 func (a *API) store(k *kind, event watch.EventType, object *unstructured.Unstructured, previous *revision) []byte {
 	object.SetResourceVersion(strconv.Itoa(len(a.log) + 1))
-	r := &revision{object, encode(object), k, event, previous}
+	r := &revision{object, encode(object), k, event, previous, object.GetUID(), object.GetNamespace(), object.GetOwnerReferences()}
 	a.log = append(a.log, r)
 	if a.live[k] == nil {
 		a.live[k] = objects{}
@@ -226,7 +230,7 @@ func (a *API) store(k *kind, event watch.EventType, object *unstructured.Unstruc
 		close(watchers)
 		delete(a.changed, k)
 	}
-	if event == watch.Deleted || len(object.GetOwnerReferences()) > 0 {
+	if event == watch.Deleted || len(r.owners) > 0 {
 		a.collectSoon()
 	}
 	return r.json
