@@ -104,6 +104,11 @@ bench-growth: ## compare the controller's costs for 100 and 1,000 Hosts, and for
 	@set -o pipefail; SIZE="$(SIZE)" ROUNDS="$(ROUNDS)" PROFILES="$(abspath $(PROFILES))" \
 		go test $(INTEGRATION) -run '^$$' -bench 'Growth/$(CASE)' -benchtime 1x -timeout 3h ./test/growth | $(FIGURES)
 
+.PHONY: bench-queue
+bench-queue: ## play 20 working days under a budget on virtual time, and measure waits and waste; DAYS=2 plays fewer, SEED=N only that day
+	@set -o pipefail; GOGC=400 go test -C test/internal/queue -vet=off -run '^TestDays$$' -timeout 0 \
+		-bench-queue -days "$(or $(DAYS),0)" -seed "$(or $(SEED),0)" | $(FIGURES)
+
 bench-bundle: ## benchmark bundle preparation against curl, sha256sum, tar and qemu-img
 	@hack/need.sh curl zstd qemu-img:qemu-utils
 	@set -o pipefail; SIZES="$(SIZES)" go test $(INTEGRATION) -run '^$$' -bench Bundle -benchtime 1x -timeout 60m ./pkg/steps/fetchbundle | $(FIGURES)

@@ -29,6 +29,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/instance"
+	"opdev.io/guestcluster/pkg/reconciler/probe"
 	"opdev.io/guestcluster/test/internal/server"
 )
 
@@ -43,6 +44,8 @@ type SetOptions struct {
 	Wrap func(http.RoundTripper) http.RoundTripper
 	// Guests answer probes; nil means that nobody does.
 	Guests *Guests
+	// NewProber replaces the probes, and with them their TLS handshakes.
+	NewProber func(ctx context.Context, notify func(types.NamespacedName)) probe.Prober
 	// Clock that all reconcilers decide by; nil gives them the clocks of the product.
 	Clock clock.Clock
 	// SweepDryRun makes the sweep only report.
@@ -107,7 +110,7 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 		ctx = injection.WithNamespaceScope(ctx, o.Namespace)
 	}
 	settings := wiring.Settings{
-		Instances:   instance.Config{IngressDomain: Domain},
+		Instances:   instance.Config{IngressDomain: Domain, NewProber: o.NewProber},
 		PullSecrets: o.PullSecrets, SweepDryRun: o.SweepDryRun, ServerClock: o.Clock,
 	}
 	if o.Guests != nil {

@@ -1,0 +1,130 @@
+package queue
+
+import (
+	"time"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const (
+	// interval is the time between two snapshots.
+	interval = 5 * time.Second
+	// deadlockAfter is how long a circle may last. It leaves time to delete spares, or to fail one of the leases.
+	deadlockAfter = 3 * time.Minute
+	// starvedAfter is how long a lease may be neglected in all. It exceeds the slowest provisioning, an hour's TTL and
+	// a deletion together, so that emptying the budget of such leases once for a large one starves no other.
+	starvedAfter = 75 * time.Minute
+)
+
+// wait is the outcome of one lease.
+type wait struct {
+	job string
+	// took is the acquire timeout if the lease failed.
+	took time.Duration
+	// cutShort is set if its pool granted less than its TTL.
+	failed, cutShort bool
+}
+
+// waitOf reads a lease that has stopped waiting.
+func waitOf(job string, l *v1alpha1.ClusterLease) wait {
+	if l.Status.BoundTime == nil {
+		return wait{job: job, took: l.Spec.AcquireTimeout.Duration.Duration, failed: true}
+	}
+	w := wait{job: job, took: l.Status.BoundTime.Sub(l.CreationTimestamp.Time)}
+	if asked, granted := l.Spec.TTL, l.Status.EffectiveTTL; asked != nil && granted != nil {
+		w.cutShort = granted.Duration.Duration < asked.Duration.Duration
+	}
+	return w
+}
+
+// figures are the measurements of one or more days.
+type figures struct {
+	days  int
+	waits []wait
+	// These add up cores over the snapshots of the working hours. excess is what the clusters had beyond the budget.
+	budget, used, idle, excess          int
+	sparesDestroyed, deadlocks, starved int
+}
+
+func (f *figures) add(other figures) {
+	f.days += other.days
+	f.waits = append(f.waits, other.waits...)
+	f.budget += other.budget
+	f.used += other.used
+	f.idle += other.idle
+	f.excess += other.excess
+	f.sparesDestroyed += other.sparesDestroyed
+	f.deadlocks += other.deadlocks
+	f.starved += other.starved
+}
+
+// tally measures one day. Its maps are by lease.
+type tally struct {
+	figures
+	opens     time.Time
+	neglected map[string]time.Duration
+	// inCircle has the time since which each member of the present circle has been in it.
+	inCircle map[string]time.Time
+	// deadlocked are the members of all counted circles.
+	deadlocked map[string]bool
+}
+
+func newTally(opens time.Time) *tally {
+	return &tally{figures: figures{days: 1}, opens: opens, neglected: map[string]time.Duration{}, deadlocked: map[string]bool{}}
+}
+
+func (t *tally) isOpen(now time.Time) bool {
+	return !now.Before(t.opens) && now.Before(t.opens.Add(workingHours))
+}
+
+// see takes a snapshot to stand for one interval.
+func (t *tally) see(s snapshot) {
+	d := demandOf(s)
+	if t.isOpen(s.now) {
+		t.budget += s.budget
+		t.used += s.cores()
+		t.idle += d.idle()
+		t.excess += max(s.cores()-s.budget, 0)
+	}
+	for _, name := range d.neglected() {
+		if t.neglected[name] == starvedAfter {
+			t.starved++
+		}
+		t.neglected[name] += interval
+	}
+	t.seeCircle(d.circle(), s.now)
+}
+
+// seeCircle counts one deadlock for a circle, although runs may join and leave it.
+func (t *tally) seeCircle(members []lease, now time.Time) {
+	since, counted := map[string]time.Time{}, false
+	for _, l := range members {
+		since[l.name] = now
+		if earlier, found := t.inCircle[l.name]; found {
+			since[l.name] = earlier
+		}
+		counted = counted || t.deadlocked[l.name]
+	}
+	t.inCircle = since
+	for name, began := range since {
+		if now.Sub(began) <= deadlockAfter {
+			continue
+		}
+		if !counted {
+			t.deadlocks++
+		}
+		t.deadlocked[name], counted = true, true
+	}
+}
+
+// seeInstance counts a cluster that is deleted before it has failed or served a lease. after is nil if the instance is gone.
+func (t *tally) seeInstance(before, after *v1alpha1.ClusterInstance, now time.Time) {
+	if before == nil || !t.isOpen(now) {
+		return
+	}
+	unused := stageOf(before) == spare || stageOf(before) == provisioning
+	deleted := after == nil || after.DeletionTimestamp != nil
+	if unused && deleted {
+		t.sparesDestroyed++
+	}
+}
