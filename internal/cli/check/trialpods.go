@@ -65,15 +65,8 @@ func stepPod(image string, resources corev1.ResourceRequirements, template *v1al
 			},
 		}},
 	})
-	if template == nil || template.StepPlacement == nil {
-		return pod
-	}
-	pod.Spec.NodeSelector = map[string]string{}
-	for key, value := range template.StepPlacement.NodeSelector {
-		pod.Spec.NodeSelector[key] = string(value)
-	}
-	for _, toleration := range template.StepPlacement.Tolerations {
-		pod.Spec.Tolerations = append(pod.Spec.Tolerations, corev1.Toleration(toleration))
+	if template != nil && template.StepPlacement != nil {
+		podnode.Schedule(&pod.Spec, *template.StepPlacement)
 	}
 	return pod
 }

@@ -17,11 +17,16 @@ func Place(spec *corev1.PodSpec, t *v1alpha1.ClusterTemplate) {
 	if ref := t.PullSecretRef; ref != nil {
 		spec.ImagePullSecrets = []corev1.LocalObjectReference{{Name: ref.Name}}
 	}
+	Schedule(spec, v1alpha1.Placement{NodeSelector: t.VMNodeSelector, Tolerations: t.VMTolerations})
+}
+
+// Schedule gives a pod the node selector and the tolerations of a placement.
+func Schedule(spec *corev1.PodSpec, p v1alpha1.Placement) {
 	spec.NodeSelector = map[string]string{}
-	for key, value := range t.VMNodeSelector {
+	for key, value := range p.NodeSelector {
 		spec.NodeSelector[key] = string(value)
 	}
-	for _, given := range t.VMTolerations {
+	for _, given := range p.Tolerations {
 		spec.Tolerations = append(spec.Tolerations, corev1.Toleration(given))
 	}
 }
