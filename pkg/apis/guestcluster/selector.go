@@ -14,3 +14,6 @@ const (
 	// PoolDistributionLabel is the distribution of its clusters: openshift, okd or kubernetes.
 	PoolDistributionLabel = GroupName + "/distribution"
 )
+
+// PoolLabelsAnnotation is on a pool's instance. It has the last labels that the pool had while the instance was current.
+const PoolLabelsAnnotation = GroupName + "/pool-labels"

@@ -6,4 +6,6 @@ const (
 	ReasonWaitingForBudget Reason = "WaitingForBudget"
 	// ReasonBudgetReserved is on an instance that counts against the budget and is about to start.
 	ReasonBudgetReserved Reason = "BudgetReserved"
+	// ReasonBudgetTooSmall is on a pool of which one instance needs more than the whole budget.
+	ReasonBudgetTooSmall Reason = "BudgetTooSmall"
 )

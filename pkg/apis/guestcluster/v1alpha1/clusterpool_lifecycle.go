@@ -37,7 +37,7 @@ func (p *ClusterPool) MarkCurrent(v Verdict) { p.mark(ConditionAllInstancesCurre
 
 // MarkReady derives condition Ready: the first of ProvisioningAllowed and
 // ProvisioningHealthy that is False gives its reason; a paused pool says so, and
-// one whose last instance failed.
+// one whose last instance failed. A budget that is too small makes it False, and an invalid schedule gives its reason.
 func (p *ClusterPool) MarkReady() {
 	p.Status.ObservedGeneration = p.Generation
 	for _, kind := range []string{ConditionProvisioningAllowed, ConditionProvisioningHealthy} {
@@ -46,10 +46,17 @@ func (p *ClusterPool) MarkReady() {
 			return
 		}
 	}
+	if c := meta.FindStatusCondition(p.Status.Conditions, ConditionCapacityAvailable); c != nil && c.Reason == string(ReasonBudgetTooSmall) {
+		p.mark(ConditionReady, Verdict{Reason: ReasonBudgetTooSmall, Message: c.Message})
+		return
+	}
 	v := Verdict{OK: true, Reason: ReasonPoolReady}
+	schedules := meta.FindStatusCondition(p.Status.Conditions, ConditionSchedulesValid)
 	switch last := p.Status.LastFailure; {
 	case p.Spec.Paused:
 		v = Verdict{OK: true, Reason: ReasonPaused, Message: "spec.paused is true: no instance is created or scaled down"}
+	case schedules != nil && schedules.Status == metav1.ConditionFalse:
+		v = Verdict{OK: true, Reason: ReasonInvalidSchedule, Message: schedules.Message}
 	case p.Status.ConsecutiveFailures > 0 && last != nil:
 		v = Verdict{OK: true, Reason: ReasonRetrying, Message: fmt.Sprintf("instance %s failed and will be retried: %s: %s", last.Instance, last.Reason, last.Message)}
 	}
