@@ -55,6 +55,9 @@ func Judge(lease *v1alpha1.ClusterLease, waited string) Verdict {
 }
 
 func failed(reason v1alpha1.Reason, why, waited string) *Problem {
+	if reason == v1alpha1.ReasonDeadlock {
+		why += "; run the Pipeline again: a retry of this task would wait in the same circle"
+	}
 	if reason != v1alpha1.ReasonAcquireTimeout {
 		return &Problem{Infra, reason, why}
 	}

@@ -220,10 +220,12 @@ func (f CustomRunFacts) Refused(err error) CustomRunPlan {
 }
 
 // fail ends the attempt. Another one follows only where it can help: what
-// only the author of the run can mend stays as it is.
+// only the author of the run can mend stays as it is, and a deadlock lasts
+// while the run has its other clusters.
 func (f CustomRunFacts) fail(problem *lessee.Problem) CustomRunPlan {
 	p := outcome(problem.Reason, problem.Text)
-	if problem.Class != lessee.User && f.RetriesLeft > 0 {
+	mayPass := problem.Class != lessee.User && problem.Reason != v1alpha1.ReasonDeadlock
+	if mayPass && f.RetriesLeft > 0 {
 		p.Step = CustomRunRetry
 	}
 	return p

@@ -112,6 +112,12 @@ func TestCustomRun(t *testing.T) {
 				f.Lease.MarkEnded(v1alpha1.ReasonAcquireTimeout, "over", metav1.Now())
 			}),
 			want: inTime(CustomRunPlan{Step: CustomRunRetry, Reason: "AcquireTimeout", Message: "lease ci/run-pr: AcquireTimeout: over; it waited for: AtCapacity: raise maxSize"})},
+		"a deadlock is not tried again, because the run still has its other clusters": {
+			facts: waitingRun(func(f *CustomRunFacts) {
+				f.RetriesLeft = 1
+				f.Lease.MarkEnded(v1alpha1.ReasonDeadlock, "a circle", metav1.Now())
+			}),
+			want: inTime(fail("Deadlock", "lease ci/run-pr: Deadlock: a circle; run the Pipeline again: a retry of this task would wait in the same circle"))},
 		"one that timed out while claiming is tried again too": {
 			facts: waitingRun(func(f *CustomRunFacts) {
 				f.RetriesLeft = 1
