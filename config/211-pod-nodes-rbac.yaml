@@ -10,9 +10,10 @@ metadata:
   labels:
     app.kubernetes.io/part-of: guestcluster
 rules:
+# Patch is for the annotations that autoscalers read.
 - apiGroups: [""]
   resources: [pods]
-  verbs: [get, list, watch, create, delete]
+  verbs: [get, list, watch, create, patch, delete]
 # These are only handed on: the step of each instance gets them for the pods of its nodes.
 - apiGroups: [""]
   resources: [pods/exec]

@@ -180,6 +180,25 @@ func TestPodQuotaForSomeNodes(t *testing.T) {
 	w.eventually("the first node to go", func(ctx context.Context) string { return w.children(ctx, i.UID) })
 }
 
+func TestPodNodesAreProtectedWhileLeased(t *testing.T) {
+	t.Parallel()
+	w := runningPods(t, nil)
+	annotated := func(want map[string]string) {
+		t.Helper()
+		w.eventually("the annotations for autoscalers", func(ctx context.Context) string {
+			pods, lacks := w.lacksNodes(ctx, "0")
+			for _, pod := range pods {
+				lacks += cmp.Diff(want, pod.Annotations)
+			}
+			return lacks
+		})
+	}
+	w.podPool(1, "annotations: {team: a}")
+	annotated(map[string]string{"team": "a", "cluster-autoscaler.kubernetes.io/safe-to-evict": "true"})
+	w.lease(job, nil)
+	annotated(map[string]string{"team": "a", "cluster-autoscaler.kubernetes.io/safe-to-evict": "false", "karpenter.sh/do-not-disrupt": "true"})
+}
+
 func TestPodLostWorkerEndsTheLease(t *testing.T) {
 	t.Parallel()
 	w := runningPods(t, nil)

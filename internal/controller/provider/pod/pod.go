@@ -65,15 +65,18 @@ func (p *Provider) Follow(ctx context.Context, i *v1alpha1.ClusterInstance) (tim
 }
 
 // Sync fails the instance when a node is lost. The API probe would miss a worker.
-func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, _ provider.Monitor) (plan.GuestPlan, error) {
+// It also tells autoscalers whether they may evict the nodes.
+func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m provider.Monitor) (plan.GuestPlan, error) {
 	found, err := p.inspect(ctx, i)
 	switch {
-	case err != nil || found.reason == "":
+	case err != nil:
 		return plan.GuestPlan{}, err
+	case found.reason == "":
+		return plan.GuestPlan{}, p.annotateNodes(ctx, i, m)
 	case found.lost:
 		return plan.GuestPlan{Step: plan.GuestGiveUp, Reason: found.reason, Message: found.message}, nil
 	}
-	return plan.GuestPlan{Step: plan.GuestAils, Reason: v1alpha1.ReasonNodesNotReady, Message: found.message}, nil
+	return plan.GuestPlan{Step: plan.GuestAils, Reason: v1alpha1.ReasonNodesNotReady, Message: found.message}, p.annotateNodes(ctx, i, m)
 }
 
 // Teardown lists the node pods before their NetworkPolicy.

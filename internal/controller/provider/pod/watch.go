@@ -76,10 +76,11 @@ func (w *watcher) start(namespace string) cache.SharedIndexInformer {
 	return informer
 }
 
-// trim drops what diagnose does not read, such as the boot script.
+// trim drops what diagnose and annotateNodes do not read, such as the boot script.
 func trim(obj any) (any, error) {
 	if pod, ok := obj.(*corev1.Pod); ok {
-		pod.ManagedFields, pod.Annotations = nil, nil
+		pod.ManagedFields = nil
+		keepEvictionAnnotations(pod)
 		pod.Spec = corev1.PodSpec{NodeName: pod.Spec.NodeName, ReadinessGates: pod.Spec.ReadinessGates}
 	}
 	return obj, nil
