@@ -9,6 +9,10 @@ rules:
 - apiGroups: [guestcluster.opdev.io]
   resources: [clusterleases]
   verbs: [get, list, watch, create, patch, delete]
+# An evicted acquire-cluster reads its TaskRun, to leave its lease only if a retry follows.
+- apiGroups: [tekton.dev]
+  resources: [taskruns]
+  verbs: [get]
 ---
 # Only for acquire-cluster's optional workspace, which gets the kubeconfig as a file.
 apiVersion: rbac.authorization.k8s.io/v1

@@ -13,9 +13,9 @@ spec:
   description: >-
     Creates a lease on a cluster of a pool and waits until it is bound. The
     lease is owned by the PipelineRun and ends with it, unless it is held on
-    failure; run release-cluster in finally to release it earlier. A retry of
-    this Task reuses its lease. Set the pipeline task's timeout higher than
-    acquire-timeout.
+    failure; run release-cluster in finally to release it earlier. Set the
+    pipeline task's retries, so that an evicted pod keeps its lease and its place
+    in the queue, and its timeout higher than acquire-timeout.
   params:
     - name: pool
       description: Name of the ClusterPool. Set either this or selector.
@@ -30,7 +30,7 @@ spec:
       description: Maximum duration of the lease, such as 2h or 2d; empty for the pool's default. Required outside a PipelineRun.
       default: ""
     - name: acquire-timeout
-      description: How long to wait for a cluster.
+      description: How long to wait for a cluster, in all retries together.
       default: 50m
     - name: priority
       description: Leases with a higher priority are bound first. Capped at the pool's maximum.
@@ -104,6 +104,7 @@ spec:
         - --pipeline-task=$(PIPELINE_TASK)
         - --task-run=$(TASK_RUN)
         - --task-run-uid=$(TASK_RUN_UID)
+        - --pod=$(POD_NAME)
         - --write-kubeconfig=$(workspaces.kubeconfig.bound)
         - --kubeconfig-dir=$(workspaces.kubeconfig.path)
         - --kubeconfig-file=$(params.kubeconfig-file)
@@ -121,6 +122,8 @@ spec:
       env:
         - name: POD_NAMESPACE
           valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+        - name: POD_NAME
+          valueFrom: {fieldRef: {fieldPath: metadata.name}}
         - name: PIPELINE_RUN
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
         - name: PIPELINE_RUN_UID

@@ -48,6 +48,8 @@ type Acquirer struct {
 	// Pause is the back-off after API errors.
 	Pause wait.Backoff
 
+	taskRuns *kube.Objects[taskRun]
+
 	// followed is the lease whose fate is this process's result.
 	followed types.UID
 	// renewed says that a dead lease was already replaced once.
@@ -73,6 +75,9 @@ func (a *Acquirer) connect(config *rest.Config) (err error) {
 	if a.Leases, err = kube.Leases(config, a.Holder.Namespace); err != nil {
 		return err
 	}
+	if a.taskRuns, err = kube.NewObjects[taskRun](config, taskRunResource, a.Holder.Namespace); err != nil {
+		return err
+	}
 	a.Secrets, err = kube.NewSecrets(config, a.Holder.Namespace)
 	return err
 }
@@ -84,10 +89,15 @@ func (a *Acquirer) Run(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.AcquireTimeout+a.Grace)
 	defer cancel()
+	// The controller counts from the lease's creation. While it is down, a retry must do so too.
+	if since := a.waitingSince(ctx); !since.IsZero() {
+		ctx, cancel = context.WithDeadline(ctx, since.Add(a.AcquireTimeout+a.Grace))
+		defer cancel()
+	}
 	lease, err := a.acquire(ctx)
 	if err != nil {
 		if ctx.Err() != nil {
-			a.abandon()
+			a.stop(ctx)
 		}
 		return err
 	}

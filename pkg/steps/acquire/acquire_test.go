@@ -294,15 +294,15 @@ func TestEndsWhileWaiting(t *testing.T) {
 	}
 }
 
-func TestSignalRemovesAWaitingLease(t *testing.T) {
+func TestSignalLeavesAWaitingLeaseToItsHolder(t *testing.T) {
 	b := newBench(t)
 	b.start()
 	b.update(waits(v1alpha1.ReasonAtCapacity, "no slot", 1))
 	b.prints("AtCapacity")
 	b.stop()
 	b.ends(step.ExitInterrupted, "signal; lease run-"+runUID+" waited for: AtCapacity: no slot")
-	if b.lease() != nil {
-		t.Error("the lease is still there")
+	if b.lease() == nil {
+		t.Error("the lease was removed")
 	}
 }
 

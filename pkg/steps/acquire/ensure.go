@@ -21,7 +21,7 @@ import (
 const abandonTimeout = 5 * time.Second
 
 // ensure returns the holder's lease: found, or made. What an earlier attempt
-// left Failed before it had a cluster is replaced, once.
+// left Failed before it had a cluster is replaced, once, unless it failed for good.
 func (a *Acquirer) ensure(ctx context.Context) (*v1alpha1.ClusterLease, error) {
 	lease, err := a.find(ctx)
 	switch {
@@ -36,10 +36,13 @@ func (a *Acquirer) ensure(ctx context.Context) (*v1alpha1.ClusterLease, error) {
 	if problem := a.Conflict(lease); problem != nil {
 		return nil, step.OfProblem(problem)
 	}
-	if lessee.NeverBound(lease) && lease.UID != a.followed && lease.DeletionTimestamp == nil {
+	switch {
+	case lease.UID == a.followed || lease.DeletionTimestamp != nil:
+	case a.failedForGood(lease) && lessee.NeverBound(lease):
+		a.say("lease %s/%s failed in an earlier attempt, and a retry does not wait again", lease.Namespace, lease.Name)
+	case lessee.NeverBound(lease):
 		return nil, a.replace(ctx, lease)
-	}
-	if a.followed == "" && lease.DeletionTimestamp == nil {
+	case a.followed == "":
 		a.say("adopting lease %s/%s of this run", lease.Namespace, lease.Name)
 	}
 	return lease, nil

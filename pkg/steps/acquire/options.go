@@ -18,6 +18,9 @@ type Options struct {
 	KubeconfigFile string
 	// Paths of the result files.
 	Paths ResultPaths
+
+	// pod is the name of the step's pod.
+	pod string
 }
 
 // ResultPaths says where the results go.
@@ -43,6 +46,7 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	step.OptionalFunc(flags, "hold-on-failure", "how long a failed run keeps the cluster", func(value string) error { o.HoldOnFailure = value; return nil })
 	step.OptionalFunc(flags, "pipeline-task", "name of the pod's pipeline task", func(value string) error { o.Holder.PipelineTask = value; return nil })
 	step.OptionalFunc(flags, "task-run", "name of the pod's TaskRun", func(value string) error { o.Holder.RunName = value; return nil })
+	step.OptionalFunc(flags, "pod", "name of the pod", func(value string) error { o.pod = value; return nil })
 	flags.IntVar(&o.Priority, "priority", 0, "leases with a higher priority are bound first")
 	flags.StringVar(&o.RequestedBy, "requested-by", "", "who requests the cluster; informational")
 	step.OptionalFunc(flags, "labels", "labels of the lease", func(value string) error { o.Labels = value; return nil })

@@ -7,15 +7,31 @@ import (
 	"strings"
 	"testing"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/test/internal/roletable"
 )
 
+// aggregateTaskRuns adds verbs to a role, as Tekton's installation does, and waits until admin has them too.
+func (f *fixture) aggregateTaskRuns(role, verbs string) {
+	f.apply(`apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole,
+ metadata: {name: taskruns-`+role+`, labels: {rbac.authorization.k8s.io/aggregate-to-`+role+`: "true"}},
+ rules: [{apiGroups: [tekton.dev], resources: [taskruns], verbs: [`+verbs+`]}]`, "")
+	f.eventually("aggregation", func() bool {
+		admin, err := shared.Kube.RbacV1().ClusterRoles().Get(f.Context(), "admin", metav1.GetOptions{})
+		return err == nil && slices.ContainsFunc(admin.Rules, func(r rbacv1.PolicyRule) bool {
+			return slices.Equal(r.Resources, []string{"taskruns"}) && strings.Join(r.Verbs, ", ") == verbs
+		})
+	})
+}
+
 // Stage olm checks the columns with OLM.
 func TestSecurityPageShowsTheShippedRoles(t *testing.T) {
 	f := newFixture(t)
 	f.run(0, "init --pools $NS --type crc,hcp --ci $CI")
+	f.aggregateTaskRuns("view", "get, list, watch")
+	f.aggregateTaskRuns("edit", "get, list, watch, create, update, patch, delete")
 	member := func(role string) string { return strings.TrimPrefix(f.user(role, "$NS"), " --as=") }
 	const controller = "system:serviceaccount:guestcluster-system:guestcluster-controller"
 	column := func(title, user, namespace string) roletable.Column {

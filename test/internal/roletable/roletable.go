@@ -66,6 +66,7 @@ func Rows(t testing.TB) (rows []Row) {
 		Row{title: "RoleBinding", Resources: []string{"rbac.authorization.k8s.io:rolebindings"}},
 		Row{title: "Namespace", Resources: []string{":namespaces"}},
 		Row{title: "ResourceQuota", Resources: []string{":resourcequotas"}},
+		Row{title: "TaskRun", Resources: []string{"tekton.dev:taskruns"}},
 		Row{title: "HostedCluster", Resources: []string{"hypershift.openshift.io:hostedclusters"}})
 }
 
