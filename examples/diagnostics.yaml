@@ -45,6 +45,7 @@ spec:
     - name: acquire
       taskRef:
         name: acquire-cluster
+      retries: 2
       timeout: 25m0s
       params:
         - name: pool
@@ -107,6 +108,7 @@ spec:
     - name: release
       taskRef:
         name: release-cluster
+      retries: 2
       timeout: 5m0s
       params:
         # Omit this param to save diagnostics after a success too.

@@ -101,6 +101,7 @@ spec:
     - name: acquire
       taskRef:
         name: acquire-cluster
+      retries: 2
       timeout: 25m0s
       params:
         - name: pool
@@ -184,4 +185,5 @@ spec:
     - name: release
       taskRef:
         name: release-cluster
+      retries: 2
       timeout: 5m0s

@@ -26,6 +26,7 @@ spec:
     - name: acquire-hub
       taskRef:
         name: acquire-cluster
+      retries: 2
       timeout: 25m0s
       params:
         - name: pool
@@ -42,6 +43,7 @@ spec:
       runAfter: [acquire-hub]
       taskRef:
         name: acquire-cluster
+      retries: 2
       timeout: 25m0s
       params:
         - name: pool
@@ -137,6 +139,7 @@ spec:
     - name: release-hub
       taskRef:
         name: release-cluster
+      retries: 2
       timeout: 5m0s
       params:
         - name: slot
@@ -144,6 +147,7 @@ spec:
     - name: release-spoke
       taskRef:
         name: release-cluster
+      retries: 2
       timeout: 5m0s
       params:
         - name: slot

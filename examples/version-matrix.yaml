@@ -25,6 +25,7 @@ spec:
     - name: acquire-old
       taskRef:
         name: acquire-cluster
+      retries: 2
       timeout: 25m0s
       params:
         - name: pool
@@ -41,6 +42,7 @@ spec:
       runAfter: [acquire-old]
       taskRef:
         name: acquire-cluster
+      retries: 2
       timeout: 25m0s
       params:
         - name: pool
@@ -115,6 +117,7 @@ spec:
     - name: release
       taskRef:
         name: release-cluster
+      retries: 2
       timeout: 5m0s
       params:
         - name: all

@@ -8,6 +8,7 @@ spec:
     tasks:
       - name: acquire
         taskRef: {name: acquire-cluster}
+        retries: 2
         timeout: 25m0s
         params:
           - {name: pool, value: crc-pool}
@@ -38,4 +39,5 @@ spec:
     finally:
       - name: release
         taskRef: {name: release-cluster}
+        retries: 2
         timeout: 5m0s

@@ -2,6 +2,7 @@
 #
 # Pipelines-as-Code refuses taskRef: {name: acquire-cluster}, because it looks for such a Task
 # in the repository. Custom tasks pass unchanged, and need no resolver and no RBAC permissions.
+# They have no pod that a node drain could evict, so they need no retries either.
 apiVersion: tekton.dev/v1
 kind: PipelineRun
 metadata:

@@ -7,6 +7,7 @@ spec:
     tasks:
       - name: acquire
         taskRef: {name: acquire-cluster}
+        retries: 2
         params: [{name: pool, value: quickstart}]
       - name: load
         taskRef: {name: load-image}
@@ -20,3 +21,4 @@ spec:
     finally:
       - name: release
         taskRef: {name: release-cluster}
+        retries: 2

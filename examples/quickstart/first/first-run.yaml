@@ -7,6 +7,7 @@ spec:
     tasks:
       - name: acquire
         taskRef: {name: acquire-cluster}
+        retries: 2
         params: [{name: pool, value: quickstart}]
       - name: test
         taskRef: {name: smoke-test}
@@ -14,3 +15,4 @@ spec:
     finally:
       - name: release
         taskRef: {name: release-cluster}
+        retries: 2
