@@ -39,6 +39,22 @@ spec:
       annotations:
         summary: Pool {{ $labels.pool_namespace }}/{{ $labels.pool }} is at maxSize and leases are pending.
         description: Raise maxSize, or release unused leases.
+    - alert: GuestclusterInvalidSchedule
+      expr: max by (pool_namespace, pool) (guestcluster_pool_misconfigured{reason="InvalidSchedule"}) > 0
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: Pool {{ $labels.pool_namespace }}/{{ $labels.pool }} ignores its schedules, because one is invalid.
+        description: "kubectl describe cpool -n {{ $labels.pool_namespace }} {{ $labels.pool }}: the condition SchedulesValid names the field."
+    - alert: GuestclusterBudgetTooSmall
+      expr: max by (pool_namespace, pool) (guestcluster_pool_misconfigured{reason="BudgetTooSmall"}) > 0
+      for: 15m
+      labels:
+        severity: warning
+      annotations:
+        summary: One instance of pool {{ $labels.pool_namespace }}/{{ $labels.pool }} needs more than the namespace's whole budget.
+        description: "kubectl describe cpool -n {{ $labels.pool_namespace }} {{ $labels.pool }}: the condition CapacityAvailable names the ResourceQuota."
     - alert: GuestclusterRunsFail
       expr: |
         sum by (pool_namespace, pool, pipeline) (increase(guestcluster_runs_total{outcome!="succeeded"}[1h]))

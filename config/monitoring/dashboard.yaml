@@ -645,6 +645,41 @@ data:
               ]
             }
           }
+        },
+        {
+          "id": 18,
+          "title": "Used share of each budget",
+          "type": "timeseries",
+          "datasource": {
+            "type": "prometheus",
+            "uid": "$datasource"
+          },
+          "gridPos": {
+            "h": 8,
+            "w": 24,
+            "x": 0,
+            "y": 66
+          },
+          "fieldConfig": {
+            "defaults": {
+              "unit": "percentunit",
+              "min": 0,
+              "custom": {
+                "stacking": {
+                  "mode": "none"
+                },
+                "fillOpacity": 0
+              }
+            },
+            "overrides": []
+          },
+          "targets": [
+            {
+              "refId": "A",
+              "expr": "max by (pool_namespace, resource) (guestcluster_budget_used{pool_namespace=~\"$pool_namespace\"}) / max by (pool_namespace, resource) (guestcluster_budget_hard > 0)",
+              "legendFormat": "{{pool_namespace}} {{resource}}"
+            }
+          ]
         }
       ]
     }

@@ -84,6 +84,8 @@ type PoolFacts struct {
 	// Budget is the plan of the pool's namespace, and SizeInBudget the pool's entry in its Full.
 	Budget       BudgetPlan
 	SizeInBudget *int32
+	// TooLarge says why the whole budget is too small for one instance; empty if it is not.
+	TooLarge string
 }
 
 // Deletion is one unclaimed instance to delete, guarded by UID and resourceVersion.
@@ -457,6 +459,8 @@ func (p *poolPlanner) verdicts() {
 func (p *poolPlanner) capacity() v1alpha1.Verdict {
 	waiting := p.unserved()
 	switch {
+	case p.TooLarge != "":
+		return v1alpha1.Verdict{Reason: v1alpha1.ReasonBudgetTooSmall, Message: p.TooLarge}
 	case len(p.unfunded) > 0:
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonWaitingForBudget, Message: p.Budget.Waits[p.unfunded[0].UID]}
 	case len(p.waiting) > 0:

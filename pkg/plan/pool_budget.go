@@ -40,6 +40,10 @@ func (p *poolPlanner) onlyBudgetLacks() bool {
 // beyondBudget reports whether the lease at a queue position waits for an instance that the budget has no room for.
 func beyondBudget(pool *v1alpha1.ClusterPool, position int) bool {
 	s := pool.Status
-	return s.SizeInBudget != nil && position > int(*s.SizeInBudget-s.LeasedInstances) &&
-		conditionReason(pool, v1alpha1.ConditionCapacityAvailable) == v1alpha1.ReasonWaitingForBudget
+	reason := conditionReason(pool, v1alpha1.ConditionCapacityAvailable)
+	if s.SizeInBudget == nil {
+		return reason == v1alpha1.ReasonBudgetTooSmall
+	}
+	lacksRoom := reason == v1alpha1.ReasonWaitingForBudget || reason == v1alpha1.ReasonBudgetTooSmall
+	return lacksRoom && position > int(*s.SizeInBudget-s.LeasedInstances)
 }

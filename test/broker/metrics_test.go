@@ -193,12 +193,15 @@ func TestMetricsCountTransitionsOnce(t *testing.T) {
 	}
 	w.wantValues("guestcluster_hosts", map[string]float64{
 		"lab Checking": 0, "lab Available": 0, "lab Unavailable": 1, "lab InUse": 0, "lab Resetting": 0, "lab Quarantined": 0})
+	t.Run("budgets and mistakes", budgetsAreObserved)
 	t.Run("times to the control planes", controlPlaneTimesAreObserved)
 	t.Run("all have the labels that are written down", w.labelsAreWrittenDown)
 }
 
 // labelsAreWrittenDown: the checks of alerts and dashboard read the list.
 func (w *world) labelsAreWrittenDown(t *testing.T) {
+	w.budget(1)
+	w.wantValues("guestcluster_budget_hard", map[string]float64{"cpu": 1})
 	sweeping := newSweepWorld(t)
 	i := sweeping.born("slot")
 	sweeping.clone(i)
@@ -300,6 +303,18 @@ func TestCustomRunHoldsOnFailure(t *testing.T) {
 	w.release(lease.Name)
 	w.reason(lease.Name, v1alpha1.ReasonReleased)
 	w.wantValues("guestcluster_held_leases", map[string]float64{"pool": 0})
+}
+
+// budgetsAreObserved is part of TestMetricsCountTransitionsOnce.
+func budgetsAreObserved(t *testing.T) {
+	w := running(t, nil)
+	w.budget(3)
+	w.corePool(poolName, 2)
+	w.wantValues("guestcluster_budget_hard", map[string]float64{"cpu": 3})
+	w.wantValues("guestcluster_budget_used", map[string]float64{"cpu": 2})
+	w.wantValues("guestcluster_pool_misconfigured", map[string]float64{"pool BudgetTooSmall": 0, "pool InvalidSchedule": 0})
+	w.editPool(poolName, `{"spec":{"paused":true,"template":{"cores":4},"schedules":[{"name":"weekend","cron":"0 0 * * sat-sun","duration":"1h","warmSpares":0}]}}`)
+	w.wantValues("guestcluster_pool_misconfigured", map[string]float64{"pool BudgetTooSmall": 1, "pool InvalidSchedule": 1})
 }
 
 // controlPlaneTimesAreObserved is part of TestMetricsCountTransitionsOnce.

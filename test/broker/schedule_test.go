@@ -69,7 +69,7 @@ func TestScheduleExample(t *testing.T) {
 
 		w.patchPool(poolName, `[{"op": "replace", "path": "/spec/schedules/0/timeZone", "value": "Europe/Berlim"}]`)
 		w.poolCondition(v1alpha1.ConditionSchedulesValid, v1alpha1.ReasonInvalidSchedule, `schedule holidays: timeZone "Europe/Berlim"`)
-		w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
+		w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonInvalidSchedule)
 		w.scheduledSize(base)
 		time.Sleep(plan.SurplusDelay)
 		w.patchPool(poolName, `[{"op": "remove", "path": "/spec/schedules"}]`)

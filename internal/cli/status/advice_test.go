@@ -36,3 +36,11 @@ func TestQuarantinePointsToRecover(t *testing.T) {
 		}
 	}
 }
+
+func TestPoolShowsABudgetThatIsTooSmall(t *testing.T) {
+	pool := &v1alpha1.ClusterPool{}
+	pool.MarkCapacity(v1alpha1.Verdict{Reason: v1alpha1.ReasonBudgetTooSmall, Message: "raise the quota"})
+	if got := poolRow(pool).Problem; got != "BudgetTooSmall: raise the quota" {
+		t.Errorf("the problem is %q", got)
+	}
+}

@@ -41,7 +41,8 @@ func byNamespace[T metav1.Object](objects []T) map[string][]T {
 
 // budgetProblem omits the other reasons of CapacityAvailable, which the pool's row already shows.
 func budgetProblem(conditions []metav1.Condition) string {
-	if c := meta.FindStatusCondition(conditions, v1alpha1.ConditionCapacityAvailable); c != nil && c.Reason == string(v1alpha1.ReasonWaitingForBudget) {
+	shown := []v1alpha1.Reason{v1alpha1.ReasonWaitingForBudget, v1alpha1.ReasonBudgetTooSmall}
+	if c := meta.FindStatusCondition(conditions, v1alpha1.ConditionCapacityAvailable); c != nil && slices.Contains(shown, v1alpha1.Reason(c.Reason)) {
 		return problem(conditions, c.Type)
 	}
 	return ""

@@ -48,7 +48,8 @@ func Observe(ctx context.Context) error {
 		clock: clocks.From(ctx),
 	}
 	m := otel.Meter(scope)
-	if err := errors.Join(g.make(m), g.observeHolds(ctx, m), observeHosts(ctx, m), g.observeDeprovisioning(ctx, m)); err != nil {
+	if err := errors.Join(g.make(m), g.observeHolds(ctx, m), observeHosts(ctx, m), g.observeDeprovisioning(ctx, m),
+		g.observeMisconfigurations(ctx, m), g.observeBudgets(ctx, m)); err != nil {
 		return err
 	}
 	r := New(ctx)

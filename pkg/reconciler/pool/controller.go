@@ -83,6 +83,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		kit.Handle(ctx, informer, index.HandleAll(handle))
 	}
 	r.budget.WatchPools(ctx, soon)
+	r.budget.WatchLimits(ctx, soon)
 	kit.WatchNamespaces(ctx, impl, pools.Informer())
 	return impl
 }

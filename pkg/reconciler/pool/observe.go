@@ -34,6 +34,7 @@ func (r *Reconciler) observe(pool *v1alpha1.ClusterPool, hash string, allowed v1
 	if facts.Budget, err = r.budget.Plan(pool.Namespace); err != nil {
 		return facts, err
 	}
+	facts.TooLarge = r.budget.Limits(pool.Namespace).TooLarge(pool.Spec.Type, &pool.Spec.Template)
 	pending, err := r.demand().Of(pool)
 	facts.Pending, facts.SizeInBudget = len(pending), facts.Budget.Full[pool.UID]
 	return facts, err

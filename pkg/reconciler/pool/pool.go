@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/dynamic"
 	"k8s.io/client-go/kubernetes"
@@ -217,7 +218,7 @@ func (r *Reconciler) writeStatus(ctx context.Context, cached, pool *v1alpha1.Clu
 	written, err := r.write(ctx, cached, pool)
 	for _, condition := range []string{v1alpha1.ConditionProvisioningAllowed, v1alpha1.ConditionProvisioningHealthy, v1alpha1.ConditionCapacityAvailable,
 		v1alpha1.ConditionSchedulesValid, v1alpha1.ConditionAPIRestricted} {
-		if written && len(cached.Status.Conditions) > 0 { // a new pool changes nothing
+		if written && (len(cached.Status.Conditions) > 0 || misconfigured(pool, condition)) { // a new pool changes nothing
 			event.Change(ctx, pool, condition, cached.Status.Conditions, pool.Status.Conditions)
 		}
 	}
@@ -225,6 +226,12 @@ func (r *Reconciler) writeStatus(ctx context.Context, cached, pool *v1alpha1.Clu
 		controller.GetEventRecorder(ctx).Eventf(pool, corev1.EventTypeWarning, "InstanceFailed", "instance %s failed: %s", f.Instance, plan.FailureText(f))
 	}
 	return err
+}
+
+// misconfigured reports whether a condition names a mistake that no wait resolves.
+func misconfigured(pool *v1alpha1.ClusterPool, condition string) bool {
+	c := meta.FindStatusCondition(pool.Status.Conditions, condition)
+	return c != nil && (c.Reason == string(v1alpha1.ReasonInvalidSchedule) || c.Reason == string(v1alpha1.ReasonBudgetTooSmall))
 }
 
 // write writes the status once, guarded by the resourceVersion that was read.
