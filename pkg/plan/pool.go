@@ -273,7 +273,7 @@ func (p *poolPlanner) replaceStale() {
 		case p.withheld(i) && (!p.lacksHosts() || overAge):
 			p.remove(i, "its template is stale and updateStrategy is Recreate")
 		case i.Rejected && p.Allowed.OK && !p.lacksHosts() && p.unserved() > p.provisioning && p.live >= p.wanted && len(p.plan.Delete) == 0:
-			p.remove(i, "its template is stale and a lease selects the current version or architecture")
+			p.remove(i, "its template is stale and a lease selects labels that it lacks")
 		case i.Stale && !i.wasReady():
 			p.remove(i, "its template is stale and it was never Ready")
 		case calm && i.Stale && !overAge && p.whyKept(i) != "":

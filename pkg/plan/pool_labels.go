@@ -127,8 +127,8 @@ func Selects(l *v1alpha1.ClusterLease, poolLabels labels.Set) bool {
 	return err == nil && selector.Matches(poolLabels)
 }
 
-// Accepts reports whether a lease takes an instance of a pool that it matches. One that was
-// made from an older template must itself have the distribution, version and architecture that the lease selects.
+// Accepts reports whether a lease takes an instance of a pool that it matches. One that was made from an older template
+// must match by its LabelRecord. Without a record, it must have the distribution, version and architecture that the lease selects.
 func Accepts(l *v1alpha1.ClusterLease, i *v1alpha1.ClusterInstance, currentHash string) bool {
 	if l.Spec.PoolSelector == nil || !IsStale(i, currentHash) {
 		return true
@@ -136,6 +136,9 @@ func Accepts(l *v1alpha1.ClusterLease, i *v1alpha1.ClusterInstance, currentHash 
 	selector, err := poolselector.Compile(l.Spec.PoolSelector)
 	if err != nil {
 		return false
+	}
+	if record := i.Annotations[guestcluster.PoolLabelsAnnotation]; record != "" {
+		return selector.Matches(recordedLabels(record))
 	}
 	p := TemplatePlatform(i.Spec.Type, &i.Spec.Template)
 	p.Version = cmp.Or(p.Version, strings.TrimPrefix(i.Status.OCPVersion, "v"))

@@ -51,7 +51,7 @@ func (p *poolPlanner) relieveStalled() {
 	} else if n := slices.IndexFunc(p.Instances, p.isHeld); n >= 0 && p.progressing() == 0 && p.unserved() > p.available {
 		p.remove(p.Instances[n], "it is unreachable and a lease is waiting for hosts")
 	} else if n := slices.IndexFunc(p.Instances, yieldsHosts); n >= 0 && p.progressing() == 0 && p.Allowed.OK && !p.lacksHosts() {
-		p.remove(p.Instances[n], "its template is stale and a lease that selects the current version or architecture is waiting for hosts")
+		p.remove(p.Instances[n], "its template is stale and a lease that selects labels that it lacks is waiting for hosts")
 	}
 }
 

@@ -89,7 +89,9 @@ func (f *farm) grow(name string, size int) {
 	hash, err := plan.TemplateHash(pool)
 	f.must(err)
 	f.parallel(size, func(ctx context.Context, slot int) error {
-		i, err := f.instance(ctx, resources.Instance(pool, int32(slot), hash))
+		i := resources.Instance(pool, int32(slot), hash)
+		plan.RecordLabels(pool, i)
+		i, err := f.instance(ctx, i)
 		f.mu.Lock()
 		defer f.mu.Unlock()
 		f.ready = append(f.ready, i)

@@ -64,7 +64,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	index.Persist(impl)
 	r.EnqueueAfter = impl.EnqueueAfter
 
-	kit.Must(ctx, r.unseen.Forget(pools.Informer()), r.watchProviders(ctx, impl))
+	kit.Must(ctx, r.unseen.Forget(pools.Informer(), instances.Informer()), r.watchProviders(ctx, impl))
 	resync := func() { impl.GlobalResync(pools.Informer()) }
 	kit.Must(ctx, r.Catalog.AddHandler(resync))
 	soon := func(key types.NamespacedName) {

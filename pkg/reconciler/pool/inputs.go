@@ -14,15 +14,15 @@ import (
 const inputsPause = 10 * time.Minute
 
 // readInputs notes what the pool's instances would be made from now. While a
-// Secret is of no use, somebody is perhaps about to mend it.
-func (r *Reconciler) readInputs(ctx context.Context, pool *v1alpha1.ClusterPool) error {
+// Secret is of no use, somebody is perhaps about to mend it. It reports whether the inputs are known.
+func (r *Reconciler) readInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (bool, error) {
 	in, err := r.providers()[pool.Spec.Type].PoolInputs(ctx, pool)
 	if err != nil {
-		return err
+		return false, err
 	}
 	egress, err := provider.Egress(ctx, r.Kube, pool.Namespace, &pool.Spec.Template)
 	if err != nil || (in == nil && egress.TrustedCA == nil) {
-		return err
+		return err == nil, err
 	}
 	hash, known := plan.InputsHashWithCA(pool, in, egress.TrustedCA)
 	pool.Status.InputsHash = hash
@@ -31,5 +31,5 @@ func (r *Reconciler) readInputs(ctx context.Context, pool *v1alpha1.ClusterPool)
 	} else {
 		r.EnqueueAfter(pool, accessPause)
 	}
-	return nil
+	return known, nil
 }

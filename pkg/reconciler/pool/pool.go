@@ -64,6 +64,8 @@ type Reconciler struct {
 	budget   *budget.Keeper
 	register sync.Once
 	registry provider.Registry
+
+	refusedRecords pauses
 }
 
 var (
@@ -78,8 +80,11 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 	if err != nil {
 		return err
 	}
+	// The platform comes before the inputs. Otherwise a new version could be recorded on the spares of the old one.
+	r.setPlatform(pool, cached.Status.Version, allowed.OK)
+	hashIsCurrent := pool.Status.InputsHash == ""
 	if allowed.OK {
-		if err := r.readInputs(ctx, pool); err != nil {
+		if hashIsCurrent, err = r.readInputs(ctx, pool); err != nil {
 			return err
 		}
 	}
@@ -107,7 +112,11 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 		next.Allowed, err = refused(cached, err), nil
 		r.EnqueueAfter(pool, denial.RetryInterval)
 	}
-	return errors.Join(err, r.writeStatus(ctx, cached, pool, next))
+	err = errors.Join(err, r.writeStatus(ctx, cached, pool, next))
+	if hashIsCurrent { // otherwise spares may only look current
+		err = errors.Join(err, r.recordLabels(ctx, pool, hash, next.Delete))
+	}
+	return err
 }
 
 func refused(pool *v1alpha1.ClusterPool, err error) v1alpha1.Verdict {
@@ -192,6 +201,7 @@ func (r *Reconciler) delete(ctx context.Context, pool *v1alpha1.ClusterPool, lis
 func (r *Reconciler) create(ctx context.Context, pool *v1alpha1.ClusterPool, slots []int32, hash string) error {
 	for _, slot := range slots {
 		instance := resources.Instance(pool, slot, hash)
+		plan.RecordLabels(pool, instance)
 		_, err := r.Client.GuestclusterV1alpha1().ClusterInstances(pool.Namespace).Create(ctx, instance, metav1.CreateOptions{})
 		if apierrors.IsAlreadyExists(err) {
 			continue // the cache lags behind: the object's event brings us back
@@ -205,9 +215,9 @@ func (r *Reconciler) create(ctx context.Context, pool *v1alpha1.ClusterPool, slo
 }
 
 func (r *Reconciler) writeStatus(ctx context.Context, cached, pool *v1alpha1.ClusterPool, next plan.PoolPlan) error {
+	next.Status.Version, next.Status.Architecture = pool.Status.Version, pool.Status.Architecture
 	pool.Status = next.Status
 	pool.Status.Conditions = cached.DeepCopy().Status.Conditions
-	r.setPlatform(pool, cached.Status.Version, next.Allowed.OK)
 	pool.MarkAllowed(next.Allowed)
 	pool.MarkHealthy(next.Healthy)
 	pool.MarkCapacity(next.Capacity)

@@ -8,7 +8,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
-// rejected reports whether a lease that waits for the pool selects another version or architecture than a stale spare has.
+// rejected reports whether a lease that waits for the pool selects labels that a stale spare lacks.
 func (r *Reconciler) rejected(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, hash string) bool {
 	leases, _ := index.LeasesSelecting(r.Leases, pool.Namespace) // NewController has added the index
 	return slices.ContainsFunc(leases, func(l *v1alpha1.ClusterLease) bool {
