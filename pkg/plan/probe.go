@@ -6,6 +6,9 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 const (
@@ -37,6 +40,8 @@ type ProbeFacts struct {
 	Misses int
 	// Guests is how many are probed in all.
 	Guests int
+	// Ahead is SparesAhead. It matters only if the facts are Crowded.
+	Ahead int
 	// UnreachableSince is zero while the instance counts as reachable.
 	UnreachableSince time.Time
 	// Peers are the pool's provisioned instances, this one included, but for leased
@@ -96,11 +101,33 @@ func (f ProbeFacts) interval() time.Duration {
 	switch {
 	case !f.Ready || f.Awaited:
 		return probeFastInterval
-	case f.Good && f.Claimed && f.UnreachableSince.IsZero():
+	case !f.Good || !f.UnreachableSince.IsZero():
+		return probeInterval
+	case f.Claimed:
 		return Upkeep(probeInterval, f.Guests)
 	default:
-		return probeInterval
+		return min(Upkeep(probeInterval, f.Guests), max(probeInterval, time.Duration(f.Ahead)*pausePerSpareAhead))
 	}
+}
+
+// Crowded reports whether so many guests are probed that they take turns.
+func (f ProbeFacts) Crowded() bool { return Upkeep(probeInterval, f.Guests) > probeInterval }
+
+// pausePerSpareAhead keeps the spares that are leased next at probeInterval. At up to five leases
+// a minute in its pool, a spare's pause ends before half of those ahead of it are gone.
+const pausePerSpareAhead = 6 * time.Second
+
+// SparesAhead counts the instances of a pool that are leased before a spare. Those of another
+// template do not count, because a lease may not accept them.
+func SparesAhead(spare *v1alpha1.ClusterInstance, instances []*v1alpha1.ClusterInstance) (ahead int) {
+	hash := spare.Annotations[guestcluster.TemplateHashAnnotation]
+	for _, i := range instances {
+		free := i.Spec.ClaimRef == nil && i.IsReady()
+		if free && !IsStale(i, hash) && compareSpares(i, spare, hash) < 0 {
+			ahead++
+		}
+	}
+	return ahead
 }
 
 func probeVerdict(f ProbeFacts, now time.Time) ProbeVerdict {
@@ -131,9 +158,8 @@ func degradedTooLong(ready bool, since time.Time, peers, failing int, now time.T
 	return !since.IsZero() && now.Sub(since) >= unreachableTooLong && !outage(ready, peers, failing)
 }
 
-// upkeepPerSecond is how many healthy leased guests are looked after in a second:
-// each costs requests to the API server that leases wait for. Idle ones are to be
-// handed out, so they are probed each minute however many they are.
+// upkeepPerSecond is how many healthy guests are looked after in a second, besides the
+// spares that are leased next: each costs requests to the API server that leases wait for.
 const upkeepPerSecond = 20
 
 // Upkeep is the pause between two looks at such a guest: the usual one, or

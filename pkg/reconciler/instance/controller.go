@@ -87,6 +87,11 @@ type leader interface {
 
 func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
 	kit.Watch(ctx, instanceinformer.Get(ctx).Informer(), func(i *v1alpha1.ClusterInstance) { impl.Enqueue(i) })
+	kit.Handle(ctx, instanceinformer.Get(ctx).Informer(), index.Gone(func(obj any) {
+		if i, ok := obj.(*v1alpha1.ClusterInstance); ok {
+			r.forget(i) // the prober keeps its credentials, and somebody else may have removed the finalizer
+		}
+	}))
 	r.budget.WatchInstances(ctx, impl.EnqueueKey)
 	kit.WatchRuns(ctx, impl, v1alpha1.Kind("ClusterInstance"))
 	kit.Handle(ctx, leaseinformer.Get(ctx).Informer(), leaseHandler(impl.EnqueueKey))

@@ -16,6 +16,7 @@ import (
 	"opdev.io/guestcluster/internal/controller/provider"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/probe"
 	"opdev.io/guestcluster/pkg/runs"
 )
@@ -85,9 +86,6 @@ func (r *Reconciler) repairPause(i *v1alpha1.ClusterInstance) time.Duration {
 	if result.Err != nil {
 		return repairSoon
 	}
-	if i.Spec.ClaimRef == nil {
-		return repairEvery
-	}
 	return plan.Upkeep(repairEvery, result.Guests)
 }
 
@@ -149,6 +147,10 @@ func (r *Reconciler) probeFacts(i *v1alpha1.ClusterInstance, result probe.Result
 		Good: result.Err == nil && (result.Full || ready && !plan.Recovering(i, result.Misses)),
 	}
 	facts.UnreachableSince, facts.Peers, facts.Failing = r.unreachable(i)
+	if spare := !facts.Claimed && !i.Standalone(); spare && facts.Crowded() {
+		pool, _ := index.InstancesOfPool(r.turns.Found, i.Namespace+"/"+i.Spec.PoolRef.Name) // budget.New has added the index
+		facts.Ahead = plan.SparesAhead(i, pool)
+	}
 	return facts
 }
 

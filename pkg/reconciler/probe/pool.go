@@ -35,6 +35,7 @@ type Pool struct {
 	mu      sync.Mutex
 	pending map[types.NamespacedName]*Target
 	results map[types.NamespacedName]Result
+	kept    map[types.NamespacedName]kept
 }
 
 var _ Prober = (*Pool)(nil)
@@ -46,7 +47,7 @@ func Start(ctx context.Context, o Options, notify func(types.NamespacedName)) *P
 	}
 	p := &Pool{
 		options: o, notify: notify, queue: workqueue.NewTyped[types.NamespacedName](),
-		pending: map[types.NamespacedName]*Target{}, results: map[types.NamespacedName]Result{},
+		pending: map[types.NamespacedName]*Target{}, results: map[types.NamespacedName]Result{}, kept: map[types.NamespacedName]kept{},
 	}
 	context.AfterFunc(ctx, p.queue.ShutDown)
 	for range o.Workers {
@@ -82,6 +83,7 @@ func (p *Pool) Forget(key types.NamespacedName) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	delete(p.results, key)
+	delete(p.kept, key)
 	delete(p.pending, key)
 }
 
@@ -91,9 +93,10 @@ func (p *Pool) work(ctx context.Context) {
 		if stopped || ctx.Err() != nil {
 			return
 		}
-		if target := p.requested(key); target != nil {
+		if target, last := p.requested(key); target != nil {
 			bounded, cancel := context.WithTimeout(ctx, probeTimeout)
-			p.record(key, target, p.probe(bounded, *target))
+			next, err := p.probe(bounded, *target, last)
+			p.record(key, target, next, err)
 			cancel()
 			p.notify(key)
 		}
@@ -101,19 +104,20 @@ func (p *Pool) work(ctx context.Context) {
 	}
 }
 
-func (p *Pool) requested(key types.NamespacedName) *Target {
+func (p *Pool) requested(key types.NamespacedName) (*Target, kept) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	return p.pending[key]
+	return p.pending[key], p.kept[key]
 }
 
-func (p *Pool) record(key types.NamespacedName, target *Target, err error) {
+func (p *Pool) record(key types.NamespacedName, target *Target, next kept, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.pending[key] != target {
 		return // forgotten while it ran
 	}
 	delete(p.pending, key)
+	p.kept[key] = next
 	last := p.results[key]
 	if last.UID != target.UID {
 		last = Result{}

@@ -3,7 +3,6 @@ package probe
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -22,7 +21,7 @@ type Target struct {
 	Full bool
 	// Rebooted adds readiness, node Lease, APIServices and OpenShift's operators to a full probe.
 	Rebooted bool
-	// Kubeconfig is read by the worker.
+	// Kubeconfig is read by the worker, unless it has kept the credentials.
 	Kubeconfig func(context.Context) ([]byte, error)
 }
 
@@ -55,25 +54,16 @@ type Prober interface {
 // errUnknown means that the probe says nothing about the guest.
 var errUnknown = errors.New("the probe did not run")
 
-// probe asks one guest. An error that is no fault of the guest wraps errUnknown.
-func (p *Pool) probe(ctx context.Context, target Target) error {
-	kubeconfig, err := target.Kubeconfig(ctx)
-	if err != nil {
-		return fmt.Errorf("%w: %w", errUnknown, err)
-	}
-	return target.check(ctx, kubeconfig, p.options)
-}
-
 // Probe asks the guest at endpoint, with the credentials of a kubeconfig.
 func Probe(ctx context.Context, kubeconfig []byte, endpoint string, o Options, full bool) error {
-	return Target{Endpoint: endpoint, Full: full}.check(ctx, kubeconfig, o)
-}
-
-func (t Target) check(ctx context.Context, kubeconfig []byte, o Options) error {
-	credentials, err := ParseNamed(kubeconfig, t.Endpoint, t.ServerName)
+	credentials, err := Parse(kubeconfig, endpoint)
 	if err != nil {
 		return err
 	}
+	return Target{Endpoint: endpoint, Full: full}.ask(ctx, credentials, o)
+}
+
+func (t Target) ask(ctx context.Context, credentials *Credentials, o Options) error {
 	guest, err := newGuest(credentials, t.Endpoint, o.Dial, o.Clock)
 	if err != nil {
 		return err
