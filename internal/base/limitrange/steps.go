@@ -2,8 +2,12 @@ package limitrange
 
 import (
 	"cmp"
+	"fmt"
+	"maps"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/resource"
 )
 
 // FitSteps fits the containers of one pod whose size is only a preference. It raises requests to the minimums and
@@ -65,14 +69,18 @@ func fitSteps(containers []*corev1.ResourceRequirements, each, pod rules) {
 	}
 }
 
-// Admits reports whether the only container of a pod needs no change of the values that it sets.
-func (s Set) Admits(container corev1.ResourceRequirements) bool {
+// Changes names each value that the only container of a pod sets and that is refused, with a value that is admitted.
+func (s Set) Changes(container corev1.ResourceRequirements) (changes []string) {
 	fit := *container.DeepCopy()
 	s.FitSteps(&fit)
-	for name := range container.Limits {
-		if !fit.Requests[name].Equal(container.Requests[name]) || !fit.Limits[name].Equal(container.Limits[name]) {
-			return false
+	compare := func(field string, set, admitted resource.Quantity) {
+		if !set.Equal(admitted) {
+			changes = append(changes, fmt.Sprintf("%s is %s and must be %s", field, &set, &admitted))
 		}
 	}
-	return true
+	for _, name := range slices.Sorted(maps.Keys(container.Limits)) {
+		compare("requests."+string(name), container.Requests[name], fit.Requests[name])
+		compare("limits."+string(name), container.Limits[name], fit.Limits[name])
+	}
+	return changes
 }

@@ -81,11 +81,11 @@ func (c *checker) size(ctx context.Context, spec v1alpha1.ClusterPoolSpec, limit
 		return
 	}
 	c.add(Pass, name, "", "")
-	if spec.Type == v1alpha1.TypeCRC && !limits.Admits(c.transferSize(ctx)) {
-		c.add(Warn, "LimitRanges for CDI", "they refuse the pods that fill a VM's disk; change them, or set spec.config.podResourceRequirements of the CDI object, "+
-			"or spec.resourceRequirements.storageWorkloads of HyperConverged", fix)
-	}
 	if spec.Type == v1alpha1.TypeCRC {
+		if changes := limits.Changes(c.transferSize(ctx)); len(changes) > 0 {
+			c.add(Warn, "LimitRanges for CDI", "they refuse the pods that fill a VM's disk, where "+strings.Join(changes, ", ")+
+				"; change them, or set spec.config.podResourceRequirements of the CDI object, or spec.resourceRequirements.storageWorkloads of HyperConverged", fix)
+		}
 		// CDI's default overhead of a file system.
 		claim := resource.NewQuantity(topology.SizeOf(spec.Type, &spec.Template).Storage*106/100>>20<<20, resource.BinarySI)
 		if err := limits.AllowsClaim("a VM's disk on a file system", *claim); err != nil {

@@ -68,7 +68,7 @@ func TestDryRunsWarnOnlyOfWhatFails(t *testing.T) {
 			want:   "note +Tekton's init containers", absent: "warn +Tekton's init"},
 		"Tekton's defaults are hidden": {
 			server: refusingPods{objects{defaultsPath: forbidden}, noDefaults, true}, want: "note +Tekton's init containers", absent: "warn +Tekton's init"},
-		"CDI's default size": {server: refusingPods{objects: objects{limitRangesPath: podMinimum}}, want: "warn +LimitRanges for CDI"},
+		"CDI's default size": {server: refusingPods{objects: objects{limitRangesPath: podMinimum}}, want: "warn +LimitRanges for CDI: .*requests.cpu is 100m and must be 200m"},
 		"a size that was set for CDI": {
 			server: refusingPods{objects: objects{limitRangesPath: podMinimum, cdiConfigPath: "status: {defaultPodResourceRequirements: {requests: {cpu: 200m}, limits: {cpu: 750m}}}"}},
 			want:   "pass +LimitRanges for type crc", absent: "LimitRanges for CDI"},
