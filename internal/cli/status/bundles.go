@@ -83,7 +83,8 @@ func (s Style) bundles(bundles []Bundle) string {
 	var unused []string
 	total := resource.NewQuantity(0, resource.BinarySI)
 	for _, b := range bundles {
-		if !b.Unused {
+		preparing := b.Phase == v1alpha1.BundlePending || b.Phase == v1alpha1.BundlePreparing // for a pool that is yet to come
+		if !b.Unused || preparing {
 			continue
 		}
 		unused = append(unused, b.Name)

@@ -77,3 +77,12 @@ func TestUnusedBundles(t *testing.T) {
 		t.Errorf("got %s, %v", encoded, err)
 	}
 }
+
+func TestNoAdviceToDeleteABundleThatIsBeingPrepared(t *testing.T) {
+	text := Style{}.bundles([]Bundle{
+		{Name: "failed", Phase: "Failed", Unused: true}, {Name: "pending", Phase: "Pending", Unused: true}, {Name: "preparing", Phase: "Preparing", Unused: true},
+	})
+	if !strings.HasSuffix(text, "kubectl delete crcbundle failed\n") {
+		t.Errorf("got:\n%s", text)
+	}
+}
