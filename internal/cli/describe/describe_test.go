@@ -84,3 +84,11 @@ func TestDeprovisionBackoffShowsTheFailedStep(t *testing.T) {
 		t.Errorf("want %s:\n%s", want, text)
 	}
 }
+
+func TestFailureOfAnOpenBreakerIsShownOnce(t *testing.T) {
+	pool := `{"metadata":{"namespace":"clusters","name":"p"},"status":{"consecutiveFailures":3,"lastFailure":{"reason":"RunFailed","message":"no\nroom"},
+		"conditions":[{"type":"ProvisioningHealthy","status":"False","reason":"BreakerOpen","message":"3 instances in a row failed; last: RunFailed: no\nroom"}]}}`
+	if text := describeFrom(t, map[string]string{"p": pool}, "pool/p", 0).Text(ASCII); strings.Count(text, "RunFailed") != 1 {
+		t.Errorf("want the failure once in:\n%s", text)
+	}
+}
