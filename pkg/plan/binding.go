@@ -18,6 +18,9 @@ type WaitingLease struct {
 	Lease *v1alpha1.ClusterLease
 	// Priority is the effective one.
 	Priority int32
+
+	// standing is set by QueuePlan.Rank.
+	standing standing
 }
 
 // Pair is a claim to commit.
@@ -91,6 +94,7 @@ func WaitForNamespace(pool *v1alpha1.ClusterPool, w WaitingLease) Wait {
 
 func compareLeases(a, b WaitingLease) int {
 	return cmp.Or(
+		cmp.Compare(a.standing, b.standing),
 		cmp.Compare(b.Priority, a.Priority),
 		a.Lease.CreationTimestamp.Time.Compare(b.Lease.CreationTimestamp.Time),
 		strings.Compare(a.Lease.Namespace, b.Lease.Namespace),
@@ -133,8 +137,7 @@ type Wait struct {
 func WaitFor(pool *v1alpha1.ClusterPool, position, queued int) Wait {
 	s := pool.Status
 	w := Wait{Reason: v1alpha1.ReasonWaitingForCapacity, Position: int32(position)}
-	numbers := fmt.Sprintf("position %d of %d; pool %s/%s has %d of %d instances, %d leased, %d provisioning",
-		position, queued, pool.Namespace, pool.Name, s.TotalInstances, pool.Spec.MaxSize, s.LeasedInstances, s.ProvisioningInstances)
+	numbers := queueNumbers(pool, position, queued)
 	health := conditionReason(pool, v1alpha1.ConditionProvisioningHealthy)
 	blocked := health == v1alpha1.ReasonInstanceBlocked || health == v1alpha1.ReasonWaitingForHosts
 	switch {
@@ -172,6 +175,12 @@ func WaitFor(pool *v1alpha1.ClusterPool, position, queued int) Wait {
 		}
 	}
 	return w
+}
+
+func queueNumbers(pool *v1alpha1.ClusterPool, position, queued int) string {
+	s := pool.Status
+	return fmt.Sprintf("position %d of %d; pool %s/%s has %d of %d instances, %d leased, %d provisioning",
+		position, queued, pool.Namespace, pool.Name, s.TotalInstances, pool.Spec.MaxSize, s.LeasedInstances, s.ProvisioningInstances)
 }
 
 // maxWaitMessage is where a condition cuts its message.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -39,6 +40,20 @@ func instanceAmount(i *v1alpha1.ClusterInstance) amount {
 
 func (a amount) plus(b amount) amount  { return amount{a[0] + b[0], a[1] + b[1], a[2] + b[2]} }
 func (a amount) minus(b amount) amount { return amount{a[0] - b[0], a[1] - b[1], a[2] - b[2]} }
+
+func (a amount) atLeast(b amount) amount {
+	return amount{max(a[0], b[0]), max(a[1], b[1]), max(a[2], b[2])}
+}
+
+// helps reports whether a has any of a resource of which less is freed than needed.
+func (a amount) helps(freed, needed amount) bool {
+	for n := range a {
+		if a[n] > 0 && freed[n] < needed[n] {
+			return true
+		}
+	}
+	return false
+}
 
 // Budget is the lowest limit of each resource in a namespace's ResourceQuotas. The zero value limits nothing.
 type Budget struct {
@@ -102,6 +117,26 @@ func (b Budget) lacking(taken, size amount) int {
 
 func (b Budget) fits(taken, size amount) bool { return b.lacking(taken, size) < 0 }
 
+// excess is by how much a total exceeds the limits, in the resources that size has any of.
+func (b Budget) excess(total, size amount) (excess amount) {
+	for n, limit := range b.limits {
+		if b.quotas[n] != "" && size[n] > 0 {
+			excess[n] = max(total[n]-limit, 0)
+		}
+	}
+	return excess
+}
+
+// share is the largest part of a limit that size takes.
+func (b Budget) share(size amount) (largest float64) {
+	for n, limit := range b.limits {
+		if b.quotas[n] != "" {
+			largest = max(largest, float64(size[n])/float64(max(limit, 1)))
+		}
+	}
+	return largest
+}
+
 const raiseBudget = "wait for a release or raise the quota"
 
 // shortage says why size does not fit; empty if it does. It leaves out what is taken, which
@@ -143,19 +178,46 @@ func (b Budget) Confirm(reserved *v1alpha1.ClusterInstance, live []*v1alpha1.Clu
 
 func hasStarted(i *v1alpha1.ClusterInstance) bool { return i.IsAssigned() || i.Status.Run != nil }
 
-// usesBudget holds from an instance's reservation until it is deleted, or has failed and its cluster is deleted.
+// usesBudget holds from an instance's reservation until its cluster is gone. The objects that a custom
+// Pipeline creates belong to the instance, so without a deprovision Pipeline they last as long as a failed one.
 func usesBudget(i *v1alpha1.ClusterInstance) bool {
-	if i.IsFailed() && meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionDeleting) {
-		return false
+	remains := i.Spec.Type == v1alpha1.TypeCustom && i.Status.Run != nil && !meta.IsStatusConditionTrue(i.Status.Conditions, v1alpha1.ConditionDeprovisioned)
+	if isCleanedUp(i) {
+		return remains
 	}
 	return hasStarted(i) || i.Status.ReadyReason() == v1alpha1.ReasonBudgetReserved
 }
 
+func usedBy(i *v1alpha1.ClusterInstance) amount {
+	if !usesBudget(i) {
+		return amount{}
+	}
+	return instanceAmount(i)
+}
+
+func isLive(i *v1alpha1.ClusterInstance) bool { return i.DeletionTimestamp == nil && !i.IsFailed() }
+
+func isLeased(i *v1alpha1.ClusterInstance, holder *v1alpha1.ClusterLease) bool {
+	return isLive(i) && (i.Spec.ClaimRef != nil || holder != nil)
+}
+
+// isCleanedUp reports whether the controller has deleted what it can of a failed instance.
+func isCleanedUp(i *v1alpha1.ClusterInstance) bool {
+	return i.IsFailed() && meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionDeleting)
+}
+
+// isLeaving reports whether an instance's cluster is being deleted, and that is not stuck.
+func isLeaving(i *v1alpha1.ClusterInstance, now time.Time) bool {
+	if i.DeletionTimestamp != nil {
+		return now.Sub(i.DeletionTimestamp.Time) < stuckAfter
+	}
+	cleaning := i.IsFailed() && !isCleanedUp(i)
+	return cleaning && now.Sub(i.Status.Failure.Time.Time) < stuckAfter
+}
+
 func usedAmount(instances []*v1alpha1.ClusterInstance) (used amount) {
 	for _, i := range instances {
-		if usesBudget(i) {
-			used = used.plus(instanceAmount(i))
-		}
+		used = used.plus(usedBy(i))
 	}
 	return used
 }
@@ -179,4 +241,8 @@ func (b Budget) Use(instances []*v1alpha1.ClusterInstance) (all []BudgetUse) {
 		}
 	}
 	return all
+}
+
+func belongsTo(i *v1alpha1.ClusterInstance, pool *v1alpha1.ClusterPool) bool {
+	return i.Spec.PoolRef != nil && i.Spec.PoolRef.UID == pool.UID
 }

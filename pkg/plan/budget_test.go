@@ -98,6 +98,9 @@ func asFailed(i *budgeted) {
 }
 func asCleaned(i *budgeted) { asFailed(i); i.MarkDeleting("") }
 
+// asAbandoned has failed after its Pipeline ran, so its cluster remains.
+func asAbandoned(i *budgeted) { asCleaned(i); i.Status.Run = &v1alpha1.RunStatus{} }
+
 func uidList(m map[types.UID]string) string {
 	return strings.Trim(fmt.Sprint(slices.Sorted(maps.Keys(m))), "[]")
 }
@@ -149,6 +152,9 @@ func TestShareBudget(t *testing.T) {
 		"but for a stuck deletion":         {coreBudget(4).pool("a", 2, asSpare, asStuck).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-0", "a=0 b=1"},
 		"a failed cluster counts":          {coreBudget(2).pool("a", 2, asFailed, asWaiting), "a-1", "", ""},
 		"until it is deleted":              {coreBudget(2).pool("a", 2, asCleaned, asWaiting), "", "", ""},
+		"which takes its instance's end":   {coreBudget(2).pool("a", 2, asAbandoned, asWaiting), "a-1", "", ""},
+		"it makes room before a spare":     {coreBudget(4).pool("a", 2, asAbandoned, asSpare).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-0", ""},
+		"one large spare is enough":        {coreBudget(12).pool("a", 8, asSpare).pool("b", 1, asSpare, asSpare, asSpare, asSpare).pool("c", 8, asWaiting).lease(0, 0), "c-0", "a-0", "a=0 c=1"},
 		"a lowered budget deletes spares":  {coreBudget(1).pool("a", 1, asLeased, asLeased, asSpare), "", "a-2", "a=2"},
 		"a small lease overtakes":          {coreBudget(3).pool("a", 3, asWaiting).lease(0, 0).pool("b", 1, asLeased, asWaiting, asWaiting).lease(0, 0), "a-0 b-2", "", "a=0"},
 		"but not for ever":                 {coreBudget(3).pool("a", 3, asWaiting).lease(0, overtakenFor).pool("b", 1, asLeased, asWaiting).lease(0, 0), "a-0 b-1", "", "a=0 b=1"},

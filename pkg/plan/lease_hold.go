@@ -46,6 +46,8 @@ func holdOnFailure(f LeaseFacts, now time.Time) LeasePlan {
 		return lost(f)
 	case !l.Held() && f.ExtensionRefusal != "":
 		return RefuseHold(f.ExtensionRefusal)
+	case !l.Held() && l.Status.HoldRefusal() != "":
+		return RefuseHold(l.Status.HoldRefusal())
 	case !l.Held() && p.LookAgain <= 0 && term.Limit == "maxTTL":
 		return RefuseHold("the lease has reached the pool's lease.maxTTL")
 	case !l.Held():

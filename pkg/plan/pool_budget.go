@@ -7,15 +7,16 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// followBudget deletes the spares that must make room, and the waiting instances
+// followBudget deletes the spares and failed instances that must make room, and the waiting instances
 // that are no longer wanted. Nothing of those exists, so they get no delay.
 func (p *poolPlanner) followBudget() {
 	p.plan.Status.SizeInBudget = p.SizeInBudget
 	for _, i := range p.Instances {
 		switch {
-		case !i.live() || !i.free():
+		case i.Foreign || i.deleting() || !i.free():
 		case p.Budget.Evictions[i.UID] != "":
 			p.remove(i, p.Budget.Evictions[i.UID])
+		case i.Failed:
 		case p.Budget.Waits[i.UID] != "":
 			p.unfunded = append(p.unfunded, i)
 		}

@@ -1,0 +1,255 @@
+package plan
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"k8s.io/apimachinery/pkg/types"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// CircleFacts describe one namespace of pools.
+type CircleFacts struct {
+	Budget    Budget
+	Pools     []*v1alpha1.ClusterPool
+	Instances []*v1alpha1.ClusterInstance
+	// Leases are those of the runs that can do nothing but wait. Any other run is expected to release its clusters.
+	Leases []*v1alpha1.ClusterLease
+	// NamespaceLabels has the labels of each lease's namespace.
+	NamespaceLabels map[string]map[string]string
+	// Inventories and Hosts are by the name of the inventory.
+	Inventories map[string]*v1alpha1.HostInventory
+	Hosts       map[string][]*v1alpha1.Host
+}
+
+// Circle is a set of runs that wait for each other's clusters.
+type Circle struct {
+	// Leases are all that the finding rests on.
+	Leases []*v1alpha1.ClusterLease
+	// Failing is the lease to fail, with Message. Unholdable are the leases that its run has bound.
+	Failing    *v1alpha1.ClusterLease
+	Message    string
+	Unholdable []*v1alpha1.ClusterLease
+}
+
+// blockedRun has clusters and waits for more.
+type blockedRun struct {
+	holding, waiting []*v1alpha1.ClusterLease
+	clusters         []*v1alpha1.ClusterInstance
+	// obstacles keep its leases from their pools, even if all other runs end.
+	obstacles []obstacle
+}
+
+// obstacle is a limit that some clusters exhaust.
+type obstacle struct {
+	text string
+	uses func(*v1alpha1.ClusterInstance) bool
+}
+
+// FindCircle returns nil if every run can go on once others have released their clusters. No TTL counts, because a run that loses a cluster fails.
+// The youngest waiting lease of a circle fails. If a run has lost a lease in that way, its others go first, so that a circle costs one run.
+func FindCircle(f CircleFacts) *Circle {
+	runs := f.blockedRuns()
+	for before := -1; len(runs) != before; {
+		before = len(runs)
+		var kept []*v1alpha1.ClusterInstance
+		for _, run := range runs {
+			kept = append(kept, run.clusters...)
+		}
+		runs = slices.DeleteFunc(runs, func(run *blockedRun) bool { return !f.isStuck(run, kept) })
+	}
+	// A run that only waits for a circle is no part of it, and its failure would not help.
+	members := slices.DeleteFunc(slices.Clone(runs), func(run *blockedRun) bool { return !slices.Contains(run.awaits(runs), run) })
+	if len(members) == 0 {
+		return nil
+	}
+	loser := slices.MaxFunc(members, func(a, b *blockedRun) int {
+		return cmp.Or(compareBool(a.hasLost(), b.hasLost()), compareLeaseAges(a.youngest(), b.youngest()))
+	})
+	circle := &Circle{Failing: loser.youngest(), Unholdable: loser.holding, Message: loser.explain(runs)}
+	for _, run := range runs {
+		circle.Leases = slices.Concat(circle.Leases, run.holding, run.waiting)
+	}
+	return circle
+}
+
+func (f CircleFacts) blockedRuns() (runs []*blockedRun) {
+	instances := map[types.UID]*v1alpha1.ClusterInstance{}
+	for _, i := range f.Instances {
+		instances[i.UID] = i
+	}
+	byID := map[runID]*blockedRun{}
+	for _, l := range slices.SortedFunc(slices.Values(f.Leases), compareLeaseAges) {
+		ending := !l.Wanted() || l.Spec.HolderFailed || l.Status.BoundReason() == v1alpha1.ReasonDeadlock
+		if ending || l.Spec.HolderRef == nil {
+			continue
+		}
+		run := byID[runOf(l)]
+		if run == nil {
+			run = &blockedRun{}
+			byID[runOf(l)], runs = run, append(runs, run)
+		}
+		if ref := l.Status.InstanceRef; ref == nil {
+			run.waiting = append(run.waiting, l)
+		} else if i := instances[ref.UID]; i != nil && isLive(i) && i.ClaimedBy(l) {
+			run.holding, run.clusters = append(run.holding, l), append(run.clusters, i)
+		}
+	}
+	return slices.DeleteFunc(runs, func(run *blockedRun) bool { return len(run.holding) == 0 || len(run.waiting) == 0 })
+}
+
+// isStuck reports whether some clusters keep all of a run's leases from all of their pools, and notes the obstacles.
+func (f CircleFacts) isStuck(run *blockedRun, kept []*v1alpha1.ClusterInstance) bool {
+	run.obstacles = nil
+	for _, l := range run.waiting {
+		pools := f.poolsFor(l)
+		if len(pools) == 0 {
+			return false // it waits for an administrator, not for a run
+		}
+		for _, pool := range pools {
+			found := f.obstacle(l, pool, kept)
+			if found == nil {
+				return false
+			}
+			run.obstacles = append(run.obstacles, *found)
+		}
+	}
+	return true
+}
+
+// poolsFor returns the pools that Queue would choose from, if they could serve a lease in an empty namespace.
+func (f CircleFacts) poolsFor(l *v1alpha1.ClusterLease) []*v1alpha1.ClusterPool {
+	pools := slices.DeleteFunc(slices.Clone(f.Pools), func(pool *v1alpha1.ClusterPool) bool {
+		matches := pool.Name == l.PoolName()
+		if l.Spec.PoolSelector != nil {
+			matches = Selects(l, PoolLabels(pool))
+		}
+		usable := matches && pool.DeletionTimestamp == nil && NamespaceAllowed(pool, l.Namespace, f.NamespaceLabels[l.Namespace]).OK
+		idle := pool.Spec.Paused && !f.hasUnclaimed(pool)
+		return !usable || idle || f.obstacle(l, pool, nil) != nil
+	})
+	if !slices.ContainsFunc(pools, func(pool *v1alpha1.ClusterPool) bool { return grantsTTL(l, pool) }) {
+		return pools
+	}
+	return slices.DeleteFunc(pools, func(pool *v1alpha1.ClusterPool) bool { return !grantsTTL(l, pool) && pool.Name != l.PoolName() })
+}
+
+func (f CircleFacts) hasUnclaimed(pool *v1alpha1.ClusterPool) bool {
+	return slices.ContainsFunc(f.Instances, func(i *v1alpha1.ClusterInstance) bool {
+		running := isLive(i) && i.Status.Run != nil
+		return running && belongsTo(i, pool) && i.Spec.ClaimRef == nil
+	})
+}
+
+// obstacle returns what keeps a lease from a pool while some clusters stay, or nil.
+func (f CircleFacts) obstacle(l *v1alpha1.ClusterLease, pool *v1alpha1.ClusterPool, kept []*v1alpha1.ClusterInstance) *obstacle {
+	exhausts := func(uses func(*v1alpha1.ClusterInstance) bool, limit int32) bool {
+		return len(slices.DeleteFunc(slices.Clone(kept), func(i *v1alpha1.ClusterInstance) bool { return !uses(i) })) >= int(limit)
+	}
+	ofPool := func(i *v1alpha1.ClusterInstance) bool { return belongsTo(i, pool) }
+	ofNamespace := func(i *v1alpha1.ClusterInstance) bool {
+		return ofPool(i) && i.Spec.ClaimRef.LeaseNamespace == l.Namespace
+	}
+	limit := cmp.Or(pool.Spec.Lease, &v1alpha1.LeasePolicy{}).MaxPerNamespace
+	switch name := pool.Namespace + "/" + pool.Name; {
+	case limit > 0 && exhausts(ofNamespace, limit):
+		return &obstacle{fmt.Sprintf("pool %s has a lease.maxPerNamespace of %d", name, limit), ofNamespace}
+	case f.hasUnclaimed(pool):
+		return nil
+	case exhausts(ofPool, pool.Spec.MaxSize):
+		return &obstacle{fmt.Sprintf("pool %s has a maxSize of %d", name, pool.Spec.MaxSize), ofPool}
+	case pool.Spec.Template.Host != nil:
+		return f.lackOfHosts(pool.Spec.Template.Host, kept)
+	}
+	return f.lackOfBudget(pool, kept)
+}
+
+func (f CircleFacts) lackOfBudget(pool *v1alpha1.ClusterPool, kept []*v1alpha1.ClusterInstance) *obstacle {
+	taken := usedAmount(kept)
+	for _, i := range f.Instances {
+		ofPaused := slices.ContainsFunc(f.Pools, func(p *v1alpha1.ClusterPool) bool { return p.Spec.Paused && belongsTo(i, p) })
+		if permanent := i.Standalone() || ofPaused; permanent && isLive(i) && i.Spec.ClaimRef == nil {
+			taken = taken.plus(usedBy(i))
+		}
+	}
+	size := amountOf(pool.Spec.Type, &pool.Spec.Template)
+	n := f.Budget.lacking(taken, size)
+	if n < 0 {
+		return nil
+	}
+	text := fmt.Sprintf("ResourceQuota %s allows %s of %s", f.Budget.quotas[n], amountText(f.Budget.limits, n), budgetKeys[n])
+	return &obstacle{text, func(i *v1alpha1.ClusterInstance) bool { return instanceAmount(i)[n] > 0 }}
+}
+
+func (f CircleFacts) lackOfHosts(t *v1alpha1.HostTemplate, kept []*v1alpha1.ClusterInstance) *obstacle {
+	inventory, hosts := f.Inventories[t.InventoryRef.Name], f.Hosts[t.InventoryRef.Name]
+	if inventory == nil {
+		return nil
+	}
+	request, err := newHostRequest(t, inventory)
+	if err != nil {
+		return nil
+	}
+	has := func(i *v1alpha1.ClusterInstance, h *v1alpha1.Host) bool {
+		return h.Spec.ConsumerRef != nil && h.Spec.ConsumerRef.UID == i.UID
+	}
+	standalone := slices.DeleteFunc(slices.Clone(f.Instances), func(i *v1alpha1.ClusterInstance) bool { return !i.Standalone() || !isLive(i) })
+	staying := slices.Concat(kept, standalone)
+	left := slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool {
+		ofMachine := h.Spec.ConsumerRef != nil && h.Spec.ConsumerRef.Kind != "ClusterInstance" && h.Spec.Reset == nil
+		return !inService(h) || ofMachine || slices.ContainsFunc(staying, func(i *v1alpha1.ClusterInstance) bool { return has(i, h) })
+	})
+	unchecked := slices.ContainsFunc(left, func(h *v1alpha1.Host) bool { return h.Status.NodeInfo == nil })
+	if unchecked || newHostSupply(left).take(request.needs) != nil {
+		return nil
+	}
+	return &obstacle{"HostInventory " + inventory.Name + " has too few matching hosts", func(i *v1alpha1.ClusterInstance) bool {
+		return slices.ContainsFunc(hosts, func(h *v1alpha1.Host) bool { return has(i, h) && request.matches(h) })
+	}}
+}
+
+func (r *blockedRun) youngest() *v1alpha1.ClusterLease { return r.waiting[len(r.waiting)-1] }
+
+func (r *blockedRun) hasLost() bool {
+	return slices.ContainsFunc(r.holding, func(l *v1alpha1.ClusterLease) bool { return l.Status.HoldRefusal() != "" })
+}
+
+// awaits returns the runs whose clusters r waits for, directly or not.
+func (r *blockedRun) awaits(runs []*blockedRun) (awaited []*blockedRun) {
+	for todo := []*blockedRun{r}; len(todo) > 0; todo = todo[1:] {
+		for _, other := range runs {
+			inWay := slices.ContainsFunc(todo[0].obstacles, func(o obstacle) bool { return slices.ContainsFunc(other.clusters, o.uses) })
+			if inWay && !slices.Contains(awaited, other) {
+				awaited, todo = append(awaited, other), append(todo, other)
+			}
+		}
+	}
+	return awaited
+}
+
+// explain names other runs only if they are in the same namespace.
+func (r *blockedRun) explain(runs []*blockedRun) string {
+	l := r.youngest()
+	var others, limits []string
+	for _, other := range r.awaits(runs) {
+		switch theirs := other.youngest(); {
+		case other == r:
+		case theirs.Namespace == l.Namespace:
+			others = append(others, "PipelineRun "+theirs.Namespace+"/"+theirs.Spec.HolderRef.Name)
+		default:
+			others = append(others, "runs of other namespaces")
+		}
+	}
+	for _, o := range r.obstacles {
+		limits = append(limits, o.text)
+	}
+	cause := quote(strings.Join(slices.Compact(slices.Sorted(slices.Values(limits))), "; "))
+	if len(others) == 0 {
+		return fmt.Sprintf("PipelineRun %s needs more clusters at once than it can get: %s; raise that limit, or release a cluster before the next acquire", l.Spec.HolderRef.Name, cause)
+	}
+	return fmt.Sprintf("PipelineRun %s and %s have clusters and wait for each other's, so this lease fails to let them go on: %s",
+		l.Spec.HolderRef.Name, nameSome(others), cause)
+}
