@@ -18,6 +18,7 @@ import (
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
 // allocate reserves, claims and rolls back the hosts of one inventory. Each write
@@ -34,6 +35,7 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	instances = slices.DeleteFunc(instances, func(i *v1alpha1.ClusterInstance) bool {
 		return i.Spec.Template.Host == nil || i.Spec.Template.Host.InventoryRef.Name != name
 	})
+	instances = r.withoutWaitingRuns(instances)
 	// The phase of a duplicate may lag behind the check of its twin.
 	hosts := slices.DeleteFunc(r.Hosts.HostsOf(namespace, name), func(h *v1alpha1.Host) bool {
 		return r.Hosts.Facts(inventory, h).Duplicate() != nil
@@ -53,6 +55,32 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 		errs = append(errs, r.grant(ctx, namespace, grant))
 	}
 	return r.reportAllocation(ctx, inventory, next.Withheld, errors.Join(errs...))
+}
+
+// withoutWaitingRuns drops the clusters of runs that wait for further hosts of the same inventory.
+// Their release is then not expected, so no request that needs it can withhold hosts from those runs.
+func (r *dependencies) withoutWaitingRuns(instances []*v1alpha1.ClusterInstance) []*v1alpha1.ClusterInstance {
+	wanting := map[string]bool{}
+	for _, i := range instances {
+		if plan.WantsHosts(i) && !i.Standalone() {
+			wanting[i.Namespace+"/"+i.Spec.PoolRef.Name] = true
+		}
+	}
+	return slices.DeleteFunc(instances, func(i *v1alpha1.ClusterInstance) bool {
+		ref := i.Spec.ClaimRef
+		if ref == nil {
+			return false
+		}
+		lease, err := r.leases.ClusterLeases(ref.LeaseNamespace).Get(ref.LeaseName)
+		if err != nil || lease.Spec.HolderRef == nil {
+			return false
+		}
+		ofRun, _ := index.LeasesOfHolder(r.leaseIndex, string(lease.Spec.HolderRef.UID)) // the constructor has added the index
+		return slices.ContainsFunc(ofRun, func(l *v1alpha1.ClusterLease) bool {
+			waits := l.Wanted() && l.Status.InstanceRef == nil
+			return waits && l.Namespace == lease.Namespace && wanting[l.PoolKey()]
+		})
+	})
 }
 
 func (r *dependencies) bindTimes(instances []*v1alpha1.ClusterInstance) plan.BindTimes {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+	"k8s.io/client-go/tools/cache"
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 
@@ -87,12 +88,15 @@ func NewMachineTemplateController(ctx context.Context, _ configmap.Watcher) *con
 // dependencies are the clients and caches of the controllers.
 type dependencies struct {
 	hostrun.Runner
-	instances listers.ClusterInstanceLister
-	leases    listers.ClusterLeaseLister
+	instances  listers.ClusterInstanceLister
+	leases     listers.ClusterLeaseLister
+	leaseIndex cache.Indexer
 }
 
 func newDependencies(ctx context.Context) *dependencies {
-	return &dependencies{Runner: hostrun.New(ctx), instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister()}
+	leases := leaseinformer.Get(ctx)
+	kit.Must(ctx, index.Leases(leases.Informer()))
+	return &dependencies{Runner: hostrun.New(ctx), instances: instanceinformer.Get(ctx).Lister(), leases: leases.Lister(), leaseIndex: leases.Informer().GetIndexer()}
 }
 
 // gather returns a function that enqueues an inventory after a part of the time for which its events gather.
