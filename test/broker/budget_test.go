@@ -130,7 +130,7 @@ func TestLoweredBudgetEndsNoLease(t *testing.T) {
 		w.eventually("a spare", w.lacksInstances(2, 0))
 		w.changeBudget(0)
 		w.eventually("the spare to give way", w.lacksInstances(1, 1))
-		pool := w.poolCondition(v1alpha1.ConditionCapacityAvailable, v1alpha1.ReasonWaitingForBudget, "but one instance needs 1")
+		pool := w.poolCondition(v1alpha1.ConditionCapacityAvailable, v1alpha1.ReasonBudgetTooSmall, "but one instance needs 1")
 		if _, i := w.bound(job); i.UID != leased.UID || pool.Status.SizeInBudget == nil {
 			t.Errorf("the lease has instance %s, and the pool's status is %+v", i.UID, pool.Status)
 		}
@@ -180,7 +180,6 @@ func TestSelectorUsesTheRoomThatItReserved(t *testing.T) {
 		w := running(t, nil)
 		w.budget(2)
 		w.smallPool("a", func(s *v1alpha1.ClusterPoolSpec) { s.Template.Cores = 2 })
-		w.smallPool("b", func(s *v1alpha1.ClusterPoolSpec) { s.Template.Cores = 1 })
 		w.corePool(poolName, 0)
 		for _, name := range []string{"stays", "ends"} {
 			w.lease(name, nil)
@@ -190,6 +189,7 @@ func TestSelectorUsesTheRoomThatItReserved(t *testing.T) {
 		if lease := w.reason(job, v1alpha1.ReasonWaitingForBudget); lease.PoolName() != "a" {
 			t.Fatalf("the lease waits for pool %q, want a", lease.PoolName())
 		}
+		w.smallPool("b", func(s *v1alpha1.ClusterPoolSpec) { s.Template.Cores = 1 })
 		time.Sleep(6 * time.Minute)
 		w.release("ends")
 		w.boundIn(job, "b")

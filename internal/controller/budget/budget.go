@@ -5,9 +5,9 @@ package budget
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -42,7 +42,7 @@ type Keeper struct {
 	quotas    corelisters.ResourceQuotaLister
 	pools     listers.ClusterPoolLister
 	instances listers.ClusterInstanceLister
-	demand    kit.Demand
+	queue     kit.LeaseQueue
 	clock     clock.PassiveClock
 }
 
@@ -54,7 +54,10 @@ func New(ctx context.Context) *Keeper {
 		client: client.Get(ctx), kube: kubeclient.Get(ctx), clock: clocks.From(ctx),
 		quotas: corelisters.NewResourceQuotaLister(quotasFrom(ctx).GetIndexer()),
 		pools:  poolinformer.Get(ctx).Lister(), instances: instances.Lister(),
-		demand: kit.Demand{Instances: instances.Informer().GetIndexer(), Leases: leases.GetIndexer(), Namespaces: namespaceinformer.Get(ctx).Lister()},
+		queue: kit.LeaseQueue{
+			Demand: kit.Demand{Instances: instances.Informer().GetIndexer(), Leases: leases.GetIndexer(), Namespaces: namespaceinformer.Get(ctx).Lister()},
+			Pools:  poolinformer.Get(ctx).Lister(), Claimed: &index.Unseen{}, Waits: isQueued,
+		},
 	}
 }
 
@@ -75,18 +78,15 @@ func (k *Keeper) share(namespace string, budget plan.Budget, asking types.UID) (
 	if !budget.Exists() {
 		return plan.BudgetPlan{}, nil
 	}
-	facts := plan.BudgetFacts{Budget: budget, Asking: asking}
-	// The instances come first. Otherwise a lease that is claiming one could count as waiting for a second.
-	facts.Instances, _ = k.instances.ClusterInstances(namespace).List(labels.Everything())
-	pools, _ := k.pools.ClusterPools(namespace).List(labels.Everything())
-	for _, pool := range pools {
-		leases, err := k.demand.Of(pool)
-		if err != nil {
-			return plan.BudgetPlan{}, err
-		}
-		facts.Pools = append(facts.Pools, plan.PoolDemand{Pool: pool, Leases: leases})
-	}
-	return plan.ShareBudget(facts, k.clock.Now()), nil
+	facts, err := k.queue.Facts(namespace, budget)
+	facts.Asking = asking
+	return plan.Queue(facts, k.clock.Now()).Budget, err
+}
+
+// isQueued reports whether the binding has accepted a lease, and not served it.
+func isQueued(l *v1alpha1.ClusterLease) bool {
+	refusals := []v1alpha1.Reason{"", v1alpha1.ReasonAccessMissing, v1alpha1.ReasonRequestRefused, v1alpha1.ReasonDeadlock}
+	return l.Wanted() && l.Status.InstanceRef == nil && !slices.Contains(refusals, l.Status.BoundReason())
 }
 
 // Admit returns nil if an instance may start, or else a kit.WaitError for its status. It takes two
@@ -96,7 +96,7 @@ func (k *Keeper) Admit(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	if k == nil || topology.SizeOf(i.Spec.Type, &i.Spec.Template) == (topology.Size{}) {
 		return nil
 	}
-	budget, err := k.liveBudget(ctx, i.Namespace)
+	budget, err := k.Live(ctx, i.Namespace)
 	if err != nil || !budget.Applies(i) {
 		return err
 	}
@@ -118,7 +118,7 @@ func (k *Keeper) confirm(ctx context.Context, budget plan.Budget, i *v1alpha1.Cl
 	if err != nil {
 		return fmt.Errorf("list the instances that share the budget: %w", err)
 	}
-	if shortage := budget.Confirm(i, pointers(live.Items)); shortage != "" {
+	if shortage := budget.Confirm(i, kit.Pointers(live.Items)); shortage != "" {
 		return waiting(shortage)
 	}
 	return nil
@@ -128,8 +128,11 @@ func waiting(shortage string) error {
 	return &kit.WaitError{Reason: v1alpha1.ReasonWaitingForBudget, Message: shortage, After: recheck}
 }
 
-// liveBudget bypasses the cache, which may lack a quota that was applied together with the pools.
-func (k *Keeper) liveBudget(ctx context.Context, namespace string) (plan.Budget, error) {
+// Live bypasses the cache, which may lack a quota that was applied together with the pools.
+func (k *Keeper) Live(ctx context.Context, namespace string) (plan.Budget, error) {
+	if k == nil {
+		return plan.Budget{}, nil
+	}
 	quotas, err := k.kube.CoreV1().ResourceQuotas(namespace).List(ctx, metav1.ListOptions{})
 	if apierrors.IsForbidden(err) {
 		return k.cachedBudget(namespace), nil // empty for a role that is older than budgets
@@ -137,13 +140,5 @@ func (k *Keeper) liveBudget(ctx context.Context, namespace string) (plan.Budget,
 	if err != nil {
 		return plan.Budget{}, fmt.Errorf("list ResourceQuotas: %w", err)
 	}
-	return plan.BudgetOf(pointers(quotas.Items)), nil
-}
-
-func pointers[T corev1.ResourceQuota | v1alpha1.ClusterInstance](items []T) []*T {
-	all := make([]*T, len(items))
-	for n := range items {
-		all[n] = &items[n]
-	}
-	return all
+	return plan.BudgetOf(kit.Pointers(quotas.Items)), nil
 }

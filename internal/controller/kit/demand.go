@@ -41,7 +41,7 @@ func (d Demand) Of(pool *v1alpha1.ClusterPool) ([]*v1alpha1.ClusterLease, error)
 // Counts reports whether a further instance could serve a lease.
 func (d Demand) Counts(pool *v1alpha1.ClusterPool, l *v1alpha1.ClusterLease) bool {
 	switch l.Status.BoundReason() {
-	case v1alpha1.ReasonAccessMissing, v1alpha1.ReasonNamespaceNotAllowed, v1alpha1.ReasonNamespaceAtLimit, "":
+	case v1alpha1.ReasonAccessMissing, v1alpha1.ReasonNamespaceNotAllowed, v1alpha1.ReasonNamespaceAtLimit, v1alpha1.ReasonDeadlock, "":
 		return false // not yet, or an instance more would not serve it
 	case v1alpha1.ReasonRequestRefused:
 		return l.Status.InstanceRef != nil // without one, its finalizer was refused

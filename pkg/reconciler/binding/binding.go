@@ -22,9 +22,11 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/base/foreign"
 	"opdev.io/guestcluster/internal/controller/budget"
 	"opdev.io/guestcluster/internal/controller/decision"
+	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/sizelimit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -67,13 +69,14 @@ type Reconciler struct {
 
 	kube   kubernetes.Interface
 	budget *budget.Keeper
+	hosts  *hostclient.Client
 	// claimed are leases and instances of the last passes' pairs, told are leases
 	// whose wait was written: the cache does not show it yet. A claimed lease's note is its pool.
 	claimed, told index.Unseen
 	// outdated are the cached leases that a pass could not write to. The note is the time of the first attempt.
 	outdated index.Unseen
-	// selecting has, for each namespace of pools, how many leases with a selector waited at the last placement.
-	selecting sync.Map
+	// plans has the last plan.QueuePlan of each namespace of pools that needs one.
+	plans sync.Map
 	// paired has the UIDs of the leases that passes are serving now. pairing guards a pass's choice among the others.
 	paired  sync.Map
 	pairing sync.Mutex
@@ -84,7 +87,7 @@ var (
 	_ reconciler.LeaderAware = (*Reconciler)(nil)
 )
 
-// Reconcile makes one pass over the pool namespace/name, or for a placementKey over the leases with a selector.
+// Reconcile makes one pass over the pool namespace/name, or for a placementKey over the queue of a namespace.
 func (r *Reconciler) Reconcile(ctx context.Context, key string) error {
 	id, err := kit.LedKey(&r.LeaderAwareFuncs, key)
 	if err != nil {
@@ -130,7 +133,7 @@ func (r *Reconciler) comes(ctx context.Context, id types.NamespacedName) (bool, 
 
 func (r *Reconciler) pass(ctx context.Context, pool *v1alpha1.ClusterPool) error {
 	waiting, waitErr := r.waiting(ctx, pool)
-	if _, selecting := r.selecting.Load(pool.Namespace); len(waiting) == 0 && !selecting {
+	if _, active := r.lastPlan(pool.Namespace); len(waiting) == 0 && !active {
 		return waitErr
 	}
 	hash, err := plan.TemplateHash(pool)
@@ -141,12 +144,17 @@ func (r *Reconciler) pass(ctx context.Context, pool *v1alpha1.ClusterPool) error
 	if err != nil {
 		return err
 	}
+	decided, planErr := r.planFor(ctx, pool, waiting, len(available))
 	var visitors []plan.WaitingLease
 	var visitorsErr error
 	if len(available) > 0 {
-		visitors, visitorsErr = r.visitors(ctx, pool, available, hash)
+		visitors, visitorsErr = r.visitors(ctx, pool, decided)
 	}
-	within, over, err := r.withinLimit(pool, append(waiting, visitors...))
+	waiting = append(waiting, visitors...)
+	for n, w := range waiting {
+		waiting[n] = decided.Rank(w)
+	}
+	within, over, err := r.withinLimit(pool, waiting)
 	if err != nil {
 		return err
 	}
@@ -157,7 +165,7 @@ func (r *Reconciler) pass(ctx context.Context, pool *v1alpha1.ClusterPool) error
 		}
 	}
 	queue, withheldErr := r.serveWithheld(ctx, pool, queue, hash)
-	errs := []error{waitErr, visitorsErr, serveErr, withheldErr, r.tellQueue(ctx, pool, queue)}
+	errs := []error{waitErr, planErr, visitorsErr, serveErr, withheldErr, r.tellQueue(ctx, pool, queue, decided)}
 	for _, w := range over {
 		errs = append(errs, r.tell(ctx, w.Lease, plan.WaitForNamespace(pool, w)))
 	}
@@ -180,7 +188,7 @@ func (r *Reconciler) serve(ctx context.Context, waiting []plan.WaitingLease, ava
 		free, err := r.commit(ctx, pairing.Pairs)
 		done()
 		available, errs = free, append(errs, err)
-		if err != nil { // Tekton may not answer: do not ask it for each lease in turn
+		if err != nil && !errors.Is(err, errReservationRefused) { // Tekton may not answer: do not ask it for each lease in turn
 			waiting = slices.DeleteFunc(waiting, func(w plan.WaitingLease) bool {
 				held := w.Lease.Spec.HolderRef != nil
 				if held {
@@ -199,7 +207,7 @@ func (r *Reconciler) withinLimit(pool *v1alpha1.ClusterPool, waiting []plan.Wait
 	if pool.Spec.Lease == nil || pool.Spec.Lease.MaxPerNamespace == 0 {
 		return waiting, nil, nil
 	}
-	held, err := r.held(pool)
+	held, err := r.queue().Held(pool)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -207,34 +215,13 @@ func (r *Reconciler) withinLimit(pool *v1alpha1.ClusterPool, waiting []plan.Wait
 	return within, over, nil
 }
 
-// held counts the leases of each namespace that have an instance of the pool, or that a pass has just given one.
-func (r *Reconciler) held(pool *v1alpha1.ClusterPool) (map[string]int, error) {
-	namespaces := map[types.UID]string{}
-	selecting, selectingErr := index.LeasesSelecting(r.Leases, pool.Namespace)
-	for _, l := range selecting {
-		if name, _ := r.claimed.Note(l); name == pool.Name {
-			namespaces[l.UID] = l.Namespace
-		}
-	}
-	leases, err := index.LeasesOfPool(r.Leases, pool.Namespace+"/"+pool.Name)
-	for _, l := range leases {
-		if plan.Holds(l) || (l.Spec.PoolSelector == nil && r.claimed.Has(l)) {
-			namespaces[l.UID] = l.Namespace
-		}
-	}
-	held := map[string]int{}
-	for _, namespace := range namespaces {
-		held[namespace]++
-	}
-	return held, errors.Join(selectingErr, err)
-}
-
 // waits says whether the binding may write to a lease: the lease reconciler
 // owns it until its finalizer is on, and again as soon as it names an
 // instance, ends or is deleted.
 func waits(l *v1alpha1.ClusterLease) bool {
-	return l.Wanted() && !l.Spec.HolderFailed && slices.Contains(l.Finalizers, guestcluster.LeaseFinalizer) && l.Status.InstanceRef == nil &&
-		plan.LeaseTooLarge(l, sizelimit.OriginalSize(l)) == ""
+	ending := !l.Wanted() || l.Spec.HolderFailed || l.Status.BoundReason() == v1alpha1.ReasonDeadlock
+	unserved := slices.Contains(l.Finalizers, guestcluster.LeaseFinalizer) && l.Status.InstanceRef == nil
+	return !ending && unserved && plan.LeaseTooLarge(l, sizelimit.OriginalSize(l)) == ""
 }
 
 // waiting are the leases that may be served; the others are told why not.
@@ -288,20 +275,7 @@ func (r *Reconciler) available(pool *v1alpha1.ClusterPool, hash string, fits fun
 	if err != nil {
 		return nil, err
 	}
-	var found []*v1alpha1.ClusterInstance
-	for _, i := range instances {
-		if !fits(pool, i, hash) || r.claimed.Has(i) {
-			continue
-		}
-		named, err := index.LeasesOfInstance(r.Leases, string(i.UID))
-		if err != nil {
-			return nil, err
-		}
-		if len(named) == 0 {
-			found = append(found, i)
-		}
-	}
-	return found, nil
+	return r.queue().Unreserved(instances, func(i *v1alpha1.ClusterInstance) bool { return fits(pool, i, hash) })
 }
 
 // commit returns the instances that stay free since their lease cannot take them:
@@ -319,7 +293,11 @@ func (r *Reconciler) commit(ctx context.Context, pairs []plan.Pair) (free []*v1a
 			if refused[n] = r.mayTake(ctx, pair.Lease); refused[n] != nil {
 				return nil
 			}
-			return r.commitPair(ctx, pair)
+			err := r.commitPair(ctx, pair)
+			if errors.Is(err, errReservationRefused) {
+				refused[n], err = err, nil
+			}
+			return err
 		})
 	}
 	errs := []error{group.Wait()}
@@ -334,6 +312,9 @@ func (r *Reconciler) commit(ctx context.Context, pairs []plan.Pair) (free []*v1a
 	}
 	return free, errors.Join(errs...)
 }
+
+// errReservationRefused: the API server has certainly not stored the reservation, so the instance is still free.
+var errReservationRefused = errors.New("the reservation was refused")
 
 // errHolderEnded: the lease reconciler ends the lease when the cache shows it.
 var errHolderEnded = errors.New("the holder has ended")
@@ -360,6 +341,9 @@ func (r *Reconciler) commitPair(ctx context.Context, pair plan.Pair) error {
 		if dropConflict(err) == nil {
 			r.retryVisitor(pair)
 		}
+		if denial.Is(err) {
+			return fmt.Errorf("%w: %w", errReservationRefused, err)
+		}
 		return r.dropLeaseConflict(lease, err)
 	}
 	r.claimed.AddNote(pair.Lease, lease.ResourceVersion, lease.PoolName())
@@ -374,7 +358,7 @@ func (r *Reconciler) commitPair(ctx context.Context, pair plan.Pair) error {
 	return nil
 }
 
-func (r *Reconciler) tellQueue(ctx context.Context, pool *v1alpha1.ClusterPool, queue []plan.WaitingLease) error {
+func (r *Reconciler) tellQueue(ctx context.Context, pool *v1alpha1.ClusterPool, queue []plan.WaitingLease, decided plan.QueuePlan) error {
 	instances, err := index.InstancesOfPool(r.Instances, pool.Namespace+"/"+pool.Name)
 	if err != nil {
 		return err
@@ -383,7 +367,10 @@ func (r *Reconciler) tellQueue(ctx context.Context, pool *v1alpha1.ClusterPool, 
 	group := errgroup.Group{} // who becomes Ready meanwhile waits for this pass
 	group.SetLimit(commits)
 	for i, w := range queue {
-		wait := plan.WaitFor(pool, i+1, len(queue))
+		wait := decided.WaitFor(pool, w.Lease, i+1, len(queue))
+		if i > 0 && queue[i-1].Lease.Namespace == w.Lease.Namespace {
+			wait.Message += "; lease " + queue[i-1].Lease.Name + " is next ahead in this pool"
+		}
 		if progress != "" && wait.Reason == v1alpha1.ReasonWaitingForCapacity {
 			wait.Message += "; " + progress
 		}

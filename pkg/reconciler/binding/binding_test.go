@@ -8,6 +8,7 @@ import (
 	tektonfake "github.com/tektoncd/pipeline/pkg/client/clientset/versioned/fake"
 	pipelinelisters "github.com/tektoncd/pipeline/pkg/client/listers/pipeline/v1"
 	authorizationv1 "k8s.io/api/authorization/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
@@ -153,5 +154,16 @@ func TestAPoolThatTheCacheLacksIsNotDenied(t *testing.T) {
 				t.Errorf("error %v, the lease is told that there is no pool: %t", err, denied)
 			}
 		})
+	}
+}
+
+func TestALeaseWhoseStatusIsRefusedBlocksNoSpare(t *testing.T) {
+	w := newWorld(t, true, func(*v1alpha1.ClusterLease) {})
+	w.client.PrependReactor("update", "clusterleases", func(a clienttesting.Action) (bool, runtime.Object, error) {
+		name := a.(clienttesting.UpdateAction).GetObject().(*v1alpha1.ClusterLease).Name
+		return name == "first", nil, apierrors.NewForbidden(v1alpha1.Resource("clusterleases"), name, errors.New("denied the request"))
+	})
+	if err := w.Reconcile(t.Context(), "ci/pool"); !apierrors.IsForbidden(err) || w.claimedBy() != "second" {
+		t.Errorf("the pass says %v, and the instance is claimed by %q; want the refusal, and the second lease", err, w.claimedBy())
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/controller/budget"
+	"opdev.io/guestcluster/internal/controller/hostclient"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	client "opdev.io/guestcluster/pkg/client/injection/client"
@@ -48,13 +49,14 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		Events:     event.NewRecorder(ctx, queueName),
 		kube:       kubeclient.Get(ctx),
 		budget:     budget.New(ctx),
+		hosts:      hostclient.From(ctx),
 	}
 	impl := kit.Lead(ctx, queueName, r, &r.LeaderAwareFuncs, func() []types.NamespacedName {
 		keys := kit.Keys(pools.Informer(), func(*v1alpha1.ClusterPool) bool { return true })
 		ofLease := index.EnqueuePoolOfLease(func(key types.NamespacedName) { keys = append(keys, key) })
 		for _, lease := range r.Leases.List() { // its pool may not exist
 			ofLease(lease)
-			if l := lease.(*v1alpha1.ClusterLease); l.Spec.PoolSelector != nil && waits(l) {
+			if l := lease.(*v1alpha1.ClusterLease); waits(l) {
 				keys = append(keys, placementKey(l.PoolNamespace()))
 			}
 		}

@@ -10,9 +10,9 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/index"
@@ -27,15 +27,22 @@ const (
 	newPoolPause = time.Second
 )
 
-// placementKey stands for all leases that select among the pools of a namespace. No pool has an empty name.
+// placementKey stands for the queue of a namespace of pools. No pool has an empty name.
 func placementKey(namespace string) types.NamespacedName {
 	return types.NamespacedName{Namespace: namespace}
 }
 
-// placeSoon follows a change in a namespace of pools. It does nothing unless a lease with a selector waits there.
+// lastPlan returns the latest decision for a namespace, and whether the next changes there need another.
+func (r *Reconciler) lastPlan(namespace string) (decided plan.QueuePlan, active bool) {
+	stored, active := r.plans.Load(namespace)
+	decided, _ = stored.(plan.QueuePlan)
+	return decided, active
+}
+
+// placeSoon follows a change in a namespace of pools. Without a budget, it does nothing unless a selector or a run with several leases waits there.
 func (r *Reconciler) placeSoon(namespace string) {
-	if count, ok := r.selecting.Load(namespace); ok {
-		r.EnqueueAfter(placementKey(namespace), max(placementDelay, time.Duration(count.(int))*gatherEach))
+	if decided, active := r.lastPlan(namespace); active || r.budget.Limits(namespace).Exists() {
+		r.EnqueueAfter(placementKey(namespace), max(placementDelay, time.Duration(len(decided.Placements))*gatherEach))
 	}
 }
 
@@ -45,7 +52,7 @@ func (r *Reconciler) placeAfter(obj any) {
 	case *v1alpha1.ClusterLease:
 		r.placeLease(o)
 	case *corev1.Namespace:
-		for namespace := range r.selecting.Range {
+		for namespace := range r.plans.Range {
 			r.placeSoon(namespace.(string))
 		}
 	case metav1.Object:
@@ -54,36 +61,57 @@ func (r *Reconciler) placeAfter(obj any) {
 }
 
 func (r *Reconciler) placeLease(l *v1alpha1.ClusterLease) {
-	if l.Spec.PoolSelector == nil || !waits(l) {
+	decided, active := r.lastPlan(l.PoolNamespace())
+	switch {
+	case l.Spec.PoolSelector != nil && waits(l):
+		r.EnqueueAfter(placementKey(l.PoolNamespace()), time.Duration(len(decided.Placements))*gatherEach)
+	case !active && l.Wanted() && len(r.leasesOfRun(l)) > 1:
+		r.EnqueueAfter(placementKey(l.PoolNamespace()), placementDelay)
+	default:
 		r.placeSoon(l.PoolNamespace())
-		return
 	}
-	stored, _ := r.selecting.Load(l.PoolNamespace())
-	count, _ := stored.(int)
-	r.EnqueueAfter(placementKey(l.PoolNamespace()), time.Duration(count)*gatherEach)
 }
 
-// place gives each waiting lease with a selector one pool to wait for. It binds nothing:
-// it enqueues a pool that has a spare, whose pass serves the leases in their order.
+func (r *Reconciler) queue() kit.LeaseQueue {
+	return kit.LeaseQueue{Demand: kit.Demand{Instances: r.Instances, Leases: r.Leases, Namespaces: r.Namespaces}, Pools: r.Pools, Claimed: &r.claimed, Waits: waits}
+}
+
+// decide returns what it could read, even with an error.
+func (r *Reconciler) decide(ctx context.Context, namespace string) (plan.QueueFacts, plan.QueuePlan, error) {
+	facts, err := r.queue().Facts(namespace, r.budget.Limits(namespace))
+	errs := []error{err}
+	facts.Selecting = slices.DeleteFunc(facts.Selecting, func(l *v1alpha1.ClusterLease) bool {
+		command, ok, err := r.Access.Leases(ctx, l.Namespace)
+		if err != nil {
+			errs = append(errs, err)
+		} else if !ok {
+			facts.AccessMissing[l.Namespace] = plan.AccessMissing(l.Namespace, command)
+		}
+		return err != nil
+	})
+	return facts, plan.Queue(facts, r.Clock.Now()), errors.Join(errs...)
+}
+
+// place decides the queue of a namespace, and gives each lease with a selector one pool to wait for.
+// It binds nothing: it enqueues the pools, whose passes follow the decision.
 func (r *Reconciler) place(ctx context.Context, namespace string) error {
-	r.selecting.LoadOrStore(namespace, 0) // before the caches are read, so that no later event is missed
-	facts, err := r.placementFacts(ctx, namespace)
-	if err == nil && len(facts.Leases) == 0 {
-		r.selecting.Delete(namespace)
+	r.plans.LoadOrStore(namespace, plan.QueuePlan{}) // before the caches are read, so that no later event is missed
+	facts, decided, err := r.decide(ctx, namespace)
+	runs := r.runsWithSeveral(decided.Placements)
+	r.plans.Store(namespace, decided)
+	if needed := facts.Budget.Exists() || len(facts.Selecting)+len(runs) > 0; !needed && err == nil {
+		r.plans.Delete(namespace)
 		return nil
 	}
-	r.selecting.Store(namespace, len(facts.Leases))
-	placements, lookAgain := plan.PlaceLeases(facts, r.Clock.Now())
-	if lookAgain > 0 {
-		r.EnqueueAfter(placementKey(namespace), lookAgain)
+	if decided.LookAgain > 0 {
+		r.EnqueueAfter(placementKey(namespace), decided.LookAgain)
 	}
 	var unmatched []plan.Placement
+	passes := map[string]bool{}
 	group := errgroup.Group{}
 	group.SetLimit(commits)
-	for _, p := range placements {
+	for _, p := range decided.Placements {
 		switch {
-		case p.Spare:
-			r.EnqueueAfter(types.NamespacedName{Namespace: namespace, Name: p.Pool.Name}, 0)
 		case p.Wait.Reason == v1alpha1.ReasonNoMatchingPool:
 			unmatched = append(unmatched, p)
 		case p.Pool == nil:
@@ -91,93 +119,39 @@ func (r *Reconciler) place(ctx context.Context, namespace string) error {
 			group.Go(func() error { return r.tellIn(ctx, p.Lease, "", p.Wait) })
 		case p.Wait.Reason != "" && r.stillWaits(p.Lease):
 			group.Go(func() error { return r.tellIn(ctx, p.Lease, p.Pool.Name, p.Wait) })
+		case p.Spare && p.Lease.Spec.PoolSelector != nil, facts.Budget.Exists():
+			passes[p.Pool.Name] = true
 		}
 	}
-	return errors.Join(err, group.Wait(), r.tellUnmatched(ctx, facts, unmatched))
+	for pool := range passes {
+		r.EnqueueAfter(types.NamespacedName{Namespace: namespace, Name: pool}, 0)
+	}
+	return errors.Join(err, group.Wait(), r.tellUnmatched(ctx, facts, unmatched), r.breakCircle(ctx, namespace, facts, runs))
 }
 
-// placementFacts returns what it could read, even with an error.
-func (r *Reconciler) placementFacts(ctx context.Context, namespace string) (plan.PlacementFacts, error) {
-	facts := plan.PlacementFacts{NamespaceLabels: map[string]map[string]string{}, AccessMissing: map[string]string{}}
-	if leases, err := index.LeasesSelecting(r.Leases, namespace); len(leases) == 0 {
-		return facts, err
+// planFor returns the decision that a pool's pass follows. It is a new one if the last may have missed something that matters to the pool's own leases.
+func (r *Reconciler) planFor(ctx context.Context, pool *v1alpha1.ClusterPool, waiting []plan.WaitingLease, spares int) (plan.QueuePlan, error) {
+	decided, _ := r.lastPlan(pool.Namespace)
+	if len(waiting) == 0 {
+		return decided, nil
 	}
-	pools, err := r.Pools.ClusterPools(namespace).List(labels.Everything())
-	if err != nil {
-		return facts, err
+	budgeted := r.budget.Limits(pool.Namespace).Exists()
+	outdated := budgeted && slices.ContainsFunc(waiting, func(w plan.WaitingLease) bool { return !decided.Knows(w.Lease) })
+	if spares > 0 {
+		selecting, _ := index.LeasesSelecting(r.Leases, pool.Namespace) // NewController has added the index
+		scarce := len(waiting)+len(selecting) > spares
+		outdated = outdated || scarce && (budgeted || len(selecting) > 0)
 	}
-	for _, pool := range pools {
-		if pool.DeletionTimestamp != nil {
-			continue
-		}
-		offer, err := r.offer(pool)
-		if err != nil {
-			return facts, err
-		}
-		facts.Offers = append(facts.Offers, offer)
+	if !outdated {
+		return decided, nil
 	}
-	if facts.Budget, err = r.budget.Plan(namespace); err != nil {
-		return facts, err
-	}
-	// Leases are read after spares. A bind in between then makes a spare look free, which only
-	// enqueues its pool. In the other order it would make a lease look unserved, which costs a cluster.
-	leases, err := index.LeasesSelecting(r.Leases, namespace)
-	errs := []error{err}
-	for _, l := range leases {
-		if !waits(l) || r.claimed.Has(l) {
-			continue
-		}
-		if err := r.observeNamespace(ctx, l, facts); err != nil {
-			errs = append(errs, err)
-			continue
-		}
-		facts.Leases = append(facts.Leases, l)
-	}
-	return facts, errors.Join(errs...)
-}
-
-func (r *Reconciler) observeNamespace(ctx context.Context, l *v1alpha1.ClusterLease, facts plan.PlacementFacts) error {
-	if l.Namespace != l.PoolNamespace() {
-		namespace, err := r.Namespaces.Get(l.Namespace)
-		if err != nil {
-			return fmt.Errorf("get namespace of lease: %w", err)
-		}
-		facts.NamespaceLabels[l.Namespace] = namespace.Labels
-	}
-	command, ok, err := r.Access.Leases(ctx, l.Namespace)
-	if err == nil && !ok {
-		facts.AccessMissing[l.Namespace] = plan.AccessMissing(l.Namespace, command)
-	}
-	return err
-}
-
-func (r *Reconciler) offer(pool *v1alpha1.ClusterPool) (offer plan.PoolOffer, err error) {
-	offer.Pool = pool
-	if offer.Hash, err = plan.TemplateHash(pool); err != nil {
-		return offer, err
-	}
-	key := pool.Namespace + "/" + pool.Name
-	instances, instancesErr := index.InstancesInSlots(r.Instances, key)
-	spares, sparesErr := r.available(pool, offer.Hash, plan.Available)
-	leases, leasesErr := index.LeasesOfPool(r.Leases, key)
-	offer.Instances, offer.Spares = instances, spares
-	for _, l := range leases {
-		if l.Spec.PoolSelector != nil || !waits(l) || r.claimed.Has(l) {
-			continue
-		}
-		if reason := l.Status.BoundReason(); reason != v1alpha1.ReasonNamespaceNotAllowed && reason != v1alpha1.ReasonAccessMissing {
-			offer.Named = append(offer.Named, l)
-		}
-	}
-	if pool.Spec.Lease != nil && pool.Spec.Lease.MaxPerNamespace > 0 {
-		offer.Held, err = r.held(pool)
-	}
-	return offer, errors.Join(instancesErr, sparesErr, leasesErr, err)
+	_, decided, err := r.decide(ctx, pool.Namespace)
+	return decided, err
 }
 
 // tellUnmatched reads the pools live before it tells a lease for the first time: a run that is
 // told gives up, and it may have been applied together with its pool.
-func (r *Reconciler) tellUnmatched(ctx context.Context, facts plan.PlacementFacts, unmatched []plan.Placement) error {
+func (r *Reconciler) tellUnmatched(ctx context.Context, facts plan.QueueFacts, unmatched []plan.Placement) error {
 	var live *v1alpha1.ClusterPoolList
 	var errs []error
 	for _, p := range unmatched {

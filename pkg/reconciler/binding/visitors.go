@@ -9,23 +9,22 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
-// visitors are the leases with a selector that may take a spare of the pool, although they wait for another or for none.
-func (r *Reconciler) visitors(ctx context.Context, pool *v1alpha1.ClusterPool, available []*v1alpha1.ClusterInstance, hash string) ([]plan.WaitingLease, error) {
-	leases, err := index.LeasesSelecting(r.Leases, pool.Namespace)
-	if len(leases) == 0 {
-		return nil, err
-	}
+// visitors are the leases with a selector that are to take a spare of the pool, although they wait for another or for none.
+func (r *Reconciler) visitors(ctx context.Context, pool *v1alpha1.ClusterPool, decided plan.QueuePlan) ([]plan.WaitingLease, error) {
 	var found []plan.WaitingLease
 	var errs []error
 	labels := plan.PoolLabels(pool)
-	for _, l := range leases {
-		if l.PoolName() == pool.Name || !waits(l) || plan.WaitedTooLong(l, pool.Spec.Lease, r.Clock.Now()) || !plan.Selects(l, labels) {
+	for _, p := range decided.Placements {
+		if directed := p.Spare && p.Pool.UID == pool.UID; !directed || p.Lease.Spec.PoolSelector == nil {
 			continue
 		}
-		if !slices.ContainsFunc(available, func(i *v1alpha1.ClusterInstance) bool { return plan.Accepts(l, i, hash) }) {
+		l := r.cached(p.Lease)
+		if l == nil || l.PoolName() == pool.Name || !waits(l) {
+			continue
+		}
+		if plan.WaitedTooLong(l, pool.Spec.Lease, r.Clock.Now()) || !plan.Selects(l, labels) {
 			continue
 		}
 		verdict, err := r.mayUse(ctx, pool, l)
@@ -34,6 +33,15 @@ func (r *Reconciler) visitors(ctx context.Context, pool *v1alpha1.ClusterPool, a
 		}
 	}
 	return found, errors.Join(errs...)
+}
+
+// cached returns the latest version of a lease in the cache, or nil.
+func (r *Reconciler) cached(read *v1alpha1.ClusterLease) *v1alpha1.ClusterLease {
+	object, _, _ := r.Leases.Get(read) // reading a cache does not fail
+	if l, ok := object.(*v1alpha1.ClusterLease); ok && l.UID == read.UID {
+		return l
+	}
+	return nil
 }
 
 // withoutVisitors splits the pool's own unserved leases again, because a visitor that got nothing takes no part of a limit.
@@ -75,9 +83,8 @@ func (r *Reconciler) stillWaits(read *v1alpha1.ClusterLease) bool {
 	if _, paired := r.paired.Load(read.UID); paired {
 		return false
 	}
-	object, _, _ := r.Leases.Get(read) // reading a cache does not fail
-	l, ok := object.(*v1alpha1.ClusterLease)
-	return ok && waits(l) && !r.claimed.Has(l)
+	l := r.cached(read)
+	return l != nil && waits(l) && !r.claimed.Has(l)
 }
 
 // retryVisitor enqueues the pool of a pair that was not committed because its lease changed.

@@ -132,7 +132,7 @@ var Reasons = []string{string(v1alpha1.ReasonAccessMissing), string(v1alpha1.Rea
 	string(v1alpha1.ReasonReleased), string(v1alpha1.ReasonExpired), string(v1alpha1.ReasonHolderDone), string(v1alpha1.ReasonHolderGone),
 	string(v1alpha1.ReasonInstanceLost), string(v1alpha1.ReasonAcquireTimeout), ReasonDeleted,
 	string(v1alpha1.ReasonHoldExpired), string(v1alpha1.ReasonHoldRefused), string(v1alpha1.ReasonHolderFailed), string(v1alpha1.ReasonHeartbeatLost),
-	string(v1alpha1.ReasonNamespaceNotAllowed), string(v1alpha1.ReasonInvalidRequest)}
+	string(v1alpha1.ReasonNamespaceNotAllowed), string(v1alpha1.ReasonInvalidRequest), string(v1alpha1.ReasonDeadlock)}
 
 // begin gives a pool's counters their zeros: Prometheus does not see the first
 // event of a series that begins with it.

@@ -1,0 +1,153 @@
+package binding
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/labels"
+	"k8s.io/apimachinery/pkg/types"
+
+	"opdev.io/guestcluster/internal/controller/kit"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/claim"
+	"opdev.io/guestcluster/pkg/reconciler/index"
+)
+
+// circlePause is how often runs that wait for a further cluster are looked at. Their progress, and that of hosts, enqueues nothing.
+const circlePause = 15 * time.Second
+
+// leasesOfRun returns the leases that have the same holder and namespace of pools, l included.
+func (r *Reconciler) leasesOfRun(l *v1alpha1.ClusterLease) []*v1alpha1.ClusterLease {
+	if l.Spec.HolderRef == nil {
+		return nil
+	}
+	leases, _ := index.LeasesOfHolder(r.Leases, string(l.Spec.HolderRef.UID)) // NewController has added the index
+	return slices.DeleteFunc(leases, func(other *v1alpha1.ClusterLease) bool {
+		return other.Namespace != l.Namespace || other.PoolNamespace() != l.PoolNamespace()
+	})
+}
+
+// runsWithSeveral returns the leases of each run that has a waiting lease and another.
+func (r *Reconciler) runsWithSeveral(placements []plan.Placement) (runs [][]*v1alpha1.ClusterLease) {
+	seen := map[types.UID]bool{}
+	for _, p := range placements {
+		if seen[p.Lease.UID] {
+			continue
+		}
+		if leases := r.leasesOfRun(p.Lease); len(leases) > 1 {
+			runs = append(runs, leases)
+			for _, l := range leases {
+				seen[l.UID] = true
+			}
+		}
+	}
+	return runs
+}
+
+// breakCircle fails one lease if the caches show runs that wait for each other, and the API server confirms that.
+func (r *Reconciler) breakCircle(ctx context.Context, namespace string, queue plan.QueueFacts, runs [][]*v1alpha1.ClusterLease) error {
+	runs = slices.DeleteFunc(runs, func(leases []*v1alpha1.ClusterLease) bool { return !slices.ContainsFunc(leases, plan.Holds) })
+	if len(runs) == 0 {
+		return nil
+	}
+	r.EnqueueAfter(placementKey(namespace), circlePause)
+	facts := plan.CircleFacts{Budget: queue.Budget, NamespaceLabels: queue.NamespaceLabels}
+	for _, leases := range runs {
+		if !r.Holders.Works(leases[0], countWaiting(leases)) {
+			facts.Leases = append(facts.Leases, leases...)
+		}
+	}
+	facts.Pools, _ = r.Pools.ClusterPools(namespace).List(labels.Everything()) // reading a cache does not fail
+	facts.Instances, _ = listers.NewClusterInstanceLister(r.Instances).ClusterInstances(namespace).List(labels.Everything())
+	r.observeInventories(&facts)
+	suspected := plan.FindCircle(facts)
+	if suspected == nil {
+		return nil
+	}
+	if err := r.readLive(ctx, namespace, &facts, suspected.Leases); err != nil {
+		return fmt.Errorf("confirm a deadlock: %w", err)
+	}
+	if circle := plan.FindCircle(facts); circle != nil {
+		return dropConflict(r.fail(ctx, circle))
+	}
+	return nil
+}
+
+func countWaiting(leases []*v1alpha1.ClusterLease) int {
+	return len(slices.DeleteFunc(slices.Clone(leases), func(l *v1alpha1.ClusterLease) bool { return !waits(l) }))
+}
+
+func (r *Reconciler) observeInventories(facts *plan.CircleFacts) {
+	facts.Inventories, facts.Hosts = map[string]*v1alpha1.HostInventory{}, map[string][]*v1alpha1.Host{}
+	for _, pool := range facts.Pools {
+		if t := pool.Spec.Template.Host; t != nil && r.hosts != nil {
+			name := t.InventoryRef.Name
+			facts.Inventories[name], facts.Hosts[name] = r.hosts.Inventory(pool.Namespace, name), r.hosts.HostsOf(pool.Namespace, name)
+		}
+	}
+}
+
+// readLive replaces the facts with what the API server has. It reads the waiting leases last, so that one which was served meanwhile is seen.
+func (r *Reconciler) readLive(ctx context.Context, namespace string, facts *plan.CircleFacts, leases []*v1alpha1.ClusterLease) error {
+	api := r.Client.GuestclusterV1alpha1()
+	pools, poolsErr := api.ClusterPools(namespace).List(ctx, metav1.ListOptions{})
+	instances, instancesErr := api.ClusterInstances(namespace).List(ctx, metav1.ListOptions{})
+	budget, budgetErr := r.budget.Live(ctx, namespace)
+	if err := errors.Join(poolsErr, instancesErr, budgetErr, r.readHosts(ctx, namespace, facts)); err != nil {
+		return err
+	}
+	facts.Budget, facts.Pools, facts.Instances, facts.Leases = budget, kit.Pointers(pools.Items), kit.Pointers(instances.Items), nil
+	for _, cached := range leases {
+		blocked, err := r.Holders.Blocked(ctx, cached, countWaiting(r.leasesOfRun(cached)))
+		if err != nil {
+			return err
+		}
+		l, err := api.ClusterLeases(cached.Namespace).Get(ctx, cached.Name, metav1.GetOptions{})
+		if err != nil && !catalog.ObjectNotFound(err) {
+			return err
+		}
+		if err == nil && blocked && l.UID == cached.UID {
+			facts.Leases = append(facts.Leases, l)
+		}
+	}
+	return nil
+}
+
+func (r *Reconciler) readHosts(ctx context.Context, namespace string, facts *plan.CircleFacts) error {
+	if len(facts.Hosts) == 0 {
+		return nil
+	}
+	hosts, err := r.hosts.Hosts(namespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return err
+	}
+	clear(facts.Hosts)
+	for _, h := range kit.Pointers(hosts.Items) {
+		facts.Hosts[h.Spec.InventoryRef.Name] = append(facts.Hosts[h.Spec.InventoryRef.Name], h)
+	}
+	return nil
+}
+
+// fail marks the run's bound leases first, so that no crash lets it keep them for a hold. The lease controller then ends the failing one.
+func (r *Reconciler) fail(ctx context.Context, circle *plan.Circle) error {
+	for _, bound := range circle.Unholdable {
+		if bound.Status.HoldRefusal() != "" {
+			continue
+		}
+		marked := bound.DeepCopy()
+		marked.MarkHoldRefusal("lease " + circle.Failing.Name + " of its run failed to end a deadlock")
+		if err := claim.WriteStatus(ctx, r.Client, bound, marked); err != nil {
+			return err
+		}
+	}
+	failing := circle.Failing.DeepCopy()
+	failing.MarkWaiting(v1alpha1.ReasonDeadlock, circle.Message, 0, metav1.Time{})
+	return claim.WriteStatus(ctx, r.Client, circle.Failing, failing)
+}
