@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
 )
@@ -116,27 +117,51 @@ func TestARunThatHasHostsGetsThoseThatAreWithheld(t *testing.T) {
 
 // The run's other branch may release its cluster.
 func TestARunThatStillWorksIsInNoCircle(t *testing.T) {
-	inMemory(t, func(t *testing.T) {
-		w := running(t, nil)
-		w.pool(size(1, 0))
-		run := w.ofRun("run")
-		w.enqueue("first", run)
-		w.bound("first")
-		progress := func(completed string) {
-			runs := w.server.Tekton.TektonV1().PipelineRuns(w.namespace)
-			live, err := runs.Get(t.Context(), "run", metav1.GetOptions{})
-			w.succeeds(err)
-			broker.SetRun(live, corev1.ConditionUnknown, "Running", "Tasks Completed: "+completed+" (Failed: 0, Cancelled 0), Incomplete: 3, Skipped: 0")
-			live.Status.ChildReferences = []pipelinev1.ChildStatusReference{{PipelineTaskName: "acquire-a"}, {PipelineTaskName: "test-a"}, {PipelineTaskName: "acquire-b"}}
-			_, err = runs.UpdateStatus(t.Context(), live, metav1.UpdateOptions{})
-			w.succeeds(err)
-		}
-		progress("1")
-		w.enqueue("second", run)
-		w.stillPending("second")
-		progress("2")
-		w.reason("second", v1alpha1.ReasonDeadlock)
-	})
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		// task has created the waiting leases. begun are the tasks in the run's status, of which the first has completed.
+		task          string
+		leases, begun []string
+	}{
+		"a lease that names no task":     {"", []string{"b"}, []string{"acquire-a", "test-a", "acquire-b"}},
+		"a matrix":                       {"acquire-b", []string{"b", "c"}, []string{"acquire-a", "test-a", "acquire-b", "acquire-b"}},
+		"a status that lacks an acquire": {"acquire-b", []string{"b"}, []string{"acquire-a", "test-a"}},
+	} {
+		runInMemory(t, name, func(t *testing.T) {
+			w := running(t, nil)
+			w.pool(size(1, 0))
+			run := w.ofRun("run")
+			w.enqueue("first", run)
+			w.bound("first")
+			progress := func(completed string) {
+				runs := w.server.Tekton.TektonV1().PipelineRuns(w.namespace)
+				live, err := runs.Get(t.Context(), "run", metav1.GetOptions{})
+				w.succeeds(err)
+				broker.SetRun(live, corev1.ConditionUnknown, "Running", "Tasks Completed: "+completed+" (Failed: 0, Cancelled 0), Incomplete: 3, Skipped: 0")
+				live.Status.ChildReferences = nil
+				for _, task := range tt.begun {
+					live.Status.ChildReferences = append(live.Status.ChildReferences, pipelinev1.ChildStatusReference{PipelineTaskName: task})
+				}
+				_, err = runs.UpdateStatus(t.Context(), live, metav1.UpdateOptions{})
+				w.succeeds(err)
+			}
+			progress("1")
+			for _, name := range tt.leases {
+				l := &v1alpha1.ClusterLease{
+					ObjectMeta: metav1.ObjectMeta{Name: name, Annotations: map[string]string{guestcluster.PipelineTaskAnnotation: tt.task}},
+					Spec:       v1alpha1.ClusterLeaseSpec{PoolRef: v1alpha1.PoolReference{Name: poolName}},
+				}
+				run(&l.Spec)
+				_, err := w.leases.Create(t.Context(), l, metav1.CreateOptions{})
+				w.succeeds(err)
+			}
+			w.stillPending(tt.leases...)
+			progress("2")
+			for _, name := range tt.leases {
+				w.reason(name, v1alpha1.ReasonDeadlock)
+			}
+		})
+	}
 }
 
 // A run asks for more than its pool has. The record on its first lease must precede the failure of the second.

@@ -60,7 +60,7 @@ func (r *Reconciler) breakCircle(ctx context.Context, namespace string, queue pl
 	r.EnqueueAfter(placementKey(namespace), circlePause)
 	facts := plan.CircleFacts{Budget: queue.Budget, NamespaceLabels: queue.NamespaceLabels}
 	for _, leases := range runs {
-		if !r.Holders.Works(leases[0], countWaiting(leases)) {
+		if !r.Holders.Works(leases[0], onlyWaiting(leases)) {
 			facts.Leases = append(facts.Leases, leases...)
 		}
 	}
@@ -80,8 +80,8 @@ func (r *Reconciler) breakCircle(ctx context.Context, namespace string, queue pl
 	return nil
 }
 
-func countWaiting(leases []*v1alpha1.ClusterLease) int {
-	return len(slices.DeleteFunc(slices.Clone(leases), func(l *v1alpha1.ClusterLease) bool { return !waits(l) }))
+func onlyWaiting(leases []*v1alpha1.ClusterLease) []*v1alpha1.ClusterLease {
+	return slices.DeleteFunc(slices.Clone(leases), func(l *v1alpha1.ClusterLease) bool { return !waits(l) })
 }
 
 func (r *Reconciler) observeInventories(facts *plan.CircleFacts) {
@@ -105,7 +105,7 @@ func (r *Reconciler) readLive(ctx context.Context, namespace string, facts *plan
 	}
 	facts.Budget, facts.Pools, facts.Instances, facts.Leases = budget, kit.Pointers(pools.Items), kit.Pointers(instances.Items), nil
 	for _, cached := range leases {
-		blocked, err := r.Holders.Blocked(ctx, cached, countWaiting(r.leasesOfRun(cached)))
+		blocked, err := r.Holders.Blocked(ctx, cached, onlyWaiting(r.leasesOfRun(cached)))
 		if err != nil {
 			return err
 		}
