@@ -82,7 +82,7 @@ type scheduler struct {
 	pools, standalone []*poolQueue
 	matches           map[string][]*poolQueue
 	order             []*entry
-	// ofRuns are the entries whose run has a cluster that uses the budget.
+	// ofRuns are the entries whose run has a cluster, if there is a budget.
 	ofRuns []*entry
 }
 
@@ -251,7 +251,7 @@ func (s *scheduler) letRunsPass(o option) (passed bool) {
 	pass()
 	// A run that cannot go on may itself be waiting for any other.
 	if slices.ContainsFunc(s.ofRuns, func(e *entry) bool { return awaited(e) && !e.served }) {
-		start = never
+		start = unawaited
 		pass()
 	}
 	return passed

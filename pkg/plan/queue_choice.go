@@ -176,10 +176,10 @@ func (s *scheduler) findRoom(o *option, others int) {
 	o.from = q.startAfter(0)
 	shortage := s.room.shortage(o.request)
 	switch {
-	case shortage != "" && len(q.shortages) >= q.open:
-		return // earlier leases wait for the room of all open slots
 	case shortage != "" && !s.room.isPossible(o.size):
 		o.prospect = isStopped
+	case shortage != "" && len(q.shortages) >= q.open:
+		return // earlier leases wait for the room of all open slots
 	case shortage != "":
 		o.prospect = lacksRoom
 	case others >= q.open:

@@ -131,6 +131,22 @@ func (s *scheduler) observeHealth(q *poolQueue) {
 	if health == v1alpha1.ReasonBreakerOpen { // one attempt at a time
 		q.open = min(q.open, max(1-q.starting, len(q.queued)))
 	}
+	if s.countBlocked(q) >= q.maxConcurrent() { // no room is kept for instances that it cannot create
+		q.open = min(q.open, len(q.queued))
+	}
+}
+
+// countBlocked counts a pool's new instances that need the budget, but wait for something else.
+func (s *scheduler) countBlocked(q *poolQueue) (blocked int) {
+	for _, u := range q.supply {
+		if u.ready == 0 || !s.Budget.Applies(u.ClusterInstance) {
+			continue
+		}
+		if !usesBudget(u.ClusterInstance) || InstanceBlockage(u.ClusterInstance, nil) != "" {
+			blocked++
+		}
+	}
+	return blocked
 }
 
 // provisioningTime is the longest that one of a pool's instances has taken.
@@ -180,6 +196,9 @@ func (s *scheduler) bookSupply(q *poolQueue) {
 		case u.booked > 0:
 			s.room.countSpare(u.ClusterInstance)
 			s.room.book(usedBy(u.ClusterInstance), 0, u.ready, u.booked)
+			if q.Pool.Spec.Paused { // or a selector's move to this pool would make another look possible, and move it back
+				s.room.permanent = s.room.permanent.plus(usedBy(u.ClusterInstance))
+			}
 		case q.Pool.Spec.Paused && !u.IsFailed():
 			u.booked = never
 			s.room.countPermanent(u.ClusterInstance)
@@ -219,8 +238,12 @@ func (q *poolQueue) startAfter(others int) time.Duration {
 	if others < len(q.queued) {
 		return 0
 	}
-	rounds := (q.starting + others) / int(cmp.Or(q.Pool.Spec.MaxConcurrent, defaultMaxConcurrent))
+	rounds := (q.starting + others) / q.maxConcurrent()
 	return time.Duration(rounds) * q.provisioning
+}
+
+func (q *poolQueue) maxConcurrent() int {
+	return int(cmp.Or(q.Pool.Spec.MaxConcurrent, defaultMaxConcurrent))
 }
 
 // undecided counts the members that come after the present lease.

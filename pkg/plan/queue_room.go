@@ -17,6 +17,8 @@ const (
 	firstTurn, longestTurn = 45 * time.Minute, 6 * time.Hour
 	// maxReservations bounds the cost of a long queue. Later leases reserve room when they have moved up.
 	maxReservations = 64
+	// unawaited is the expiry of a cluster that uses none of the budget. No estimated start is so late.
+	unawaited = never + 1
 )
 
 // turnAt returns the length of the turn in which room is held back although an end is unknown, for a lease that has waited so long.
@@ -104,6 +106,9 @@ func (r *room) countPermanent(i *v1alpha1.ClusterInstance) {
 // countLeased takes nil for a lease that the cache lacks, and for a pool that is gone.
 func (r *room) countLeased(i *v1alpha1.ClusterInstance, l *v1alpha1.ClusterLease, pool *v1alpha1.ClusterPool) {
 	if !r.budget.Applies(i) {
+		if l != nil && r.budget.Exists() {
+			r.countRun(l, unawaited)
+		}
 		return
 	}
 	r.countSpare(i)
@@ -122,6 +127,10 @@ func (r *room) countLeased(i *v1alpha1.ClusterInstance, l *v1alpha1.ClusterLease
 	end = after(0, max(end, time.Minute))
 	r.book(usedBy(i), 0, 0, end)
 	r.ends = append(r.ends, leaseAt{l, end})
+	r.countRun(l, expiry)
+}
+
+func (r *room) countRun(l *v1alpha1.ClusterLease, expiry time.Duration) {
 	if first, known := r.runEnds[runOf(l)]; l.Spec.HolderRef != nil && (!known || expiry < first) {
 		r.runEnds[runOf(l)] = expiry
 	}

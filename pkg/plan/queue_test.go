@@ -87,6 +87,13 @@ func TestQueueBackfills(t *testing.T) {
 	blocked := func(left, waited time.Duration, changes ...leaseChange) *budgetWorld {
 		return coreBudget(12).pool("large", 12).asks("big", waited, changes...).pool("small", 2).keeps("blocker", left)
 	}
+	// In unbudgeted, lease big waits for run s. Run r has the only cluster of the last pool, which needs no budget.
+	unbudgeted := func() *budgetWorld {
+		return coreBudget(12).pool("large", 12).asks("big", old).pool("small", 2).keeps("blocker", hour, inRun("s")).asks("spoke", 0, inRun("r"), withTTL(5*hour)).
+			pool("hosts", 0).with(func(p *PoolDemand) { p.Pool.Spec.MaxSize = 1 }).keeps("hub", hour, inRun("r"))
+	}
+	oneAtATime := func(p *PoolDemand) { p.Pool.Spec.MaxConcurrent = 1 }
+	runBlocked := func(i *budgeted) { asStarted(i); i.MarkProvisioning(v1alpha1.ReasonRunBlocked, "") }
 	betweenTurns := overtakenFor + firstTurn
 	for name, tt := range map[string]struct {
 		world *budgetWorld
@@ -116,6 +123,12 @@ func TestQueueBackfills(t *testing.T) {
 			pool("small", 2).keeps("hub", hour, inRun("r")).asks("spoke", 0, inRun("r"), withTTL(5*hour)), ""},
 		"nor with another namespace's holder": {coreBudget(12).pool("large", 12).asks("big", old).pool("small", 2).keeps("hub", hour, inRun("r")).
 			asks("spoke", 0, inRun("r"), inNamespace("other"), withTTL(5*hour)), ""},
+		"a run whose cluster uses no budget passes too": {unbudgeted().asks("awaits-r", 0, inRun("s")), "spoke"},
+		"unless nobody waits for that cluster":          {unbudgeted(), ""},
+		"a blocked pool keeps no room": {coreBudget(2).pool("a", 2, asBlocked).with(oneAtATime).asks("first", old).asks("second", old).
+			pool("b", 2).asks("l", 0), "first l"},
+		"nor does one whose runs are blocked": {coreBudget(4).pool("a", 2, runBlocked).with(oneAtATime).asks("first", old).asks("second", old).
+			pool("b", 2).asks("l", 0), "first l"},
 	} {
 		if got := strings.Join(tt.world.served(), " "); got != tt.want {
 			t.Errorf("%s: %q are served, want %q", name, got, tt.want)
@@ -274,6 +287,55 @@ func TestASelectorPrefersAPoolThatCostsNothing(t *testing.T) {
 		placements := Queue(facts, noon).Placements
 		if got := placements[len(placements)-1].Pool.Name; len(good) > 0 && !slices.Contains(good, got) {
 			t.Fatalf("seed %d: the lease goes to %s, want one of %v", seed, got, good)
+		}
+	}
+}
+
+// selecting adds a lease whose selector matches every pool.
+func selecting(facts *QueueFacts, name string, age time.Duration, changes ...leaseChange) {
+	l := selectorLease(name, "!absent", age)
+	l.Namespace, l.UID, l.Spec.PoolSelector.Namespace = "ns", types.UID(name), "ns"
+	for _, change := range changes {
+		change(l)
+	}
+	facts.Selecting = append(facts.Selecting, l)
+}
+
+func TestASelectorAvoidsAPoolThatCanNeverFit(t *testing.T) {
+	facts := coreBudget(4).pool("huge", 5).with(func(p *PoolDemand) { p.Pool.Spec.MaxSize = 1 }).asks("named", time.Hour).
+		pool("brief", 2).with(func(p *PoolDemand) { p.Pool.Spec.Lease.MaxTTL = ofLength(time.Hour) }).queue()
+	selecting(&facts, "l", 0, withTTL(2*time.Hour))
+	if got := Queue(facts, noon).Placements[1].Pool.Name; got != "brief" {
+		t.Errorf("the lease waits for pool %s", got)
+	}
+}
+
+// A move is a write and causes another decision, so moves must end while nothing else changes.
+func TestSelectorsComeToRest(t *testing.T) {
+	for seed := range uint64(2000) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		w := randomBudgetWorld(random, asWaiting, asStarted, asStarted, asSpare, asLeased, asLeaving, asBlocked)
+		for _, p := range w.Pools {
+			p.Pool.Spec.MaxConcurrent, p.Pool.Spec.Paused = 1+random.Int32N(3), random.IntN(8) == 0
+			p.Pool.Spec.Lease = &v1alpha1.LeasePolicy{MaxPriority: random.Int32N(3), MaxPerNamespace: random.Int32N(2) * 3, MaxTTL: ofLength(time.Duration(1+random.IntN(4)) * time.Hour)}
+		}
+		facts := w.queue()
+		for n := range 1 + random.IntN(6) {
+			selecting(&facts, fmt.Sprint("l", n), time.Duration(random.IntN(60))*time.Minute, withTTL(time.Duration(1+random.IntN(6))*time.Hour/2),
+				func(l *v1alpha1.ClusterLease) { l.Spec.Priority = random.Int32N(3) })
+		}
+		for round, moved := 0, true; moved; round++ {
+			moved = false
+			for _, p := range Queue(facts, noon).Placements {
+				if p.Lease.Spec.PoolSelector == nil || p.Lease.PoolName() == p.Pool.Name {
+					continue
+				}
+				if round == 10 {
+					t.Fatalf("seed %d: lease %s still moves from %s to %s", seed, p.Lease.Name, p.Lease.PoolName(), p.Pool.Name)
+				}
+				p.Lease.MarkPool(p.Pool.Name)
+				moved = true
+			}
 		}
 	}
 }
