@@ -213,6 +213,9 @@ func (s *scheduler) matching(l *v1alpha1.ClusterLease) []*poolQueue {
 }
 
 func (s *scheduler) decide(e *entry) {
+	if len(s.room.reservations) > 0 {
+		s.room.noteAge(e.Lease)
+	}
 	o := s.best(e)
 	if priority := EffectivePriority(e.Lease, o.pool.Pool); priority < e.Priority && !e.passing {
 		s.postpone(e, priority)

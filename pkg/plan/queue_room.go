@@ -72,7 +72,7 @@ type room struct {
 	reservations, ends         []leaseAt
 	// runEnds has the first expiry among each run's clusters.
 	runEnds map[runID]time.Duration
-	// waited is the age of the oldest lease that does not fit. All reservations share its turns, or one of them might always have a turn.
+	// waited is the age of the oldest lease since the first that does not fit. All reservations share its turns, or one of them might always have a turn.
 	waited time.Duration
 
 	// waits says why an admitted instance cannot start yet. lacking is what spares must give up for those, and needy is the first of them.
@@ -181,6 +181,10 @@ func (r *room) delays(size amount, from, until time.Duration) bool {
 	return !r.certain.fits(size, from, until) || (turn > 0 && !r.hopeful.fits(size, from, until))
 }
 
+func (r *room) noteAge(l *v1alpha1.ClusterLease) {
+	r.waited = max(r.waited, r.now.Sub(l.CreationTimestamp.Time))
+}
+
 func (r *room) isPossible(size amount) bool { return r.budget.fits(r.permanent, size) }
 
 func (r *room) needsSpares(size amount) bool { return !r.budget.fits(r.staying.plus(r.admitted), size) }
@@ -246,9 +250,7 @@ func (r *room) reserve(req request) (ahead string) {
 	}
 	r.wanted = r.wanted.plus(req.size)
 	heldBack := r.promised.fits(req.size, req.from, req.until())
-	if !heldBack {
-		r.waited = max(r.waited, r.now.Sub(req.lease.CreationTimestamp.Time))
-	}
+	r.noteAge(req.lease)
 	if heldBack {
 		first := slices.IndexFunc(r.reservations, func(earlier leaseAt) bool { return earlier.at < req.until() })
 		ahead = "room is held back for " + nameFor(req.lease, r.reservations[max(first, 0)].lease)
