@@ -77,6 +77,8 @@ type Reconciler struct {
 	outdated index.Unseen
 	// plans has the last plan.QueuePlan of each namespace of pools that needs one.
 	plans sync.Map
+	// refuted has, by namespace, when live reads last found no circle. The cache lacks the tasks of a large run, and would suspect it at each event.
+	refuted sync.Map
 	// paired has the UIDs of the leases that passes are serving now. pairing guards a pass's choice among the others.
 	paired  sync.Map
 	pairing sync.Mutex

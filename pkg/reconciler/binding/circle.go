@@ -69,6 +69,10 @@ func (r *Reconciler) breakCircle(ctx context.Context, namespace string, queue pl
 	r.observeInventories(&facts)
 	suspected := plan.FindCircle(facts)
 	if suspected == nil {
+		r.refuted.Delete(namespace)
+		return nil
+	}
+	if at, refuted := r.refuted.Load(namespace); refuted && r.Clock.Since(at.(time.Time)).Abs() < circlePause {
 		return nil
 	}
 	if err := r.readLive(ctx, namespace, &facts, suspected.Leases); err != nil {
@@ -77,6 +81,7 @@ func (r *Reconciler) breakCircle(ctx context.Context, namespace string, queue pl
 	if circle := plan.FindCircle(facts); circle != nil {
 		return dropConflict(r.fail(ctx, circle))
 	}
+	r.refuted.Store(namespace, r.Clock.Now())
 	return nil
 }
 

@@ -23,6 +23,8 @@ const (
 	placementDelay = 100 * time.Millisecond
 	// gatherEach delays the placement of a new lease for each one that waits, so that a burst does not cost its square.
 	gatherEach = 500 * time.Microsecond
+	// minimumStay limits the rate of a lease's moves. Among pools that grant it different priorities, a move can make the other pool look better.
+	minimumStay = 2 * time.Second
 	// newPoolPause is how often a lease without a match is looked at while a pool may be about to match.
 	newPoolPause = time.Second
 )
@@ -117,6 +119,8 @@ func (r *Reconciler) place(ctx context.Context, namespace string) error {
 		case p.Pool == nil:
 			r.EnqueueAfter(placementKey(namespace), accessPause)
 			group.Go(func() error { return r.tellIn(ctx, p.Lease, "", p.Wait) })
+		case p.Wait.Reason != "" && r.justTold(p.Lease):
+			r.EnqueueAfter(placementKey(namespace), minimumStay)
 		case p.Wait.Reason != "" && r.stillWaits(p.Lease):
 			group.Go(func() error { return r.tellIn(ctx, p.Lease, p.Pool.Name, p.Wait) })
 		case p.Spare && p.Lease.Spec.PoolSelector != nil, facts.Budget.Exists():
@@ -127,6 +131,12 @@ func (r *Reconciler) place(ctx context.Context, namespace string) error {
 		r.EnqueueAfter(types.NamespacedName{Namespace: namespace, Name: pool}, 0)
 	}
 	return errors.Join(err, group.Wait(), r.tellUnmatched(ctx, facts, unmatched), r.breakCircle(ctx, namespace, facts, runs))
+}
+
+// justTold reports whether a lease was told its position less than minimumStay ago.
+func (r *Reconciler) justTold(l *v1alpha1.ClusterLease) bool {
+	told := l.Status.QueuePositionTime
+	return told != nil && r.Clock.Since(told.Time).Abs() < minimumStay
 }
 
 // planFor returns the decision that a pool's pass follows. It is a new one if the last may have missed something that matters to the pool's own leases.

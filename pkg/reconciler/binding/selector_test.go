@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/types"
 	clienttesting "k8s.io/client-go/testing"
+	"k8s.io/client-go/tools/cache"
+	clocktesting "k8s.io/utils/clock/testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -77,5 +79,21 @@ func TestNoMatchIsConfirmedLive(t *testing.T) {
 	w.reconcile("ci/")
 	if got := w.stored("first").Status.BoundReason(); got != v1alpha1.ReasonNoMatchingPool {
 		t.Errorf("no pool gives reason %q", got)
+	}
+}
+
+func TestALeaseStaysWithAPoolForAMoment(t *testing.T) {
+	w := newWorld(t, true, func(l *v1alpha1.ClusterLease) {
+		selectAll(l)
+		l.MarkPool("other")
+		l.MarkWaiting(v1alpha1.ReasonWaitingForCapacity, "", 1, metav1.NewTime(noon))
+	})
+	w.Instances = cache.NewIndexer(cache.MetaNamespaceKeyFunc, w.Instances.GetIndexers())
+	for _, want := range []string{"other", "pool"} {
+		w.reconcile("ci/")
+		if got := w.stored("first").PoolName(); got != want {
+			t.Errorf("the lease waits for pool %s, want %s", got, want)
+		}
+		w.Clock.(*clocktesting.FakeClock).Step(2 * time.Second)
 	}
 }
