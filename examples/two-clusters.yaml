@@ -3,7 +3,8 @@
 #
 # A run holds its hub while it waits for its spoke. Concurrent runs cannot
 # deadlock because the two pools differ and every run acquires in this order.
-# If the pools share a budget or hosts, the hubs must leave room for a spoke.
+# If the pools share a budget or hosts, the hubs must leave room for a spoke:
+# limit the maxSize of their pool. Otherwise a run can fail with Deadlock.
 #
 # Apply this file, then start a run: kubectl create -f examples/runs/two-clusters.yaml
 apiVersion: tekton.dev/v1
