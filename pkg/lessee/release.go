@@ -37,6 +37,8 @@ func (h *Holder) Release(lease *v1alpha1.ClusterLease) Return {
 		return Return{Problem: conflict("lease %s/%s belongs to another holder: not released", lease.Namespace, lease.Name)}
 	case lease.DeletionTimestamp != nil || lease.Spec.Release || lease.Ending():
 		return Return{Text: fmt.Sprintf("nothing to release: lease %s/%s was already released", lease.Namespace, lease.Name)}
+	case lease.Status.HoldRefusal() != "":
+		return Return{Release: true, Text: fmt.Sprintf("released lease %s/%s without a hold: %s", lease.Namespace, lease.Name, lease.Status.HoldRefusal())}
 	case lease.Spec.HoldOnFailure != nil && lease.Status.Phase == v1alpha1.LeaseBound:
 		return Return{Text: deferredText(lease)}
 	}
