@@ -250,6 +250,6 @@ func (r *blockedRun) explain(runs []*blockedRun) string {
 	if len(others) == 0 {
 		return fmt.Sprintf("PipelineRun %s needs more clusters at once than it can get: %s; raise that limit, or release a cluster before the next acquire", l.Spec.HolderRef.Name, cause)
 	}
-	return fmt.Sprintf("PipelineRun %s and %s have clusters and wait for each other's, so this lease fails to let them go on: %s",
-		l.Spec.HolderRef.Name, nameSome(others), cause)
+	return fmt.Sprintf("PipelineRun %s/%s and %s have clusters and wait for each other's, so this lease fails and the others go on: %s; raise that limit to prevent it",
+		l.Namespace, l.Spec.HolderRef.Name, nameSome(others), cause)
 }

@@ -53,7 +53,7 @@ func TestFindCircle(t *testing.T) {
 		world         *budgetWorld
 		failing, text string
 	}{
-		"the youngest fails, whatever the TTLs": {hubs().pool("spoke", 4).asks("a", 0, one).asks("b", old, two), "a", "PipelineRun one and PipelineRun ns/two"},
+		"the youngest fails, whatever the TTLs": {hubs().pool("spoke", 4).asks("a", 0, one).asks("b", old, two), "a", "PipelineRun ns/one and PipelineRun ns/two"},
 		"one run does not wait":                 {hubs().pool("spoke", 4).asks("a", 0, one), "", ""},
 		"a lease is being released":             {hubs().pool("spoke", 4).asks("a", 0, one).asks("b", old, two, released), "", ""},
 		"one run's cluster fits":                {coreBudget(3).pool("a", 1).keeps("1", 0, one).keeps("2", 0, two).asks("a", 0, one).pool("b", 2).asks("b", 0, two), "", ""},
@@ -69,7 +69,7 @@ func TestFindCircle(t *testing.T) {
 			"a", "maxPerNamespace"},
 		"a run that has lost goes first": {coreBudget(8).pool("hub", 4).keeps("1", 0, one).keeps("2", 0, two, lost).asks("a", 0, one).asks("b", old, two), "b", ""},
 		"other namespaces are not named": {coreBudget(8).pool("hub", 4).keeps("1", 0, one).keeps("2", 0, two, inNamespace("other")).
-			asks("a", 0, one).asks("b", old, two, inNamespace("other")), "a", "PipelineRun one and runs of other namespaces"},
+			asks("a", 0, one).asks("b", old, two, inNamespace("other")), "a", "PipelineRun ns/one and runs of other namespaces"},
 	} {
 		failing, text := "", ""
 		if got := tt.world.circle(); got != nil {

@@ -13,7 +13,10 @@ import (
 func Progress(instances []*v1alpha1.ClusterInstance) string {
 	var oldest *v1alpha1.ClusterInstance
 	for _, i := range instances {
-		if i.DeletionTimestamp != nil || i.IsFailed() || i.Status.ReadyTime != nil {
+		if !isLive(i) || i.Status.ReadyTime != nil {
+			continue
+		}
+		if i.Status.ReadyReason() == v1alpha1.ReasonWaitingForBudget { // a lease that lacks room has that reason itself
 			continue
 		}
 		if oldest == nil || i.CreationTimestamp.Before(&oldest.CreationTimestamp) {

@@ -27,6 +27,8 @@ func TestProgress(t *testing.T) {
 		"nothing is being made": {[]*v1alpha1.ClusterInstance{making("p-0", time.Hour, fail), making("p-1", time.Hour, ready)}, ""},
 		"the oldest speaks": {[]*v1alpha1.ClusterInstance{making("p-0", time.Minute, nil), making("p-1", time.Hour, nil)},
 			"instance p-1: RunQueued: PipelineRun p-1 is waiting for Tekton"},
+		"one that waits for the budget serves no lease that has room": {[]*v1alpha1.ClusterInstance{making("p-0", time.Minute, nil), making("p-1", time.Hour, asWaiting)},
+			"instance p-0: RunQueued: PipelineRun p-0 is waiting for Tekton"},
 		"a new one has no condition yet": {[]*v1alpha1.ClusterInstance{{ObjectMeta: metav1.ObjectMeta{Name: "p-2"}}}, "instance p-2 was just created"},
 	} {
 		t.Run(name, func(t *testing.T) {

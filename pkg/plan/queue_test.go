@@ -153,6 +153,13 @@ func TestLeasesSeeOnlyTheNamesOfTheirNamespace(t *testing.T) {
 	}
 }
 
+func TestARunIsNotToldToWaitForItsOwnCluster(t *testing.T) {
+	decided := Queue(coreBudget(4).pool("a", 2).keeps("own", time.Hour, inRun("r")).keeps("other", 2*time.Hour).asks("l", 0, inRun("r")).queue(), noon)
+	if p := decided.Placements[0]; strings.Contains(decided.WaitFor(p.Pool, p.Lease, 1, 1).Message, "ns/own") {
+		t.Errorf("the lease is told %+v", decided.WaitFor(p.Pool, p.Lease, 1, 1))
+	}
+}
+
 func TestTurnsAreBoundedAndGrow(t *testing.T) {
 	var got []string
 	since, holding := time.Duration(0), false

@@ -70,7 +70,11 @@ func nameFor(reader, l *v1alpha1.ClusterLease) string {
 func (r *room) awaitedEnd(reader *v1alpha1.ClusterLease, start time.Duration) string {
 	var last *v1alpha1.ClusterLease
 	for _, end := range r.ends {
-		if end.at == start && (last == nil || compareLeaseAges(end.lease, last) < 0) {
+		own := reader.Spec.HolderRef != nil && runOf(end.lease) == runOf(reader)
+		if end.at != start || own {
+			continue
+		}
+		if last == nil || compareLeaseAges(end.lease, last) < 0 {
 			last = end.lease
 		}
 	}
