@@ -111,7 +111,7 @@ func (a *Acquirer) remove(ctx context.Context, lease *v1alpha1.ClusterLease, why
 // act on is in it, so that an unchanged line means nothing new.
 func waiting(lease *v1alpha1.ClusterLease) string {
 	reason := lease.Status.BoundReason()
-	if reason == "" || reason == v1alpha1.ReasonDeadlock { // it is about to fail
+	if reason == "" {
 		return ""
 	}
 	line := string(reason)
