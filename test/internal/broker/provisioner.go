@@ -2,7 +2,10 @@ package broker
 
 import (
 	"context"
+	"errors"
 	"maps"
+	"net/http"
+	"net/url"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -123,11 +126,25 @@ func (p *Provisioner) start(ctx context.Context, t testing.TB, run *pipelinev1.P
 	}
 	go func() {
 		err := play()
+		for isOutage(err) && ctx.Err() == nil { // Tekton would requeue the run
+			select {
+			case <-ctx.Done():
+			case <-time.After(time.Second):
+				err = play()
+			}
+		}
 		// An instance may be destroyed while its run is played.
 		if err != nil && ctx.Err() == nil && !apierrors.IsNotFound(err) && !apierrors.IsConflict(err) {
 			t.Logf("stand-in for Tekton, run %s: %v", run.Name, err)
 		}
 	}()
+}
+
+// isOutage recognizes a request that met a restart of the API server or of etcd.
+func isOutage(err error) bool {
+	_, unreachable := errors.AsType[*url.Error](err)
+	status, answered := errors.AsType[*apierrors.StatusError](err)
+	return unreachable || (answered && status.Status().Code >= http.StatusInternalServerError)
 }
 
 func (p *Provisioner) play(ctx context.Context, run *pipelinev1.PipelineRun, act Act) error {
