@@ -83,11 +83,13 @@ func (w *world) throughCustomRuns(poolNamespace string) {
 	there := map[string]string{lessee.ParamPoolNamespace: poolNamespace}
 	w.acquire("acquire", owner, there, nil)
 	w.ran("acquire", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded)
-	w.acquire("waits", owner, map[string]string{lessee.ParamPoolNamespace: poolNamespace, lessee.ParamSlot: "b"}, nil)
+	// A second lease of the same run would fail with Deadlock, because the pool has one cluster.
+	other := w.holder("other")
+	w.acquire("waits", other, there, nil)
 	w.ran("waits", corev1.ConditionUnknown, v1alpha1.ReasonAtCapacity)
 	w.cancelRun("waits")
 	w.ran("waits", corev1.ConditionFalse, v1alpha1.ReasonCustomRunCancelled)
-	w.leaseGone(leaseOf(owner) + "-b")
+	w.leaseGone(leaseOf(other))
 	w.customRun("release", releaseKind, owner, nil, nil)
 	w.ran("release", corev1.ConditionTrue, v1alpha1.ReasonCustomRunSucceeded)
 	w.phase(leaseOf(owner), v1alpha1.LeaseReleased)
