@@ -896,13 +896,118 @@ spec:
                       (pod).
                     properties:
                       cni:
-                        description: CNI is the pod network; default Routed, which
-                          does not enforce NetworkPolicies. None leaves the pod network
-                          to manifestsRef.
+                        description: CNI is the pod network; default Routed. None
+                          leaves the pod network to manifestsRef.
                         enum:
                         - Routed
                         - None
                         type: string
+                      containerdPatches:
+                        description: ContainerdPatches are TOML documents that are
+                          merged, in order, into /etc/containerd/config.toml of every
+                          node.
+                        items:
+                          maxLength: 8192
+                          type: string
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: atomic
+                      cpuRequest:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: CPURequest is the CPU that each node pod requests,
+                          at most template.cores; default 100m.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: must be a positive quantity such as 2 or 1500m
+                          rule: 'type(self) == string ? (self.size() <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
+                            && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
+                            : int(self) > 0'
+                      diskLimit:
+                        anyOf:
+                        - type: integer
+                        - type: string
+                        description: |-
+                          DiskLimit is the ephemeral storage of each node pod, for its images, logs and volumes; default no limit.
+                          A node that exceeds it is evicted, which ends the cluster.
+                        pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                        x-kubernetes-int-or-string: true
+                        x-kubernetes-validations:
+                        - message: must be a positive quantity such as 20Gi
+                          rule: 'type(self) == string ? (self.size() <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
+                            && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
+                            : int(self) > 0'
+                      featureGates:
+                        additionalProperties:
+                          type: boolean
+                        description: FeatureGates are set for the API server, the
+                          controller manager, the scheduler, the kubelets and kube-proxy.
+                        maxProperties: 64
+                        type: object
+                      files:
+                        description: Files are written to every node before kubeadm
+                          runs.
+                        items:
+                          description: NodeFile puts data of a ConfigMap or Secret
+                            of the pool's namespace on a node. Every lessee can read
+                            it.
+                          properties:
+                            configMapRef:
+                              description: ConfigMapRef names the ConfigMap with the
+                                data.
+                              properties:
+                                name:
+                                  description: Name of the object.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                            key:
+                              description: Key selects one value of the ConfigMap
+                                or Secret.
+                              maxLength: 253
+                              pattern: ^[-._a-zA-Z0-9]+$
+                              type: string
+                            mode:
+                              description: Mode holds the permission bits, such as
+                                0755 in YAML or 493 in JSON; default 0644.
+                              format: int32
+                              maximum: 511
+                              minimum: 0
+                              type: integer
+                            path:
+                              description: Path is the absolute path of the file.
+                                Without a key, it is a directory that gets a file
+                                for each key.
+                              maxLength: 1024
+                              pattern: ^/.+
+                              type: string
+                            secretRef:
+                              description: SecretRef names the Secret with the data.
+                              properties:
+                                name:
+                                  description: Name of the object.
+                                  maxLength: 253
+                                  minLength: 1
+                                  type: string
+                              required:
+                              - name
+                              type: object
+                          required:
+                          - path
+                          type: object
+                          x-kubernetes-validations:
+                          - message: set either configMapRef or secretRef
+                            rule: has(self.configMapRef) != has(self.secretRef)
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - path
+                        x-kubernetes-list-type: map
                       image:
                         description: Image of the nodes, such as docker.io/kindest/node:v1.35.0.
                           It determines the version of Kubernetes, which must be 1.33
@@ -931,6 +1036,150 @@ spec:
                         required:
                         - name
                         type: object
+                      networkPolicies:
+                        description: NetworkPolicies says whether the cluster enforces
+                          the NetworkPolicies that are created in it; default Ignore.
+                        enum:
+                        - Ignore
+                        - Enforce
+                        type: string
+                      nodes:
+                        description: Nodes holds the settings of single nodes. A node
+                          that is not listed has none.
+                        items:
+                          description: PodNode holds the settings of one node of a
+                            cluster of type pod.
+                          properties:
+                            files:
+                              description: Files are written to this node after those
+                                of the template.
+                              items:
+                                description: NodeFile puts data of a ConfigMap or
+                                  Secret of the pool's namespace on a node. Every
+                                  lessee can read it.
+                                properties:
+                                  configMapRef:
+                                    description: ConfigMapRef names the ConfigMap
+                                      with the data.
+                                    properties:
+                                      name:
+                                        description: Name of the object.
+                                        maxLength: 253
+                                        minLength: 1
+                                        type: string
+                                    required:
+                                    - name
+                                    type: object
+                                  key:
+                                    description: Key selects one value of the ConfigMap
+                                      or Secret.
+                                    maxLength: 253
+                                    pattern: ^[-._a-zA-Z0-9]+$
+                                    type: string
+                                  mode:
+                                    description: Mode holds the permission bits, such
+                                      as 0755 in YAML or 493 in JSON; default 0644.
+                                    format: int32
+                                    maximum: 511
+                                    minimum: 0
+                                    type: integer
+                                  path:
+                                    description: Path is the absolute path of the
+                                      file. Without a key, it is a directory that
+                                      gets a file for each key.
+                                    maxLength: 1024
+                                    pattern: ^/.+
+                                    type: string
+                                  secretRef:
+                                    description: SecretRef names the Secret with the
+                                      data.
+                                    properties:
+                                      name:
+                                        description: Name of the object.
+                                        maxLength: 253
+                                        minLength: 1
+                                        type: string
+                                    required:
+                                    - name
+                                    type: object
+                                required:
+                                - path
+                                type: object
+                                x-kubernetes-validations:
+                                - message: set either configMapRef or secretRef
+                                  rule: has(self.configMapRef) != has(self.secretRef)
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-map-keys:
+                              - path
+                              x-kubernetes-list-type: map
+                            kubeadmPatches:
+                              description: |-
+                                KubeadmPatches follow those of the template, for this node only. A worker takes patches of JoinConfiguration,
+                                and the control plane those of all other kinds.
+                              maxLength: 16384
+                              type: string
+                            labels:
+                              additionalProperties:
+                                description: LabelValue is the value of a label.
+                                maxLength: 63
+                                type: string
+                              description: Labels are added to the Node.
+                              maxProperties: 32
+                              type: object
+                            name:
+                              description: 'Name of the Node: control-plane, worker-1,
+                                worker-2 and so on.'
+                              maxLength: 13
+                              pattern: ^(control-plane|worker-[1-9][0-9]{0,2})$
+                              type: string
+                            taints:
+                              description: Taints are added to the Node.
+                              items:
+                                description: NodeTaint has the fields of a Node's
+                                  taint, with bounds.
+                                properties:
+                                  effect:
+                                    description: Effect of the taint.
+                                    enum:
+                                    - NoSchedule
+                                    - PreferNoSchedule
+                                    - NoExecute
+                                    type: string
+                                  key:
+                                    description: Key of the taint.
+                                    maxLength: 317
+                                    minLength: 1
+                                    type: string
+                                  value:
+                                    description: Value of the taint.
+                                    maxLength: 63
+                                    type: string
+                                required:
+                                - effect
+                                - key
+                                type: object
+                              maxItems: 16
+                              type: array
+                              x-kubernetes-list-type: atomic
+                          required:
+                          - name
+                          type: object
+                        maxItems: 32
+                        type: array
+                        x-kubernetes-list-map-keys:
+                        - name
+                        x-kubernetes-list-type: map
+                      plainHTTPRegistries:
+                        description: PlainHTTPRegistries are the registries and mirrors,
+                          as HOST or HOST:PORT, that the nodes reach without TLS.
+                        items:
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[0-9]{1,5})?$
+                          type: string
+                        maxItems: 16
+                        type: array
+                        x-kubernetes-list-type: set
                       podCIDR:
                         description: PodCIDR is the pod network; default 198.18.0.0/16.
                           It must not overlap the networks of the management cluster.
@@ -968,9 +1217,14 @@ spec:
                         - LocalPath
                         - None
                         type: string
+                      taintControlPlane:
+                        description: TaintControlPlane keeps pods that do not tolerate
+                          node-role.kubernetes.io/control-plane off the control plane.
+                          It needs a worker.
+                        type: boolean
                       workers:
                         description: Workers is the number of nodes besides the control
-                          plane; default 0. Pods run on all nodes.
+                          plane; default 0.
                         format: int32
                         maximum: 253
                         minimum: 0
