@@ -31,6 +31,9 @@ import (
 const (
 	nodeImageInVM = "/root/containerd"
 	ctrInVM       = "/root/ctr"
+	threadsInVM   = "/root/threads"
+	// limitTasks gives the node's container the limit that it gets from the systemd of a kind node with 5 GiB.
+	limitTasks = `echo 904 >"/sys/fs/cgroup$$(cut -d: -f3 /proc/self/cgroup)/pids.max" || exit` + "\n"
 	// findNode sets node to the cgroup of the node's container, and defines a command that runs in the node.
 	findNode = `node=$(dirname /sys/fs/cgroup/guestcluster-rig/kubepods/burstable/pod*/*/init.scope)
 		inside() { nsenter --target "$(<"$node/init.scope/cgroup.procs")" --mount --pid --net --uts --ipc "$@"; }
@@ -50,14 +53,20 @@ kind: Pod
 metadata: {name: guest}
 spec:
   hostNetwork: true
-  containers: [{name: guest, image: "registry.k8s.io/pause:3.10", resources: {limits: {memory: 64Mi}}}]
+  containers:
+    - name: guest
+      image: registry.k8s.io/pause:3.10
+      command: [/threads]
+      resources: {limits: {memory: 128Mi}}
+      volumeMounts: [{name: threads, mountPath: /threads}]
+  volumes: [{name: threads, hostPath: {path: /threads, type: File}}]
 `
 )
 
 //go:embed testdata/unpack.sh
 var unpackScript string
 
-// podFiles are ctr, and a root for containerd in which the node image is unpacked. An emulated processor would need minutes for that.
+// podFiles are ctr, the guest's program, and a root for containerd in which the node image is unpacked. An emulated processor would need minutes for that.
 func podFiles(t *testing.T) map[string]string {
 	builder, err := builds.New()
 	noError(t, err)
@@ -76,14 +85,22 @@ func podFiles(t *testing.T) map[string]string {
 	if out, err := unpack.CombinedOutput(); err != nil {
 		t.Fatalf("unpack the node image: %v\n%s", err, out)
 	}
-	return map[string]string{nodeImageInVM: filepath.Join(dir, "root"), ctrInVM: filepath.Join(ctr, builds.Ctr.Name)}
+	threads := filepath.Join(t.TempDir(), "threads")
+	build := exec.CommandContext(t.Context(), "go", "build", "-o", threads, "./testdata/threads")
+	build.Env = append(os.Environ(), "CGO_ENABLED=0")
+	if out, err := build.CombinedOutput(); err != nil {
+		t.Fatalf("build the guest's program: %v\n%s", err, out)
+	}
+	return map[string]string{nodeImageInVM: filepath.Join(dir, "root"), ctrInVM: filepath.Join(ctr, builds.Ctr.Name), threadsInVM: threads}
 }
 
 // testPodNode runs the product's node pod on cgroup v2, and a pod in that node. Neither kubelet has an API server.
 func testPodNode(t *testing.T, vm hosts.Host) {
 	job := podjob.New(&v1alpha1.ClusterTemplate{Pod: &v1alpha1.PodTemplate{Image: nodeimage.Name}, Memory: new(resource.MustParse("1Gi")), Cores: 1})
+	spec := podnode.Spec(job, 0)
+	spec.Containers[0].Command[2] = limitTasks + spec.Containers[0].Command[2]
 	pod, err := yaml.Marshal(corev1.Pod{
-		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: metav1.ObjectMeta{Name: "node"}, Spec: podnode.Spec(job, 0),
+		TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"}, ObjectMeta: metav1.ObjectMeta{Name: "node"}, Spec: spec,
 	})
 	noError(t, err)
 	stage(t, "start the rig", func() {
@@ -99,10 +116,15 @@ func testPodNode(t *testing.T, vm hosts.Host) {
 	if t.Failed() {
 		return
 	}
-	expect(t, vm, "the root of the node's cgroups", findNode+"inside bash -c 'cd /sys/fs/cgroup; stat -fc %T .; cat memory.max cpu.max memory.oom.group'",
-		"cgroup2fs\n1073741824\n100000 100000\n0")
+	expect(t, vm, "the root of the node's cgroups", findNode+"inside bash -c 'cd /sys/fs/cgroup; stat -fc %T .; cat memory.max cpu.max memory.oom.group pids.max'",
+		"cgroup2fs\n1073741824\n100000 100000\n0\nmax")
+	expect(t, vm, "the task limit of the node's units", findNode+"inside systemctl show --value --property=DefaultTasksMax", "infinity")
+	if t.Failed() {
+		t.FailNow() // the wait for the guest's threads would take minutes
+	}
 
 	stage(t, "run a pod in the node", func() {
+		sh(t, vm, findNode+"inside install /dev/stdin /threads <"+threadsInVM)
 		sh(t, vm, findNode+write("inside", "/var/lib/kubelet/config.yaml", standalone+kubeletPatch(t))+
 			write("inside", "/etc/kubernetes/manifests/guest.yaml", guestPod)+
 			write("inside", "/var/lib/kubelet/kubeadm-flags.env", "KUBELET_KUBECONFIG_ARGS="))
@@ -113,8 +135,8 @@ func testPodNode(t *testing.T, vm hosts.Host) {
 		if t.Failed() {
 			t.FailNow() // the wait would take minutes
 		}
-		await(t, "the guest's container below the node's", func(ctx context.Context) (string, error) {
-			return vm.Run(ctx, findNode+`for dir in "$node"/kubelet.slice/*/*/*/*.scope; do grep -qx 67108864 $dir/memory.max && grep -q . $dir/cgroup.procs && exit; done
+		await(t, "the guest's container below the node's, with 1,000 threads", func(ctx context.Context) (string, error) {
+			return vm.Run(ctx, findNode+`for dir in "$node"/kubelet.slice/*/*/*/*.scope; do grep -qx 134217728 $dir/memory.max && (($(<$dir/pids.current) > 1000)) && exit; done
 				inside journalctl --unit kubelet --lines 5; false`)
 		})
 	})

@@ -25,6 +25,10 @@ done
 mkdir -p /etc/systemd/journald.conf.d
 printf '[Journal]\nRuntimeMaxUse=32M\n' >/etc/systemd/journald.conf.d/guestcluster.conf
 
+# systemd would limit each container to 15% of the node's tasks.
+mkdir -p /etc/systemd/system.conf.d
+printf '[Manager]\nDefaultTasksMax=infinity\n' >/etc/systemd/system.conf.d/guestcluster.conf
+
 flags=$(sed -n 's/^KUBELET_EXTRA_ARGS=//p' /etc/default/kubelet | tr -d '"')
 printf '\nKUBELET_EXTRA_ARGS=%s %s\n' "$flags" "$(reservation "$memory" "$cores")" >>/etc/default/kubelet
 

@@ -6,6 +6,11 @@ for path in /usr/local/bin/entrypoint /sbin/init /kind/version /bin/bash /usr/bi
   exit "$not_node_image"
 done
 
+# With cgroup v2, the machine's systemd may give this container 15% of its own limit on tasks. The pod's limit is one level up and stays.
+# The file cannot be written from the new cgroup namespace.
+limit=/sys/fs/cgroup$(sed -n 's/^0:://p' /proc/self/cgroup)/pids.max
+[ ! -f "$limit" ] || echo max 2>/dev/null >"$limit" || true
+
 # A privileged container gets no cgroup namespace. Without one, the node would manage the machine's cgroups.
 script=$1
 shift
