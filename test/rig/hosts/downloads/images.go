@@ -15,7 +15,7 @@ import (
 )
 
 // ImagesRevision makes a running rig publish its images again. Raise it when their content changes.
-const ImagesRevision = 2
+const ImagesRevision = 3
 
 // PushImages pushes the workload image and those that kubeadm lists. The tags
 // are kubeadm's; etcd and CoreDNS have the versions that the rig builds.
@@ -26,6 +26,10 @@ func PushImages(ctx context.Context, client images.Client, registry string, bina
 		return fmt.Errorf("list kubeadm's images: %w", err)
 	}
 	known := ImageSpecs(binaries)
+	// A test host's power cut loses no writes, so syncing only slows the shared disk.
+	etcd := known["etcd"]
+	etcd.Config.Env = []string{"ETCD_UNSAFE_NO_FSYNC=true"}
+	known["etcd"] = etcd
 	for _, reference := range append(strings.Fields(string(list)), hosts.WorkloadImage, hosts.ExampleImage) {
 		name, _, _ := strings.Cut(path.Base(reference), ":")
 		spec, ok := known[name]
@@ -51,8 +55,6 @@ func ImageSpecs(binaries Binaries) map[string]images.Spec {
 	}
 	proxy, etcd, controlPlane := single("kube-proxy"), single("etcd"), single("kube")
 	addFirewallTools(&proxy)
-	// A test host's power cut loses no writes, so syncing only slows the shared disk.
-	etcd.Config.Env = []string{"ETCD_UNSAFE_NO_FSYNC=true"}
 	controlPlane.Links = map[string]string{bin + "kube-apiserver": "kube", bin + "kube-controller-manager": "kube", bin + "kube-scheduler": "kube"}
 	return map[string]images.Spec{
 		"kube-apiserver": controlPlane, "kube-controller-manager": controlPlane, "kube-scheduler": controlPlane,
