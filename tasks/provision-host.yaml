@@ -56,6 +56,7 @@ spec:
         secretName: $(params.identity-secret)
         items:
           - {key: host-job.json, path: host-job.json}
+          - {key: serving.crt, path: serving.crt}
   steps:
     - name: provision-host
       image: ko://opdev.io/guestcluster/cmd/steps

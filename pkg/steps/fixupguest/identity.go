@@ -38,6 +38,8 @@ type identity struct {
 	kubeadmin                    string
 
 	servingCAPEM []byte
+	// servingNames are the DNS names of the serving certificate.
+	servingNames []string
 	// ingressChain is nil in identities of earlier releases.
 	ingressChain, ingressKey []byte
 	egress                   egress.Config
@@ -121,6 +123,7 @@ func (id *identity) parseServing(files map[string][]byte) error {
 	if !id.servingCA.AppendCertsFromPEM(ca) {
 		return step.InfraError("identity: %s contains no certificate", guestcluster.ServingCAKey)
 	}
+	id.servingNames = pair.Leaf.DNSNames
 	id.servingLeaf, id.servingKey = pair.Certificate[0], files[guestcluster.ServingKeyKey]
 	id.servingChain = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: id.servingLeaf}) // the leaf first, then its CA
 	id.servingChain = append(id.servingChain, append(bytes.TrimSpace(ca), '\n')...)

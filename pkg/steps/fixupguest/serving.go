@@ -7,6 +7,7 @@ import (
 	"crypto/x509"
 	"fmt"
 	"slices"
+	"strings"
 
 	"opdev.io/guestcluster/pkg/steps/guest"
 )
@@ -60,6 +61,19 @@ type namedCertificate struct {
 	} `json:"servingCertificate"`
 }
 
+// externalNames returns api-host and the certificate's name for a node port or a load balancer, if it has one.
+// The guest keeps the names that it may serve itself.
+func externalNames(apiHost string, certified []string) []string {
+	names := []string{apiHost}
+	for _, name := range certified {
+		internal := name == "localhost" || strings.HasSuffix(name, ".svc") || strings.HasSuffix(name, ".crc.testing")
+		if name != apiHost && !internal {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
 // addNamedCertificate sends the whole list: a merge patch replaces it.
 func (f *fixup) addNamedCertificate(ctx context.Context, api *guest.API) error {
 	var seen struct {
@@ -73,7 +87,7 @@ func (f *fixup) addNamedCertificate(ctx context.Context, api *guest.API) error {
 	if err := api.Get(ctx, apiServer, &seen); err != nil {
 		return err
 	}
-	ours := namedCertificate{Names: []string{f.APIHost}}
+	ours := namedCertificate{Names: externalNames(f.APIHost, f.id.servingNames)}
 	ours.Serving.Name = servingSecret
 	isOurs := func(c namedCertificate) bool { return c.Serving.Name == servingSecret }
 	list := seen.Spec.Serving.Named

@@ -81,6 +81,24 @@ func TestIdentityVerifies(t *testing.T) {
 	}
 }
 
+func TestServingCertificateCoversTheEndpoint(t *testing.T) {
+	for endpoint, host := range map[string]string{
+		"https://192.0.2.1:30443": "192.0.2.1", "https://[2001:db8::1]:443": "2001:db8::1", "https://nodes.example.org:30443": "nodes.example.org",
+	} {
+		i := instance()
+		i.Status.Exposure, i.Status.APIEndpoint = v1alpha1.ExposureNodePort, endpoint
+		secret, err := IdentitySecret(i, i.TLSServerName(), nil, now)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{host, i.TLSServerName()} {
+			if err := verify(t, secret.Data[guestcluster.ServingCAKey], secret.Data[guestcluster.ServingCertKey], x509.VerifyOptions{DNSName: name}); err != nil {
+				t.Errorf("%s: %v", endpoint, err)
+			}
+		}
+	}
+}
+
 // TestHostedServingCertificateHasOneName: HyperShift refuses those that its own
 // certificate has.
 func TestHostedServingCertificateHasOneName(t *testing.T) {

@@ -2,6 +2,7 @@ package resources
 
 import (
 	"net"
+	"net/url"
 	"slices"
 	"time"
 
@@ -26,6 +27,14 @@ func IdentitySecret(i *v1alpha1.ClusterInstance, host string, in Inputs, now tim
 	}
 	if !topology.Of(i.Spec.Type).ExternalHostOnly {
 		hosts, addresses = append(hosts, i.DerivedName()+"."+i.Namespace+".svc", "localhost"), []net.IP{net.IPv4(127, 0, 0, 1)}
+		// Some clients ignore tls-server-name, and verify the address of the node port or the load balancer.
+		if endpoint, err := url.Parse(i.Status.APIEndpoint); err == nil && i.Status.Exposure.IsService() {
+			if address := net.ParseIP(endpoint.Hostname()); address != nil {
+				addresses = append(addresses, address)
+			} else if !slices.Contains(hosts, endpoint.Hostname()) {
+				hosts = append(hosts, endpoint.Hostname())
+			}
+		}
 	}
 	data, err := newIdentity(slices.Compact(hosts), addresses, in, now)
 	if err == nil && in != nil {
