@@ -45,6 +45,8 @@ type lab struct {
 	nodes []podnetwork.Node
 	// roots holds each node's files.
 	roots []string
+	// keepNodeSource is that of podnetwork.Network.
+	keepNodeSource bool
 }
 
 // newLab gives the script one firewall program. The router drops and counts packets with a pod or multicast address.
@@ -107,7 +109,7 @@ func (l *lab) install(tunnelMTU int) {
 	for i, n := range l.nodes {
 		l.roots = append(l.roots, l.t.TempDir())
 		for path, content := range (podnetwork.Network{
-			Node: n, Peers: slices.Delete(slices.Clone(l.nodes), i, i+1), TunnelMTU: tunnelMTU,
+			Node: n, Peers: slices.Delete(slices.Clone(l.nodes), i, i+1), TunnelMTU: tunnelMTU, KeepNodeSource: l.keepNodeSource,
 			PodCIDR: netip.MustParsePrefix("10.244.0.0/16"), ServiceCIDR: netip.MustParsePrefix("10.96.0.0/12"),
 		}).Files() {
 			l.must(os.MkdirAll(filepath.Dir(l.roots[i]+path), 0o755))

@@ -109,6 +109,24 @@ func TestTunnelCrossesARouterThatDropsPodAddresses(t *testing.T) {
 	}
 }
 
+// A NetworkPolicy admits the API server by its node's address.
+func TestTunnelCanKeepTheAddressOfANode(t *testing.T) {
+	l := newLab(t, "iptables")
+	l.addNode("198.51.100.10/32")
+	l.addNode("203.0.113.10/32")
+	l.keepNodeSource = true
+	l.install(tunnelMTU)
+	l.run(0, "once")
+	for i, n := range l.nodes {
+		j, own := 1-i, n.Address.String()
+		l.equal("node to pod", l.exchange(node(i), "", pod(j), podIP(j), tunnelMTU), own)
+		l.equal("pod to pod", l.exchange(pod(i), "", pod(j), podIP(j), tunnelMTU), podIP(i))
+		l.equal("pod to node", l.exchange(pod(i), "", node(j), l.nodes[j].Address.String(), 100), own)
+		l.equal("routing rules", l.sh(node(i), "ip rule | grep -c fwmark"), "1")
+	}
+	l.equal("dropped by the router", l.dropped(), "packets 0")
+}
+
 // neighbours returns three nodes on the switch.
 func neighbours(t *testing.T, mtu int) *lab {
 	l := newLab(t, "nft")

@@ -26,6 +26,8 @@ const (
 	Overhead = 50
 	// RouteProtocol marks the routes to peers.
 	RouteProtocol = 201
+	// PolicyImage has the controller that enforces NetworkPolicies. That of v2.1.0 lacks a working iptables.
+	PolicyImage = "docker.io/cloudnativelabs/kube-router:v2.1.3"
 
 	dir = "/etc/guestcluster"
 )
@@ -63,6 +65,9 @@ type Network struct {
 	// TunnelMTU is the MTU of the tunnel and of all pods: the smallest between two nodes, less Overhead.
 	// With zero, pod traffic is routed, and the peers must be neighbours.
 	TunnelMTU int
+	// KeepNodeSource makes a node's connections through the tunnel come from its Address, and not from the pod
+	// network, so that the ipBlock of a NetworkPolicy can tell nodes from pods. It needs iptables.
+	KeepNodeSource bool
 }
 
 // Files maps the paths of the node's files to their content.
@@ -71,7 +76,7 @@ func (n Network) Files() map[string]string {
 	for _, peer := range n.Peers {
 		fmt.Fprintln(&peers, peer.Address, peer.Subnet)
 	}
-	settings := fmt.Sprintf("POD_CIDR=%s\nSERVICE_CIDR=%s\nNODE_CIDR=%s\nNODE_IP=%s\nPROTOCOL=%d\nTUNNEL_MTU=%d\nLINK=%s\nPORT=%d\n",
-		n.PodCIDR, n.ServiceCIDR, n.Subnet, n.Address, RouteProtocol, n.TunnelMTU, Link, Port)
+	settings := fmt.Sprintf("POD_CIDR=%s\nSERVICE_CIDR=%s\nNODE_CIDR=%s\nNODE_IP=%s\nPROTOCOL=%d\nTUNNEL_MTU=%d\nLINK=%s\nPORT=%d\nKEEP_NODE_SOURCE=%t\n",
+		n.PodCIDR, n.ServiceCIDR, n.Subnet, n.Address, RouteProtocol, n.TunnelMTU, Link, Port, n.KeepNodeSource)
 	return map[string]string{Script: script, dir + "/pod-network.env": settings, dir + "/peers": peers.String(), "/etc/systemd/system/" + Service: unit}
 }

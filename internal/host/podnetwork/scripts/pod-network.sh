@@ -5,6 +5,9 @@ cd "${0%/*}"
 # shellcheck source=/dev/null
 source ./pod-network.env
 
+# kube-proxy, kube-router and portmap use higher bits.
+reply_mark=0x1000/0x1000
+
 # tunnel_end SUBNET sets the addresses of a node's end of the tunnel. They follow from its subnet, so nothing is flooded or learned.
 tunnel_end() {
   [[ $1 =~ ^([0-9]+)\.([0-9]+)\.([0-9]+)\. ]]
@@ -33,7 +36,20 @@ tunnel_route() {
   echo "route replace $2 via $gateway dev $LINK onlink proto $PROTOCOL"
 }
 
+reply_route() {
+  tunnel_end "$2"
+  echo "route replace $1 via $gateway dev $LINK onlink table $PROTOCOL"
+}
+
+# route_replies sends a pod's replies to a peer's own address back through the tunnel. add_rules marks them.
+route_replies() {
+  echo 2 >"/proc/sys/net/ipv4/conf/$LINK/rp_filter"
+  each_peer reply_route | ip -force -batch -
+  [[ $(ip rule show priority "$PROTOCOL") ]] || ip rule add priority "$PROTOCOL" from "$NODE_CIDR" fwmark "$reply_mark" table "$PROTOCOL"
+}
+
 connect() {
+  local source
   if ((TUNNEL_MTU == 0)); then
     each_peer direct_route | ip -force -batch -
     return
@@ -42,9 +58,12 @@ connect() {
   # Without a device of its own, the tunnel follows the host's route to each peer.
   ip link show "$LINK" &>/dev/null || ip link add "$LINK" address "$mac" type vxlan id 1 local "$NODE_IP" dstport "$PORT" nolearning
   ip link set "$LINK" mtu "$TUNNEL_MTU" up
-  ip address replace "$gateway/32" dev "$LINK"
+  source=$gateway
+  [[ $KEEP_NODE_SOURCE == false ]] || source=$NODE_IP
+  ip address replace "$source/32" dev "$LINK"
   each_peer forwarding_entry | bridge -force -batch -
   each_peer tunnel_route | ip -force -batch -
+  [[ $KEEP_NODE_SOURCE == false ]] || route_replies
 }
 
 # rule TABLE CHAIN MATCH...
@@ -59,6 +78,9 @@ add_rules() {
   if command -v iptables >/dev/null; then
     rule nat POSTROUTING -s "$NODE_CIDR" ! -d "$POD_CIDR" -m addrtype ! --dst-type MULTICAST -j MASQUERADE
     ((TUNNEL_MTU == 0)) || rule nat POSTROUTING -o "$LINK" ! -s "$POD_CIDR" -j MASQUERADE
+    if ((TUNNEL_MTU != 0)) && [[ $KEEP_NODE_SOURCE == true ]]; then
+      rule mangle PREROUTING -s "$NODE_CIDR" -m conntrack --ctdir REPLY --ctorigdst "$NODE_CIDR" -j MARK --set-xmark "$reply_mark"
+    fi
     # A pod that starts before kube-proxy would wait for its connection to time out at the default gateway.
     rule filter FORWARD -s "$NODE_CIDR" -d "$SERVICE_CIDR" -j REJECT
     # Appended, so that kube-proxy's rules come first. They override a DROP policy.
