@@ -50,7 +50,7 @@ type Provider interface {
 	// EnsureNetwork creates or repairs the objects that expose the guest API.
 	EnsureNetwork(context.Context, *v1alpha1.ClusterInstance) error
 	// Follow reacts to the progress of a run. A positive duration requeues the instance.
-	// A kit.RefusedError also explains a run that has failed.
+	// A kit.RefusedError also explains a run that has failed. A kit.WaitError with reason RunRunning only adds to the run's message.
 	Follow(context.Context, *v1alpha1.ClusterInstance) (time.Duration, error)
 	// Verify checks the kubeconfig Secret of a finished run. A problem fails the
 	// instance; an InterruptedError starts another attempt.

@@ -66,6 +66,12 @@ func (r *Reconciler) provision(ctx context.Context, i *v1alpha1.ClusterInstance)
 			next.Reason, next.Message = v1alpha1.ReasonRunBlocked, cause
 		}
 	}
+	if note, ok := errors.AsType[*kit.WaitError](followErr); ok && note.Reason == v1alpha1.ReasonRunRunning {
+		followErr = nil // it is no problem, and must not hide one
+		if next.Reason == note.Reason {
+			next.Message += "; " + note.Message
+		}
+	}
 	if cause, ok := errors.AsType[*kit.RefusedError](followErr); ok && next.Step == plan.RunFail {
 		next.Reason, next.Failure.Message = cause.Reason, cause.Message+"; "+next.Failure.Message
 	}
