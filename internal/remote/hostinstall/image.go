@@ -13,5 +13,7 @@ var imageScript string
 // ConfigureImage returns the change that replaces Install on a node that has booted from kind's node image.
 func ConfigureImage(node Node, outside egress.Config) sshconn.Command {
 	s := Software{ca: string(outside.TrustedCA), proxy: outside.Proxy}
-	return sshconn.Command{Name: "configure", Script: configureScript + imageScript, Vars: s.variables(node), Args: node.podNetworkFiles()}
+	vars := s.variables(node)
+	vars["etc_hosts"] = node.EtcHosts
+	return sshconn.Command{Name: "configure", Script: configureScript + imageScript, Vars: vars, Args: node.podNetworkFiles()}
 }

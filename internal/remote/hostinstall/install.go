@@ -41,8 +41,11 @@ type Node struct {
 	// Subnet is this node's part of PodCIDR. The zero value installs no pod network.
 	Subnet netip.Prefix
 	Peers  []podnetwork.Node
-	// TunnelMTU is that of podnetwork.Network.
-	TunnelMTU int
+	// TunnelMTU and KeepNodeSource are those of podnetwork.Network.
+	TunnelMTU      int
+	KeepNodeSource bool
+	// EtcHosts has lines for /etc/hosts. Only ConfigureImage adds them.
+	EtcHosts string
 	// RegistryHosts maps a registry to containerd's hosts.toml for it.
 	RegistryHosts map[string]string
 	// Machine is set under Cluster API, instead of PodCIDR, ServiceCIDR and Peers.
@@ -69,7 +72,7 @@ func (n Node) podNetworkFiles() (pairs []string) {
 	}
 	files := podnetwork.Network{
 		Node:  podnetwork.Node{Address: n.Prefix.Addr(), Subnet: n.Subnet},
-		Peers: n.Peers, PodCIDR: n.PodCIDR, ServiceCIDR: n.ServiceCIDR, TunnelMTU: n.TunnelMTU,
+		Peers: n.Peers, PodCIDR: n.PodCIDR, ServiceCIDR: n.ServiceCIDR, TunnelMTU: n.TunnelMTU, KeepNodeSource: n.KeepNodeSource,
 	}.Files()
 	for _, path := range slices.Sorted(maps.Keys(files)) {
 		pairs = append(pairs, path, files[path])

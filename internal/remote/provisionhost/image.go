@@ -41,6 +41,8 @@ type Booted struct {
 	Egress    egress.Config
 	// RegistryHosts maps a registry to containerd's hosts.toml for it.
 	RegistryHosts map[string]string
+	// EnforcePolicies runs a controller for NetworkPolicies. It needs the built-in pod network.
+	EnforcePolicies bool
 }
 
 // BootedNode is a node of Booted.
@@ -65,6 +67,8 @@ type imageProvisioner struct {
 	provisioner
 	boot   func(context.Context, Attempt) (*Booted, error)
 	egress egress.Config
+	// enforce is Booted.EnforcePolicies.
+	enforce bool
 }
 
 // Run provisions the cluster.
@@ -78,6 +82,9 @@ func (p *imageProvisioner) provision(ctx context.Context) error {
 		return err
 	}
 	p.adopt(booted)
+	if err := p.addPolicyController(); err != nil {
+		return err
+	}
 	p.report("all nodes have booted with Kubernetes " + p.cluster.Version)
 	first, others := p.nodes[:1], p.nodes[1:]
 	return inOrder(
@@ -85,13 +92,14 @@ func (p *imageProvisioner) provision(ctx context.Context) error {
 		together(inOrder(p.each(first, p.configure), p.each(first, p.startControlPlane)), p.each(others, p.configure)),
 		together(p.joinOthers, p.applyManifests),
 		p.waitForNodes,
-		together(p.each(p.nodes, p.verifyNode), p.polled(p.allowLoadBalancers), p.deleteTokens),
+		together(p.each(p.nodes, p.verifyNode), p.waitForPolicies, p.polled(p.allowLoadBalancers), p.deleteTokens),
 		p.publish,
 	)(ctx)
 }
 
 func (p *imageProvisioner) adopt(b *Booted) {
 	p.cluster, p.manifests, p.egress, p.job.RegistryHosts = b.Cluster, b.Manifests, b.Egress, b.RegistryHosts
+	p.enforce = b.EnforcePolicies
 	for i, n := range b.Nodes {
 		facts := &sshhost.Facts{Prefix: netip.PrefixFrom(n.Address, 32)}
 		facts.InternalIP, facts.Interface = n.Address.String(), "eth0"
@@ -103,7 +111,9 @@ func (p *imageProvisioner) adopt(b *Booted) {
 }
 
 func (p *imageProvisioner) configure(ctx context.Context, n *node) error {
-	_, err := n.shell.Change(ctx, hostinstall.ConfigureImage(p.installSpec(n), p.egress))
+	spec := p.installSpec(n)
+	spec.EtcHosts, spec.KeepNodeSource = p.etcHosts(n), p.enforce
+	_, err := n.shell.Change(ctx, hostinstall.ConfigureImage(spec, p.egress))
 	return err
 }
 
@@ -112,7 +122,10 @@ func (p *imageProvisioner) startControlPlane(ctx context.Context, n *node) error
 		return err
 	}
 	p.report(n.title() + ": control plane started")
-	return p.connectAPI(ctx, n)
+	if err := p.connectAPI(ctx, n); err != nil {
+		return err
+	}
+	return p.waitForConnection(ctx, n)
 }
 
 // allowLoadBalancers removes a label of kubeadm's from the control plane, which runs pods and may be the only node.

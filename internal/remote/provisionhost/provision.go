@@ -1,6 +1,7 @@
 package provisionhost
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -43,6 +44,8 @@ type provisioner struct {
 	nodes []*node
 	// tunnelMTU is zero unless the pod network uses VXLAN.
 	tunnelMTU int
+	// apiNames are what the API server's certificate covers besides api-host.
+	apiNames []string
 
 	// admin and api are set once the control plane runs.
 	admin *credentials
@@ -57,7 +60,7 @@ func (p *provisioner) Run(ctx context.Context) error { return p.run(ctx, p.load,
 // run loads the input, and then works within the step's timeout.
 func (p *provisioner) run(ctx context.Context, load func() error, work phase) (err error) {
 	p.began = p.clock.Now()
-	if err := load(); err != nil {
+	if err := cmp.Or(load(), p.loadAPINames()); err != nil {
 		return step.UserError("%w", err)
 	}
 	if p.env, err = sshhost.EnvFrom(ctx); err != nil {

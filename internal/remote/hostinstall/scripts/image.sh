@@ -12,6 +12,9 @@ start() {
 # The node keeps the management cluster's search domains. Pods would find its Services through them.
 grep '^nameserver' /etc/resolv.conf | write "$resolv_conf"
 
+# The file is a mount, so it cannot be replaced. It already has the node's own name.
+[[ $(</etc/hosts)$'\n' == *"$etc_hosts"* ]] || printf '\n%s' "$etc_hosts" >>/etc/hosts
+
 # In an empty network namespace the image selects iptables-legacy, which newer kernels lack.
 if iptables-nft -t nat -S &>/dev/null; then
   for name in iptables ip6tables; do update-alternatives --quiet --set "$name" "/usr/sbin/$name-nft"; done

@@ -6,6 +6,7 @@ patch_dns() {
   put_file "$patches_dir/corednsdeployment.json" 644 <<'EOF'
 {"spec": {"template": {"spec": {"containers": [{"name": "coredns", "readinessProbe": {"periodSeconds": 1, "failureThreshold": 30}}]}}}}
 EOF
+  [[ -z ${node_names:-} ]] || put_file "$patches_dir/corednsdeployment2.json" 644 <<<"$node_names"
   [[ $spread_dns == true ]] || return 0
   # kubeadm's anti-affinity is a preference, so both replicas would start on the first node.
   put_file "$patches_dir/corednsdeployment1.json" 644 <<'EOF'
