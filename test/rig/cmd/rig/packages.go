@@ -21,6 +21,7 @@ var needs = map[string]string{
 	"/usr/lib/cni/bridge":                "containernetworking-plugins",
 	"/usr/sbin/nft":                      "nftables",
 	"/usr/sbin/iptables":                 "iptables",
+	"/usr/sbin/ipset":                    "ipset",
 	"/etc/protocols":                     "netbase",
 	"/usr/sbin/conntrack":                "conntrack",
 	"/usr/sbin/modprobe":                 "kmod",
