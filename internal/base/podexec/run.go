@@ -4,10 +4,8 @@ import (
 	"bytes"
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"net/url"
-	"strconv"
 	"strings"
 
 	"k8s.io/client-go/rest"
@@ -36,19 +34,12 @@ type Output struct{ Stdout, Stderr string }
 // Run runs a command at most once, through the URL of a pod's subresource exec. A command that
 // fails returns its output and an exec.CodeExitError. A missing permission is Forbidden.
 func Run(ctx context.Context, config *rest.Config, endpoint *url.URL, command Command) (Output, error) {
-	request := *endpoint
-	request.RawQuery = url.Values{
-		"container": {command.Container},
-		"command":   append([]string{"bash", "-c", `"${@:2}" && printf %s "$1"`, "bash", EndMark}, command.Args...),
-		"stdin":     {strconv.FormatBool(command.Stdin != nil)}, "stdout": {"true"}, "stderr": {"true"},
-	}.Encode()
+	args := append([]string{"bash", "-c", `"${@:2}" && printf %s "$1"`, "bash", EndMark}, command.Args...)
 	var stdout, stderr bytes.Buffer
-	err := stream(ctx, config, &request, remotecommand.StreamOptions{Stdin: command.Stdin, Stdout: &stdout, Stderr: &stderr})
+	err := Stream(ctx, config, endpoint, command.Container, args, remotecommand.StreamOptions{Stdin: command.Stdin, Stdout: &stdout, Stderr: &stderr})
 	switch _, exited := errors.AsType[exec.CodeExitError](err); {
 	case exited:
 		return Output{stdout.String(), stderr.String()}, err
-	case err != nil && strings.HasPrefix(err.Error(), "error reading from error stream"): // client-go has no type for it
-		return Output{}, fmt.Errorf("%w: %w", ErrCut, err)
 	case err != nil:
 		return Output{}, err
 	}
