@@ -18,20 +18,22 @@ const loadHelp = `Put images on every node of a leased cluster of type pod or ho
 
 An ARCHIVE is the output of docker save, an OCI archive or an OCI directory, and -
 is standard input. It may be compressed with gzip, zstd, xz or bzip2. An IMAGE is
-read from its registry, with the login of docker or podman. Write NAME=ARCHIVE or
+read from its registry, with the login of docker or podman. If the registry lacks it
+or cannot be reached, it is read from Docker or podman. docker-daemon:IMAGE reads
+only Docker, and containers-storage:IMAGE only podman. Write NAME=ARCHIVE or
 NAME=IMAGE to choose the name that pods use.
 
 Layers that a node has are not sent. A pod pulls the tag latest again unless it
 sets imagePullPolicy, so prefer another tag.`
 
 const loadExamples = `  # An image of your Docker
-  docker save app:dev | kubectl guestcluster load dev -
+  kubectl guestcluster load dev docker-daemon:app:dev
 
   # An archive without a name, and an image of a private registry
   kubectl guestcluster load dev app:dev=image.tar.gz registry.example.com/team/db:1.4`
 
 func newLoadCommand(o *options) *cobra.Command {
-	var sources imageload.Sources
+	sources := imageload.Sources{Engine: imageload.EngineFallback}
 	var nodes []string
 	leases := o.completeNames("clusterleases")
 	command := &cobra.Command{

@@ -67,6 +67,10 @@ func (s *Images) readArchive(ctx context.Context, from io.Reader, report Reporte
 			return nil, err
 		}
 	}
+	return readTar(ctx, file, length)
+}
+
+func readTar(ctx context.Context, file *os.File, length int64) ([]*image, error) {
 	open, err := indexTar(ctx, io.NewSectionReader(file, 0, length))
 	if err != nil {
 		return nil, err

@@ -19,12 +19,14 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// TestMain also runs this binary as a node's ctr, and as a process that only loads.
+// TestMain also runs this binary as a node's ctr, as an engine's client, and as a process that only loads.
 func TestMain(m *testing.M) {
 	var err error
 	switch filepath.Base(os.Args[0]) {
 	case "ctr":
 		err = ctr(os.Getenv("NODE_DIR"), os.Args[1:])
+	case "docker", "podman":
+		err = client(filepath.Join(os.Getenv("PATH"), filepath.Base(os.Args[0])+"-store"), os.Args[1:])
 	case "loader":
 		err = loader(os.Args[1], os.Args[2])
 	default:

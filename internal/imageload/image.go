@@ -31,7 +31,11 @@ type image struct {
 	source   string
 	names    []string
 	variants []variant
-	open     opener
+	// digests are those of the indexes or manifests that stand for all variants.
+	digests []v1.Hash
+	// exactNames were chosen by the user, or are those of a registry.
+	exactNames bool
+	open       opener
 	// documents caches indexes, manifests and configurations.
 	documents map[v1.Hash][]byte
 	visited   int

@@ -25,7 +25,7 @@ const (
 
 func blobPath(digest v1.Hash) string { return "blobs/" + digest.Algorithm + "/" + digest.Hex }
 
-// readFiles returns the verified images of an archive. If it has both formats, OCI's wins, as in containerd, unless that has no names.
+// readFiles returns the verified images of an archive. If it has both formats, OCI's wins, as in containerd, unless only Docker's has names.
 func readFiles(ctx context.Context, open files) ([]*image, error) {
 	var index v1.IndexManifest
 	var entries []dockerEntry
@@ -40,7 +40,8 @@ func readFiles(ctx context.Context, open files) ([]*image, error) {
 	}
 	var images []*image
 	var err error
-	if len(entries) > 0 {
+	dockerNames := slices.ContainsFunc(entries, func(e dockerEntry) bool { return len(e.RepoTags) > 0 })
+	if dockerNames || len(index.Manifests) == 0 {
 		images, err = readDocker(ctx, open, entries)
 	} else {
 		images, err = readOCI(ctx, open, index.Manifests)
@@ -104,6 +105,7 @@ func readOCI(ctx context.Context, open files, entries []v1.Descriptor) ([]*image
 		if err := im.addVariants(ctx, entry); err != nil {
 			return nil, err
 		}
+		im.digests = []v1.Hash{entry.Digest}
 		if name := nameOf(entry); name != "" {
 			if err := im.addName(name, entry.Digest); err != nil {
 				return nil, err
@@ -141,6 +143,7 @@ func merge(images []*image, im *image) []*image {
 	for _, other := range images {
 		if sameVariants(im, other) {
 			other.addNames(im.names)
+			other.digests = append(other.digests, im.digests...)
 			return images
 		}
 		sameName := len(im.names)+len(other.names) == 0 || len(im.names) > 0 && slices.Contains(other.names, im.names[0])
@@ -148,7 +151,7 @@ func merge(images []*image, im *image) []*image {
 			return slices.ContainsFunc(other.variants, func(b variant) bool { return a.Platform.String() == b.Platform.String() })
 		})
 		if sameName && !overlaps {
-			other.variants = append(other.variants, im.variants...)
+			other.variants, other.digests = append(other.variants, im.variants...), nil
 			if len(im.names) > 0 {
 				other.names = slices.DeleteFunc(other.names, pinned) // no digest stands for all the platforms
 				other.addNames(im.names[:1])

@@ -6,11 +6,12 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
-	"k8s.io/apimachinery/pkg/util/rand"
 
+	"opdev.io/guestcluster/internal/base/nodeaccess"
 	"opdev.io/guestcluster/internal/base/podexec"
 )
 
@@ -20,11 +21,12 @@ const maxAttempts = 3
 // Load puts the images on the named nodes, or on all. After a failure, a second Load sends only what is still missing.
 func (s *Images) Load(ctx context.Context, kubeconfig []byte, nodeNames []string, report Reporter) error {
 	start := time.Now()
-	c, err := connect(kubeconfig)
+	c, err := nodeaccess.Connect(kubeconfig)
 	if err != nil {
 		return err
 	}
-	nodes, err := c.nodes(ctx, nodeNames)
+	c.Notify = func(text string) { report.Printf("%s", text) }
+	nodes, err := findNodes(ctx, c, nodeNames)
 	if err != nil {
 		return err
 	}
@@ -38,7 +40,7 @@ func (s *Images) Load(ctx context.Context, kubeconfig []byte, nodeNames []string
 		}
 	}
 	for attempt := 1; ; attempt++ {
-		layers, err := c.deliver(ctx, nodes, report)
+		layers, err := deliver(ctx, c, nodes, report)
 		if err == nil {
 			s.summarize(report, len(nodes), layers, time.Since(start))
 		}
@@ -50,18 +52,27 @@ func (s *Images) Load(ctx context.Context, kubeconfig []byte, nodeNames []string
 }
 
 // deliver sends the layers that the nodes lack through new helper pods, and returns those layers.
-func (c *cluster) deliver(ctx context.Context, nodes []*node, report Reporter) ([]*transfer, error) {
-	load := rand.String(10)
-	defer c.deleteHelpers(ctx, load, report)
+func deliver(ctx context.Context, c *nodeaccess.Cluster, nodes []*node, report Reporter) ([]*transfer, error) {
+	defer closeHelpers(nodes)
 	surveys, surveying := errgroup.WithContext(ctx)
 	for _, n := range nodes {
-		surveys.Go(func() error { return n.failed(c.survey(surveying, n, load)) })
+		surveys.Go(func() error { return n.failed(n.survey(surveying, c)) })
 	}
 	if err := surveys.Wait(); err != nil {
 		return nil, err
 	}
 	layers := missingLayers(nodes)
-	return layers, c.send(ctx, nodes, layers, report)
+	return layers, send(ctx, nodes, layers, report)
+}
+
+func closeHelpers(nodes []*node) {
+	var closing sync.WaitGroup
+	for _, n := range nodes {
+		if n.helper != nil {
+			closing.Go(n.helper.Close)
+		}
+	}
+	closing.Wait()
 }
 
 func (n *node) failed(err error) error {

@@ -57,6 +57,22 @@ func TestABrokenConnectionIsRepeated(t *testing.T) {
 	}
 }
 
+func TestTheHelperRequestsCPUIfTheNodeHasRoom(t *testing.T) {
+	t.Parallel()
+	for full, want := range map[bool][]string{false: {"100m"}, true: {"100m", "0"}} {
+		w := newWorld(t, "amd64")
+		w.full = full
+		w.mustLoad(save(t, dockerSave(app, "app:dev").tar()))
+		var got []string
+		for _, pod := range w.created {
+			got = append(got, pod.Spec.Containers[0].Resources.Requests.Cpu().String())
+		}
+		if !slices.Equal(got, want) {
+			t.Errorf("the helpers requested %q, want %q", got, want)
+		}
+	}
+}
+
 func TestMissingLayers(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		stacks := rapid.SliceOfN(rapid.StringMatching(`[abc]{0,4}`), 1, 3)

@@ -32,10 +32,14 @@ var errPlainHTTP = errors.New("plain HTTP is not allowed")
 type repository struct {
 	name.Repository
 	puller *remote.Puller
-	source string
+	// advice follows an error that may mean an image which was never pushed.
+	advice string
 }
 
-func readRegistry(ctx context.Context, sources *Sources, source string) ([]*image, error) {
+// notSupplied is an image that its registry lacks or denies, or whose registry cannot be reached.
+type notSupplied struct{ error }
+
+func readRegistry(ctx context.Context, sources *Sources, source string, report Reporter) ([]*image, error) {
 	normal, err := normalize(source)
 	if err != nil {
 		return nil, fmt.Errorf("there is no such file, and %w", err)
@@ -52,31 +56,42 @@ func readRegistry(ctx context.Context, sources *Sources, source string) ([]*imag
 	if err != nil {
 		return nil, err
 	}
-	r := repository{Repository: ref.Context(), source: source}
+	r := repository{Repository: ref.Context()}
+	if sources.Engine == EngineNever {
+		r.advice = ". If the image is only in your Docker or podman, load the output of docker save " + source
+	}
 	if r.puller, err = remote.NewPuller(remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithTransport(trip), remote.WithUserAgent("guestcluster")); err != nil {
 		return nil, err
 	}
 	root, err := r.puller.Get(ctx, ref)
-	if err != nil && !hasTag(source) {
-		// It may be a mistyped path.
-		return nil, fmt.Errorf("no archive or OCI directory has this name, so it was read as the image %s: %w", normal, r.explain(err))
-	}
 	if err != nil {
-		return nil, r.explain(err)
+		explained := r.explain(err)
+		if !hasTag(source) { // it may be a mistyped path
+			explained = fmt.Errorf("no archive or OCI directory has this name, so it was read as the image %s: %w", normal, explained)
+		}
+		if overloaded(err) {
+			return nil, explained
+		}
+		return nil, notSupplied{explained}
+	}
+	if sources.Engine != EngineNever {
+		report.Printf("Reading %s from the registry %s", source, r.RegistryStr())
 	}
 	im := newImage(r.open)
-	im.documents[root.Digest] = root.Manifest
-	// ko prints NAME:TAG@DIGEST, and pods may use either.
-	if tagged, _, _ := strings.Cut(source, "@"); hasTag(tagged) {
-		normal = tagged
-	}
-	if err := errors.Join(im.addName(normal, root.Digest), im.addVariants(ctx, root.Descriptor)); err != nil {
+	im.documents[root.Digest], im.digests, im.exactNames = root.Manifest, []v1.Hash{root.Digest}, true
+	if err := errors.Join(im.addReference(source), im.addVariants(ctx, root.Descriptor)); err != nil {
 		return nil, err
 	}
 	if len(im.variants) == 0 {
 		return nil, errors.New("its index lists no container image")
 	}
 	return []*image{im}, nil
+}
+
+// overloaded reports a registry that exists, and may well have the image.
+func overloaded(err error) bool {
+	answer, answered := errors.AsType[*transport.Error](err)
+	return answered && (answer.StatusCode == http.StatusTooManyRequests || answer.StatusCode >= http.StatusInternalServerError)
 }
 
 func hasTag(name string) bool {
@@ -122,13 +137,12 @@ func (d download) Read(p []byte) (int, error) {
 // explain does not wrap, because the library's errors can quote signed URLs.
 func (r repository) explain(err error) error {
 	text, registry := strings.TrimSpace(redact.URLs(err.Error())), r.RegistryStr()
-	local := fmt.Sprintf("If the image is only in your Docker or podman, load the output of docker save %s", r.source)
 	answer, answered := errors.AsType[*transport.Error](err)
 	switch {
 	case answered && (answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusForbidden):
-		return fmt.Errorf("%s denied access, or has no such image: check the name and your login (docker login %[1]s). %s", registry, local)
+		return fmt.Errorf("%s denied access, or has no such image: check the name and your login (docker login %[1]s)%s", registry, r.advice)
 	case answered && answer.StatusCode == http.StatusNotFound:
-		return fmt.Errorf("%s has no such image. %s", registry, local)
+		return fmt.Errorf("%s has no such image%s", registry, r.advice)
 	case strings.Contains(text, "x509: "):
 		return fmt.Errorf("%s; trust the registry's CA with SSL_CERT_FILE, or with the Task's workspace registry-ca", text)
 	case strings.Contains(text, http.ErrSchemeMismatch.Error()):
@@ -136,7 +150,7 @@ func (r repository) explain(err error) error {
 	case answered:
 		return errors.New(text)
 	}
-	return fmt.Errorf("%s. %s", text, local)
+	return errors.New(text + r.advice)
 }
 
 // secureTransport keeps logins off plain connections, which the library would try for private addresses.

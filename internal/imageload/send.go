@@ -58,7 +58,7 @@ func totalSize(transfers []*transfer) (total int64) {
 var errImportEnded = errors.New("the import ended before the archive")
 
 // send streams an archive to each node. The index comes last, so that a node gets no name for an incomplete image.
-func (c *cluster) send(ctx context.Context, nodes []*node, layers []*transfer, report Reporter) error {
+func send(ctx context.Context, nodes []*node, layers []*transfer, report Reporter) error {
 	progress := startMeter(report, "Sending layers", totalSize(layers))
 	defer progress.stop()
 	// An import that fails does not cancel the others. Their input ends, and ctr removes what it has received.
@@ -71,7 +71,7 @@ func (c *cluster) send(ctx context.Context, nodes []*node, layers []*transfer, r
 		reader, writer := io.Pipe()
 		archives[n] = newNodeArchive(writer)
 		imports.Go(func() {
-			_, err := c.run(ctx, n, importScript, n.snapshotter, reader)
+			err := n.receive(ctx, reader)
 			if err != nil {
 				failures <- n.failed(err)
 				stopWriting(errImportEnded)

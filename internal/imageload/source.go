@@ -27,6 +27,10 @@ type Sources struct {
 	PlainHTTP bool
 	// RegistryCA holds PEM certificates to trust beside the system's.
 	RegistryCA []byte
+	// Engine says when images come from Docker or podman.
+	Engine EngineUse
+	// ArchivesOnly takes every argument for a path, or for -.
+	ArchivesOnly bool
 }
 
 // Images are ready to be loaded.
@@ -41,13 +45,24 @@ func Open(ctx context.Context, sources Sources, report Reporter) (*Images, error
 		return nil, errors.New("name at least one archive or image")
 	}
 	images := &Images{}
+	if err := images.addAll(ctx, &sources, report); err != nil {
+		images.Close()
+		return nil, err
+	}
+	images.addShortNames()
+	return images, nil
+}
+
+func (s *Images) addAll(ctx context.Context, sources *Sources, report Reporter) error {
+	if sources.Engine == EngineOnly {
+		return s.addFromEngines(ctx, sources.Args, report)
+	}
 	for _, arg := range sources.Args {
-		if err := images.add(ctx, &sources, arg, report); err != nil {
-			images.Close()
-			return nil, err
+		if err := s.add(ctx, sources, arg, report); err != nil {
+			return err
 		}
 	}
-	return images, nil
+	return nil
 }
 
 // Close releases the files.
@@ -66,6 +81,11 @@ func (s *Images) add(ctx context.Context, sources *Sources, arg string, report R
 		return err
 	}
 	found, err := s.read(ctx, sources, source, report)
+	return s.accept(source, name, found, err, report)
+}
+
+// accept takes the result of reading a source.
+func (s *Images) accept(source, name string, found []*image, err error, report Reporter) error {
 	if err == nil {
 		found, err = named(found, name, source, report)
 	}
@@ -108,11 +128,8 @@ func (s *Images) read(ctx context.Context, sources *Sources, source string, repo
 		return s.readArchive(ctx, file, report)
 	case err == nil && exists(filepath.Join(path, layoutFile)):
 		return readFiles(ctx, func(name string) (io.ReadSeekCloser, error) { return os.Open(filepath.Join(path, clean(name))) })
-	case !looksLikePath.MatchString(source):
-		if err := sources.refuseTransport(source); err != nil {
-			return nil, err
-		}
-		return readRegistry(ctx, sources, source)
+	case !sources.ArchivesOnly && !looksLikePath.MatchString(source):
+		return s.readReference(ctx, sources, source, report)
 	case err == nil:
 		return nil, errors.New("the directory is not an OCI layout, because it has no file oci-layout: name an archive")
 	}
@@ -147,9 +164,9 @@ func (s *Sources) path(source string) string {
 // split parses [NAME=]SOURCE. An existing file may have = in its name.
 func (s *Sources) split(arg string) (name, source string, err error) {
 	name, source, renamed := strings.Cut(arg, "=")
-	if !renamed || exists(s.path(arg)) {
+	if !renamed || s.ArchivesOnly || exists(s.path(arg)) {
 		name, source = "", arg
-	} else if name, err = normalize(name); err != nil {
+	} else if _, err = normalize(name); err != nil {
 		return "", "", fmt.Errorf("%s: %w", arg, err)
 	}
 	if source == "" {
@@ -165,8 +182,8 @@ func named(found []*image, name, source string, report Reporter) ([]*image, erro
 	case name != "" && len(found) > 1:
 		return nil, fmt.Errorf("it has %d images, so they cannot all be named %s: save one image per archive", len(found), name)
 	case name != "":
-		found[0].names = []string{name}
-		return found, nil
+		found[0].names, found[0].exactNames = nil, true
+		return found, found[0].addReference(name)
 	case len(with) == 0:
 		return nil, fmt.Errorf("its image has no name: give it one, as in app:dev=%s", source)
 	case len(with) < len(found):

@@ -37,6 +37,8 @@ type world struct {
 	nodes []corev1.Node
 	// status is that of each new pod. Only a Running one accepts an exec.
 	status corev1.PodStatus
+	// full nodes refuse a pod that requests CPU.
+	full bool
 	// onExec may end an exec without a result.
 	onExec func(stdin bool) (proceed bool)
 	// noWebSockets is a proxy that refuses them. The answer to SPDY is then "SPDY was tried".
@@ -91,6 +93,9 @@ func newWorld(t *testing.T, architectures ...string) *world {
 		pod.Name = fmt.Sprint(pod.GenerateName, len(w.created))
 		pending := pod.DeepCopy()
 		pod.Status, w.pods[pod.Name], w.created = w.status, pod, append(w.created, pod)
+		if w.full && !pod.Spec.Containers[0].Resources.Requests.Cpu().IsZero() {
+			pod.Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "OutOfcpu", Message: "Pod was rejected: Node didn't have enough resource: cpu"}
+		}
 		return pending
 	})
 	handle("DELETE "+pods, func(r *http.Request) runtime.Object {

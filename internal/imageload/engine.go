@@ -1,0 +1,222 @@
+package imageload
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/distribution/reference"
+)
+
+// EngineUse says when images come from a container engine, such as Docker or podman.
+type EngineUse int
+
+const (
+	// EngineNever is for programs that have no engine.
+	EngineNever EngineUse = iota
+	// EngineFallback reads an image from the engine if its registry does not supply it, or if it has an engine's prefix.
+	EngineFallback
+	// EngineOnly takes every argument for an image of the engine.
+	EngineOnly
+)
+
+// engineTransports maps the prefixes of skopeo to the clients that read them.
+var engineTransports = map[string]engine{"docker-daemon": "docker", "containers-storage": "podman"}
+
+// NotPresentError is an image that no engine has.
+type NotPresentError struct {
+	Image string
+	// Trouble says why an engine could not tell.
+	Trouble string
+}
+
+func (e *NotPresentError) Error() string {
+	text := fmt.Sprintf("image: %q not present locally", e.Image)
+	if e.Trouble != "" {
+		text += " (" + e.Trouble + ")"
+	}
+	return text
+}
+
+// engine is the name of a client. Running it honours the user's contexts and variables.
+type engine string
+
+// engines lists the clients in the order in which they are asked.
+func engines() []engine {
+	switch chosen := engine(os.Getenv("KIND_EXPERIMENTAL_PROVIDER")); chosen {
+	case "podman":
+		return []engine{"podman", "docker"}
+	case "nerdctl", "finch", "nerdctl.lima":
+		return []engine{chosen, "docker", "podman"}
+	}
+	return []engine{"docker", "podman"}
+}
+
+func (e engine) command(ctx context.Context, args ...string) (*exec.Cmd, func(error) error) {
+	var stderr bytes.Buffer
+	command := exec.CommandContext(ctx, string(e), args...)
+	command.Stderr = &stderr
+	return command, func(err error) error {
+		if text := strings.Join(strings.Fields(stderr.String()), " "); err != nil && text != "" {
+			return errors.New(text)
+		}
+		return err
+	}
+}
+
+func (e engine) output(ctx context.Context, args ...string) (string, error) {
+	command, explain := e.command(ctx, args...)
+	out, err := command.Output()
+	return strings.TrimSpace(string(out)), explain(err)
+}
+
+// savesSeveral is true for Docker. podman, which may be installed as docker, would take further names for tags of the first image.
+func (e engine) savesSeveral(ctx context.Context) bool {
+	version, _ := e.output(ctx, "-v")
+	return strings.HasPrefix(version, "Docker version")
+}
+
+// localImage is an image that an engine has.
+type localImage struct {
+	engine engine
+	// ref is what the user wrote. byID is true if that is the start of the image's ID.
+	ref  string
+	byID bool
+}
+
+var noSuchImage = regexp.MustCompile(`(?i)no such (image|object)|image not known`)
+
+// findLocal returns the image of the first engine that has it.
+func findLocal(ctx context.Context, candidates []engine, ref string) (localImage, error) {
+	if _, err := reference.ParseAnyReference(ref); err != nil { // it could pass for a flag
+		return localImage{}, &NotPresentError{ref, "it is not an image name"}
+	}
+	var troubles, missing []string
+	for _, e := range candidates {
+		id, err := e.output(ctx, "image", "inspect", "-f", "{{ .Id }}", ref)
+		switch {
+		case err == nil:
+			start := strings.TrimPrefix(ref, "sha256:")
+			return localImage{e, ref, len(start) >= shortID && strings.HasPrefix(strings.TrimPrefix(id, "sha256:"), start)}, nil
+		case ctx.Err() != nil:
+			return localImage{}, context.Cause(ctx)
+		case errors.Is(err, exec.ErrNotFound):
+			missing = append(missing, string(e))
+		case !noSuchImage.MatchString(err.Error()):
+			troubles = append(troubles, fmt.Sprintf("%s: %v", e, err))
+		}
+	}
+	if len(missing) == len(candidates) {
+		troubles = []string{"PATH has no " + strings.Join(missing, " or ")}
+	}
+	return localImage{}, &NotPresentError{ref, strings.Join(troubles, "; ")}
+}
+
+// shortID is the length of the IDs that the clients print.
+const shortID = 12
+
+// tagged returns the name without a digest that the image was asked for, or nothing. Without a tag, a client would save all of them.
+func (l localImage) tagged() string {
+	switch {
+	case l.byID, pinned(l.ref):
+		return ""
+	case hasTag(l.ref):
+		return l.ref
+	}
+	return l.ref + ":latest"
+}
+
+// readEngine returns one image, under the name that it was asked for. An engine leaves that out for a digest, or completes it in its own way.
+func (s *Images) readEngine(ctx context.Context, local localImage, report Reporter) ([]*image, error) {
+	found, err := s.save(ctx, local.engine, []string{cmp.Or(local.tagged(), local.ref)}, report)
+	if err != nil || local.byID || len(found) != 1 {
+		return found, err
+	}
+	return found, found[0].addReference(local.ref)
+}
+
+// save reads the client's output, because a client that is a snap cannot write to the temporary directory.
+func (s *Images) save(ctx context.Context, e engine, refs []string, report Reporter) ([]*image, error) {
+	report.Printf("Reading %s from %s", strings.Join(refs, ", "), e)
+	command, explain := e.command(ctx, append([]string{"save"}, refs...)...)
+	archive, err := command.StdoutPipe()
+	if err == nil {
+		err = command.Start()
+	}
+	if err != nil {
+		return nil, err
+	}
+	file, length, spoolErr := s.spool(archive, report)
+	_ = archive.Close()
+	if err := explain(command.Wait()); err != nil && spoolErr == nil {
+		return nil, fmt.Errorf("%s save failed: %w", e, err)
+	}
+	if spoolErr != nil {
+		return nil, spoolErr
+	}
+	return readTar(ctx, file, length)
+}
+
+// addFromEngines finds all images before it saves any. Docker saves those with a tag together, and so their common layers once.
+func (s *Images) addFromEngines(ctx context.Context, refs []string, report Reporter) error {
+	var locals []localImage
+	for _, ref := range refs {
+		local, err := findLocal(ctx, engines(), ref)
+		switch {
+		case err != nil:
+			return err
+		case local.byID:
+			return fmt.Errorf("%s is the ID of an image, and pods need a name: give it one with %s tag", ref, local.engine)
+		case !slices.Contains(locals, local):
+			locals = append(locals, local)
+		}
+	}
+	var together []string
+	several := len(locals) > 1 && engine("docker").savesSeveral(ctx)
+	for _, local := range locals {
+		if several && local.engine == "docker" && local.tagged() != "" {
+			together = append(together, local.tagged())
+			continue
+		}
+		found, err := s.readEngine(ctx, local, report)
+		if err := s.accept(local.ref, "", found, err, report); err != nil {
+			return err
+		}
+	}
+	if len(together) == 0 {
+		return nil
+	}
+	found, err := s.save(ctx, "docker", together, report)
+	return s.accept(strings.Join(together, ", "), "", found, err, report)
+}
+
+// readReference prefers the registry, so that a name which it serves never means a local image.
+func (s *Images) readReference(ctx context.Context, sources *Sources, source string, report Reporter) ([]*image, error) {
+	prefix, ref, _ := strings.Cut(source, ":")
+	if e, explicit := engineTransports[prefix]; explicit && ref != "" && sources.Engine == EngineFallback {
+		local, err := findLocal(ctx, []engine{e}, ref)
+		if err != nil {
+			return nil, err
+		}
+		return s.readEngine(ctx, local, report)
+	}
+	if err := sources.refuseTransport(source); err != nil {
+		return nil, err
+	}
+	found, err := readRegistry(ctx, sources, source, report)
+	if _, lacks := errors.AsType[notSupplied](err); !lacks || sources.Engine != EngineFallback {
+		return found, err
+	}
+	local, localErr := findLocal(ctx, engines(), source)
+	if localErr != nil {
+		return nil, fmt.Errorf("%w; %w", err, localErr)
+	}
+	return s.readEngine(ctx, local, report)
+}
