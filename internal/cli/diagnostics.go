@@ -5,11 +5,17 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/podexec"
 	"opdev.io/guestcluster/internal/diagnostics"
+	"opdev.io/guestcluster/internal/host/podjob"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -19,7 +25,8 @@ func newDiagnosticsCommand(o *options) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "diagnostics LEASE",
 		Short: "Save the nodes, events, pods and logs of a leased cluster",
-		Long: `Save the nodes, events, pods, logs and cluster operators of a leased cluster.
+		Long: `Save the nodes, events, pods, logs and cluster operators of a leased cluster. For the
+types pod and host, also save the logs of each node's kubelet and containerd.
 
 The cluster's Secrets are not read. A broken cluster gives a partial result, and
 summary.txt says what is missing. The lease is not changed.`,
@@ -32,8 +39,10 @@ summary.txt says what is missing. The lease is not changed.`,
 				return err
 			}
 			flags.dir = cmp.Or(flags.dir, lease.Name+"-diagnostics")
-			summary, err := s.collect(command.Context(), lease, flags)
-			if err != nil {
+			ctx, _, stop := trapSignals(command.Context())
+			defer stop()
+			summary, err := s.collect(ctx, lease, flags)
+			if err := cmp.Or(context.Cause(ctx), err); err != nil {
 				return err
 			}
 			if output != "" {
@@ -93,9 +102,39 @@ func (s *session) collect(ctx context.Context, lease *v1alpha1.ClusterLease, f d
 	if err != nil {
 		return diagnostics.Summary{}, err
 	}
-	ctx, stop := context.WithCancel(ctx)
+	forwarding, stop := context.WithCancel(context.WithoutCancel(ctx)) // the helper pods are deleted after a signal
 	defer stop()
-	return diagnostics.Collect(ctx, s.forwardIfNeeded(ctx, lease, access.kubeconfig), f.dir, diagnostics.Limits{Timeout: f.timeout.Duration, MaxBytes: int64(f.maxSize)})
+	detach := context.AfterFunc(ctx, stop)
+	kubeconfig := s.forwardIfNeeded(forwarding, lease, access.kubeconfig)
+	detach()
+	limits := diagnostics.Limits{Timeout: f.timeout.Duration, MaxBytes: int64(f.maxSize)}
+	return diagnostics.Collect(ctx, kubeconfig, f.dir, limits, diagnostics.WithNodeLogs(lease, s.inNodePod(lease)))
+}
+
+// inNodePod reaches a node of type pod whose kubelet is down. It needs permissions in the pool's namespace.
+func (s *session) inNodePod(lease *v1alpha1.ClusterLease) diagnostics.OnNode {
+	instance := lease.Status.InstanceRef
+	if instance == nil || lease.Status.Topology != string(v1alpha1.TypePod) {
+		return nil
+	}
+	return func(ctx context.Context, node, script string) (string, error) {
+		pods, err := s.core.Pods(instance.Namespace).List(ctx, metav1.ListOptions{
+			LabelSelector: guestcluster.NodeLabel + "," + guestcluster.InstanceUIDLabel + "=" + string(instance.UID),
+		})
+		if err != nil {
+			return "", fmt.Errorf("find the node's pod in namespace %s: %w", instance.Namespace, err)
+		}
+		i := slices.IndexFunc(pods.Items, func(pod corev1.Pod) bool { return pod.Spec.Hostname == node })
+		if i < 0 {
+			return "", fmt.Errorf("the node has no pod in namespace %s", instance.Namespace)
+		}
+		endpoint := s.core.RESTClient().Post().Namespace(instance.Namespace).Resource("pods").Name(pods.Items[i].Name).SubResource("exec").URL()
+		out, err := podexec.Run(ctx, s.config, endpoint, podexec.Command{Container: podjob.Container, Args: []string{"bash", "-c", script}})
+		if err != nil {
+			return "", fmt.Errorf("run journalctl in pod %s/%s: %w", instance.Namespace, pods.Items[i].Name, err)
+		}
+		return out.Stdout, nil
+	}
 }
 
 // collectOrWarn precedes a release, which nothing here may prevent.

@@ -58,10 +58,13 @@ func (s Summary) String() string {
 // Collect writes into dir, or into a new subdirectory if dir is not empty.
 // A broken cluster gives a Summary with Problems, not an error.
 // The caller must have validated the kubeconfig.
-func Collect(ctx context.Context, kubeconfig []byte, dir string, limits Limits) (Summary, error) {
+func Collect(ctx context.Context, kubeconfig []byte, dir string, limits Limits, options ...Option) (Summary, error) {
 	c, err := newCollector(kubeconfig, limits)
 	if err != nil {
 		return Summary{}, fmt.Errorf("read the cluster's kubeconfig: %w", err)
+	}
+	for _, option := range options {
+		option(c)
 	}
 	ctx, cancel := context.WithTimeoutCause(ctx, c.limits.Timeout, fmt.Errorf("reached the time limit of %s", c.limits.Timeout))
 	defer cancel()
@@ -83,6 +86,7 @@ func Collect(ctx context.Context, kubeconfig []byte, dir string, limits Limits) 
 }
 
 type collector struct {
+	config *rest.Config
 	client *http.Client
 	server *url.URL
 	limits Limits
@@ -91,6 +95,9 @@ type collector struct {
 	// lists are saved while the logs are: slow events must not use up the time.
 	lists    sync.WaitGroup
 	logBytes atomic.Int64
+
+	nodeLogs   bool
+	lastResort OnNode
 }
 
 func newCollector(kubeconfig []byte, limits Limits) (*collector, error) {
@@ -98,7 +105,7 @@ func newCollector(kubeconfig []byte, limits Limits) (*collector, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &collector{limits: Limits{Timeout: cmp.Or(limits.Timeout, DefaultTimeout), MaxBytes: cmp.Or(limits.MaxBytes, DefaultMaxBytes)}}
+	c := &collector{config: config, limits: Limits{Timeout: cmp.Or(limits.Timeout, DefaultTimeout), MaxBytes: cmp.Or(limits.MaxBytes, DefaultMaxBytes)}}
 	// One request that hangs must leave time for the others.
 	config.Timeout = c.limits.Timeout / 6
 	if c.server, _, err = rest.DefaultServerUrlFor(config); err != nil {
@@ -120,6 +127,9 @@ func (c *collector) collect(ctx context.Context, dir string) (Summary, error) {
 		c.lists.Go(func() { c.out.report(r.name, c.saveList(ctx, r)) })
 	}
 	c.out.report("pods", c.saveList(ctx, resource{group: "api/v1", name: "pods", decode: c.decodePod}))
+	if c.nodeLogs { // after the pods, so that the helpers are not among them
+		c.lists.Go(func() { c.out.report("kubelet and containerd logs", c.saveNodeLogs(ctx)) })
+	}
 	c.out.report("logs", c.saveLogs(ctx))
 	c.lists.Wait()
 	return c.out.close()

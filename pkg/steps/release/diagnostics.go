@@ -86,7 +86,7 @@ func (r *Releaser) collect(ctx context.Context, lease *v1alpha1.ClusterLease, li
 	if err != nil {
 		return err
 	}
-	summary, err := diagnostics.Collect(ctx, content, filepath.Join(r.diagnostics.dir, lease.Name), limits)
+	summary, err := diagnostics.Collect(ctx, content, filepath.Join(r.diagnostics.dir, lease.Name), limits, diagnostics.WithNodeLogs(lease, nil))
 	if err == nil {
 		fmt.Fprintln(r.Progress, summary)
 	}
