@@ -43,7 +43,7 @@ func NewCommand(streams genericiooptions.IOStreams) *cobra.Command {
 	completeFlag(root, "namespace", o.completeNamespaces)
 	completeFlag(root, "context", o.completeContexts)
 	addGroup(root, "Use a cluster", newRunCommand(o), newAcquireCommand(o), newKubeconfigCommand(o),
-		newLoadCommand(o), newExtendCommand(o), newDiagnosticsCommand(o), newReleaseCommand(o))
+		newLoadCommand(o), newNodeExecCommand(o), newExtendCommand(o), newDiagnosticsCommand(o), newReleaseCommand(o))
 
 	root.AddCommand(newVersionCommand(o))
 	addGroup(root, "Inspect and set up", newStatusCommand(o), newDescribeCommand(o), newCheckCommand(o), newInitCommand(o))

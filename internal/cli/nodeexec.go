@@ -1,0 +1,172 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"opdev.io/guestcluster/internal/base/nodeaccess"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const nodeExecHelp = `Run a command as root on a node of a leased cluster of type pod or host, as docker exec
+does on a node of kind. Flags go before NODE.
+
+NODE is the name of a Node, or the name that kind would give it, such as
+kind-control-plane or kind-worker2. Inside run, the lease is that of run.
+
+The command may restart the kubelet or containerd. If it leaves one of them stopped,
+the node cannot be reached again. Ctrl-C, SIGTERM and SIGHUP reach the command, which
+is killed 10 seconds later.
+
+The exit status is the command's, or:
+  125    the command was not started, or its result is unknown or incomplete
+  126    the command cannot be executed, or its directory does not exist
+  127    the command was not found
+  128+N  signal N ended the command or the wait for the node`
+
+const nodeExecExamples = `  # Restart containerd on a node of the lease dev
+  kubectl guestcluster node-exec --lease dev worker-1 systemctl restart containerd
+
+  # Inside run: write a file, with kind's name of the node
+  kubectl guestcluster node-exec -i kind-control-plane cp /dev/stdin /etc/example.conf <example.conf
+
+  # Open a shell
+  kubectl guestcluster node-exec --lease dev -it control-plane bash`
+
+const nodeExecGrace = 10 * time.Second
+
+var errNodeExecOpenShift = errors.New("node-exec does not support OpenShift (types crc and hcp): use oc debug --kubeconfig LEASE_KUBECONFIG node/NODE")
+
+type nodeExecFlags struct {
+	lease, dir       string
+	env              []string
+	interactive, tty bool
+}
+
+func newNodeExecCommand(o *options) *cobra.Command {
+	var f nodeExecFlags
+	command := &cobra.Command{
+		Use:               "node-exec [--lease LEASE] [flags] NODE COMMAND [ARG...]",
+		Short:             "Run a command as root on a node of a leased cluster",
+		Long:              nodeExecHelp,
+		Example:           nodeExecExamples,
+		ValidArgsFunction: cobra.NoFileCompletions,
+		RunE: func(command *cobra.Command, args []string) error {
+			node, onNode, err := f.parse(args)
+			if err != nil {
+				return &exitError{exitRunFailed, usageError(command, err)}
+			}
+			return nodeExecExit(f.run(command.Context(), o, node, onNode))
+		},
+	}
+	command.SetFlagErrorFunc(func(command *cobra.Command, err error) error {
+		return &exitError{exitRunFailed, flagError(command, err)}
+	})
+	flags := command.Flags()
+	flags.SetInterspersed(false)
+	flags.StringVar(&f.lease, "lease", "", "The lease, as NAME or NAMESPACE/NAME (default: that of the enclosing run)")
+	flags.BoolVarP(&f.interactive, "interactive", "i", false, "Pass standard input to the command")
+	flags.BoolVarP(&f.tty, "tty", "t", false, "Give the command a terminal")
+	flags.StringArrayVarP(&f.env, "env", "e", nil, "Set a `variable`, as NAME=VALUE or as NAME for its value here; may be repeated")
+	flags.StringVarP(&f.dir, "workdir", "w", "", "Run the command in this `directory` of the node (default: /)")
+	completeFlag(command, "lease", o.completeNames("clusterleases"))
+	return command
+}
+
+func (f *nodeExecFlags) parse(args []string) (node string, command nodeaccess.Command, err error) {
+	if len(args) > 1 && args[1] == "--" {
+		args = append([]string{args[0]}, args[2:]...)
+	}
+	if name := os.Getenv("GUESTCLUSTER_LEASE"); name != "" {
+		f.lease = cmp.Or(f.lease, path.Join(os.Getenv("GUESTCLUSTER_NAMESPACE"), name))
+	}
+	switch {
+	case len(args) < 2:
+		return "", command, errors.New("expected the name of a node and a command")
+	case strings.HasPrefix(args[1], "-"):
+		return "", command, fmt.Errorf("%s is not a command: write flags before the node", args[1])
+	case f.lease == "":
+		return "", command, errors.New("name the lease with --lease, or use node-exec inside run")
+	case f.dir != "" && !path.IsAbs(f.dir):
+		return "", command, fmt.Errorf("--workdir %q is not an absolute path", f.dir)
+	}
+	command = nodeaccess.Command{Args: args[1:], Dir: f.dir, Grace: nodeExecGrace}
+	for _, variable := range f.env {
+		name, _, assigned := strings.Cut(variable, "=")
+		switch value, set := os.LookupEnv(name); {
+		case name == "":
+			return "", command, errors.New("--env needs a name: write NAME=VALUE or NAME")
+		case assigned:
+			command.Env = append(command.Env, variable)
+		case set:
+			command.Env = append(command.Env, name+"="+value)
+		}
+	}
+	return args[0], command, nil
+}
+
+func (f *nodeExecFlags) run(ctx context.Context, o *options, node string, command nodeaccess.Command) (status int, err error) {
+	command.Stdout, command.Stderr = unfiltered(o.Out), unfiltered(o.ErrOut)
+	if f.interactive {
+		command.Stdin = o.In
+	}
+	if f.tty {
+		if command.Terminal, err = newNodeTerminal(command.Stdin, command.Stdout); err != nil {
+			return 0, err
+		}
+	}
+	s, lease, err := o.boundLease(ctx, f.lease)
+	if err != nil {
+		return 0, err
+	}
+	if refuseOpenShift(v1alpha1.ClusterType(lease.Status.Topology)) != nil {
+		return 0, errNodeExecOpenShift
+	}
+	ctx, signals, stop := trapSignals(ctx)
+	defer stop()
+	access, err := s.credentials(ctx, lease)
+	if err != nil {
+		return 0, orInterrupt(ctx, err)
+	}
+	forwarding, stopForwarding := context.WithCancel(context.WithoutCancel(ctx)) // the helper pod is deleted after a signal
+	defer stopForwarding()
+	cluster, err := nodeaccess.Connect(s.forwardIfNeeded(forwarding, lease, access.kubeconfig))
+	if err != nil {
+		return 0, err
+	}
+	cluster.Notify, command.Signals = func(text string) { s.printf("%s", text) }, signals
+	nodes, err := cluster.Nodes(ctx, []string{node})
+	if err != nil {
+		return 0, orInterrupt(ctx, err)
+	}
+	if status, err = cluster.Exec(ctx, nodes[0], command); err != nil {
+		err = fmt.Errorf("node %s: %w", nodes[0].Name, err)
+	}
+	return status, orInterrupt(ctx, err)
+}
+
+func nodeExecExit(status int, err error) error {
+	_, interrupted := errors.AsType[*exitError](err)
+	switch {
+	case interrupted:
+		return err
+	case errors.Is(err, syscall.EPIPE):
+		return &exitError{code: exitSignalBase + int(syscall.SIGPIPE)}
+	case errors.Is(err, nodeaccess.ErrOpenShift):
+		return &exitError{exitRunFailed, errNodeExecOpenShift}
+	case err != nil:
+		return &exitError{exitRunFailed, err}
+	case status != 0:
+		return &exitError{code: status}
+	}
+	return nil
+}
