@@ -57,6 +57,7 @@ func TestCrashesAreReadFromTheLatestLog(t *testing.T) {
 		"kubeadm.started": "",
 		"kube-system_kube-scheduler-a_1/kube-scheduler/9.log":  firstLine + etcdDeadline + "\n",
 		"kube-system_kube-scheduler-a_1/kube-scheduler/10.log": firstLine + unknownFlag + "\n",
+		"kube-system_etcd-a_4/etcd/1.log":                      firstLine + "2026-01-01T00:00:09Z stderr F panic: no data\n" + strings.Repeat(etcdDeadline+"\n", 3),
 		"kube-system_kube-scheduler-a_2/kube-scheduler/0.log":  firstLine,
 		"kube-system_coredns-a_3/coredns/4.log":                firstLine,
 	} {
@@ -73,8 +74,8 @@ func TestCrashesAreReadFromTheLatestLog(t *testing.T) {
 		running string
 		want    string
 	}{
-		{-time.Hour, "kubelet", "[kube-scheduler keeps exiting: starting Error: unknown flag: --typo]"},
-		{-time.Hour, "kube-scheduler", "[]"},
+		{-time.Hour, "kubelet", "[etcd keeps exiting: panic: no data kube-scheduler keeps exiting: starting Error: unknown flag: --typo]"},
+		{-time.Hour, "kube-scheduler", "[etcd keeps exiting: panic: no data]"},
 		{time.Hour, "kubelet", "[]"},
 	} {
 		if err := os.Chtimes(dir+"/kubeadm.started", time.Time{}, time.Now().Add(tt.started)); err != nil {

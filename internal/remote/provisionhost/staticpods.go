@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"opdev.io/guestcluster/internal/remote/sshconn"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/redact"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -85,19 +87,32 @@ func parseCrashes(out string) (crashes []crash) {
 		if err != nil || len(lines) < 3 {
 			continue
 		}
-		var texts []string
-		for _, line := range lines[2:] {
-			if fields := strings.SplitN(line, " ", 4); len(fields) == 4 {
-				texts = append(texts, fields[3])
-			}
-		}
 		began, ended := loggedAt(lines[1]), loggedAt(lines[len(lines)-1])
-		crashes = append(crashes, crash{
-			name: quote(name), output: quote(strings.Join(texts, "\n")), restarts: restarts,
-			immediate: !began.IsZero() && !ended.IsZero() && ended.Sub(began) < shortLife,
-		})
+		c := crash{name: quote(name), output: quote(logText(lines[2:])), restarts: restarts}
+		c.immediate = !began.IsZero() && !ended.IsZero() && ended.Sub(began) < shortLife
+		// After a wrong flag, the cause is the first line and the rest is the help text.
+		if first := quoteStart(logText(lines[1:2])); c.immediate && !strings.Contains(c.output, first) {
+			c.output = first + " ... " + sshconn.Tail(logText(lines[2:]), maxQuote-len(first)-len(" ... "))
+		}
+		crashes = append(crashes, c)
 	}
 	return crashes
+}
+
+// logText returns the text of a log's lines, without the stack traces that end etcd's.
+func logText(lines []string) string {
+	var texts []string
+	for _, line := range lines {
+		if fields := strings.SplitN(line, " ", 4); len(fields) == 4 {
+			text, _, _ := strings.Cut(fields[3], `,"stacktrace":`)
+			texts = append(texts, text)
+		}
+	}
+	return strings.Join(texts, "\n")
+}
+
+func quoteStart(text string) string {
+	return strings.TrimSpace(v1alpha1.Truncate(sshconn.Printable(redact.Text(text)), maxQuote/2))
 }
 
 func loggedAt(line string) time.Time {

@@ -26,7 +26,7 @@ func TestKubeadmEndsWhenAStaticPodCannotStart(t *testing.T) {
 		took     time.Duration
 		want     string
 	}{
-		"bad flag": {unknownFlag, 0, 30 * time.Second, "kubeadm init: kube-apiserver keeps exiting: Error: unknown flag: --typo"},
+		"bad flag": {unknownFlag, 0, 30 * time.Second, "kubeadm init: kube-apiserver keeps exiting: starting ... Error: unknown flag: --typo"},
 		"waits for etcd": {etcdDeadline, 0, 4*time.Minute + time.Second,
 			"kubeadm init: kube-apiserver keeps exiting: Error creating leases; error: wait-control-plane"},
 		"restarts of earlier attempts": {unknownFlag, 5, 4*time.Minute + time.Second, "--typo; error: wait-control-plane"},
@@ -48,6 +48,20 @@ func TestKubeadmEndsWhenAStaticPodCannotStart(t *testing.T) {
 				}
 			})
 		})
+	}
+}
+
+func TestACrashNamesItsCause(t *testing.T) {
+	const at = "2026-01-01T00:00:00.1Z stderr F "
+	conflict := at + `{"level":"fatal","ts":"2026-01-01T00:00:00.100000Z","caller":"flags/flag.go:85","msg":"conflicting environment variable is shadowed by corresponding ` +
+		`command-line flag (either unset environment variable or disable flag))","environment-variable":"ETCD_UNSAFE_NO_FSYNC","stacktrace":"` + strings.Repeat("go.etcd.io/etcd/pkg/v3/flags ", 20) + `"}`
+	for want, log := range map[string]string{
+		"flag provided but not defined: -typo ... ":     at + "flag provided but not defined: -typo\n" + strings.Repeat(at+strings.Repeat("Run the stateless proxy. ", 9)+"\n", 2) + at + "etcd grpc-proxy",
+		`"environment-variable":"ETCD_UNSAFE_NO_FSYNC"`: conflict + "\n" + conflict,
+	} {
+		if got := fmt.Sprint(parseCrashes("etcd 3\n" + log)); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
 	}
 }
 
