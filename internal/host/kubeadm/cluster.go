@@ -38,9 +38,16 @@ type Cluster struct {
 	APIServers int
 	// SkipInit and SkipJoin are phases of kubeadm that are skipped besides those of the patches.
 	SkipInit, SkipJoin []string
+	// FeatureGates are set for all components. A patch can change single gates.
+	FeatureGates map[string]bool
+	// TaintControlPlane keeps kubeadm's taint on a control plane that is a pod.
+	TaintControlPlane bool
 
 	endpoint string
 	patches  map[string][][]byte
+	// flags has what the patches so far have set, by kind and by the field's path.
+	flags map[string]map[string]flagList
+	nodes map[string]NodeSettings
 }
 
 // Validate returns the reason why no cluster can be built from a template, or nil.

@@ -2,7 +2,10 @@ package kubeadm
 
 import (
 	"encoding/json"
+	"fmt"
+	"maps"
 	"slices"
+	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
@@ -45,6 +48,9 @@ type configuration struct {
 	// KubeletConfiguration
 	CgroupDriver string `json:"cgroupDriver,omitzero"`
 	ResolvConf   string `json:"resolvConf,omitzero"`
+
+	// KubeletConfiguration and KubeProxyConfiguration
+	FeatureGates map[string]bool `json:"featureGates,omitempty"`
 }
 
 type registration struct {
@@ -79,6 +85,22 @@ type component struct {
 type argument struct {
 	Name  string `json:"name"`
 	Value string `json:"value"`
+}
+
+// setGates puts feature gates before those of a patch, so that the patch's win.
+func (c *component) setGates(gates map[string]bool) {
+	if len(gates) == 0 {
+		return
+	}
+	var pairs []string
+	for _, name := range slices.Sorted(maps.Keys(gates)) {
+		pairs = append(pairs, fmt.Sprintf("%s=%t", name, gates[name]))
+	}
+	value := strings.Join(pairs, ",")
+	if i := slices.IndexFunc(c.ExtraArgs, func(a argument) bool { return a.Name == "feature-gates" }); i >= 0 {
+		c.ExtraArgs[i].Value = strings.TrimSuffix(value+","+c.ExtraArgs[i].Value, ",")
+	}
+	c.setDefault("feature-gates", value)
 }
 
 // setDefault adds a flag unless a patch has set it.

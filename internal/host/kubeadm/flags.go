@@ -20,6 +20,7 @@ type flagList struct {
 // convertFlags returns the whole list of flags that results from a list or a map.
 func (c *converter) convertFlags(f *form, path string, value json.RawMessage) (_ json.RawMessage, err error) {
 	result := c.flags[path]
+	result.merging = result.merging || c.merging
 	var given []argument
 	var removed []string
 	switch value[0] {
@@ -34,7 +35,7 @@ func (c *converter) convertFlags(f *form, path string, value json.RawMessage) (_
 	if err != nil {
 		return nil, err
 	}
-	kept := slices.DeleteFunc(result.arguments, func(old argument) bool {
+	kept := slices.DeleteFunc(slices.Clone(result.arguments), func(old argument) bool {
 		return !result.merging || slices.Contains(removed, old.Name) || slices.ContainsFunc(given, func(a argument) bool { return a.Name == old.Name })
 	})
 	result.arguments = slices.Concat(kept, given)

@@ -71,6 +71,8 @@ type converter struct {
 	numbers writtenNumbers
 	// flags has the flags that the documents so far have set, by the field's path.
 	flags map[string]flagList
+	// merging makes a list of flags change only those that it names.
+	merging bool
 }
 
 func (c *converter) convert(f *form, path string, value json.RawMessage) (_ json.RawMessage, err error) {

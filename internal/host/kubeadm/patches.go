@@ -60,19 +60,31 @@ var kinds = map[string]struct {
 }
 
 func (c *Cluster) setPatches(text string) error {
+	c.patches, c.flags = map[string][][]byte{}, map[string]map[string]flagList{}
+	return c.addPatches(text, nil)
+}
+
+// addPatches adds the patches of the template or, with nodeKinds, those of a node that takes these kinds.
+func (c *Cluster) addPatches(text string, nodeKinds []string) error {
 	documents, err := manifest.Documents(text)
 	if errors.Is(err, manifest.ErrNotObject) {
 		return fmt.Errorf("%w; JSON 6902 patches are not supported, and from a configuration of kind, %s", err, kindAdvice)
 	} else if err != nil {
 		return err
 	}
-	c.patches = map[string][][]byte{}
 	converters, numbers := map[string]*converter{}, readNumbers(text)
 	for kind := range kinds {
-		converters[kind] = &converter{numbers: numbers, flags: map[string]flagList{}}
+		converters[kind] = &converter{numbers: numbers, flags: map[string]flagList{}, merging: nodeKinds != nil}
+		maps.Copy(converters[kind].flags, c.flags[kind])
+		c.flags[kind] = converters[kind].flags
 	}
 	for n, document := range documents {
-		if err := c.addPatch(document, converters); err != nil {
+		if nodeKinds == nil {
+			err = c.addPatch(document, converters)
+		} else {
+			err = c.addNodePatch(document, converters, nodeKinds)
+		}
+		if err != nil {
 			return fmt.Errorf("document %d: %w", n+1, err)
 		}
 	}
@@ -146,6 +158,22 @@ func (c *Cluster) addPatch(document []byte, converters map[string]*converter) er
 	}
 	c.patches[kind] = append(c.patches[kind], document)
 	return nil
+}
+
+// addNodePatch is addPatch for a node that takes some kinds. It keeps the earlier certSANs.
+func (c *Cluster) addNodePatch(document []byte, converters map[string]*converter, nodeKinds []string) error {
+	if kind, err := kindOf(document); err == nil && !slices.Contains(nodeKinds, kind) {
+		return fmt.Errorf("%s has no effect on this node, which takes %s; move it to the template's kubeadmPatches", kind, strings.Join(nodeKinds, ", "))
+	}
+	before, _ := c.patched(clusterKind) // addPatches reports this error
+	if err := c.addPatch(document, converters); err != nil || !hasField(document, "apiServer.certSANs") {
+		return err
+	}
+	after, _ := c.patched(clusterKind)
+	names := slices.Compact(slices.Sorted(slices.Values(slices.Concat(before.APIServer.CertSANs, after.APIServer.CertSANs))))
+	patch, err := json.Marshal(configuration{APIServer: component{CertSANs: names}})
+	c.patches[clusterKind] = append(c.patches[clusterKind], patch)
+	return err
 }
 
 func kindOf(document []byte) (string, error) {

@@ -67,16 +67,21 @@ func (c *Cluster) InitConfig(in Init) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	first := document{kind: initKind, defaults: defaults, required: node}
+	if err := c.requireTaints(in.Name, &first); err != nil {
+		return nil, err
+	}
 	return c.render(
-		document{kind: initKind, defaults: defaults, required: node},
+		first,
 		document{kind: clusterKind, required: cluster},
-		document{kind: kubeletKind, defaults: configuration{CgroupDriver: "systemd", ResolvConf: ResolvConf}},
-		document{kind: proxyKind},
+		document{kind: kubeletKind, defaults: configuration{CgroupDriver: "systemd", ResolvConf: ResolvConf, FeatureGates: c.FeatureGates}},
+		document{kind: proxyKind, defaults: configuration{FeatureGates: c.FeatureGates}},
 	)
 }
 
 // JoinConfig renders the configuration file of kubeadm join for a worker. The token is in DiscoveryFile.
 func (c *Cluster) JoinConfig(name string) ([]byte, error) {
+	c = c.For(name)
 	node := configuration{NodeRegistration: registration{Name: name, CRISocket: criSocket}}
 	node.Discovery.File.KubeConfigPath = DiscoveryFile
 	patched, err := c.patched(joinKind)
@@ -84,7 +89,11 @@ func (c *Cluster) JoinConfig(name string) ([]byte, error) {
 		return nil, err
 	}
 	node.SkipPhases = slices.Concat(patched.SkipPhases, c.SkipJoin)
-	return c.render(document{kind: joinKind, required: node})
+	join := document{kind: joinKind, required: node}
+	if err := c.requireTaints(name, &join); err != nil {
+		return nil, err
+	}
+	return c.render(join)
 }
 
 // ControlPlaneJoinConfig is JoinConfig for a control plane, whose host must already have the shared keys.
@@ -117,6 +126,9 @@ func (c *Cluster) clusterConfiguration(in Init) (configuration, error) {
 	cluster.KubernetesVersion, cluster.ImageRepository, cluster.ControlPlaneEndpoint = c.Version, in.ImageRepository, c.Endpoint(in.Node)
 	cluster.Networking = networking{PodSubnet: c.PodCIDR.String(), ServiceSubnet: c.ServiceCIDR.String()}
 	cluster.APIServer.CertSANs = append(cluster.APIServer.CertSANs, in.APIHost)
+	for _, program := range []*component{&cluster.APIServer, &cluster.ControllerManager, &cluster.Scheduler} {
+		program.setGates(c.FeatureGates)
+	}
 	// With one control plane, an election only delays each start and ends the process when etcd is slow.
 	if c.APIServers == 1 {
 		cluster.ControllerManager.setDefault("leader-elect", "false")

@@ -39,10 +39,10 @@ func (p *provisioner) joinNodes(ctx context.Context) error {
 	)(ctx)
 }
 
-// joinOthers joins the workers first, so that the manifests' pods start while the control planes join.
+// joinOthers joins the workers first, so that the manifests' pods start while the control planes join. Then it labels all nodes.
 func (p *provisioner) joinOthers(ctx context.Context) error {
 	if len(p.nodes) == 1 {
-		return nil
+		return p.labelNodes(ctx)
 	}
 	token, err := p.createToken(ctx)
 	if err != nil {
@@ -58,7 +58,7 @@ func (p *provisioner) joinOthers(ctx context.Context) error {
 	for one := range slices.Chunk(p.nodes[1:p.cluster.APIServers], 1) { // etcd admits one learner at a time
 		phases = append(phases, p.each(one, join), p.each(one, p.serve))
 	}
-	return inOrder(phases...)(ctx)
+	return inOrder(append(phases, p.labelNodes)...)(ctx)
 }
 
 // joinInput returns kubeadm's configuration and, for a control plane, an archive of sharedKeys.
@@ -76,6 +76,9 @@ func (p *provisioner) joinInput(ctx context.Context, n *node) (config []byte, ke
 
 // join uses file discovery. Token discovery would poll every five seconds for a signature of cluster-info.
 func (p *provisioner) join(ctx context.Context, n *node, discovery []byte) error {
+	if err := p.checkPaths(ctx, n); err != nil {
+		return err
+	}
 	config, keys, err := p.joinInput(ctx, n)
 	if err != nil {
 		return err

@@ -72,9 +72,12 @@ const (
 )
 
 func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) error {
+	if err := p.checkPaths(ctx, n); err != nil {
+		return err
+	}
 	config, err := p.cluster.InitConfig(kubeadm.Init{
 		Node: n.layout(), APIHost: p.apiHost, ImageRepository: p.job.Software.ImageRepository,
-		Schedulable: len(p.workers()) == 0 || n.pod != "", Temporary: n.isBootstrap(),
+		Schedulable: len(p.workers()) == 0 || n.pod != "" && !p.cluster.TaintControlPlane, Temporary: n.isBootstrap(),
 	})
 	if err != nil {
 		return err

@@ -97,6 +97,9 @@ func (p *provisioner) load() (err error) {
 	if p.cluster, err = kubeadm.New(&p.job.Template); err != nil {
 		return err
 	}
+	for _, warning := range p.cluster.HostWarnings() {
+		fmt.Fprintln(p.progress, "warning: template.host."+warning)
+	}
 	if p.software, err = hostinstall.New(&p.job.Software, p.job.Template.KubernetesVersion); err != nil {
 		return err
 	}
