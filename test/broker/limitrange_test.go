@@ -79,7 +79,7 @@ func TestFittedPodsAreAdmitted(t *testing.T) {
 		}
 
 		cores, memory := 1+random.Int32N(4), *resource.NewQuantity((1+random.Int64N(4))<<30, resource.BinarySI)
-		node := topology.NodeResources(cores, memory)
+		node := topology.NodeResources(cores, memory, nil)
 		problem, answer := limits.FitNode(&node), submit(&node)
 		if (problem == nil) != (answer == nil) || node.Limits.Cpu().Value() < int64(cores) || node.Requests.Memory().Cmp(memory) < 0 {
 			t.Errorf("seed %d: the node of %d cores and %s has %v; FitNode says %v, and the API server %v", seed, cores, &memory, node, problem, answer)

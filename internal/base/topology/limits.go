@@ -12,15 +12,27 @@ import (
 )
 
 // NodeResources are those of a node pod in a namespace without LimitRanges.
-func NodeResources(cores int32, memory resource.Quantity) corev1.ResourceRequirements {
-	return corev1.ResourceRequirements{
+func NodeResources(cores int32, memory resource.Quantity, t *v1alpha1.PodTemplate) corev1.ResourceRequirements {
+	r := corev1.ResourceRequirements{
 		Requests: corev1.ResourceList{corev1.ResourceMemory: memory, corev1.ResourceCPU: resource.MustParse("100m")},
 		Limits:   corev1.ResourceList{corev1.ResourceMemory: memory, corev1.ResourceCPU: *resource.NewQuantity(int64(cores), resource.DecimalSI)},
 	}
+	if t != nil && t.CPURequest != nil {
+		r.Requests[corev1.ResourceCPU] = t.CPURequest.DeepCopy()
+	}
+	if t != nil && t.DiskLimit != nil {
+		r.Requests[corev1.ResourceEphemeralStorage], r.Limits[corev1.ResourceEphemeralStorage] = t.DiskLimit.DeepCopy(), t.DiskLimit.DeepCopy()
+	}
+	return r
 }
 
 func podFits(t *v1alpha1.ClusterTemplate, limits limitrange.Set) error {
-	return explainLimit(limits.FitNode(new(NodeResources(PodNodeSize(t)))), "template.cores or template.memory")
+	cores, memory := PodNodeSize(t)
+	fields := "template.cores or template.memory"
+	if t.Pod != nil && t.Pod.DiskLimit != nil {
+		fields = "template.cores, template.memory or template.pod.diskLimit"
+	}
+	return explainLimit(limits.FitNode(new(NodeResources(cores, memory, t.Pod))), fields)
 }
 
 func crcFits(t *v1alpha1.ClusterTemplate, limits limitrange.Set) error {

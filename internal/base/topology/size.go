@@ -40,10 +40,12 @@ func hcpSize(t *v1alpha1.ClusterTemplate) Size {
 	return nodesSize(t, cmp.Or(t.NodePoolReplicas, DefaultHCPNodes), DefaultVMCores, DefaultVMMemory, DefaultHCPDisk)
 }
 
-// podSize has no storage: the nodes have no volumes of their own.
+// podSize has storage only with a diskLimit, which each node also requests.
 func podSize(t *v1alpha1.ClusterTemplate) Size {
 	cores, memory := PodNodeSize(t)
-	return nodesSize(t, cmp.Or(t.Pod, &v1alpha1.PodTemplate{}).Workers+1, cores, memory.String(), "0")
+	pod := cmp.Or(t.Pod, &v1alpha1.PodTemplate{})
+	disk := cmp.Or(pod.DiskLimit, &resource.Quantity{}).DeepCopy()
+	return nodesSize(t, pod.Workers+1, cores, memory.String(), disk.String())
 }
 
 // customSize is what the template declares: only the pool's owner knows what its Pipeline creates.

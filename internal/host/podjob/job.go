@@ -3,6 +3,7 @@ package podjob
 
 import (
 	"cmp"
+	"strconv"
 
 	"k8s.io/apimachinery/pkg/api/resource"
 
@@ -33,11 +34,30 @@ type Job struct {
 	RegistryHosts map[string]string `json:"registryHosts,omitempty"`
 	// Manifests is the data of the ConfigMap that the template names.
 	Manifests map[string]string `json:"manifests,omitempty"`
+	// Mirrors are the instance's imageMirrors.
+	Mirrors []v1alpha1.ImageMirror `json:"mirrors,omitempty"`
+	// Files are those of the template, then those of its nodes, with an entry for each file of a directory.
+	Files []File `json:"files,omitempty"`
 }
 
-// New returns the job of a template of type pod, without pods, registries and manifests.
+// File is a file for the nodes.
+type File struct {
+	// Node is empty for all nodes.
+	Node string `json:"node,omitempty"`
+	Path string `json:"path"`
+	Mode int32  `json:"mode"`
+	// Secret is true if the data is from a Secret.
+	Secret bool `json:"secret,omitempty"`
+	// Data has a key of its own in the identity Secret, so that it is hidden in the log of a failure.
+	Data []byte `json:"-"`
+}
+
+// FileKey holds the data of an entry of Files in the identity Secret.
+func FileKey(index int) string { return "pod-file-" + strconv.Itoa(index) }
+
+// New returns the job of a template of type pod, without pods, registries, manifests and files.
 func New(t *v1alpha1.ClusterTemplate) *Job {
-	job := &Job{Template: *t.Pod}
+	job := &Job{Template: *t.Pod, Mirrors: t.ImageMirrors}
 	job.Cores, job.Memory = topology.PodNodeSize(t)
 	// kubeadm's defaults are often the networks of the management cluster. These are reserved for tests (RFC 2544).
 	job.Template.PodCIDR = cmp.Or(t.Pod.PodCIDR, "198.18.0.0/16")

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/netip"
 
+	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -14,8 +15,6 @@ import (
 const Patches = `kind: ClusterConfiguration
 # RSA keys take seconds to generate.
 encryptionAlgorithm: ECDSA-P256
-# etcd's data does not outlive the pod.
-etcd: {local: {extraEnvs: [{name: ETCD_UNSAFE_NO_FSYNC, value: "true"}]}}
 ---
 kind: KubeletConfiguration
 # The image's units prepare this cgroup.
@@ -31,9 +30,31 @@ kind: KubeProxyConfiguration
 conntrack: {maxPerCore: 0}
 `
 
-// Validate returns the reason why no cluster can be built from a job, or nil.
+// noFsync suits etcd, whose data does not outlive the pod. etcd exits if it also gets the flag.
+const noFsync = `{kind: ClusterConfiguration, etcd: {local: {extraEnvs: [{name: ETCD_UNSAFE_NO_FSYNC, value: "true"}]}}}`
+
+// Validate returns the reason why no cluster can be built from a job, or nil. It starts with the name of a field of template.pod.
 func Validate(job *podjob.Job) error {
-	_, err := Cluster(job, "")
+	if _, err := Cluster(job, ""); err != nil {
+		return err
+	}
+	if request := job.Template.CPURequest; request != nil && request.CmpInt64(int64(job.Cores)) > 0 {
+		return fmt.Errorf("cpuRequest %s exceeds template.cores, which is %d; lower it, or raise template.cores", request, job.Cores)
+	}
+	if limit := job.Template.DiskLimit; limit != nil && limit.CmpInt64(minDisk) < 0 {
+		return fmt.Errorf("diskLimit %s is too small for a node's own images; write at least 1Gi", limit)
+	}
+	hosts, err := hostsoftware.RegistryHosts(job.Mirrors)
+	if err != nil { // RegistryHosts reports it, under its own field
+		hosts = map[string]string{}
+	}
+	if err := addRegistryHosts(hosts, &job.Template); err != nil {
+		return err
+	}
+	if err := checkFiles(job, hosts); err != nil {
+		return err
+	}
+	_, err = Record(job)
 	return err
 }
 
@@ -62,7 +83,16 @@ func Cluster(job *podjob.Job, version string) (*kubeadm.Cluster, error) {
 	c.Version = version
 	// The preflight checks judge the machine and pull images.
 	c.SkipInit, c.SkipJoin = []string{"preflight"}, []string{"preflight"}
-	return c, c.Underlay(Patches)
+	if err := c.Underlay(Patches); err != nil {
+		return nil, err
+	}
+	if err := setNodes(c, t); err != nil {
+		return nil, err
+	}
+	if c.LeavesEtcdFlag("unsafe-no-fsync") {
+		return c, c.Underlay(noFsync)
+	}
+	return c, nil
 }
 
 // Outside is an address of the management cluster that nodes must reach.

@@ -20,6 +20,8 @@ const (
 	// systemMemory is kept from pods for systemd, containerd and the kubelet.
 	systemMemory = 300 << 20
 	volumePath   = "/var/lib/guestcluster-volume"
+	// minDisk is the smallest diskLimit.
+	minDisk = 1 << 30
 )
 
 var (
@@ -69,7 +71,7 @@ func Spec(job *podjob.Job, node int) corev1.PodSpec {
 		TTY:             true,
 		SecurityContext: &corev1.SecurityContext{Privileged: new(true), RunAsUser: new(int64(0))},
 		VolumeMounts:    []corev1.VolumeMount{{Name: "data", MountPath: volumePath}},
-		Resources:       topology.NodeResources(job.Cores, job.Memory),
+		Resources:       topology.NodeResources(job.Cores, job.Memory, &job.Template),
 	}
 	if node == 0 {
 		container.Ports = []corev1.ContainerPort{{Name: "api", ContainerPort: kubeadm.APIPort}}

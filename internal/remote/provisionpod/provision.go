@@ -6,14 +6,18 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
+	"flag"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/internal/base/manifest"
+	"opdev.io/guestcluster/internal/base/podrecord"
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/internal/host/podnode"
@@ -23,13 +27,24 @@ import (
 
 // Command is the step as a subcommand.
 func Command() step.Command {
-	return provisionhost.ImageCommand("provision-pod", "form a cluster in node pods and publish its kubeconfig", boot)
+	const name, short = "provision-pod", "form a cluster in node pods and publish its kubeconfig"
+	return step.Command{Name: name, Short: short, New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
+		filter := &secretFilter{progress: progress, replacer: strings.NewReplacer()}
+		filter.Runner = provisionhost.ImageCommand(name, short, func(ctx context.Context, attempt provisionhost.Attempt) (*provisionhost.Booted, error) {
+			return boot(ctx, attempt, filter)
+		}).New(flags, filter)
+		return filter
+	}}
 }
 
-func boot(ctx context.Context, attempt provisionhost.Attempt) (*provisionhost.Booted, error) {
+func boot(ctx context.Context, attempt provisionhost.Attempt, filter *secretFilter) (*provisionhost.Booted, error) {
 	job, booted, err := load(attempt.IdentityDir)
 	if err != nil {
 		return nil, step.UserError("%w", err)
+	}
+	filter.learn(job.Files)
+	for _, warning := range podnode.Warnings(job) {
+		fmt.Fprintln(attempt.Progress, "warning: template.pod."+warning)
 	}
 	client, err := bootstrap.NewClient(attempt.Config)
 	if err != nil {
@@ -48,6 +63,9 @@ func boot(ctx context.Context, attempt provisionhost.Attempt) (*provisionhost.Bo
 	if err := complete(booted, job, nodes); err != nil {
 		return nil, step.UserError("%w", err)
 	}
+	if err := each(ctx, nodes, func(n *node, ctx context.Context) error { return n.customize(ctx, booted.Cluster) }); err != nil {
+		return nil, err
+	}
 	return booted, nil
 }
 
@@ -61,6 +79,11 @@ func load(identityDir string) (*podjob.Job, *provisionhost.Booted, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the job from the identity Secret: %w", err)
 	}
+	for n := range job.Files {
+		if job.Files[n].Data, err = os.ReadFile(filepath.Join(identityDir, podjob.FileKey(n))); err != nil {
+			return nil, nil, fmt.Errorf("read a file from the identity Secret: %w", err)
+		}
+	}
 	if len(job.Pods) != int(job.Template.Workers)+1 {
 		return nil, nil, errors.New("the job must list one pod for the control plane and one for each worker")
 	}
@@ -71,8 +94,19 @@ func load(identityDir string) (*podjob.Job, *provisionhost.Booted, error) {
 	if booted.Egress, err = egress.Load(identityDir); err != nil {
 		return nil, nil, err
 	}
-	booted.Manifests, err = manifest.Parse(job.Manifests)
-	return job, booted, err
+	record, err := podnode.Record(job)
+	if err != nil {
+		return nil, nil, err
+	}
+	// The record comes first, so that no webhook or policy of the manifests can refuse it.
+	for _, files := range []map[string]string{{podrecord.Key: record}, job.Manifests} {
+		objects, err := manifest.Parse(files)
+		if err != nil {
+			return nil, nil, err
+		}
+		booted.Manifests = append(booted.Manifests, objects...)
+	}
+	return job, booted, nil
 }
 
 // each works on a bounded number of nodes at once. The first error cancels the others and names its node.

@@ -136,9 +136,14 @@ func (m *management) boot(t *testing.T, timeout time.Duration) (*provisionhost.B
 	if err := errors.Join(os.WriteFile(filepath.Join(dir, podjob.Key), job, 0o600), os.WriteFile(filepath.Join(dir, "https-proxy"), []byte("http://proxy.test"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
+	for n, f := range m.job.Files {
+		if err := os.WriteFile(filepath.Join(dir, podjob.FileKey(n)), f.Data, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
-	return boot(ctx, provisionhost.Attempt{Namespace: "ci", InstanceUID: "uid", IdentityDir: dir, Config: &rest.Config{Host: server.URL}, Parallel: 2, Progress: io.Discard})
+	return boot(ctx, provisionhost.Attempt{Namespace: "ci", InstanceUID: "uid", IdentityDir: dir, Config: &rest.Config{Host: server.URL}, Parallel: 2, Progress: io.Discard}, &secretFilter{})
 }
 
 func TestBootedNodes(t *testing.T) {
@@ -147,8 +152,8 @@ func TestBootedNodes(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	got := fmt.Sprintln(b.Cluster.Version, b.Nodes[0].Name, b.Nodes[0].Address, b.Nodes[1].Name, b.Nodes[1].Address, b.Manifests[0].Kind, b.Manifests[1].Kind, b.Egress.Proxy.HTTPSProxy)
-	if want := "v1.36.4 control-plane 10.244.0.5 worker-1 10.244.0.6 StorageClass Namespace http://proxy.test\n"; got != want {
+	got := fmt.Sprintln(b.Cluster.Version, b.Nodes[0].Name, b.Nodes[0].Address, b.Nodes[1].Name, b.Nodes[1].Address, b.Manifests[0].Kind, b.Manifests[1].Name, b.Manifests[2].Kind, b.Egress.Proxy.HTTPSProxy)
+	if want := "v1.36.4 control-plane 10.244.0.5 worker-1 10.244.0.6 StorageClass guestcluster-pod-template Namespace http://proxy.test\n"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	m.mu.Lock()

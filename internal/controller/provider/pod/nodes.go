@@ -99,8 +99,8 @@ func explainRefusal(i *v1alpha1.ClusterInstance, n int, err error) error {
 	case strings.Contains(text, "error looking up service account"):
 		wait.Reason, wait.Message = v1alpha1.ReasonPodNodesDisabled, "ServiceAccount "+guestcluster.NodeServiceAccount+" does not exist. "+enableAdvice(i.Namespace)
 	case strings.Contains(text, "exceeded quota"):
-		wait.Message = fmt.Sprintf("the namespace's quota has room for %d of %d nodes: raise it, or lower template.memory, template.cores or template.pod.workers; %s",
-			n, len(i.NodePodNames()), text)
+		wait.Message = fmt.Sprintf("the namespace's quota has room for %d of %d nodes: raise it, or lower %s or template.pod.workers; %s",
+			n, len(i.NodePodNames()), sizeFields(i.Spec.Template.Pod), text)
 		if n > 0 {
 			// Instances that each kept some nodes could wait for each other forever.
 			return &kit.RefusedError{Reason: wait.Reason, Message: wait.Message}
@@ -109,6 +109,18 @@ func explainRefusal(i *v1alpha1.ClusterInstance, n int, err error) error {
 		return err
 	}
 	return wait
+}
+
+// sizeFields names the fields that determine what a node counts against a quota.
+func sizeFields(t *v1alpha1.PodTemplate) string {
+	fields := "template.memory, template.cores"
+	if t.CPURequest != nil {
+		fields += ", template.pod.cpuRequest"
+	}
+	if t.DiskLimit != nil {
+		fields += ", template.pod.diskLimit"
+	}
+	return fields
 }
 
 // inspect returns the worst problem of an instance's nodes. It reports one only after a live read.

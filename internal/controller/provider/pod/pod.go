@@ -4,7 +4,6 @@ package pod
 
 import (
 	"context"
-	"encoding/json"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -13,7 +12,6 @@ import (
 
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
-	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -44,9 +42,9 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	rule := func(resource string, verbs ...string) rbacv1.PolicyRule {
 		return rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{resource}, ResourceNames: job.Pods, Verbs: verbs}
 	}
-	encoded, err := json.Marshal(job)
+	data, err := identityData(job)
 	return provider.Setup{
-		IdentityData: map[string][]byte{podjob.Key: encoded},
+		IdentityData: data,
 		Rules:        []rbacv1.PolicyRule{rule("pods", "get", "list", "watch"), rule("pods/log", "get"), rule("pods/exec", "get", "create")},
 		Start:        func(ctx context.Context) error { return p.startNodes(ctx, i, job) },
 	}, err

@@ -2,6 +2,7 @@ package pod
 
 import (
 	"context"
+	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -12,7 +13,6 @@ import (
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/controller/kit"
 	"opdev.io/guestcluster/internal/controller/provider"
-	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -59,9 +59,9 @@ func (*Provider) PreparePool(_ context.Context, _ *v1alpha1.ClusterPool, allowed
 	return 0, nil
 }
 
-// PoolInputs covers the manifests.
+// PoolInputs covers the manifests and the files.
 func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
-	if pool.Spec.Template.Pod.ManifestsRef == nil {
+	if t := pool.Spec.Template.Pod; t.ManifestsRef == nil && len(podnode.Sources(t)) == 0 {
 		return nil, nil
 	}
 	job, err := p.resolve(ctx, pool.Namespace, &pool.Spec.Template)
@@ -70,6 +70,9 @@ func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (
 	}
 	// A change to these bytes replaces every spare on upgrade.
 	inputs, err := json.Marshal(job.Manifests)
+	for _, f := range job.Files {
+		inputs = fmt.Appendf(inputs, "\n%q %q %x", f.Node, f.Path, sha256.Sum256(f.Data))
+	}
 	return &plan.PoolInputs{Host: inputs}, err
 }
 
@@ -85,6 +88,9 @@ func (p *Provider) resolve(ctx context.Context, namespace string, t *v1alpha1.Cl
 	if err := podnode.Validate(job); err != nil {
 		return nil, invalid("template.pod.%v", err)
 	}
+	if err := p.addFiles(ctx, namespace, job); err != nil {
+		return nil, err
+	}
 	if err := p.checkPullSecret(ctx, namespace, t.PullSecretRef); err != nil {
 		return nil, err
 	}
@@ -92,10 +98,14 @@ func (p *Provider) resolve(ctx context.Context, namespace string, t *v1alpha1.Cl
 	if err != nil {
 		return nil, err
 	}
-	if job.RegistryHosts, err = hostsoftware.RegistryHosts(egress.Mirrors); err != nil {
+	job.Mirrors = egress.Mirrors
+	if job.RegistryHosts, err = podnode.RegistryHosts(job); err != nil {
 		return nil, invalid("%v", err)
 	}
 	kubeadm := &v1alpha1.HostTemplate{ManifestsRef: t.Pod.ManifestsRef, KubeadmPatches: t.Pod.KubeadmPatches}
+	for _, node := range t.Pod.Nodes {
+		kubeadm.KubeadmPatches += "\n---\n" + node.KubeadmPatches
+	}
 	if t.Pod.CNI == v1alpha1.PodCNINone {
 		kubeadm.CNI = v1alpha1.HostCNINone
 	}
@@ -105,11 +115,36 @@ func (p *Provider) resolve(ctx context.Context, namespace string, t *v1alpha1.Cl
 	} else if problem != "" {
 		return nil, invalid("template.pod.%s", problem)
 	}
-	encoded, err := json.Marshal(job)
-	if size, room := len(encoded)+len(egress.TrustedCA), provider.MaxJobSize-podNamesSize; size > room {
-		return nil, invalid("the manifests and settings take %d bytes, and only %d fit in a Secret: shorten the manifests", size, room)
+	data, err := identityData(job)
+	size := len(egress.TrustedCA)
+	for _, value := range data {
+		size += len(value)
+	}
+	if room := provider.MaxJobSize - podNamesSize; size > room {
+		return nil, invalid("the manifests, files and settings take %d bytes, and only %d fit in a Secret: shorten the manifests or files", size, room)
 	}
 	return job, err
+}
+
+// addFiles validates the job again, because the keys of a directory are paths too.
+func (p *Provider) addFiles(ctx context.Context, namespace string, job *podjob.Job) (err error) {
+	if job.Files, err = p.readFiles(ctx, namespace, &job.Template); err != nil || len(job.Files) == 0 {
+		return err
+	}
+	if err := podnode.Validate(job); err != nil {
+		return invalid("template.pod.%v", err)
+	}
+	return nil
+}
+
+// identityData returns the keys of the identity Secret that hold a job.
+func identityData(job *podjob.Job) (map[string][]byte, error) {
+	encoded, err := json.Marshal(job)
+	data := map[string][]byte{podjob.Key: encoded}
+	for n, f := range job.Files {
+		data[podjob.FileKey(n)] = f.Data
+	}
+	return data, err
 }
 
 // checkPullSecret finds what the kubelet would ignore without an error.

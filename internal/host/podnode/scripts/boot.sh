@@ -29,6 +29,14 @@ printf '[Journal]\nRuntimeMaxUse=32M\n' >/etc/systemd/journald.conf.d/guestclust
 mkdir -p /etc/systemd/system.conf.d
 printf '[Manager]\nDefaultTasksMax=infinity\n' >/etc/systemd/system.conf.d/guestcluster.conf
 
+# kubeadm requests no memory for these, so the scheduler would offer what they hold to other pods.
+# The files are applied in the order of their names, and these precede a template's own.
+mkdir -p /etc/kubernetes/patches
+for request in kube-apiserver=208Mi kube-controller-manager=40Mi kube-scheduler=16Mi; do
+  printf '{"spec": {"containers": [{"name": "%s", "resources": {"requests": {"memory": "%s"}}}]}}\n' "${request%=*}" "${request#*=}" \
+    >"/etc/kubernetes/patches/${request%=*}#memory.json"
+done
+
 flags=$(sed -n 's/^KUBELET_EXTRA_ARGS=//p' /etc/default/kubelet | tr -d '"')
 printf '\nKUBELET_EXTRA_ARGS=%s %s\n' "$flags" "$(reservation "$memory" "$cores")" >>/etc/default/kubelet
 

@@ -1,0 +1,66 @@
+package provisionpod
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"opdev.io/guestcluster/internal/host/podjob"
+	"opdev.io/guestcluster/pkg/steps/step"
+)
+
+func TestNodesGetTheirOwnSettings(t *testing.T) {
+	m := newManagement()
+	m.job.Files = []podjob.File{{Node: "control-plane", Path: "/a", Mode: 0o640, Data: []byte{0, 1}}}
+	m.job.Template.KubeadmPatches = "{kind: JoinConfiguration, nodeRegistration: {kubeletExtraArgs: {system-reserved: cpu=1}}}"
+	if _, err := m.boot(t, time.Minute); err != nil {
+		t.Fatal(err)
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	for pod, wants := range map[string][]string{"a": {"reserved 0\n", "@ 2\n/a@ 3\n640@ 4\nAAE=. 0"}, "b": {"reserved 5\ncpu=1", "84. 0"}} {
+		for _, want := range wants {
+			if !strings.Contains(m.inputs[pod], want) {
+				t.Errorf("pod %s did not get %q", pod, want)
+			}
+		}
+	}
+}
+
+func TestTheJobOfAnOlderControllerBoots(t *testing.T) {
+	const released = `{"template":{"image":"node","workers":1,"podCIDR":"198.18.0.0/16","serviceCIDR":"198.19.0.0/17","cni":"Routed","storage":"LocalPath"},` +
+		`"memory":"2Gi","cores":2,"pods":["a","b"],"registryHosts":{"docker.io":"text"}}`
+	m := newManagement()
+	m.job = &podjob.Job{}
+	if err := json.Unmarshal([]byte(released), m.job); err != nil {
+		t.Fatal(err)
+	}
+	if again, _ := json.Marshal(m.job); string(again) != released {
+		t.Errorf("an older step would get %s", again)
+	}
+	if b, err := m.boot(t, time.Minute); err != nil || b.RegistryHosts["docker.io"] != "text" {
+		t.Errorf("got %v", err)
+	}
+}
+
+type quotingStep struct{ progress io.Writer }
+
+func (s quotingStep) Run(context.Context) error {
+	fmt.Fprintln(s.progress, `cannot parse "open sesame" in a public line`)
+	return step.UserError("bad value c2VzYW1lc2VzYW1lc2VzYW1l")
+}
+
+func TestSecretFilesAreNotQuoted(t *testing.T) {
+	var log strings.Builder
+	filter := &secretFilter{progress: &log}
+	filter.Runner = quotingStep{filter}
+	filter.learn([]podjob.File{{Secret: true, Data: []byte("a\n  open sesame\r\n- pin: c2VzYW1lc2VzYW1lc2VzYW1l\n")}, {Data: []byte("public line")}})
+	err := filter.Run(t.Context())
+	if got := fmt.Sprint(log.String(), err); got != "cannot parse \"[redacted]\" in a public line\nbad value [redacted]" || step.ExitCode(err) != step.ExitUser {
+		t.Errorf("got %s with exit code %d", got, step.ExitCode(err))
+	}
+}
