@@ -12,6 +12,7 @@ import (
 	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/plaintext"
+	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/internal/host/sshcreds"
 	"opdev.io/guestcluster/internal/inputs/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -44,6 +45,25 @@ func (c *checker) inputs(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
 	}
 	if t.Pod != nil {
 		c.configMap(ctx, t.Pod.ManifestsRef, "FILE")
+		c.nodeFiles(ctx, t.Pod)
+	}
+}
+
+// nodeFiles checks that each source exists. The pool's condition names a missing key.
+func (c *checker) nodeFiles(ctx context.Context, t *v1alpha1.PodTemplate) {
+	configMaps, secrets := sets.New[string](), sets.New[string]()
+	for _, s := range podnode.Sources(t) {
+		if ref := s.ConfigMapRef; ref != nil {
+			configMaps.Insert(ref.Name)
+		} else if ref := s.SecretRef; ref != nil {
+			secrets.Insert(ref.Name)
+		}
+	}
+	for _, name := range sets.List(configMaps) {
+		c.configMap(ctx, &v1alpha1.LocalReference{Name: name}, "FILE")
+	}
+	for _, name := range sets.List(secrets) {
+		c.secret(ctx, name, "--from-file=FILE", func(*corev1.Secret) string { return "" })
 	}
 }
 

@@ -61,6 +61,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 	for _, pool := range use.pools {
 		c.poolCondition(c.afterAccess(patience, pool))
 		c.apiRestricted(pool)
+		c.patches(pool)
 	}
 }
 
