@@ -31,7 +31,9 @@ const (
 type Init struct {
 	Node
 	// APIHost is the external name of the API server.
-	APIHost         string
+	APIHost string
+	// APINames are further names and addresses for its certificate.
+	APINames        []string
 	ImageRepository string
 	// Schedulable leaves out the control-plane taint.
 	Schedulable bool
@@ -125,7 +127,7 @@ func (c *Cluster) clusterConfiguration(in Init) (configuration, error) {
 	cluster, err := c.patched(clusterKind)
 	cluster.KubernetesVersion, cluster.ImageRepository, cluster.ControlPlaneEndpoint = c.Version, in.ImageRepository, c.Endpoint(in.Node)
 	cluster.Networking = networking{PodSubnet: c.PodCIDR.String(), ServiceSubnet: c.ServiceCIDR.String()}
-	cluster.APIServer.CertSANs = append(cluster.APIServer.CertSANs, in.APIHost)
+	cluster.APIServer.CertSANs = slices.Concat(cluster.APIServer.CertSANs, []string{in.APIHost}, in.APINames)
 	for _, program := range []*component{&cluster.APIServer, &cluster.ControllerManager, &cluster.Scheduler} {
 		program.setGates(c.FeatureGates)
 	}

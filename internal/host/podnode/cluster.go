@@ -74,6 +74,9 @@ func Cluster(job *podjob.Job, version string) (*kubeadm.Cluster, error) {
 	if err != nil {
 		return nil, err
 	}
+	if !c.Bridge && t.NetworkPolicies == v1alpha1.NetworkPoliciesEnforce {
+		return nil, errors.New("networkPolicies is Enforce, which needs the built-in pod network, and cni is None; remove networkPolicies, and install a pod network that enforces them")
+	}
 	if !c.Bridge && t.ManifestsRef == nil {
 		return nil, errors.New("cni is None and there is no manifestsRef, so no node can become Ready; install a pod network through manifestsRef")
 	}

@@ -75,9 +75,10 @@ func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) e
 	if err := p.checkPaths(ctx, n); err != nil {
 		return err
 	}
+	untainted := n.pod != "" && !p.cluster.TaintControlPlane
 	config, err := p.cluster.InitConfig(kubeadm.Init{
-		Node: n.layout(), APIHost: p.apiHost, ImageRepository: p.job.Software.ImageRepository,
-		Schedulable: len(p.workers()) == 0 || n.pod != "" && !p.cluster.TaintControlPlane, Temporary: n.isBootstrap(),
+		Node: n.layout(), APIHost: p.apiHost, APINames: p.apiNames, ImageRepository: p.job.Software.ImageRepository,
+		Schedulable: len(p.workers()) == 0 || untainted, Temporary: n.isBootstrap(),
 	})
 	if err != nil {
 		return err
@@ -89,6 +90,7 @@ func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) e
 	command := sshconn.Command{Name: "kubeadm init", Script: kubeadmScript + initScript, Args: skipped, Vars: map[string]string{
 		"config": string(config), "invalid_config": strconv.Itoa(exitInvalidConfig), "patches_dir": kubeadm.PatchesDir,
 		"part": string(part), "assets_dir": assetsDir, "spread_dns": strconv.FormatBool(len(p.controlPlanes()) > 1),
+		"node_names": p.nodeNamesPatch(),
 	}}
 	return p.repeatKubeadm(ctx, n, func() error { return n.runKubeadm(ctx, string(part), command) })
 }

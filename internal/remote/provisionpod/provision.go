@@ -22,6 +22,7 @@ import (
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/internal/remote/provisionhost"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -90,7 +91,7 @@ func load(identityDir string) (*podjob.Job, *provisionhost.Booted, error) {
 	if err := podnode.Validate(job); err != nil {
 		return nil, nil, err
 	}
-	booted := &provisionhost.Booted{RegistryHosts: job.RegistryHosts}
+	booted := &provisionhost.Booted{RegistryHosts: job.RegistryHosts, EnforcePolicies: job.Template.NetworkPolicies == v1alpha1.NetworkPoliciesEnforce}
 	if booted.Egress, err = egress.Load(identityDir); err != nil {
 		return nil, nil, err
 	}

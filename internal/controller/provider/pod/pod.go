@@ -54,8 +54,10 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 func (p *Provider) Follow(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
 	found, err := p.inspect(ctx, i)
 	switch {
-	case err != nil || found.reason == "":
+	case err != nil:
 		return 0, err
+	case found.reason == "":
+		return 0, p.reportPull(i)
 	case found.lost:
 		return 0, &kit.RefusedError{Reason: found.reason, Message: found.message}
 	}
