@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"net/netip"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -90,7 +91,7 @@ func (p *imageProvisioner) provision(ctx context.Context) error {
 	return inOrder(
 		p.planTunnel,
 		together(inOrder(p.each(first, p.configure), p.each(first, p.startControlPlane)), p.each(others, p.configure)),
-		together(p.joinOthers, p.applyManifests),
+		p.joinAndApply(),
 		p.waitForNodes,
 		together(p.each(p.nodes, p.verifyNode), p.waitForPolicies, p.polled(p.allowLoadBalancers), p.deleteTokens),
 		p.publish,
@@ -128,8 +129,19 @@ func (p *imageProvisioner) startControlPlane(ctx context.Context, n *node) error
 	return p.waitForConnection(ctx, n)
 }
 
-// allowLoadBalancers removes a label of kubeadm's from the control plane, which runs pods and may be the only node.
+// joinAndApply lets the manifests wait for the labels of the nodes, by which their pods may be scheduled.
+func (p *imageProvisioner) joinAndApply() phase {
+	if slices.ContainsFunc(p.nodes, func(n *node) bool { return len(p.cluster.Labels(n.Name)) > 0 }) {
+		return inOrder(p.joinOthers, p.labelNodes, p.applyManifests)
+	}
+	return together(p.joinOthers, p.applyManifests)
+}
+
+// allowLoadBalancers removes a label of kubeadm's from a control plane that runs pods, and may be the only node.
 func (p *imageProvisioner) allowLoadBalancers(ctx context.Context) error {
+	if _, wanted := p.cluster.Labels(p.nodes[0].Name)[corev1.LabelNodeExcludeBalancers]; wanted || p.cluster.TaintControlPlane {
+		return nil
+	}
 	patch := fmt.Appendf(nil, `{"metadata":{"labels":{%q:null}}}`, corev1.LabelNodeExcludeBalancers)
 	return p.api.Patch(types.MergePatchType).AbsPath(nodesPath, p.nodes[0].Name).Body(patch).Do(ctx).Error()
 }

@@ -39,10 +39,10 @@ func (p *provisioner) joinNodes(ctx context.Context) error {
 	)(ctx)
 }
 
-// joinOthers joins the workers first, so that the manifests' pods start while the control planes join. Then it labels all nodes.
+// joinOthers joins the workers first, so that the manifests' pods start while the control planes join.
 func (p *provisioner) joinOthers(ctx context.Context) error {
 	if len(p.nodes) == 1 {
-		return p.labelNodes(ctx)
+		return nil
 	}
 	token, err := p.createToken(ctx)
 	if err != nil {
@@ -58,7 +58,7 @@ func (p *provisioner) joinOthers(ctx context.Context) error {
 	for one := range slices.Chunk(p.nodes[1:p.cluster.APIServers], 1) { // etcd admits one learner at a time
 		phases = append(phases, p.each(one, join), p.each(one, p.serve))
 	}
-	return inOrder(append(phases, p.labelNodes)...)(ctx)
+	return inOrder(phases...)(ctx)
 }
 
 // joinInput returns kubeadm's configuration and, for a control plane, an archive of sharedKeys.

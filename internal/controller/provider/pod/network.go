@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 
 	"opdev.io/guestcluster/internal/controller/provider"
+	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
@@ -77,9 +78,9 @@ func outsideRules(t *v1alpha1.ClusterTemplate) []networkingv1.NetworkPolicyEgres
 	return rules
 }
 
-// egressPorts returns the ports of a template's proxies and mirrors.
+// egressPorts returns the ports of a template's proxies, mirrors and registries.
 func egressPorts(t *v1alpha1.ClusterTemplate) (numbers []int32) {
-	var addresses []string
+	addresses := podnode.RegistryURLs(t.Pod)
 	if t.Proxy != nil {
 		addresses = append(addresses, t.Proxy.HTTPProxy, t.Proxy.HTTPSProxy)
 	}
