@@ -26,6 +26,10 @@ const (
 	Tag = "v1.36.4"
 	// Name is the image as a pool names it.
 	Name = "docker.io/" + Repository + ":" + Tag
+	// UpstreamDigest is that of upstream's image with Tag, from the release notes of the pinned kind. The examples have it too.
+	UpstreamDigest = "sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed"
+	// Pinned is what a kubelet looks up for the examples. No registry can serve the rig's image for it, so nodes get it as a second name.
+	Pinned = "docker.io/" + Repository + "@" + UpstreamDigest
 	// Workload is BusyBox in the rig's registry, from which nodes cannot pull.
 	Workload = confine.NodeIP + ":5000/library/busybox:1.37"
 
@@ -66,6 +70,11 @@ func Ensure(ctx context.Context, builder builds.Builder) (v1.Image, error) {
 		Env:        []string{"PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "container=docker", "HTTP_PROXY=", "HTTPS_PROXY=", "NO_PROXY="},
 		StopSignal: "SIGRTMIN+3",
 	})
+}
+
+// PullScript returns the commands that put the image on a node under both of its names. hostsDir has containerd's registry hosts.
+func PullScript(hostsDir string) string {
+	return fmt.Sprintf("ctr --namespace k8s.io images pull --local --hosts-dir %q %s && ctr --namespace k8s.io images tag --local --force %[2]s %s", hostsDir, Name, Pinned)
 }
 
 // inputs are paths that identify their content.

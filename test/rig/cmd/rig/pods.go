@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"slices"
 
 	"opdev.io/guestcluster/test/rig/builds"
@@ -30,8 +29,8 @@ func (r *rig) pods(ctx context.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	record := r.state.Path("registry", "node-image")
-	if old, err := os.ReadFile(record); err == nil && string(old) == digest.String() {
+	record, content := r.state.Path("registry", "node-image"), digest.String()+" "+nodeimage.Pinned
+	if old, err := os.ReadFile(record); err == nil && string(old) == content {
 		return nil
 	}
 	if _, running := r.state.Pid(); !running {
@@ -44,7 +43,7 @@ func (r *rig) pods(ctx context.Context, args []string) error {
 	if err := r.pullNodeImage(ctx); err != nil {
 		return err
 	}
-	return os.WriteFile(record, []byte(digest.String()), 0o644)
+	return os.WriteFile(record, []byte(content), 0o644)
 }
 
 // pushPodImages pushes a workload and the storage provisioner.
@@ -68,8 +67,8 @@ func (r *rig) pullNodeImage(ctx context.Context) error {
 	}
 	r.log("pull the node image")
 	pid, _ := r.state.Pid()
-	pull := exec.CommandContext(ctx, "nsenter", "--target", fmt.Sprint(pid), "--net", "--mount", "--pid", filepath.Join(dir, builds.Ctr.Name),
-		"--namespace", "k8s.io", "images", "pull", "--local", "--hosts-dir", r.config("registry"), nodeimage.Name)
+	pull := exec.CommandContext(ctx, "nsenter", "--target", fmt.Sprint(pid), "--net", "--mount", "--pid",
+		"env", "PATH="+dir+":"+systemPath, "sh", "-c", nodeimage.PullScript(r.config("registry")))
 	if out, err := pull.CombinedOutput(); err != nil {
 		return fmt.Errorf("pull %s: %w\n%s", nodeimage.Name, err, out)
 	}
