@@ -84,6 +84,10 @@ func removeCgroup(dir string) error {
 		return nil
 	}
 	for _, entry := range entries {
+		// With cgroup v1, a frozen process outlasts SIGKILL.
+		if entry.Name() == "freezer.state" {
+			_ = os.WriteFile(filepath.Join(dir, entry.Name()), []byte("THAWED"), 0o644)
+		}
 		if entry.IsDir() {
 			err = errors.Join(err, removeCgroup(filepath.Join(dir, entry.Name())))
 		}

@@ -61,30 +61,40 @@ func (h Host) ensureLayers(ctx context.Context) error {
 func (l layer) link(lab *Lab) string { return lab.BaseDir() + "-" + l.variant.String() }
 
 func (l layer) ensure(ctx context.Context, lab *Lab) error {
+	if _, err := os.Lstat(l.link(lab)); err == nil {
+		return nil
+	}
 	base, err := filepath.EvalSymlinks(lab.BaseDir())
 	if err != nil {
 		return err
 	}
-	sum := sha256.Sum256([]byte(buildLayer + l.script))
-	dir := fmt.Sprintf("%s-%s-%x", base, l.variant, sum[:6])
-	unlock, err := builds.Lock(dir + ".lock")
+	dir, err := BuildLayer(ctx, base, l.variant.String(), l.script)
 	if err != nil {
 		return err
 	}
+	if err := os.Symlink(dir, l.link(lab)); !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	return nil
+}
+
+// BuildLayer returns a directory beside base with what script changes in that system. It runs each script only once.
+func BuildLayer(ctx context.Context, base, name, script string) (string, error) {
+	sum := sha256.Sum256([]byte(buildLayer + script))
+	dir := fmt.Sprintf("%s-%s-%x", base, name, sum[:6])
+	unlock, err := builds.Lock(dir + ".lock")
+	if err != nil {
+		return "", err
+	}
 	defer unlock()
-	if _, err := os.Lstat(l.link(lab)); err == nil {
-		return nil
+	if _, err := os.Stat(dir); err == nil {
+		return dir, nil
 	}
-	if _, err := os.Stat(dir); err != nil {
-		// The namespaces remove the build's mounts and processes if it is interrupted.
-		build := exec.CommandContext(ctx, "unshare", "--mount", "--pid", "--kill-child", "--mount-proc",
-			"bash", "-c", buildLayer, "build.sh", base, dir+".partial", l.script)
-		if out, err := build.CombinedOutput(); err != nil {
-			return fmt.Errorf("%w:\n%s", err, out)
-		}
-		if err := errors.Join(os.Rename(dir+".partial/upper", dir), os.RemoveAll(dir+".partial")); err != nil {
-			return err
-		}
+	// The namespaces remove the build's mounts and processes if it is interrupted.
+	build := exec.CommandContext(ctx, "unshare", "--mount", "--pid", "--kill-child", "--mount-proc",
+		"bash", "-c", buildLayer, "build.sh", base, dir+".partial", script)
+	if out, err := build.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%w:\n%s", err, out)
 	}
-	return os.Symlink(dir, l.link(lab))
+	return dir, errors.Join(os.Rename(dir+".partial/upper", dir), os.RemoveAll(dir+".partial"))
 }

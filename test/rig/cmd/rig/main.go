@@ -15,6 +15,7 @@ import (
 	"syscall"
 
 	"opdev.io/guestcluster/test/rig/confine"
+	"opdev.io/guestcluster/test/rig/docker"
 	"opdev.io/guestcluster/test/rig/hosts/boot"
 	"opdev.io/guestcluster/test/rig/images"
 	"opdev.io/guestcluster/test/rig/standins"
@@ -41,6 +42,8 @@ const usage = `usage: rig COMMAND
   hosts up N:VARIANT,...      boot a new host with uutils, firewalld, two-cards, second-subnet or source-check, or as a vm
   hosts exec N... -- COMMAND...  run a command on test hosts as root
   pods build|prepare          build the stand-in for kindest/node, also serve it
+  docker up|down              start a new Docker for kind beside the rig, remove it with its containers and images
+  docker exec -- COMMAND...   run a command in Docker's network, with docker, kind, kubectl and ko
   capi prepare|up|down        build Cluster API and clusterctl, also install it, remove it
   olm prepare|up|down         build the Operator Lifecycle Manager and opm, also install it, remove it with all operators
   node                        instead of up: only containerd and a kubelet with one pod; test hosts can boot
@@ -70,6 +73,8 @@ func run(ctx context.Context, args []string) error {
 		return serveMirror(ctx, confine.State(rest[0]))
 	case "serve-downloads":
 		return serveDownloads(ctx, confine.State(rest[0]))
+	case "serve-docker-site":
+		return docker.Engine{State: confine.State(rest[0])}.ServeSite(ctx, rest[1])
 	case "serve-host":
 		return runHostProcess(ctx, rest, boot.Serve)
 	case "init-host":
@@ -101,6 +106,8 @@ func runOnRig(ctx context.Context, command string, args []string) error {
 		return r.hosts(ctx, args)
 	case "pods":
 		return r.pods(ctx, args)
+	case "docker":
+		return r.docker(ctx, args)
 	case "capi":
 		return r.clusterAPI(ctx, args)
 	case "olm":

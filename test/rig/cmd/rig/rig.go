@@ -13,6 +13,7 @@ import (
 	"opdev.io/guestcluster/test/rig/builds"
 	"opdev.io/guestcluster/test/rig/confine"
 	"opdev.io/guestcluster/test/rig/controlplane"
+	"opdev.io/guestcluster/test/rig/docker"
 	"opdev.io/guestcluster/test/rig/images"
 )
 
@@ -143,7 +144,7 @@ func (r *rig) down(keep bool) error {
 	if !filepath.IsAbs(string(r.state)) || r.state == "/" {
 		return fmt.Errorf("RIG_STATE is %q: give the absolute path of a folder of its own", r.state)
 	}
-	if err := errors.Join(r.cutHosts(), r.state.Stop(keep)); err != nil {
+	if err := errors.Join(r.cutHosts(), docker.Beside(r.state).Stop(false), r.state.Stop(keep)); err != nil {
 		return err
 	}
 	r.log("the rig is down")
