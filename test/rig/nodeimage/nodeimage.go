@@ -12,6 +12,7 @@ import (
 
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
+	"opdev.io/guestcluster/internal/host/podnetwork"
 	"opdev.io/guestcluster/test/rig/builds"
 	"opdev.io/guestcluster/test/rig/confine"
 	"opdev.io/guestcluster/test/rig/hosts/boot"
@@ -46,7 +47,7 @@ func Ensure(ctx context.Context, builder builds.Builder) (v1.Image, error) {
 	if err != nil {
 		return nil, err
 	}
-	key := sha256.Sum256(fmt.Append(nil, revision, downloads.ImagesRevision, buildScript, in))
+	key := sha256.Sum256(fmt.Append(nil, revision, downloads.ImagesRevision, buildScript, in, podnetwork.PolicyImage))
 	dir := filepath.Join(builder.Cache, "node-image", fmt.Sprintf("%x", key[:6]))
 	unlock, err := builds.Lock(dir + ".lock")
 	if err != nil {
@@ -85,7 +86,7 @@ type inputs struct {
 
 func gather(ctx context.Context, builder builds.Builder) (in inputs, err error) {
 	in.binaries = downloads.Binaries{}
-	for _, p := range append([]builds.Program{builds.Kubectl, builds.PTP, builds.LocalPath}, downloads.Programs...) {
+	for _, p := range append([]builds.Program{builds.Kubectl, builds.PTP, builds.LocalPath, builds.KubeRouter}, downloads.Programs...) {
 		dir, err := builder.Ensure(ctx, p)
 		if err != nil {
 			return in, err

@@ -11,6 +11,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/tarball"
 
+	"opdev.io/guestcluster/internal/host/podnetwork"
 	"opdev.io/guestcluster/test/rig/builds"
 	"opdev.io/guestcluster/test/rig/hosts/downloads"
 	"opdev.io/guestcluster/test/rig/images"
@@ -36,7 +37,7 @@ func (in inputs) writePreloaded(ctx context.Context, file string, from upstream)
 	if err != nil {
 		return fmt.Errorf("list kubeadm's images: %w", err)
 	}
-	references := []string{from.pauseImage, from.provisionerImage, from.helperImage}
+	references := []string{from.pauseImage, from.provisionerImage, from.helperImage, podnetwork.PolicyImage}
 	for _, reference := range strings.Fields(string(list)) {
 		if !strings.Contains(reference, "/pause:") {
 			references = append(references, reference)
@@ -56,6 +57,7 @@ func (in inputs) images(references ...string) (map[name.Tag]v1.Image, error) {
 		Config: v1.Config{Entrypoint: []string{provisioner}}, Files: map[string]string{provisioner: in.binaries[builds.LocalPath.Name]},
 	}
 	specs["local-path-helper"] = images.Spec{BusyBox: true}
+	specs["kube-router"] = images.KubeRouter(in.binaries[builds.KubeRouter.Name])
 	all := map[name.Tag]v1.Image{}
 	for _, reference := range references {
 		tag, err := name.NewTag(reference)
