@@ -23,7 +23,7 @@ var errKubeletBlocked = errors.New("the API server cannot connect to the kubelet
 
 // waitForKubelet waits until the API server reaches a kubelet, as it must for logs and exec, unless the patches forgo those.
 func (p *provisioner) waitForKubelet(ctx context.Context, n *node) error {
-	if !p.cluster.KubeletListens(n.index > 0) {
+	if !p.cluster.For(n.Name).KubeletListens(n.index > 0) {
 		return nil
 	}
 	blocked := p.newStreak()
