@@ -6,16 +6,13 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"net/http"
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd"
-	"k8s.io/client-go/tools/portforward"
-	"k8s.io/client-go/transport/spdy"
 
+	"opdev.io/guestcluster/internal/base/podforward"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -136,58 +133,10 @@ func (s *session) dialPod(ctx context.Context, instance v1alpha1.ObjectReference
 	if len(pods.Items) == 0 {
 		return nil, nil, errors.New("no running pod serves the API")
 	}
-	// The dialers wait for a response without regard to any context, and a broken node may never send one.
-	type result struct {
-		stream io.ReadWriteCloser
-		tunnel io.Closer
-		err    error
+	pod := pods.Items[0].Name
+	endpoint := s.core.RESTClient().Post().Namespace(instance.Namespace).Resource("pods").Name(pod).SubResource("portforward").URL()
+	if stream, tunnel, err = podforward.Dial(ctx, s.config, endpoint, 6443); err != nil {
+		return nil, nil, fmt.Errorf("pod %s: %w", pod, err)
 	}
-	pod, opened := pods.Items[0].Name, make(chan result)
-	go func() {
-		stream, tunnel, err := s.openTunnel(instance.Namespace, pod)
-		select {
-		case opened <- result{stream, tunnel, err}:
-		case <-ctx.Done():
-			if err == nil {
-				_ = tunnel.Close()
-			}
-		}
-	}()
-	select {
-	case r := <-opened:
-		return r.stream, r.tunnel, r.err
-	case <-ctx.Done():
-		return nil, nil, fmt.Errorf("pod %s: %w", pod, ctx.Err())
-	}
-}
-
-// openTunnel tries a WebSocket, which needs the verb get, and then SPDY, which needs only create.
-func (s *session) openTunnel(namespace, pod string) (stream io.ReadWriteCloser, tunnel io.Closer, err error) {
-	url := s.core.RESTClient().Post().Namespace(namespace).Resource("pods").Name(pod).SubResource("portforward").URL()
-	webSocket, webSocketErr := portforward.NewSPDYOverWebsocketDialer(url, s.config)
-	transport, upgrader, err := spdy.RoundTripperFor(s.config)
-	if err := errors.Join(webSocketErr, err); err != nil {
-		return nil, nil, err
-	}
-	dialer := portforward.NewFallbackDialer(webSocket, spdy.NewDialer(upgrader, &http.Client{Transport: transport}, http.MethodPost, url), func(err error) bool {
-		webSocketErr = err
-		return true
-	})
-	connection, _, err := dialer.Dial(portforward.PortForwardProtocolV1Name)
-	if err != nil {
-		return nil, nil, fmt.Errorf("pod %s: with SPDY: %w; with a WebSocket: %w", pod, err, webSocketErr)
-	}
-	for _, kind := range []string{corev1.StreamTypeError, corev1.StreamTypeData} {
-		header := http.Header{}
-		header.Set(corev1.StreamType, kind)
-		header.Set(corev1.PortHeader, "6443")
-		header.Set(corev1.PortForwardRequestIDHeader, "0")
-		if stream, err = connection.CreateStream(header); err != nil {
-			return nil, nil, errors.Join(err, connection.Close())
-		}
-		if kind == corev1.StreamTypeError {
-			go io.Copy(io.Discard, stream) // an unread stream blocks the tunnel
-		}
-	}
-	return stream, connection, nil
+	return stream, tunnel, nil
 }

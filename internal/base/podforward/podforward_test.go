@@ -1,16 +1,16 @@
-package cli
+package podforward
 
 import (
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"strings"
 	"testing"
 
 	"github.com/gorilla/websocket"
 	corev1 "k8s.io/api/core/v1"
-	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/portforward"
 	"k8s.io/streaming/pkg/httpstream"
@@ -71,13 +71,12 @@ func TestPortForwardUsesTheProtocolThatPasses(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			routes := http.NewServeMux()
-			routes.Handle("GET /api/v1/namespaces/clusters/pods/api/portforward", tt.webSocket)
-			routes.Handle("POST /api/v1/namespaces/clusters/pods/api/portforward", tt.spdy)
+			routes.Handle("GET /portforward", tt.webSocket)
+			routes.Handle("POST /portforward", tt.spdy)
 			server := httptest.NewServer(routes)
 			defer server.Close()
-			config := &rest.Config{Host: server.URL}
-			s := &session{clients: &clients{config: config, core: coreclient.NewForConfigOrDie(config)}}
-			stream, tunnel, err := s.openTunnel("clusters", "api")
+			endpoint := &url.URL{Scheme: "http", Host: server.Listener.Addr().String(), Path: "/portforward"}
+			stream, tunnel, err := Dial(t.Context(), &rest.Config{Host: server.URL}, endpoint, 6443)
 			for _, want := range tt.errors {
 				if err == nil || !strings.Contains(err.Error(), want) {
 					t.Errorf("got %v, want %q", err, want)
