@@ -110,6 +110,9 @@ func TestBootedNodesFormACluster(t *testing.T) {
 	}
 	for _, want := range []struct{ command, variable, text string }{
 		{"a kubeadm init init", "config", "taints: []"},
+		{"a kubeadm init init", "config", "- 127.0.0.1\n  - localhost\n"},
+		{"a kubeadm init init", "node_names", "b. 30 IN A 192.0.2.2"},
+		{"a configure", "etc_hosts", "192.0.2.2\tb\n"},
 		{"a configure", "tunnel_mtu", "1350"},
 		{"b configure", "subnet", "10.244.1.0/24"},
 		{"b kubeadm join", "discovery", "server: https://192.0.2.1:6443"},
