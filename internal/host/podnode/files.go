@@ -19,6 +19,8 @@ var managed = []struct{ paths, advice string }{
 	{"/etc/default/kubelet /var/lib/kubelet/config.yaml /var/lib/kubelet/kubeadm-flags.env /etc/kubernetes/manifests/etcd.yaml " +
 		"/etc/kubernetes/manifests/kube-apiserver.yaml /etc/kubernetes/manifests/kube-controller-manager.yaml /etc/kubernetes/manifests/kube-scheduler.yaml",
 		"use kubeadmPatches"},
+	{kubeadm.PatchesDir + "/corednsdeployment.json " + kubeadm.PatchesDir + "/corednsdeployment1.json " + kubeadm.PatchesDir + "/corednsdeployment2.json",
+		"name the patch corednsdeployment9.json"},
 	{"/proc /sys /dev /etc/hosts /etc/hostname /etc/resolv.conf /etc/machine-id /etc/guestcluster /run/containerd /run/systemd /var/run/containerd " +
 		"/var/lib/containerd /var/lib/etcd /var/lib/guestcluster " + volumePath + " /var/lib/kubelet/pki /var/lib/kubelet/pods " +
 		"/bin/bash /bin/sh /usr/bin/bash /usr/bin/sh /usr/bin/env /usr/bin/kubeadm /usr/bin/kubelet /usr/local/bin/containerd " +

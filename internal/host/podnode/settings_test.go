@@ -2,6 +2,7 @@ package podnode
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"net/netip"
@@ -200,6 +201,13 @@ func TestRecordListsTheFilesOfEachNode(t *testing.T) {
 	want := podrecord.Record{Template: job.Template, Files: []podrecord.File{{Node: "control-plane", Path: "/a", SHA256: empty}, {Node: "worker-1", Path: "/a", SHA256: abc}}}
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
+	}
+	job.Template.Workers = 253
+	for n := range 50 {
+		job.Files = append(job.Files, podjob.File{Path: fmt.Sprint("/d/", n)})
+	}
+	if err := Validate(job); !errors.Is(err, errTooManyFiles) {
+		t.Errorf("got %v", err)
 	}
 }
 

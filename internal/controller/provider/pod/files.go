@@ -39,7 +39,7 @@ func (p *Provider) readFiles(ctx context.Context, namespace string, t *v1alpha1.
 		}
 		data := objects[object]
 		add := func(file, key string) {
-			size += len(data[key])
+			size += len(file) + len(data[key])
 			files = append(files, podjob.File{Node: s.Node, Path: file, Mode: ptr.Deref(s.Mode, 0o644), Secret: s.SecretRef != nil, Data: data[key]})
 		}
 		switch _, found := data[s.Key]; {
