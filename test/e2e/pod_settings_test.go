@@ -91,25 +91,34 @@ func TestPodSettings(t *testing.T) {
 	w.runOn(t, 1, strings.Replace(nodeimage.Workload, registry, "localhost:5001", 1), "true", corev1.PodSucceeded)
 }
 
-// Only a booted node shows these mistakes. None of them gets as far as kubeadm.
+// Only a booted node shows these mistakes.
 func TestPodSettingsThatANodeRefuses(t *testing.T) {
-	for says, template := range map[string]v1alpha1.PodTemplate{
-		"names /etc/kubernetes/audit.yaml, which does not exist as a File": {
-			KubeadmPatches: "{kind: ClusterConfiguration, apiServer: {extraVolumes: [{name: a, hostPath: /etc/kubernetes/audit.yaml, mountPath: /a, pathType: File}]}}"},
-		"invalid image pull progress timeout": {ContainerdPatches: []string{"[plugins.'io.containerd.grpc.v1.cri']\nimage_pull_progress_timeout = 'soon'"}},
+	for name, tt := range map[string]struct {
+		template v1alpha1.PodTemplate
+		says     string
+	}{
+		"a missing file": {
+			v1alpha1.PodTemplate{KubeadmPatches: "{kind: ClusterConfiguration, apiServer: {extraVolumes: [{name: a, hostPath: /etc/kubernetes/audit.yaml, mountPath: /a, pathType: File}]}}"},
+			"names /etc/kubernetes/audit.yaml, which does not exist as a File"},
+		"a value of containerd": {
+			v1alpha1.PodTemplate{ContainerdPatches: []string{"[plugins.'io.containerd.grpc.v1.cri']\nimage_pull_progress_timeout = 'soon'"}},
+			"): containerd refuses template.pod.containerdPatches or files: invalid cri image config: invalid image pull progress timeout"},
+		"a flag of etcd": {
+			v1alpha1.PodTemplate{KubeadmPatches: "{kind: ClusterConfiguration, etcd: {local: {extraArgs: {no-such-flag: a}}}}"},
+			"etcd keeps exiting: flag provided but not defined: -no-such-flag"},
 	} {
-		t.Run(says, func(t *testing.T) {
+		t.Run(name, func(t *testing.T) {
 			pool := podPool(t, "pod-refusal-"+rand.String(5), 0)
-			template.Image = pool.Pool.Spec.Template.Pod.Image
-			pool.Pool.Spec.WarmSpares, pool.Pool.Spec.Template.Pod = 1, &template
+			tt.template.Image = pool.Pool.Spec.Template.Pod.Image
+			pool.Pool.Spec.WarmSpares, pool.Pool.Spec.Template.Pod = 1, &tt.template
 			noError(t, pool.CreatePool(t.Context()))
-			noError(t, rigtest.Wait(t.Context(), "the cause", time.Minute, func(ctx context.Context) (bool, string, error) {
+			noError(t, rigtest.Wait(t.Context(), "the cause", 3*time.Minute, func(ctx context.Context) (bool, string, error) {
 				causes, err := poolCauses(ctx, pool)
 				all := strings.Join(causes, "\n")
-				if strings.Contains(all, says) {
+				if strings.Contains(all, tt.says) {
 					t.Log(causes[0])
 				}
-				return strings.Contains(all, says), all, err
+				return strings.Contains(all, tt.says), all, err
 			}))
 		})
 	}

@@ -27,5 +27,5 @@ if ! systemctl restart containerd.service 2>/dev/null; then
   refuse "$refusal: $(journalctl --quiet --output=cat --lines=1 _SYSTEMD_UNIT=containerd.service)"
 fi
 # containerd keeps running without a plugin whose settings are invalid.
-problem=$(ctr plugins list --detailed type==io.containerd.cri.v1 id==cri | sed -n 's/^\s*Message:\s*//p')
+problem=$(ctr plugins list --detailed type==io.containerd.cri.v1 id==cri 2>&1 | sed -n 's/^\s*Message:\s*//p')
 [[ -z $problem ]] || refuse "$refusal: ${problem%%$'\n'*}"
