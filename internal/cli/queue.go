@@ -11,6 +11,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
@@ -132,6 +133,12 @@ func activity(instance *v1alpha1.ClusterInstance, tasks []string) string {
 	}
 	if host := instance.Status.Host; host != nil && host.Stage != "" {
 		text += fmt.Sprintf(" (%s)", host.Stage)
+	}
+	// The controller may add what a running run waits for, such as the pull of a node image.
+	if ready := meta.FindStatusCondition(instance.Status.Conditions, v1alpha1.ConditionReady); ready != nil && ready.Reason == string(v1alpha1.ReasonRunRunning) {
+		if _, wait, found := strings.Cut(ready.Message, "; "); found {
+			text += "; " + wait
+		}
 	}
 	return text
 }

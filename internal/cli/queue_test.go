@@ -21,3 +21,12 @@ func TestWaitingInstanceIsNotCalledProvisioning(t *testing.T) {
 		}
 	}
 }
+
+func TestActivityNamesThePullOfANodeImage(t *testing.T) {
+	const pull = "; waiting for node metal to pull example.org/node and start pod a-0"
+	instance := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: "clusters", Name: "a"}}
+	instance.MarkProvisioning(v1alpha1.ReasonRunRunning, "PipelineRun a is running"+pull)
+	if got, want := activity(instance, []string{"provision"}), "Provisioning clusters/a: task provision"+pull; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -34,6 +34,9 @@ func (d Describer) nodePods(ctx context.Context, parent *Node, i *v1alpha1.Clust
 		for _, status := range pod.Status.ContainerStatuses {
 			if waiting := status.State.Waiting; waiting != nil {
 				n.detail("Waiting", waiting.Reason)
+				if waiting.Reason == "ContainerCreating" {
+					n.detail("Image", status.Image+", which is pulled first if the machine lacks it")
+				}
 			}
 		}
 	}
