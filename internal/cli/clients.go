@@ -32,6 +32,9 @@ type clients struct {
 
 // clients reads the kubeconfig. It sends no request.
 func (o *options) clients() (*clients, error) {
+	if err := o.inherit(); err != nil {
+		return nil, err
+	}
 	o.selectTarget()
 	config, err := o.restConfig()
 	if err != nil {

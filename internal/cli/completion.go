@@ -63,6 +63,7 @@ func (o *options) completeNamespaces(command *cobra.Command, _ []string, typed s
 }
 
 func (o *options) completeContexts(_ *cobra.Command, _ []string, typed string) ([]string, cobra.ShellCompDirective) {
+	_ = o.inherit()                                         // a shell has no place to show an error
 	config, _ := o.kube.ToRawKubeConfigLoader().RawConfig() // a broken kubeconfig has no contexts to offer
 	return matching(slices.Sorted(maps.Keys(config.Contexts)), typed)
 }

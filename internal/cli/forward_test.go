@@ -30,7 +30,7 @@ func TestInterruptEndsAHangingPortForward(t *testing.T) {
 		Phase: v1alpha1.LeaseBound, APIEndpoint: "https://api.clusters.svc", InstanceRef: &v1alpha1.ObjectReference{Namespace: "clusters", Name: "p-0"},
 	}}
 	for name, use := range map[string]func(context.Context, *runner){
-		"run":         func(ctx context.Context, r *runner) { _, _ = r.execute(ctx, lease) },
+		"run":         func(ctx context.Context, r *runner) { _, _ = r.execute(ctx, &tenancy{lease: lease}) },
 		"diagnostics": func(ctx context.Context, r *runner) { r.collectOrWarn(ctx, lease, diagnosticsFlags{dir: r.dir}) },
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -18,17 +18,18 @@ import (
 
 type initOptions struct {
 	*options
-	output  outputFormat
-	request optin.Request
-	allow   []string
-	types   []string
+	output   outputFormat
+	request  optin.Request
+	allow    []string
+	types    []string
+	fromKind fromKindFlags
 }
 
 func newInitCommand(o *options) *cobra.Command {
 	s := &initOptions{options: o}
 	command := &cobra.Command{
-		Use:   "init (--pools NAMESPACE | --ci NAMESPACE)",
-		Short: "Prepare a namespace for pools or for CI",
+		Use:   "init (--pools NAMESPACE | --ci NAMESPACE | --from-kind FILE)",
+		Short: "Prepare a namespace for pools or for CI, or print a pool for kind's configuration",
 		Long: `Create a namespace if needed, and opt it in to pools or to CI. Labels and RoleBinding
 subjects that others added are kept. Repeat --ci after an upgrade to update the Tasks.
 
@@ -36,13 +37,20 @@ The steps of types crc and hcp, and of a Pipeline that names a ClusterRole, get 
 that the namespace's editors can use too. --type and --pipeline allow those in the namespace.
 
 --type pod is for trusted jobs only. It lets the namespace run privileged pods, so every
-lessee, and whoever can create pods there, is root on the management cluster's nodes.`,
+lessee, and whoever can create pods there, is root on the management cluster's nodes.
+
+--from-kind prints a pool of type pod for a configuration of kind, and a ConfigMap with the
+files that it mounts. It needs no cluster and changes nothing. What a pool cannot have is
+named on stderr and in comments, and the exit status is still 0.`,
 		Example: `  kubectl guestcluster init --pools clusters --type crc
   kubectl guestcluster init --pools clusters --pipeline single-pod-kubernetes
   kubectl guestcluster init --ci ci --allow-pool clusters/crc-pool
 
   # Print the manifests instead of applying them
-  kubectl guestcluster init --ci ci --dry-run > ci.yaml`,
+  kubectl guestcluster init --ci ci --dry-run > ci.yaml
+
+  # Create the pool for a configuration of kind
+  kubectl guestcluster init --from-kind kind.yaml -n pod-clusters | kubectl apply -f -`,
 		Args:              noArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              s.run,
@@ -58,6 +66,7 @@ lessee, and whoever can create pods there, is root on the management cluster's n
 	completeFlag(command, "pipeline", cobra.NoFileCompletions)
 	completeFlag(command, "ci", o.completeNamespaces)
 	completeFlag(command, "allow-pool", o.completeNames("clusterpools"))
+	s.fromKind.addFlags(command)
 	s.output.addFlag(command)
 	return command
 }
@@ -76,6 +85,9 @@ func (s *initOptions) validate() (err error) {
 }
 
 func (s *initOptions) run(command *cobra.Command, _ []string) error {
+	if s.fromKind != (fromKindFlags{}) {
+		return s.printKindPool(command)
+	}
 	if err := s.validate(); err != nil {
 		return usageError(command, err)
 	}

@@ -52,7 +52,7 @@ func (o *options) boundLease(ctx context.Context, arg string) (*session, *v1alph
 	if err != nil {
 		return nil, nil, err
 	}
-	key, err := s.qualify(arg)
+	key, err := s.qualify(o.enclosing.lease(arg))
 	if err != nil {
 		return nil, nil, err
 	}

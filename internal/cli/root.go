@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 	"k8s.io/cli-runtime/pkg/genericiooptions"
 
@@ -21,6 +22,11 @@ const displayName = "kubectl guestcluster"
 type options struct {
 	genericiooptions.IOStreams
 	kube *genericclioptions.ConfigFlags
+	// flags are those of kube.
+	flags *pflag.FlagSet
+	// enclosing is known once inherited is set.
+	enclosing enclosingRun
+	inherited bool
 }
 
 // NewCommand returns the root command. Its commands write through a filter, because they print text from pools, hosts and guests.
@@ -39,7 +45,8 @@ func NewCommand(streams genericiooptions.IOStreams) *cobra.Command {
 	root.SetOut(streams.Out)
 	root.SetErr(streams.ErrOut)
 	root.SetFlagErrorFunc(flagError)
-	o.kube.AddFlags(root.PersistentFlags())
+	o.flags = root.PersistentFlags()
+	o.kube.AddFlags(o.flags)
 	completeFlag(root, "namespace", o.completeNamespaces)
 	completeFlag(root, "context", o.completeContexts)
 	addGroup(root, "Use a cluster", newRunCommand(o), newAcquireCommand(o), newKubeconfigCommand(o),
@@ -62,6 +69,9 @@ func addGroup(root *cobra.Command, title string, commands ...*cobra.Command) {
 
 // Main runs a command line, whose first word is the program's name, and returns the exit status.
 func Main(ctx context.Context, argv []string, streams genericiooptions.IOStreams) int {
+	if isKind(argv[0]) {
+		return kindMain(ctx, argv, streams)
+	}
 	args := argv[1:]
 	// kubectl completes a plugin's arguments by running kubectl_complete-<plugin>, which can be a link to this program.
 	if strings.HasPrefix(filepath.Base(argv[0]), "kubectl_complete-") {

@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
@@ -22,6 +24,12 @@ const runHelp = `Lease a cluster, run a command against it, and release it.
 
 The command inherits stdin, stdout and stderr. KUBECONFIG names a private, writable
 file that is deleted afterwards. GUESTCLUSTER_* variables describe the lease.
+Inside the command, this plugin reaches the management cluster as run does.
+
+With --kind, the command's PATH has a kind that uses leased clusters. Its create cluster
+takes the leased cluster, or leases another, and refuses one that differs from --config
+or --image, unless --kind-accept names the difference. Its delete cluster keeps the lease
+until the next create cluster or the command's end.
 
 Ctrl-C, SIGTERM and SIGHUP reach the command, and the lease is released when it exits.
 If this process is killed, the controller ends the lease after --heartbeat-timeout.
@@ -44,6 +52,9 @@ const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace cl
   # Test an image that you have just built
   kubectl guestcluster run --pool pod-clusters/pod-pool --load app.tar -- make e2e
 
+  # Run a suite that was written for kind
+  kubectl guestcluster run --pool pod-clusters/pod-pool --kind -- make test-e2e
+
   # Open a shell; leaving it releases the cluster
   kubectl guestcluster run --pool clusters/crc-pool -- bash`
 
@@ -53,6 +64,7 @@ type runner struct {
 	diagnostics                            diagnosticsFlags
 	holdOnFailure, heartbeatTimeout, grace durationFlag
 	load                                   imageload.Sources
+	kind                                   kindFlags
 
 	*session
 	// images is nil without --load.
@@ -61,10 +73,23 @@ type runner struct {
 	signals <-chan syscall.Signal
 	// dir holds the leased cluster's credentials.
 	dir string
+	// description is the file of this run without its guests.
+	description runFile
+	// link is nil without --kind.
+	link *kindLink
+	// lost gets the cause when a lease that the command uses has ended.
+	lost    chan error
+	loading sync.Mutex
+
+	mu        sync.Mutex
+	tenancies []*tenancy
+	// orders counts the leases that were requested.
+	orders int
 }
 
 func newRunCommand(o *options) *cobra.Command {
 	r := &runner{heartbeatTimeout: durationFlag{defaultHeartbeatTimeout}, grace: durationFlag{10 * time.Second}}
+	r.load.Engine = imageload.EngineFallback
 	command := &cobra.Command{
 		Use:     "run (--pool POOL | --selector LABELS) [flags] -- COMMAND [ARG...]",
 		Short:   "Lease a cluster, run a command against it, and release it",
@@ -77,11 +102,26 @@ func newRunCommand(o *options) *cobra.Command {
 			case r.heartbeatTimeout.Duration < minHeartbeatTimeout:
 				return fmt.Errorf("--heartbeat-timeout must be at least %s", shortDuration(minHeartbeatTimeout))
 			}
+			if err := r.kind.validate(); err != nil {
+				return usageError(command, err)
+			}
+			if r.kind.enabled {
+				if r.link, err = newKindLink(); err != nil {
+					return err
+				}
+				defer r.link.close()
+				if args[0] == "kind" { // the PATH of this process lacks it
+					args[0] = r.link.program()
+				}
+			}
 			if r.child, err = newChild(args, r.grace.Duration); err != nil {
 				return err
 			}
 			r.child.Stdin, r.child.Stdout, r.child.Stderr = o.In, unfiltered(o.Out), unfiltered(o.ErrOut)
 			if r.session, err = o.session(); err != nil {
+				return err
+			}
+			if r.description, err = o.describeRun(); err != nil {
 				return err
 			}
 			if len(r.load.Args) > 0 {
@@ -96,6 +136,7 @@ func newRunCommand(o *options) *cobra.Command {
 	}
 	r.order.addFlags(o, command)
 	r.diagnostics.addFlags(command)
+	r.kind.addFlags(command)
 	flags := command.Flags()
 	flags.SetInterspersed(false)
 	flags.StringArrayVar(&r.load.Args, "load", nil, "Put this `archive or image` on the nodes before the command runs, as load does; may be repeated")
@@ -114,26 +155,29 @@ func (r *runner) run(ctx context.Context) (err error) {
 		return fmt.Errorf("create a directory for the kubeconfig: %w; set TMPDIR to a writable directory", err)
 	}
 	defer os.RemoveAll(r.dir)
-	created, err := r.createLease(ctx)
+	if r.dir, err = filepath.Abs(r.dir); err != nil {
+		return err
+	}
+	r.orders, r.lost = 1, make(chan error, 1)
+	wanted, err := r.newLease(r.orders)
+	if err == nil {
+		err = r.preflight(ctx, wanted)
+	}
 	if err != nil {
 		return orInterrupt(ctx, err)
 	}
-	defer background(ctx, func(ctx context.Context) { r.heartbeat(ctx, created, r.heartbeatTimeout.Duration) })()
-
-	lease, err := r.awaitBound(ctx, created)
+	first, err := r.acquire(ctx, wanted)
 	if err != nil {
-		r.releaseOrWarn(ctx, lease)
 		return orInterrupt(ctx, err)
 	}
-	r.reportBound(lease)
-	status, err := r.execute(ctx, lease)
+	status, err := r.execute(ctx, first)
 	// The command can die of Ctrl-C before this process has handled it.
 	completed := err == nil && status != exitSignalBase+int(syscall.SIGINT)
-	if completed {
-		r.collectOrWarn(ctx, lease, r.diagnostics)
-	}
-	if !completed || status == 0 || !r.hold(ctx, lease) {
-		r.releaseOrWarn(ctx, lease)
+	r.mu.Lock()
+	remaining := r.take(released, unused, reserved, created, deleted)
+	r.mu.Unlock()
+	for _, t := range remaining {
+		r.end(ctx, t, ending{diagnose: completed, hold: completed && status != 0})
 	}
 	if err != nil || status == 0 {
 		return orInterrupt(ctx, err)
@@ -141,72 +185,68 @@ func (r *runner) run(ctx context.Context) (err error) {
 	return &exitError{code: status}
 }
 
-// createLease first checks what could otherwise fail after a cluster was consumed.
-func (r *runner) createLease(ctx context.Context) (*v1alpha1.ClusterLease, error) {
+// newLease adds the number to the --name of each lease but the first.
+func (r *runner) newLease(number int) (*v1alpha1.ClusterLease, error) {
 	lease, err := r.order.lease(r.clients)
 	if err != nil {
 		return nil, err
 	}
+	if r.order.name != "" && number > 1 {
+		lease.Name += "-" + strconv.Itoa(number)
+	}
 	lease.Spec.HoldOnFailure = apiDuration(r.holdOnFailure.Duration)
 	lease.Spec.HeartbeatTimeout, lease.Spec.RenewTime = apiDuration(r.heartbeatTimeout.Duration), new(metav1.Now())
+	return lease, nil
+}
+
+// preflight checks what could otherwise fail after a cluster was consumed.
+func (r *runner) preflight(ctx context.Context, lease *v1alpha1.ClusterLease) error {
 	if err := r.authorizeLease(ctx, lease); err != nil {
-		return nil, err
+		return err
 	}
 	if err := r.authorizeSecret(ctx, lease); err != nil {
-		return nil, err
+		return err
 	}
 	if r.images != nil {
 		if err := r.refuseOpenShiftPool(ctx, lease); err != nil {
-			return nil, err
+			return err
 		}
 	}
 	if r.diagnostics.dir != "" {
 		if err := os.MkdirAll(r.diagnostics.dir, 0o777); err != nil {
-			return nil, fmt.Errorf("--diagnostics: %w", err)
+			return fmt.Errorf("--diagnostics: %w", err)
 		}
 	}
-	return r.create(ctx, lease)
+	return nil
 }
 
-// execute runs the command while the lease lasts, and returns its exit status.
-func (r *runner) execute(ctx context.Context, lease *v1alpha1.ClusterLease) (int, error) {
-	access, err := r.credentials(ctx, lease)
-	if err != nil {
+// execute runs the command while its leases last, and returns its exit status.
+func (r *runner) execute(ctx context.Context, first *tenancy) (status int, err error) {
+	if err := r.connect(ctx, first); err != nil {
 		return 0, err
 	}
-	forwarding, stop := context.WithCancel(context.WithoutCancel(ctx)) // the command may clean up after a signal
-	defer stop()
-	detach := context.AfterFunc(ctx, stop)
-	access.kubeconfig = r.forwardIfNeeded(forwarding, lease, access.kubeconfig)
-	detach()
-	if r.images != nil {
-		if err := r.images.Load(ctx, access.kubeconfig, nil, r.reporter()); err != nil {
-			return 0, err
-		}
-		r.images.Close() // frees temporary files
-	}
-	if r.child.Env, err = commandEnvironment(r.dir, lease, access); err != nil {
+	if r.child.Env, err = commandEnvironment(r.dir, first.lease, first.access); err != nil {
 		return 0, err
+	}
+	r.child.Env = append(r.child.Env, runFileVariable+"="+r.runFilePath())
+	r.description.Private = filepath.Join(r.dir, "kubeconfig")
+	if err := r.setState(first, unused); err != nil {
+		return 0, err
+	}
+	if r.link != nil {
+		r.child.Env = append(r.child.Env, r.link.environment()...)
+		server := &kindServer{runner: r, busy: map[string]chan struct{}{}}
+		defer background(ctx, func(ctx context.Context) { r.link.serve(ctx, server.handle) })()
 	}
 	// A command that starts after Ctrl-C would never get it.
 	if ctx.Err() != nil {
 		return 0, ctx.Err()
 	}
-	lost := make(chan error, 1)
-	defer background(ctx, func(ctx context.Context) {
-		if err := r.awaitLoss(ctx, lease); err != nil {
-			lost <- fmt.Errorf("%w; the command was stopped", err)
-		}
-	})()
-	return r.child.supervise(r.signals, lost)
+	return r.child.supervise(r.signals, r.lost)
 }
 
 // commandEnvironment writes the credentials to dir. No variable holds one, because CI jobs print their environment.
 func commandEnvironment(dir string, lease *v1alpha1.ClusterLease, access credentials) ([]string, error) {
-	dir, err := filepath.Abs(dir)
-	if err != nil {
-		return nil, err
-	}
 	kubeconfig, password := filepath.Join(dir, "kubeconfig"), ""
 	if len(access.password) > 0 {
 		password = filepath.Join(dir, "kubeadmin-password")

@@ -1,0 +1,190 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"k8s.io/apimachinery/pkg/runtime"
+	"k8s.io/client-go/tools/clientcmd"
+	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
+
+	"opdev.io/guestcluster/internal/base/sleep"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+)
+
+const (
+	kindPrefix = "kind-"
+	// leaseExtension marks the contexts that this kind writes.
+	leaseExtension = guestcluster.GroupName + "/lease"
+	lockTimeout    = 10 * time.Second
+)
+
+// kindKubeconfig has one cluster, user and context, which are all called kind-NAME.
+func kindKubeconfig(c kindCluster, internal bool) (*clientcmdapi.Config, error) {
+	raw := c.Kubeconfig
+	if internal {
+		raw = c.Internal
+	}
+	leased, err := clientcmd.Load(raw)
+	if err != nil || leased.Contexts[leased.CurrentContext] == nil {
+		return nil, errors.New("the lease's kubeconfig cannot be parsed") // the parser's error quotes it
+	}
+	key, config, current := kindPrefix+c.Name, clientcmdapi.NewConfig(), leased.Contexts[leased.CurrentContext]
+	config.Clusters[key], config.AuthInfos[key] = leased.Clusters[current.Cluster], leased.AuthInfos[current.AuthInfo]
+	config.Contexts[key] = &clientcmdapi.Context{Cluster: key, AuthInfo: key, Extensions: map[string]runtime.Object{
+		leaseExtension: &runtime.Unknown{Raw: fmt.Appendf(nil, `{"name":%q}`, c.Lease), ContentType: runtime.ContentTypeJSON},
+	}}
+	config.CurrentContext = key
+	return config, nil
+}
+
+// kubeconfigFiles are those that one call of kind may change.
+type kubeconfigFiles struct {
+	// paths come from --kubeconfig, KUBECONFIG or the home directory.
+	paths []string
+	// ofUser can have a context of real kind, even that of the management cluster, under the same name.
+	ofUser []string
+}
+
+func findKubeconfigs(explicit string, ofUser []string) kubeconfigFiles {
+	paths := slices.DeleteFunc(filepath.SplitList(os.Getenv(clientcmd.RecommendedConfigPathEnvVar)), func(path string) bool { return path == "" })
+	switch {
+	case explicit != "":
+		paths = []string{explicit}
+	case len(paths) == 0:
+		paths = []string{clientcmd.RecommendedHomeFile}
+	}
+	return kubeconfigFiles{paths, append(ofUser, clientcmd.RecommendedHomeFile)}
+}
+
+// target is the first file that exists, or else the last.
+func (f kubeconfigFiles) target() string {
+	if i := slices.IndexFunc(f.paths, isFile); i >= 0 {
+		return f.paths[i]
+	}
+	return f.paths[len(f.paths)-1]
+}
+
+func isFile(path string) bool {
+	info, err := os.Stat(path)
+	return err == nil && !info.IsDir()
+}
+
+// isForeign reports whether a file of the user has entries of that name which this kind did not write.
+func (f kubeconfigFiles) isForeign(path string, config *clientcmdapi.Config, key string) bool {
+	info, err := os.Stat(path)
+	isSame := func(other string) bool {
+		otherInfo, otherErr := os.Stat(other)
+		return err == nil && otherErr == nil && os.SameFile(info, otherInfo)
+	}
+	ours := config.Contexts[key] != nil && config.Contexts[key].Extensions[leaseExtension] != nil
+	return hasEntry(config, key) && !ours && slices.ContainsFunc(f.ofUser, isSame)
+}
+
+func hasEntry(config *clientcmdapi.Config, key string) bool {
+	return config.Contexts[key] != nil || config.Clusters[key] != nil || config.AuthInfos[key] != nil
+}
+
+// checkMerge says why a cluster's context cannot be written.
+func (f kubeconfigFiles) checkMerge(name string) error {
+	config, err := readKubeconfig(f.target())
+	if err == nil && f.isForeign(f.target(), config, kindPrefix+name) {
+		return fmt.Errorf("%s has a context %s%s of another cluster: keep the KUBECONFIG that run has set, or use another --name or --kubeconfig", f.target(), kindPrefix, name)
+	}
+	return err
+}
+
+// merge adds a cluster's context and selects it.
+func (f kubeconfigFiles) merge(ctx context.Context, c kindCluster, internal bool) error {
+	own, err := kindKubeconfig(c, internal)
+	if err := errors.Join(err, f.checkMerge(c.Name)); err != nil {
+		return err
+	}
+	return editKubeconfig(ctx, f.target(), func(config *clientcmdapi.Config) bool {
+		key := own.CurrentContext
+		config.Clusters[key], config.AuthInfos[key], config.Contexts[key], config.CurrentContext = own.Clusters[key], own.AuthInfos[key], own.Contexts[key], key
+		return true
+	})
+}
+
+// remove deletes a cluster's context from all files.
+func (f kubeconfigFiles) remove(ctx context.Context, name string) (err error) {
+	key := kindPrefix + name
+	for _, path := range f.paths {
+		affected := func(config *clientcmdapi.Config) bool {
+			return (hasEntry(config, key) || config.CurrentContext == key) && !f.isForeign(path, config, key)
+		}
+		// A file that stays as it is needs no lock, and may be read-only.
+		if config, readErr := readKubeconfig(path); readErr == nil && !affected(config) {
+			continue
+		}
+		err = errors.Join(err, editKubeconfig(ctx, path, func(config *clientcmdapi.Config) bool {
+			changed := affected(config)
+			delete(config.Clusters, key)
+			delete(config.AuthInfos, key)
+			delete(config.Contexts, key)
+			if config.CurrentContext == key {
+				config.CurrentContext = ""
+			}
+			return changed
+		}))
+	}
+	return err
+}
+
+func readKubeconfig(path string) (*clientcmdapi.Config, error) {
+	content, err := os.ReadFile(path)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	config, err := clientcmd.Load(content)
+	if err != nil {
+		return nil, fmt.Errorf("the kubeconfig %s cannot be parsed", path) // the parser's error can quote it
+	}
+	return config, nil
+}
+
+// editKubeconfig takes the lock that kubectl and kind take.
+func editKubeconfig(ctx context.Context, path string, change func(*clientcmdapi.Config) bool) error {
+	ctx, _, stop := trapSignals(ctx) // a signal must not leave the lock
+	defer stop()
+	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return err
+	}
+	limited, cancel := context.WithTimeout(ctx, lockTimeout)
+	defer cancel()
+	for {
+		lock, err := os.OpenFile(path+".lock", os.O_CREATE|os.O_EXCL, 0o600)
+		if err == nil {
+			_ = lock.Close()
+			break
+		}
+		if !errors.Is(err, fs.ErrExist) || !sleep.For(limited, 20*time.Millisecond) {
+			return orInterrupt(ctx, fmt.Errorf("failed to lock config file: %w", err))
+		}
+	}
+	defer os.Remove(path + ".lock")
+	config, err := readKubeconfig(path)
+	if err != nil || !change(config) {
+		return err
+	}
+	return replaceKubeconfig(path, config)
+}
+
+// replaceKubeconfig writes atomically where it can, because parallel calls of kubectl read without the lock.
+func replaceKubeconfig(path string, config *clientcmdapi.Config) error {
+	if info, err := os.Lstat(path); err == nil && info.Mode() == 0o600 {
+		temporary := path + ".lock.new"
+		defer os.Remove(temporary)
+		if clientcmd.WriteToFile(*config, temporary) == nil && os.Rename(temporary, path) == nil {
+			return nil
+		}
+	}
+	return clientcmd.WriteToFile(*config, path)
+}

@@ -1,0 +1,199 @@
+package cli
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"sync"
+
+	"opdev.io/guestcluster/internal/base/sleep"
+	"opdev.io/guestcluster/internal/cli/kindconfig"
+)
+
+const (
+	// kindDirVariable names the private directory that has the link kind and the socket of its run.
+	kindDirVariable = "GUESTCLUSTER_KIND_DIR"
+	kindSocket      = "socket"
+	// maxSocketPath is the limit of macOS.
+	maxSocketPath = 103
+)
+
+type kindVerb string
+
+const (
+	kindList   kindVerb = "list"
+	kindCreate kindVerb = "create"
+	kindDelete kindVerb = "delete"
+	kindLogs   kindVerb = "logs"
+)
+
+// kindRequest is all that kind sends on a connection. Closing the connection cancels it.
+type kindRequest struct {
+	Verb kindVerb
+	Name string
+	// Dir is the absolute directory for logs.
+	Dir string
+
+	Config *kindconfig.Config
+	// Remedy says how to get a pool for the configuration.
+	Remedy string
+	Retain bool
+}
+
+type kindResponse struct {
+	Error    string
+	Messages []string
+	// Clusters are all that exist for list, and otherwise the one that the request has affected.
+	Clusters []kindCluster
+	// Dir has the logs.
+	Dir string
+	// UserKubeconfigs are the files in which the user has contexts of real clusters.
+	UserKubeconfigs []string
+}
+
+type kindCluster struct {
+	Name, Lease          string
+	Kubeconfig, Internal []byte
+}
+
+func (r *kindResponse) say(format string, args ...any) {
+	r.Messages = append(r.Messages, fmt.Sprintf(format, args...))
+}
+
+func isKind(program string) bool {
+	return strings.TrimSuffix(strings.ToLower(filepath.Base(program)), ".exe") == "kind"
+}
+
+// kindLink is the directory through which a command reaches run.
+type kindLink struct {
+	dir      string
+	listener net.Listener
+}
+
+func newKindLink() (_ *kindLink, err error) {
+	l := &kindLink{}
+	if l.dir, err = shortTempDir(); err != nil {
+		return nil, fmt.Errorf("create a directory for kind: %w; set TMPDIR to a writable directory with a short path", err)
+	}
+	if err = linkSelf(l.program()); err == nil {
+		l.listener, err = net.Listen("unix", filepath.Join(l.dir, kindSocket))
+	}
+	if err != nil {
+		return nil, errors.Join(fmt.Errorf("provide kind in %s: %w", l.dir, err), os.RemoveAll(l.dir))
+	}
+	return l, nil
+}
+
+// shortTempDir leaves TMPDIR if that cannot hold a socket or be a part of PATH.
+func shortTempDir() (string, error) {
+	const prefix = "gc-kind-"
+	parent, err := filepath.Abs(os.TempDir())
+	longest := filepath.Join(parent, prefix+"4294967295", kindSocket)
+	unfit := err != nil || len(longest) > maxSocketPath || strings.ContainsRune(parent, filepath.ListSeparator)
+	if unfit && runtime.GOOS != "windows" {
+		parent = "/tmp"
+	}
+	return os.MkdirTemp(parent, prefix)
+}
+
+func (l *kindLink) program() string {
+	if runtime.GOOS == "windows" {
+		return filepath.Join(l.dir, "kind.exe")
+	}
+	return filepath.Join(l.dir, "kind")
+}
+
+// linkSelf copies the program where a symbolic link needs a privilege, as on Windows.
+func linkSelf(name string) error {
+	self, err := os.Executable()
+	if err != nil || os.Symlink(self, name) == nil {
+		return err
+	}
+	content, err := os.ReadFile(self)
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(name, content, 0o700)
+}
+
+func (l *kindLink) environment() []string {
+	return []string{kindDirVariable + "=" + l.dir, "PATH=" + l.dir + string(filepath.ListSeparator) + os.Getenv("PATH")}
+}
+
+func (l *kindLink) close() {
+	_ = l.listener.Close()
+	_ = os.RemoveAll(l.dir)
+}
+
+// serve answers until ctx ends, and then waits for the cancelled requests.
+func (l *kindLink) serve(ctx context.Context, handle func(context.Context, kindRequest, *kindResponse) error) {
+	var calls sync.WaitGroup
+	defer calls.Wait()
+	context.AfterFunc(ctx, func() { _ = l.listener.Close() })
+	for {
+		conn, err := l.listener.Accept()
+		if err == nil {
+			calls.Go(func() { answerKind(ctx, conn, handle) })
+		} else if !sleep.For(ctx, relistPause) { // such as too many open files
+			return
+		}
+	}
+}
+
+func answerKind(ctx context.Context, conn net.Conn, handle func(context.Context, kindRequest, *kindResponse) error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	context.AfterFunc(ctx, func() { _ = conn.Close() })
+	var request kindRequest
+	if json.NewDecoder(conn).Decode(&request) != nil {
+		return
+	}
+	go func() {
+		_, _ = io.Copy(io.Discard, conn)
+		cancel()
+	}()
+	var response kindResponse
+	if err := handle(ctx, request, &response); err != nil {
+		response.Error = err.Error()
+	}
+	_ = json.NewEncoder(conn).Encode(response) // kind may have been killed
+}
+
+// kindDir looks beside the program first, because tools such as tox pass on only PATH.
+func kindDir(program string) string {
+	if found, err := exec.LookPath(program); err == nil {
+		if _, err := os.Lstat(filepath.Join(filepath.Dir(found), kindSocket)); err == nil {
+			return filepath.Dir(found)
+		}
+	}
+	return os.Getenv(kindDirVariable)
+}
+
+func askRun(ctx context.Context, dir string, request kindRequest) (response kindResponse, err error) {
+	if dir == "" {
+		return response, fmt.Errorf("this kind is the plugin of Guestcluster, and works only inside '%s run --kind'", displayName)
+	}
+	conn, err := (&net.Dialer{}).DialContext(ctx, "unix", filepath.Join(dir, kindSocket))
+	if err == nil {
+		defer conn.Close()
+		defer context.AfterFunc(ctx, func() { _ = conn.Close() })()
+		if err = json.NewEncoder(conn).Encode(request); err == nil {
+			err = json.NewDecoder(conn).Decode(&response)
+		}
+	}
+	switch {
+	case err != nil:
+		return response, fmt.Errorf("the '%s run --kind' that provides this kind has ended: %w", displayName, err)
+	case response.Error != "":
+		return response, errors.New(response.Error)
+	}
+	return response, nil
+}

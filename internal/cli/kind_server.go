@@ -1,0 +1,245 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/tools/clientcmd"
+
+	"opdev.io/guestcluster/internal/cli/kindconfig"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+type kindFlags struct {
+	enabled bool
+	accept  []string
+}
+
+func (f *kindFlags) addFlags(command *cobra.Command) {
+	command.Flags().BoolVar(&f.enabled, "kind", false, "Put a kind on the command's PATH that uses leased clusters")
+	command.Flags().StringSliceVar(&f.accept, "kind-accept", nil, "Let kind create cluster accept the differences with these `names`, such as version,workers")
+	completeFlag(command, "kind-accept", cobra.FixedCompletions(strings.Split(kindconfig.Join(kindconfig.Names), ","), cobra.ShellCompDirectiveNoFileComp))
+}
+
+func (f *kindFlags) validate() error {
+	if len(f.accept) > 0 && !f.enabled {
+		return errors.New("--kind-accept needs --kind")
+	}
+	for _, name := range f.accept {
+		if !slices.Contains(kindconfig.Names, kindconfig.Name(name)) {
+			return fmt.Errorf("--kind-accept: %q is not the name of a difference; the names are %s", name, kindconfig.Join(kindconfig.Names))
+		}
+	}
+	return nil
+}
+
+// kindServer is the part of run that answers kind. The runner's mutex guards its fields.
+type kindServer struct {
+	*runner
+	// busy has a channel for each name that is being created or deleted. It is closed afterwards.
+	busy map[string]chan struct{}
+	// waiting counts the calls that wait for a lease.
+	waiting int
+}
+
+func (k *kindServer) handle(ctx context.Context, request kindRequest, response *kindResponse) error {
+	response.UserKubeconfigs = slices.Concat(k.description.Kubeconfigs, k.description.Flags["kubeconfig"], []string{clientcmd.RecommendedHomeFile})
+	if request.Verb == kindList {
+		for _, t := range k.existing() {
+			response.Clusters = append(response.Clusters, t.describe())
+		}
+		return nil
+	}
+	unlock, err := k.lock(ctx, request.Name)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	existing := k.existing(request.Name)
+	switch {
+	case request.Verb == kindCreate && len(existing) > 0:
+		return clusterExists(request.Name)
+	case request.Verb == kindCreate:
+		return k.createCluster(ctx, request, response)
+	case len(existing) == 0:
+		return nil
+	}
+	t := existing[0]
+	response.Clusters = []kindCluster{t.describe()}
+	if request.Verb == kindDelete {
+		return k.deleteCluster(ctx, t)
+	}
+	flags := k.diagnostics
+	flags.dir = request.Dir
+	summary, err := k.collect(ctx, t.lease, flags)
+	response.Dir = summary.Dir
+	if len(summary.Problems) > 0 {
+		response.say("%s", summary)
+	}
+	return err
+}
+
+func (t *tenancy) describe() kindCluster {
+	return kindCluster{Name: t.kindName, Lease: leaseKey(t.lease), Kubeconfig: t.access.kubeconfig, Internal: t.internal}
+}
+
+// existing returns the clusters with the given names, or all.
+func (k *kindServer) existing(names ...string) (found []*tenancy) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, t := range k.tenancies {
+		if t.state == created && (names == nil || slices.Contains(names, t.kindName)) {
+			found = append(found, t)
+		}
+	}
+	slices.SortFunc(found, func(a, b *tenancy) int { return strings.Compare(a.kindName, b.kindName) })
+	return found
+}
+
+// lock lets the calls for one name take turns, so that a call that follows a killed one finds its work undone.
+func (k *kindServer) lock(ctx context.Context, name string) (unlock func(), err error) {
+	for {
+		k.mu.Lock()
+		done, taken := k.busy[name]
+		if !taken {
+			done = make(chan struct{})
+			k.busy[name] = done
+		}
+		k.mu.Unlock()
+		if !taken {
+			return func() {
+				k.mu.Lock()
+				defer k.mu.Unlock()
+				delete(k.busy, name)
+				close(done)
+			}, nil
+		}
+		select {
+		case <-done:
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		}
+	}
+}
+
+func (k *kindServer) createCluster(ctx context.Context, request kindRequest, response *kindResponse) error {
+	t, err := k.reserve(ctx)
+	if err != nil {
+		return err
+	}
+	response.say(" ✓ Using lease %s of pool %s", leaseKey(t.lease), t.lease.PoolKey())
+	setup := kindSetup{session: k.session, tenancy: t, request: request, response: response, accepted: k.kind.accept}
+	if err := setup.check(ctx); err != nil {
+		return errors.Join(err, k.setState(t, unused)) // the next create can use it
+	}
+	k.mu.Lock()
+	t.kindName = request.Name
+	k.mu.Unlock()
+	if err = setup.apply(ctx); err != nil && !request.Retain {
+		return errors.Join(err, k.deleteCluster(ctx, t))
+	}
+	response.Clusters = []kindCluster{t.describe()}
+	return errors.Join(err, k.setState(t, created))
+}
+
+// reserve releases the deleted clusters, which may fill the pool, and returns an unused or a new one.
+func (k *kindServer) reserve(ctx context.Context) (*tenancy, error) {
+	k.mu.Lock()
+	spare := slices.IndexFunc(k.tenancies, func(t *tenancy) bool { return t.state == unused })
+	var t *tenancy
+	if spare >= 0 {
+		t = k.tenancies[spare]
+		t.state = reserved
+	} else {
+		k.orders++
+		k.waiting++
+		defer func() {
+			k.mu.Lock()
+			defer k.mu.Unlock()
+			k.waiting--
+		}()
+	}
+	number, old := k.orders, k.take(released, deleted)
+	k.mu.Unlock()
+	for _, t := range old {
+		k.end(ctx, t, ending{diagnose: true})
+	}
+	if t != nil {
+		return t, nil
+	}
+	return k.leaseAnother(ctx, number)
+}
+
+func (k *kindServer) leaseAnother(ctx context.Context, number int) (*tenancy, error) {
+	wanted, err := k.newLease(number)
+	if err != nil {
+		return nil, err
+	}
+	if err := k.checkRoom(ctx, wanted); err != nil {
+		return nil, err
+	}
+	t, err := k.acquire(ctx, wanted)
+	if err != nil {
+		return nil, err
+	}
+	if err := k.connect(ctx, t); err != nil {
+		k.end(ctx, t, ending{})
+		return nil, errors.Join(err, k.setState(t, released))
+	}
+	return t, nil
+}
+
+// checkRoom refuses a lease that would wait for the others of this run. A lessee may not be allowed to read the pool.
+func (k *kindServer) checkRoom(ctx context.Context, wanted *v1alpha1.ClusterLease) error {
+	var held int32
+	k.mu.Lock()
+	for _, t := range k.tenancies {
+		if t.state != released {
+			held++
+		}
+	}
+	k.mu.Unlock()
+	if held == 0 {
+		return nil
+	}
+	if wanted.PoolName() != "" {
+		ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+		defer cancel()
+		if pool, err := k.guest.ClusterPools(wanted.PoolNamespace()).Get(ctx, wanted.PoolName(), metav1.GetOptions{}); err == nil {
+			if field, limit := tightestLimit(pool); held >= limit {
+				return fmt.Errorf("pool %s has %s %d, and this run already has that many clusters: delete one first, or raise the limit", wanted.PoolKey(), field, limit)
+			}
+			return nil
+		}
+	}
+	k.printf("Leasing cluster number %d of this run. If the pool allows fewer, this waits for --acquire-timeout (%s)", held+1, shortDuration(k.order.acquireTimeout.Duration))
+	return nil
+}
+
+func tightestLimit(pool *v1alpha1.ClusterPool) (field string, limit int32) {
+	if policy := pool.Spec.Lease; policy != nil && policy.MaxPerNamespace > 0 && policy.MaxPerNamespace < pool.Spec.MaxSize {
+		return "lease.maxPerNamespace", policy.MaxPerNamespace
+	}
+	return "maxSize", pool.Spec.MaxSize
+}
+
+// deleteCluster keeps the lease, unless a create is waiting for one.
+func (k *kindServer) deleteCluster(ctx context.Context, t *tenancy) error {
+	t.whileUsed.run()
+	err := k.setState(t, deleted)
+	var old []*tenancy
+	k.mu.Lock()
+	if k.waiting > 0 {
+		old = k.take(released, deleted)
+	}
+	k.mu.Unlock()
+	for _, t := range old {
+		k.end(ctx, t, ending{diagnose: true})
+	}
+	return err
+}
