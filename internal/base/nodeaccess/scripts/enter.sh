@@ -4,6 +4,8 @@
 # On a host, nothing may outlive the cluster.
 if [[ -e /kind/version ]]; then
   while IFS=: read -r _ hierarchy cgroup; do
+    # Beside cgroup v1, systemd tracks processes in this mount of v2.
+    [[ $hierarchy || ! -d /sys/fs/cgroup/unified ]] || hierarchy=unified
     { echo $$ >"/sys/fs/cgroup/${hierarchy#name=}$cgroup/cgroup.procs"; } 2>/dev/null
   done </proc/1/cgroup
 fi
