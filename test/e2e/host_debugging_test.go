@@ -55,6 +55,17 @@ func holdReadyMadeCluster(t *testing.T, pool *rigtest.ExamplePool, ns string) *r
 		noError(t, err)
 		checkHostText(t, pattern, string(text), secrets, want)
 	}
+	nodes, err := cluster.Kube.CoreV1().Nodes().List(ctx, metav1.ListOptions{})
+	noError(t, err)
+	for _, node := range nodes.Items {
+		for _, unit := range []string{"kubelet", "containerd"} {
+			text, err := os.ReadFile(filepath.Join(dir, "nodes", node.Name, unit+".log"))
+			if err != nil {
+				t.Fatalf("%v:\n%s", err, podLogs(t, ns))
+			}
+			checkHostText(t, "the log of "+unit, string(text), secrets, unit+"[")
+		}
+	}
 	return cluster
 }
 
