@@ -50,6 +50,8 @@ type nodeExecFlags struct {
 	lease, dir       string
 	env              []string
 	interactive, tty bool
+	// ofRun is true if lease comes from the variables of run.
+	ofRun bool
 }
 
 func newNodeExecCommand(o *options) *cobra.Command {
@@ -86,8 +88,8 @@ func (f *nodeExecFlags) parse(args []string) (node string, command nodeaccess.Co
 	if len(args) > 1 && args[1] == "--" {
 		args = append([]string{args[0]}, args[2:]...)
 	}
-	if name := os.Getenv("GUESTCLUSTER_LEASE"); name != "" {
-		f.lease = cmp.Or(f.lease, path.Join(os.Getenv("GUESTCLUSTER_NAMESPACE"), name))
+	if name := os.Getenv("GUESTCLUSTER_LEASE"); name != "" && f.lease == "" {
+		f.lease, f.ofRun = path.Join(os.Getenv("GUESTCLUSTER_NAMESPACE"), name), true
 	}
 	switch {
 	case len(args) < 2:
@@ -123,6 +125,12 @@ func (f *nodeExecFlags) run(ctx context.Context, o *options, node string, comman
 		if command.Terminal, err = newNodeTerminal(command.Stdin, command.Stdout); err != nil {
 			return 0, err
 		}
+	}
+	if f.ofRun { // which can have several clusters
+		if err := o.inherit(); err != nil {
+			return 0, err
+		}
+		f.lease = cmp.Or(o.enclosing.leaseOfNode(node), f.lease)
 	}
 	s, lease, err := o.boundLease(ctx, f.lease)
 	if err != nil {
