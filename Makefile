@@ -180,6 +180,10 @@ deploy: ## install on the current cluster
 	$(ON) $(KO) apply $(MANIFESTS)
 	$(ON) hack/apply-policy.sh
 
+.PHONY: quickstart-pods
+quickstart-pods: ## create the quickstart's namespace and pool on the current cluster, after make deploy
+	$(ON) $(KO) apply -f examples/quickstart-pods/
+
 rig-deploy: rig-up ## install on the rig, the local test cluster
 	@hack/rig-deploy.sh
 

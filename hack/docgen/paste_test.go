@@ -88,3 +88,47 @@ func TestInstallationsStopAtOtherCRDsAndApplyThePolicies(t *testing.T) {
 		t.Error("the test recognizes no installation")
 	}
 }
+
+// kindCalls returns the programs that the README's first block runs, with their arguments.
+func kindCalls(t *testing.T) string {
+	t.Helper()
+	block := shellBlock.FindStringSubmatch(readFiles(t, ".md", "README.md")["README.md"])[1]
+	return strings.Join(paste(t, block, ""), "\n")
+}
+
+// kind's default is a Kubernetes that nothing has tested, and kind reuses its tags.
+func TestKindAndThePoolsHaveOnePinnedImage(t *testing.T) {
+	image := regexp.MustCompile(`kind create cluster --image (kindest/node:v[\d.]+@sha256:[0-9a-f]{64}) `).FindStringSubmatch(kindCalls(t))
+	if image == nil {
+		t.Fatalf("kind gets no image with a digest:\n%s", kindCalls(t))
+	}
+	for name, example := range readFiles(t, ".yaml", "examples/quickstart-pods") {
+		if strings.Contains(example, "kindest/node") && !strings.Contains(example, "image: docker.io/"+image[1]+"\n") {
+			t.Errorf("%s does not have the README's image %s", name, image[1])
+		}
+	}
+}
+
+func TestKindBlockRaisesTheInotifyLimit(t *testing.T) {
+	script := regexp.MustCompile(`docker exec guestcluster-control-plane sh -c (.*) # `).FindStringSubmatch(kindCalls(t))
+	if script == nil {
+		t.Fatalf("no command runs on kind's node:\n%s", kindCalls(t))
+	}
+	for limit, want := range map[string]string{"128": "-w fs.inotify.max_user_instances=1024\n", "8192": ""} {
+		sysctl := `sysctl() { if [ "$1" = -n ]; then echo ` + limit + `; else printf '%s\n' "$*"; fi; }; `
+		if got, err := exec.Command("sh", "-c", sysctl+script[1]).CombinedOutput(); err != nil || string(got) != want {
+			t.Errorf("with a limit of %s, got sysctl %q and %v, want %q", limit, got, err, want)
+		}
+	}
+}
+
+// With other flags than the Makefile's, Go compiles every package again.
+func TestKindBlockCompilesOnceAndForThisMachine(t *testing.T) {
+	before, after, _ := strings.Cut(kindCalls(t), "\nmake ")
+	if !strings.Contains(before, "go env GOARCH") {
+		t.Errorf("ko builds for amd64 on every machine:\n%s", before)
+	}
+	if call := regexp.MustCompile(`(?m)^(ko|go build|go install) .*`).FindString(before + "\nmake " + after); call != "" {
+		t.Errorf("this compiles without the Makefile's flags: %s", call)
+	}
+}

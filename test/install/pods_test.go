@@ -31,7 +31,7 @@ func (u user) without(script string, patterns ...string) string {
 // yourImage saves the archive in place of Docker, and returns the commands that run it.
 func (u user) yourImage() string {
 	must(u.t, rigtest.SaveApp(filepath.Join(u.dir, "app.tar"), "app:dev", false))
-	return u.without(u.doc("quickstart", "Run your image")[0], "docker save app:dev -o app.tar")
+	return strings.Replace(u.without(u.doc("quickstart", "Run your image")[0], "docker build"), "docker-daemon:app:dev", "app.tar", 1)
 }
 
 // runPodsPipeline takes the image from the rig's registry, and returns the run's name.
@@ -71,7 +71,7 @@ func (u user) podsOnOpenShift() {
 func (u user) podsFromClone() {
 	assertRestored := remember(u.t, u.rig)
 	u.run("git clone --quiet 'file://" + u.rig.Root + "' .")
-	install := u.without(u.doc("quickstart", "Install on kind")[0], "kind create cluster", "infra.tekton.dev", "kind.local")
+	install := u.without(u.doc("quickstart", "Install on kind")[0], "kind create cluster", "docker exec", "infra.tekton.dev", "kind.local")
 	u.run(install+u.yourImage(), rigtest.AppGreeting)
 	u.run(bothPolicies)
 	u.run("hack/uninstall.sh --yes")
