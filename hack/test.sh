@@ -11,7 +11,7 @@ source hack/test-env.sh
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults upgrade) ;;
-all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm conformance capi e2e plain install olm upgrade) ;;
+all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm conformance capi e2e plain install kind olm upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -169,6 +169,10 @@ reads_install() {
   tested && deployed && files 'docs/(quickstart.*|install|uninstall|security).md' LICENSE &&
     tree=HEAD shipped cmd internal pkg config tasks pipelines examples hack test/rig Makefile .ko.yaml 'go.(mod|sum)' # it also installs a clone
 }
+
+prepare_kind() { hack/need.sh curl && make -s -o rig-up rig-pods kubectl-guestcluster && hack/rig-deploy.sh; }
+stage_kind() { go_test -count=1 -tags integration,e2e ./test/kind; }
+reads_kind() { tested && deployed && files README.md; }
 
 prepare_olm() { make -s -o rig-up rig-olm-prepare; }
 stage_olm() { only olm_tests -count=1 -tags integration,e2e ./test/install; }
