@@ -151,8 +151,8 @@ bench-host: rig-hosts rig-deploy ## benchmark host provisioning, reset and turno
 	@go run ./test/hostbench $(BENCH_FLAGS)
 
 .PHONY: bench-pod
-bench-pod: rig-pods rig-deploy kubectl-guestcluster ## benchmark pools of type pod against kind's commands in the same pods; ROUNDS=1 is a quick run
-	@go run ./test/podbench $(BENCH_FLAGS)
+bench-pod: rig-pods rig-deploy kubectl-guestcluster ## benchmark pools of type pod against real kind; WORKERS=0 uses one node, ROUNDS=1 is a quick run
+	@go run ./test/podbench $(BENCH_FLAGS) $(if $(WORKERS),-workers $(WORKERS))
 
 .PHONY: bench-capi
 bench-capi: rig-capi-prepare rig-deploy ## benchmark the bootstrap of Cluster API Machines against plain ssh; ROUNDS=1 is a quick run

@@ -1,4 +1,4 @@
-// Command podbench compares pools of type pod with kind's commands in the same pods.
+// Command podbench compares pools of type pod with real kind.
 // The method is in test/README.md.
 package main
 
@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"syscall"
 
 	"opdev.io/guestcluster/test/internal/rounds"
@@ -32,7 +31,8 @@ var coldPhases = []timeline.Phase{
 func main() {
 	var b bench
 	flag.IntVar(&b.rounds, "rounds", rounds.Default, "number of measurements of each side")
-	flag.BoolVar(&b.withBaseline, "baseline", true, "also measure the script")
+	flag.IntVar(&b.workers, "workers", 2, "number of nodes besides the control plane")
+	flag.BoolVar(&b.withBaseline, "baseline", true, "also measure kind")
 	flag.BoolVar(&b.events, "events", false, "print the events from which the profile is computed")
 	flag.Parse()
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
@@ -44,18 +44,21 @@ func main() {
 	}
 }
 
-// side has the seconds of each round until DNS works, and until a pod of the job's image is Ready.
+// side has the seconds of each round until DNS works, and of job.sh.
 type side struct {
 	name     string
-	measure  func(context.Context) (dns, pod float64, err error)
-	dns, pod rounds.Sample
+	measure  func(context.Context) (dns, job float64, err error)
+	dns, job rounds.Sample
 }
 
 func (b *bench) run(ctx context.Context) error {
 	if b.rounds < 1 {
 		return fmt.Errorf("ROUNDS is %d: use 1 or more", b.rounds)
 	}
-	baseline, product := &side{name: "baseline", measure: b.baseline}, &side{name: "guestcluster", measure: b.product}
+	if b.workers < 0 {
+		return fmt.Errorf("WORKERS is %d: use 0 or more", b.workers)
+	}
+	baseline, product := &side{name: "kind", measure: b.kind}, &side{name: "guestcluster", measure: b.product}
 	sides := []*side{product}
 	if b.withBaseline {
 		sides = append(sides, baseline)
@@ -65,40 +68,38 @@ func (b *bench) run(ctx context.Context) error {
 	}
 	b.timeline.PrintProfile(os.Stdout, "cold", coldPhases, b.cold)
 	for _, s := range sides {
-		fmt.Printf("%-8s %-13s DNS %s   Ready pod %s\n", "median", s.name, s.dns.Summary(1, "s"), s.pod.Summary(1, "s"))
+		fmt.Printf("%-8s %-13s DNS %s   job %s\n", "median", s.name, s.dns.Summary(1, "s"), s.job.Summary(1, "s"))
 	}
 	if b.withBaseline {
-		fmt.Printf("pod: cold %.2f of baseline, warm %.2f of baseline\n", product.dns.Median()/baseline.dns.Median(), product.pod.Median()/baseline.pod.Median())
+		fmt.Printf("pod: cold %.2f of kind, warm %.3f of kind\n", product.dns.Median()/baseline.dns.Median(), product.job.Median()/baseline.job.Median())
 	}
 	return nil
 }
 
 func (b *bench) compare(ctx context.Context, sides []*side) (err error) {
-	dir, err := os.MkdirTemp("", "podbench")
-	if err != nil {
-		return err
-	}
-	defer os.RemoveAll(dir)
-	b.archive = filepath.Join(dir, "app.tar")
 	if b.rig, err = rigtest.Connect(); err != nil {
 		return err
 	}
-	if b.pool, err = b.rig.PodPool("pod-bench", workers); err != nil {
+	if b.pool, err = b.rig.PodPool("pod-bench", int32(b.workers)); err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, b.pool.Stop(ctx)) }()
-	if err := errors.Join(rigtest.SaveApp(b.archive, app, false), b.pool.CreateNamespace(ctx)); err != nil {
+	b.docker = b.rig.Docker()
+	defer func() { err = errors.Join(err, b.pool.Stop(ctx), b.docker.Down(ctx)) }()
+	if err := b.docker.Up(ctx); err != nil {
 		return err
 	}
-	fmt.Println("three nodes; DNS is timed from no cluster, a Ready pod from no cluster (baseline) or a warm pool (guestcluster)")
+	if err := errors.Join(b.buildApp(ctx), b.pool.CreateNamespace(ctx)); err != nil {
+		return err
+	}
+	fmt.Printf("nodes: %d; DNS is timed from no cluster, the job from no cluster (kind) or a warm pool (guestcluster)\n", b.workers+1)
 	for round, s := range rounds.Alternate(b.rounds, sides...) {
 		syscall.Sync() // earlier writes must not slow this side
-		dns, pod, err := s.measure(ctx)
+		dns, job, err := s.measure(ctx)
 		if err != nil {
 			return fmt.Errorf("%s: %w", s.name, err)
 		}
-		fmt.Printf("round %-2d %-13s DNS %.1f s   Ready pod %.1f s\n", round, s.name, dns, pod)
-		s.dns, s.pod = append(s.dns, dns), append(s.pod, pod)
+		fmt.Printf("round %-2d %-13s DNS %.1f s   job %.1f s\n", round, s.name, dns, job)
+		s.dns, s.job = append(s.dns, dns), append(s.job, job)
 	}
 	return nil
 }

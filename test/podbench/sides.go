@@ -3,82 +3,88 @@ package main
 import (
 	"context"
 	_ "embed"
-	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
+	"os/exec"
 	"path/filepath"
-	"strconv"
 	"strings"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-
-	"opdev.io/guestcluster/internal/host/podjob"
-	"opdev.io/guestcluster/internal/host/podnode"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/test/internal/timeline"
+	"opdev.io/guestcluster/test/rig/docker"
 	"opdev.io/guestcluster/test/rigtest"
 )
 
 const (
-	workers = 2
-	app     = "app:dev"
 	// awaitDNS resolves a Service's name on a node, through the address of the cluster's DNS Service.
-	awaitDNS = `printf 'nameserver 198.19.0.10\noptions timeout:1 attempts:1\n' >/run/probe.conf
+	awaitDNS = `printf 'nameserver %s\noptions timeout:1 attempts:1\n' >/run/probe.conf
 		timeout 120 unshare --mount sh -ec 'mount --bind /run/probe.conf /etc/resolv.conf
 			until getent ahostsv4 kubernetes.default.svc.cluster.local.; do sleep 0.1; done'`
-	runPod = "kubectl run app --image=" + app + " --image-pull-policy=Never -- sleep 1000 && kubectl wait pod/app --for=condition=Ready --timeout=2m"
+	kindDNS, poolDNS = "10.96.0.10", "198.19.0.10"
 	// settle is the time for which a pool is left alone before it counts as warm.
 	settle = 5 * time.Second
 )
 
-//go:embed baseline.sh
-var baselineScript string
+//go:embed job.sh
+var jobScript string
 
 type bench struct {
-	rounds               int
+	rounds, workers      int
 	withBaseline, events bool
 
 	rig      *rigtest.Rig
+	docker   rigtest.Docker
 	pool     *rigtest.PodPool
-	archive  string
 	timeline timeline.Timeline
 	// cold has Guestcluster's span until DNS works, for each round.
 	cold []timeline.Span
 }
 
-func (b *bench) baseline(ctx context.Context) (dns, pod float64, err error) {
-	var manifests strings.Builder
-	for n := range workers + 1 {
-		node := corev1.Pod{
-			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
-			ObjectMeta: metav1.ObjectMeta{Name: "node-" + strconv.Itoa(n)},
-			Spec:       podnode.Spec(podjob.New(&b.pool.Pool.Spec.Template), n),
-		}
-		node.Spec.ServiceAccountName = guestcluster.NodeServiceAccount
-		if err := json.NewEncoder(&manifests).Encode(node); err != nil {
-			return 0, 0, err
-		}
-	}
-	script := func(stdin string, args ...string) error {
-		_, err := b.rig.Exec(ctx, stdin, append([]string{"bash", "-c", baselineScript, "baseline.sh", b.pool.Namespace}, args...)...)
-		return err
-	}
-	start := time.Now()
-	if err := script(manifests.String(), "create"); err != nil {
-		return 0, 0, err
-	}
-	if _, err := b.pool.OnNode(ctx, "node-"+strconv.Itoa(workers), awaitDNS); err != nil {
-		return 0, 0, err
-	}
-	dns = time.Since(start).Seconds()
-	err = script("", "run", b.archive, runPod)
-	return dns, time.Since(start).Seconds(), errors.Join(err, b.deletePods(ctx))
+// buildApp builds the image that job.sh loads.
+func (b *bench) buildApp(ctx context.Context) error {
+	build := b.docker.Command(ctx, "docker", "build", "--tag", "app:dev", "-")
+	build.Stdin = strings.NewReader("FROM busybox:1.37\nCMD [\"sleep\", \"1000\"]\n")
+	_, err := timed(build)
+	return err
 }
 
-func (b *bench) product(ctx context.Context) (dns, pod float64, err error) {
+// createWith appends the flags of kind create cluster to a command, and sets the configuration as its input.
+func (b *bench) createWith(cmd *exec.Cmd) *exec.Cmd {
+	cmd.Args = append(cmd.Args, "--image", docker.NodeImage, "--config", "-")
+	cmd.Stdin = strings.NewReader("kind: Cluster\napiVersion: kind.x-k8s.io/v1alpha4\nnodes:\n- role: control-plane\n" + strings.Repeat("- role: worker\n", b.workers))
+	return cmd
+}
+
+// timed runs commands until one fails, and returns their seconds.
+func timed(commands ...*exec.Cmd) (float64, error) {
+	start := time.Now()
+	for _, cmd := range commands {
+		if out, err := cmd.CombinedOutput(); err != nil {
+			return 0, fmt.Errorf("%s: %w\n%s", cmd, err, out)
+		}
+	}
+	return time.Since(start).Seconds(), nil
+}
+
+// kind creates one cluster for each figure, so that the job does not wait for DNS.
+func (b *bench) kind(ctx context.Context) (dns, job float64, err error) {
+	const onLastNode = `docker exec "$(kind get nodes | sort --version-sort | tail -n 1)" bash -euc "$0"`
+	dns, err = timed(
+		b.createWith(b.docker.Command(ctx, "kind", "create", "cluster")),
+		b.docker.Command(ctx, "bash", "-c", onLastNode, fmt.Sprintf(awaitDNS, kindDNS)))
+	if err != nil {
+		return 0, 0, err
+	}
+	if _, err := timed(b.docker.Command(ctx, "kind", "delete", "cluster"), exec.CommandContext(ctx, "sync")); err != nil {
+		return 0, 0, err
+	}
+	job, err = timed(b.createWith(b.docker.Command(ctx, "bash", "-c", jobScript, "job.sh")))
+	return dns, job, err
+}
+
+func (b *bench) product(ctx context.Context) (dns, job float64, err error) {
 	spec := &b.pool.Pool.Spec
 	spec.WarmSpares, spec.MaxSize, spec.AllowedNamespaces = 1, 1, nil
 	recording, stop := context.WithCancel(ctx)
@@ -97,7 +103,7 @@ func (b *bench) product(ctx context.Context) (dns, pod float64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	if _, err := b.pool.OnNode(ctx, nodes[workers].Name, awaitDNS); err != nil {
+	if _, err := b.pool.OnNode(ctx, nodes[len(nodes)-1].Name, fmt.Sprintf(awaitDNS, poolDNS)); err != nil {
 		return 0, 0, err
 	}
 	cold := timeline.Span{Start: start, End: time.Now()}
@@ -107,10 +113,9 @@ func (b *bench) product(ctx context.Context) (dns, pod float64, err error) {
 	}
 
 	step.Pause(ctx, settle)
-	start = time.Now()
-	_, err = b.rig.Exec(ctx, "", filepath.Join(b.rig.Root, "bin", "kubectl-guestcluster"), "run",
-		"--namespace", b.pool.Namespace, "--pool", b.pool.Pool.Name, "--load", b.archive, "--", "sh", "-c", runPod)
-	return cold.Seconds(), time.Since(start).Seconds(), errors.Join(err, b.pool.DeletePool(ctx), b.deletePods(ctx))
+	job, err = timed(b.createWith(b.docker.CommandInRig(ctx, filepath.Join(b.rig.Root, "bin", "kubectl-guestcluster"), "run",
+		"--namespace", b.pool.Namespace, "--pool", b.pool.Pool.Name, "--kind", "--", "bash", "-c", jobScript, "job.sh")))
+	return cold.Seconds(), job, errors.Join(err, b.pool.DeletePool(ctx), b.deletePods(ctx))
 }
 
 // deletePods waits until the pods of one side no longer compete with the other.

@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# job.sh CREATE-FLAGS... is a job for kind. Both sides run it.
+set -euo pipefail
+kind create cluster "$@"
+kind load docker-image app:dev
+# A new cluster refuses pods until it has its default ServiceAccount.
+until kubectl run app --image app:dev --image-pull-policy Never; do
+  ((SECONDS < 300))
+  sleep 0.1
+done
+kubectl wait pod/app --for condition=Ready --timeout 2m
+kind delete cluster
