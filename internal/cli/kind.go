@@ -69,7 +69,8 @@ func (k *kindProgram) commands() *cobra.Command {
 	root.PersistentFlags().Int32P("verbosity", "v", 0, "Has no effect")
 	group := func(name, short string, commands ...*cobra.Command) {
 		parent := &cobra.Command{Use: name, Short: short, RunE: func(command *cobra.Command, _ []string) error {
-			return cmp.Or(command.Help(), errors.New("Subcommand is required")) //lint:ignore ST1005 kind's own text
+			//lint:ignore ST1005 This is kind's text.
+			return cmp.Or(command.Help(), errors.New("Subcommand is required"))
 		}}
 		parent.AddCommand(commands...)
 		root.AddCommand(parent)
