@@ -174,13 +174,31 @@ func TestWarnings(t *testing.T) {
 		join("{node-labels: zone=a}") + join("{node-labels: zone=b}"):            "replaces nodeRegistration.kubeletExtraArgs.node-labels of an earlier one, for all nodes that join; move each worker's patch to template.pod.nodes",
 		join("[{name: v, value: 1}]") + join("[{name: max-pods, value: 1}]"):     "replaces nodeRegistration.kubeletExtraArgs.v of",
 		join("{v: 1}") + join("{v: 1, max-pods: 9}"):                             "[]",
-		join("{system-reserved: memory=8Gi}"):                                    "node worker-1 subtracts the system reservation memory=8Gi",
-		"{kind: KubeletConfiguration, systemReserved: {cpu: 1}}":                 "node control-plane subtracts the system reservation cpu=1",
+		join("{system-reserved: memory=8Gi}"):                                    "the system reservation memory=8Gi has no effect on node worker-1",
+		"{kind: KubeletConfiguration, systemReserved: {cpu: 1001m}}":             "cpu=1001m has no effect on node control-plane",
+		"{kind: KubeletConfiguration, systemReserved: {cpu: 1, memory: 1Gi}}":    "[]",
 		"{kind: KubeletConfiguration, systemReserved: {ephemeral-storage: 1Gi}}": "[]",
 	} {
 		job := newJob(v1alpha1.PodTemplate{Workers: 2, KubeadmPatches: patches})
 		if got := fmt.Sprint(Warnings(job)); Validate(job) != nil || !strings.Contains(got, want) {
 			t.Errorf("%s: got %s, %v; want %s", patches, got, Validate(job), want)
+		}
+	}
+}
+
+func TestAReservationComesOutOfTheNodesSize(t *testing.T) {
+	for reserved, want := range map[string]Reservation{
+		"{memory: 1324Mi, cpu: 250m, pid: 9}": {MoreKiB: 1 << 20, MoreMilliCPU: 250, Others: ",pid=9"},
+		"{memory: 1325Mi, cpu: 2}":            {},
+		"{memory: 100Mi, cpu: -1}":            {},
+	} {
+		job := newJob(v1alpha1.PodTemplate{KubeadmPatches: "{kind: KubeletConfiguration, systemReserved: " + reserved + "}"})
+		c, err := Cluster(job, "")
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := Reserved(job, c, 0); got != want {
+			t.Errorf("%s: got %+v, want %+v", reserved, got, want)
 		}
 	}
 }

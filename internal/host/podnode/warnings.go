@@ -2,12 +2,10 @@ package podnode
 
 import (
 	"fmt"
-	"regexp"
+	"strings"
 
 	"opdev.io/guestcluster/internal/host/podjob"
 )
-
-var reservesSize = regexp.MustCompile(`(^|,)(cpu|memory)=`)
 
 // Warnings returns what a valid job's patches probably do not intend. Each starts with the name of the field.
 func Warnings(job *podjob.Job) []string {
@@ -17,9 +15,9 @@ func Warnings(job *podjob.Job) []string {
 	}
 	warnings := c.JoinWarnings("move each worker's patch to template.pod.nodes")
 	for node, name := range names(&job.Template) {
-		if reserved := c.SystemReserved(name, node > 0); reservesSize.MatchString(reserved) {
-			return append(warnings, fmt.Sprintf("kubeadmPatches: node %s subtracts the system reservation %.80s from the size of the whole machine, "+
-				"so it may offer more than it has; set template.memory and template.cores instead", name, reserved))
+		if _, ignored := Reserved(job, c, node); len(ignored) > 0 {
+			return append(warnings, fmt.Sprintf("kubeadmPatches: the system reservation %.80s has no effect on node %s, because it would leave too little for pods; "+
+				"set the node's size with template.memory and template.cores", strings.Join(ignored, ","), name))
 		}
 	}
 	return warnings

@@ -13,22 +13,30 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-//go:embed scripts/customize.sh
-var customizeScript string
+var (
+	//go:embed scripts/customize.sh
+	customizeScript string
+	//go:embed scripts/reserve.sh
+	reserveScript string
+)
 
 // customize gives a node the template's files, its containerd patches and what its kubeadm patches reserve.
 func (n *node) customize(ctx context.Context, cluster *kubeadm.Cluster) error {
-	name := podnode.Name(n.index)
+	if r, _ := podnode.Reserved(n.job, cluster, n.index); r != (podnode.Reservation{}) {
+		if _, err := n.Change(ctx, reserve("/etc/default/kubelet", r)); err != nil {
+			return err
+		}
+	}
 	config, err := n.containerdConfig(ctx)
 	if err != nil {
 		return err
 	}
-	files, reserved := podnode.Files(n.job, name), cluster.SystemReserved(name, n.index > 0)
-	if len(files) == 0 && config+reserved == "" {
+	files := podnode.Files(n.job, podnode.Name(n.index))
+	if len(files) == 0 && config == "" {
 		return nil
 	}
 	command := sshconn.Command{Name: "customize", Script: customizeScript, Vars: map[string]string{
-		"containerd_config": config, "reserved": reserved, "unsuitable": strconv.Itoa(exitUnsuitable),
+		"containerd_config": config, "unsuitable": strconv.Itoa(exitUnsuitable),
 	}}
 	for _, f := range files {
 		command.Args = append(command.Args, f.Path, strconv.FormatInt(int64(f.Mode), 8), base64.StdEncoding.EncodeToString(f.Data))
@@ -38,6 +46,12 @@ func (n *node) customize(ctx context.Context, cluster *kubeadm.Cluster) error {
 		return step.UserError("%s", exit.Excerpt())
 	}
 	return err
+}
+
+func reserve(defaults string, r podnode.Reservation) sshconn.Command {
+	return sshconn.Command{Name: "reserve resources", Script: reserveScript, Vars: map[string]string{
+		"defaults": defaults, "more_memory": strconv.FormatInt(r.MoreKiB, 10), "more_cpu": strconv.FormatInt(r.MoreMilliCPU, 10), "others": r.Others,
+	}}
 }
 
 // containerdConfig returns the node's patched config.toml, or nothing without patches.

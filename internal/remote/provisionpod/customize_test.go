@@ -16,13 +16,13 @@ import (
 func TestNodesGetTheirOwnSettings(t *testing.T) {
 	m := newManagement()
 	m.job.Files = []podjob.File{{Node: "control-plane", Path: "/a", Mode: 0o640, Data: []byte{0, 1}}}
-	m.job.Template.KubeadmPatches = "{kind: JoinConfiguration, nodeRegistration: {kubeletExtraArgs: {system-reserved: cpu=1}}}"
+	m.job.Template.KubeadmPatches = "{kind: JoinConfiguration, nodeRegistration: {kubeletExtraArgs: {system-reserved: 'cpu=1,memory=8Gi,pid=9'}}}"
 	if _, err := m.boot(t, time.Minute); err != nil {
 		t.Fatal(err)
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	for pod, wants := range map[string][]string{"a": {"reserved 0\n", "@ 2\n/a@ 3\n640@ 4\nAAE=. 0"}, "b": {"reserved 5\ncpu=1", "84. 0"}} {
+	for pod, wants := range map[string][]string{"a": {"@ 2\n/a@ 3\n640@ 4\nAAE=. 0"}, "b": {"more_memory 1\n0", "more_cpu 4\n1000", "others 6\n,pid=9"}} {
 		for _, want := range wants {
 			if !strings.Contains(m.inputs[pod], want) {
 				t.Errorf("pod %s did not get %q", pod, want)

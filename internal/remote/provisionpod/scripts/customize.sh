@@ -1,5 +1,5 @@
 # Applies a template's own settings. The arguments are the path, the mode and the content in base64 of each file.
-# Expects: work_dir, containerd_config, reserved, unsuitable.
+# Expects: work_dir, containerd_config, unsuitable.
 
 refuse() {
   echo "$*" >&2
@@ -11,12 +11,6 @@ while (($# > 0)); do
   shift 3
 done
 problem=$(place_files 2>&1) || refuse "template.pod.files: $problem"
-
-# The last line has the flags of the boot script. For each resource, the last flag wins.
-if [[ $reserved ]]; then
-  flags=$(tail -n 1 /etc/default/kubelet)
-  echo "$flags --system-reserved=$reserved" >>/etc/default/kubelet
-fi
 
 [[ -z $containerd_config ]] || printf %s "$containerd_config" | put_file /etc/containerd/config.toml 644
 # The files can be units, certificates or settings that containerd reads when it starts.
