@@ -56,7 +56,7 @@ func ContainerdConfig(job *podjob.Job, current string) (string, error) {
 	cut(config, append(registry, "mirrors"))
 	configs, _ := lookUp(config, append(registry, "configs")).(table)
 	for host := range configs {
-		cut(configs, []string{host, "tls"})
+		cut(config, append(registry, "configs", host, "tls"))
 	}
 	if path, _ := lookUp(config, append(registry, "config_path")).(string); path == "" && len(job.RegistryHosts) > 0 {
 		put(config, append(registry, "config_path"), hostsDir)
@@ -124,6 +124,9 @@ func checkContainerdPatch(patch table) error {
 	if disabled := fmt.Sprint(patch["disabled_plugins"]); strings.Contains(disabled, "cri") {
 		return errors.New("disabled_plugins has a plugin of the CRI, which the kubelet needs; remove it")
 	}
+	if hasLogin(patch, pluginPath(criPlugin, "registry")) || hasLogin(patch, pluginPath(imagesPlugin, "registry")) {
+		return errors.New("registry has a login, which belongs in a Secret; remove it, and give the nodes Docker's config.json as /var/lib/kubelet/config.json through files")
+	}
 	plugins, isTable := patch["plugins"].(table)
 	if !isTable && patch["plugins"] != nil {
 		return errors.New("plugins must be a table")
@@ -134,6 +137,20 @@ func checkContainerdPatch(patch table) error {
 		}
 	}
 	return nil
+}
+
+// hasLogin reports whether the table of the registries at a path holds credentials.
+func hasLogin(patch table, path []string) bool {
+	registry, _ := lookUp(patch, path).(table)
+	configs, _ := registry["configs"].(table)
+	for host := range configs {
+		if lookUp(configs, []string{host, "auth"}) != nil {
+			return true
+		}
+	}
+	headers, _ := registry["headers"].(table)
+	isAuthorization := func(name string) bool { return strings.EqualFold(name, "Authorization") }
+	return registry["auths"] != nil || slices.ContainsFunc(slices.Collect(maps.Keys(headers)), isAuthorization)
 }
 
 // convertPlugins moves a patch's settings to where a version has them. containerd would take

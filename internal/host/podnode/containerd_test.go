@@ -41,8 +41,7 @@ func TestContainerdConfig(t *testing.T) {
 		"a later patch wins":              {oldConfig, []string{"[debug]\nlevel = 'a'\nuid = 1", "[debug]\nlevel = 'b'"}, "[debug]\nlevel = 'b'\nuid = 1"},
 		"mirrors become files":            {oldConfig, []string{mirror}, certsDir},
 		"mirrors work beside config_path": {oldConfig, []string{mirror, certsDir}, certsDir},
-		"a login stays": {oldConfig, []string{oldRegistry + ".configs.r]\nauth.username = 'u'\ntls.insecure_skip_verify = true"},
-			certsDir + "configs.r.auth.username = 'u'"},
+		"TLS settings become files":       {oldConfig, []string{oldRegistry + ".configs.r]\ntls.insecure_skip_verify = true"}, certsDir},
 	} {
 		job := newJob(v1alpha1.PodTemplate{ContainerdPatches: tt.patches})
 		job.RegistryHosts, _ = RegistryHosts(job)
