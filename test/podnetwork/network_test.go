@@ -3,9 +3,14 @@
 package podnetwork_test
 
 import (
+	"errors"
 	"fmt"
 	"net"
+	"os"
+	"os/exec"
+	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -125,6 +130,26 @@ func TestTunnelCanKeepTheAddressOfANode(t *testing.T) {
 		l.equal("routing rules", l.sh(node(i), "ip rule | grep -c fwmark"), "1")
 	}
 	l.equal("dropped by the router", l.dropped(), "packets 0")
+}
+
+// kube-router accepts what the policies allow, before kube-proxy's rules and ours.
+func TestServiceWithoutRulesIsRefusedBehindAPolicyController(t *testing.T) {
+	l := newLab(t, "iptables")
+	nft, err := exec.LookPath("nft")
+	l.must(err)
+	l.must(os.Symlink(nft, filepath.Join(l.path, "nft")))
+	l.addNode("192.0.2.10/24")
+	l.keepNodeSource = true
+	l.install(0)
+	l.run(0, "once")
+	l.sh(node(0), "iptables -I FORWARD -j ACCEPT")
+	l.in(pod(0), func() error {
+		_, err = net.DialTimeout("tcp", "10.96.0.1:443", 2*time.Second)
+		return nil
+	})
+	if !errors.Is(err, syscall.ECONNREFUSED) {
+		t.Errorf("got %v, want a refused connection", err)
+	}
 }
 
 // neighbours returns three nodes on the switch.

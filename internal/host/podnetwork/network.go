@@ -67,6 +67,7 @@ type Network struct {
 	TunnelMTU int
 	// KeepNodeSource makes a node's connections through the tunnel come from its Address, and not from the pod
 	// network, so that the ipBlock of a NetworkPolicy can tell nodes from pods. It needs iptables.
+	// It also keeps a policy controller from passing on connections to Services that have no endpoints.
 	KeepNodeSource bool
 }
 

@@ -72,6 +72,14 @@ rule() {
   iptables -w -t "$1" -C "$2" "${match[@]}" 2>/dev/null || iptables -w -t "$1" -A "$2" "${match[@]}"
 }
 
+# refuse_services uses a table of its own, because kube-router accepts a pod's packets before the other rules of iptables.
+# That includes kube-proxy's for a Service without endpoints. On a node without nftables, such connections time out instead.
+refuse_services() {
+  nft list table ip guestcluster &>/dev/null || nft "add table ip guestcluster
+    add chain ip guestcluster forward { type filter hook forward priority 0; }
+    add rule ip guestcluster forward ip saddr $NODE_CIDR ip daddr $SERVICE_CIDR reject" 2>/dev/null || true
+}
+
 # What enters the tunnel with another source than a pod's is masqueraded too: the reply would bypass the tunnel.
 add_rules() {
   local tunnel_rule=
@@ -83,6 +91,7 @@ add_rules() {
     fi
     # A pod that starts before kube-proxy would wait for its connection to time out at the default gateway.
     rule filter FORWARD -s "$NODE_CIDR" -d "$SERVICE_CIDR" -j REJECT
+    [[ $KEEP_NODE_SOURCE == false ]] || refuse_services
     # Appended, so that kube-proxy's rules come first. They override a DROP policy.
     rule filter FORWARD -s "$NODE_CIDR" -j ACCEPT
     rule filter FORWARD -d "$NODE_CIDR" -j ACCEPT
