@@ -166,6 +166,7 @@ nodes: [{image: "kindest/node:v1.34.0"}]`, `
 image: docker.io/kindest/node:v1.34.0
 featureGates: {ImageVolume: true}
 containerdPatches: ["[plugins.'io.containerd.grpc.v1.cri'.registry.mirrors.'localhost:5001']\nendpoint = ['http://registry:5000']"]`, ""},
+	"a registry's login":           {`containerdConfigPatches: ["[plugins.'io.containerd.grpc.v1.cri'.registry.configs.r.auth]\npassword = 'p'"]`, "{}", "containerd-patches"},
 	"an old image":                 {"nodes: [{image: 'kindest/node:v1.29.2'}]", "{}", "version"},
 	"kind's own subnets":           {"networking: {podSubnet: 10.244.0.0/16, serviceSubnet: 10.96.0.0/12}", "{}", "pod-subnet,service-subnet"},
 	"another network":              {"networking: {ipFamily: dual, podSubnet: 'fd00::/56,10.10.0.0/16', disableDefaultCNI: true, kubeProxyMode: none, dnsSearch: []}", "{podCIDR: 10.10.0.0/16}", "cni,dns-search,ip-family,kube-proxy"},
@@ -198,6 +199,13 @@ nodes: [{extraMounts: [{containerPath: /patches, hostPath: `+hostPath+`}]}]`).Po
 		if strings.Contains(fmt.Sprint(pool.Notes), "until you add /patches") != want {
 			t.Errorf("%s: got %q", hostPath, pool.Notes)
 		}
+	}
+}
+
+func TestPatchWithoutEffectIsNamed(t *testing.T) {
+	pool := mustConvert(t, `kubeadmConfigPatches: ["{kind: InitConfiguration, nodeRegistration: {kubeletExtraArgs: {system-reserved: memory=8Gi}}}"]`).Pool("p")
+	if !strings.Contains(fmt.Sprint(pool.Notes), "memory=8Gi has no effect") {
+		t.Errorf("got %q", pool.Notes)
 	}
 }
 
@@ -389,11 +397,11 @@ func TestReadMounts(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	got := ReadMounts(&v1alpha4.Cluster{Nodes: []v1alpha4.Node{{ExtraMounts: []v1alpha4.Mount{{HostPath: "dir"}, {HostPath: "large"}, {HostPath: "missing"}, {HostPath: os.DevNull}}}}})
+	got := ReadMounts(&v1alpha4.Cluster{Nodes: []v1alpha4.Node{{ExtraMounts: []v1alpha4.Mount{{HostPath: "dir"}, {HostPath: "large"}, {HostPath: "missing"}, {HostPath: os.DevNull}, {HostPath: "/proc/version"}, {HostPath: "/sys/"}}}}})
 	if files := got["dir"].Files; len(files) != 1 || files[0].Path != "sub/a" || !strings.HasPrefix(files[0].SHA256, "ca978112") {
 		t.Errorf("got %+v", got["dir"])
 	}
-	for name, want := range map[string]string{"large": "larger than", "missing": "does not exist", os.DevNull: "device"} {
+	for name, want := range map[string]string{"large": "larger than", "missing": "does not exist", os.DevNull: "device", "/proc/version": "kernel", "/sys/": "kernel"} {
 		if !strings.Contains(got[name].Problem, want) {
 			t.Errorf("%s: got %q, want %s", name, got[name].Problem, want)
 		}

@@ -17,13 +17,15 @@ import (
 )
 
 const (
-	// maxFilesSize leaves room for the rest of an instance's job in its Secret, where files are in base64.
+	// maxFilesSize leaves room for the rest of an instance's job in its Secret.
 	maxFilesSize = corev1.MaxSecretSize * 2 / 3
 	// maxEntries ends the walk of a large directory, or of a cycle of links.
 	maxEntries = 1000
 )
 
 var (
+	// kernelFile matches files that look regular, but whose reading can block or have an effect.
+	kernelFile = regexp.MustCompile(`^/(proc|sys)(/|$)`)
 	secretName = regexp.MustCompile(`(?i)\.(key|p12|pfx|jks|env|netrc)$|(^|[-_.])keys?([-_.]|$)|^id_|token|secret|credential|passw|kubeconfig`)
 	// secretText matches a private key, a field for a credential, a login in a URL and a long random word.
 	secretText = regexp.MustCompile(`(?i)private key|(passw(or)?d|secret|token|auth|authorization|credential|key|key-data)["']?\s*[:=]|://[^/\s]+@|[a-z0-9+=_]{32}|[a-z0-9+/]{20}=`)
@@ -75,6 +77,8 @@ type walk struct {
 func (w *walk) read(name, relative string) error {
 	info, err := os.Stat(name)
 	switch w.entries++; {
+	case kernelFile.MatchString(path.Clean(name)):
+		return fmt.Errorf("%s belongs to this machine's kernel", name)
 	case errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%s does not exist", name)
 	case err != nil:

@@ -82,6 +82,7 @@ func (c *Config) Pool(name string) *Pool {
 	p.addPatches(nodes)
 	p.addLabelsAndTaints(nodes)
 	p.noteMissingPaths(nodes)
+	p.Notes = append(p.Notes, podnode.Warnings(podjob.New(&v1alpha1.ClusterTemplate{Pod: &p.Template}))...)
 	slices.SortFunc(p.Template.Nodes, func(a, b v1alpha1.PodNode) int { return strings.Compare(a.Name, b.Name) })
 	for _, port := range c.Ports {
 		p.Notes = append(p.Notes, fmt.Sprintf("port %d of node %s needs no setting: kind create cluster in run --kind forwards %s to it", port.Target, port.Node, port.Listen))
