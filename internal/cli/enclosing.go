@@ -93,7 +93,8 @@ func (o *options) inherit() error {
 			}
 		}
 	}
-	return os.Setenv(clientcmd.RecommendedConfigPathEnvVar, strings.Join(run.Kubeconfigs, string(filepath.ListSeparator)))
+	// An empty list would select the file in the home directory.
+	return os.Setenv(clientcmd.RecommendedConfigPathEnvVar, cmp.Or(strings.Join(run.Kubeconfigs, string(filepath.ListSeparator)), os.DevNull))
 }
 
 // isOverridden reports whether the command has set KUBECONFIG to a cluster that is no guest of a run.
@@ -167,7 +168,7 @@ func (o *options) describeRun() (runFile, error) {
 		return resolved
 	}
 	for _, name := range clientcmd.NewDefaultClientConfigLoadingRules().GetLoadingPrecedence() {
-		if name != "" {
+		if isFile(name) { // kind may create one that is missing
 			file.Kubeconfigs = append(file.Kubeconfigs, absolute(name))
 		}
 	}

@@ -1,6 +1,14 @@
 package cli
 
-import "testing"
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/spf13/pflag"
+	"k8s.io/cli-runtime/pkg/genericclioptions"
+)
 
 func TestLeasesOfAnEnclosingRun(t *testing.T) {
 	run := enclosingRun{server: "https://c", runFile: runFile{Guests: []guestEntry{
@@ -17,5 +25,27 @@ func TestLeasesOfAnEnclosingRun(t *testing.T) {
 		if got := run.leaseOfNode(node); got != want {
 			t.Errorf("node %s: got %s, want %s", node, got, want)
 		}
+	}
+}
+
+// In a pod, run has no kubeconfig, and kind create cluster may create the file that it looked for.
+func TestAKubeconfigThatRunLackedIsNotInherited(t *testing.T) {
+	newOptions := func() *options {
+		o := &options{kube: genericclioptions.NewConfigFlags(true), flags: pflag.NewFlagSet("", pflag.ContinueOnError)}
+		o.kube.AddFlags(o.flags)
+		return o
+	}
+	const guest = "current-context: a\ncontexts: [{name: a, context: {cluster: a}}]\nclusters: [{name: a, cluster: {server: 'https://guest'}}]"
+	kubeconfig, name := filepath.Join(t.TempDir(), "config"), filepath.Join(t.TempDir(), "run.json")
+	t.Setenv("KUBECONFIG", kubeconfig)
+	t.Setenv(runFileVariable, name)
+	run, err := newOptions().describeRun()
+	run.Guests = []guestEntry{{Servers: []string{"https://guest"}}}
+	inner := newOptions()
+	if err := errors.Join(err, run.write(name), os.WriteFile(kubeconfig, []byte(guest), 0o600), inner.inherit()); err != nil {
+		t.Fatal(err)
+	}
+	if config, err := inner.kube.ToRawKubeConfigLoader().RawConfig(); err != nil || currentServer(&config) != "" {
+		t.Errorf("got the server %q and %v", currentServer(&config), err)
 	}
 }
