@@ -217,6 +217,19 @@ nodes: [{}, {role: worker, extraPortMappings: [{containerPort: 80, hostPort: 808
 	}
 }
 
+func TestNotesOnPorts(t *testing.T) {
+	for hostPort, want := range map[int]string{
+		1024: "forwards 127.0.0.1:1024 to it",
+		0:    "forwards a free port of 127.0.0.1 to it",
+		1023: "forwards 127.0.0.1:1023 to it, but a hostPort below 1024 needs root, or on Linux a lower sysctl net.ipv4.ip_unprivileged_port_start",
+	} {
+		notes := mustConvert(t, fmt.Sprintf("nodes: [{extraPortMappings: [{containerPort: 80, hostPort: %d}]}]", hostPort)).Pool("p").Notes
+		if len(notes) == 0 || !strings.HasSuffix(notes[len(notes)-1], want) {
+			t.Errorf("hostPort %d: got %q, want %q", hostPort, notes, want)
+		}
+	}
+}
+
 var mistakes = map[string]string{
 	"":                                     "unknown apiVersion",
 	"kind: Pod\napiVersion: " + apiVersion: "unknown kind Pod",

@@ -85,9 +85,20 @@ func (c *Config) Pool(name string) *Pool {
 	p.Notes = append(p.Notes, podnode.Warnings(podjob.New(&v1alpha1.ClusterTemplate{Pod: &p.Template}))...)
 	slices.SortFunc(p.Template.Nodes, func(a, b v1alpha1.PodNode) int { return strings.Compare(a.Name, b.Name) })
 	for _, port := range c.Ports {
-		p.Notes = append(p.Notes, fmt.Sprintf("port %d of node %s needs no setting: kind create cluster in run --kind forwards %s to it", port.Target, port.Node, port.Listen))
+		p.Notes = append(p.Notes, port.note())
 	}
 	return p
+}
+
+func (p Port) note() string {
+	from, caveat := p.Listen.String(), ""
+	switch {
+	case p.Listen.Port() == 0:
+		from = "a free port of " + p.Listen.Addr().String()
+	case p.Listen.Port() < 1024:
+		caveat = ", but a hostPort below 1024 needs root, or on Linux a lower sysctl net.ipv4.ip_unprivileged_port_start"
+	}
+	return fmt.Sprintf("port %d of node %s needs no setting: kind create cluster in run --kind forwards %s to it%s", p.Target, p.Node, from, caveat)
 }
 
 // try changes the template if a pool accepts the result.
