@@ -85,7 +85,7 @@ func (s *initOptions) validate() (err error) {
 }
 
 func (s *initOptions) run(command *cobra.Command, _ []string) error {
-	if s.fromKind != (fromKindFlags{}) {
+	if s.fromKind != (fromKindFlags{}) || command.Flags().Changed("from-kind") {
 		return s.printKindPool(command)
 	}
 	if err := s.validate(); err != nil {

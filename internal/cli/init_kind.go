@@ -51,6 +51,9 @@ func (s *initOptions) printKindPool(command *cobra.Command) error {
 		}
 	}
 	f, namespace := s.fromKind, *s.kube.Namespace
+	if f.file == "" && command.Flags().Changed("from-kind") {
+		return usageError(command, errors.New("--from-kind needs a file, or - for standard input"))
+	}
 	if f.file == "" {
 		return usageError(command, errors.New("--image and --name need --from-kind FILE"))
 	}

@@ -105,6 +105,9 @@ func (k *kindProgram) remedy() string {
 	if k.image != "" {
 		command += " --image " + plaintext.Quote(k.image)
 	}
+	if k.config == "-" {
+		return "To print a pool for this configuration, pipe it to: " + command
+	}
 	return "To print a pool for this configuration, run: " + command
 }
 

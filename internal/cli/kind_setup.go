@@ -75,11 +75,21 @@ func (s *kindSetup) check(ctx context.Context) (err error) {
 		return nil
 	}
 	s.closeListeners()
-	text := fmt.Sprintf("the cluster from pool %s differs from the configuration:", s.tenancy.lease.PoolKey())
+	return s.request.refusal(s.tenancy.lease.PoolKey(), refused)
+}
+
+func (r kindRequest) refusal(pool string, refused kindconfig.Differences) error {
+	text := fmt.Sprintf("the cluster from pool %s differs from the configuration:", pool)
 	for _, d := range refused {
 		text += "\n  " + d.String()
 	}
-	return fmt.Errorf("%s\n%s\nTo use this cluster anyway, add to run: --kind-accept %s", text, s.request.Remedy, kindconfig.Join(refused.Names()))
+	dependsOnPool := func(d kindconfig.Difference) bool {
+		return d.Name != kindconfig.Ports && !slices.Contains(r.Config.Unsupported, d)
+	}
+	if slices.ContainsFunc(refused, dependsOnPool) {
+		text += "\n" + r.Remedy
+	}
+	return fmt.Errorf("%s\nTo use this cluster anyway, add to run: --kind-accept %s", text, kindconfig.Join(refused.Names()))
 }
 
 func (s *kindSetup) observe(ctx context.Context) (err error) {
