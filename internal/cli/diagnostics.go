@@ -102,11 +102,8 @@ func (s *session) collect(ctx context.Context, lease *v1alpha1.ClusterLease, f d
 	if err != nil {
 		return diagnostics.Summary{}, err
 	}
-	forwarding, stop := context.WithCancel(context.WithoutCancel(ctx)) // the helper pods are deleted after a signal
+	kubeconfig, stop := s.forwardUntilStopped(ctx, lease, access.kubeconfig)
 	defer stop()
-	detach := context.AfterFunc(ctx, stop)
-	kubeconfig := s.forwardIfNeeded(forwarding, lease, access.kubeconfig)
-	detach()
 	limits := diagnostics.Limits{Timeout: f.timeout.Duration, MaxBytes: int64(f.maxSize)}
 	return diagnostics.Collect(ctx, kubeconfig, f.dir, limits, diagnostics.WithNodeLogs(lease, s.inNodePod(lease)))
 }

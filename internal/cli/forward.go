@@ -49,6 +49,14 @@ func (s *session) reportInternal(ctx context.Context, lease *v1alpha1.ClusterLea
 	s.printf("  Add the flags:   --server https://127.0.0.1:8443 --tls-server-name %s", host)
 }
 
+// forwardUntilStopped is forwardIfNeeded for a caller that cleans up in the cluster after a signal: ctx ends only the setup.
+func (s *session) forwardUntilStopped(ctx context.Context, lease *v1alpha1.ClusterLease, kubeconfig []byte) (local []byte, stop func()) {
+	forwarding, stop := context.WithCancel(context.WithoutCancel(ctx))
+	detach := context.AfterFunc(ctx, stop)
+	defer detach()
+	return s.forwardIfNeeded(forwarding, lease, kubeconfig), stop
+}
+
 // forwardIfNeeded returns a kubeconfig that works on this machine until ctx ends.
 // A failure is only a warning: a proxy may resolve the name, or the kubeconfig may be passed to a pod.
 func (s *session) forwardIfNeeded(ctx context.Context, lease *v1alpha1.ClusterLease, kubeconfig []byte) []byte {

@@ -70,9 +70,9 @@ func newLoadCommand(o *options) *cobra.Command {
 			if err != nil {
 				return orInterrupt(ctx, err)
 			}
-			forwarding, stopForwarding := context.WithCancel(context.WithoutCancel(ctx)) // the helper pods are deleted after a signal
+			kubeconfig, stopForwarding := s.forwardUntilStopped(ctx, lease, access.kubeconfig)
 			defer stopForwarding()
-			return orInterrupt(ctx, images.Load(ctx, s.forwardIfNeeded(forwarding, lease, access.kubeconfig), nodes, s.reporter()))
+			return orInterrupt(ctx, images.Load(ctx, kubeconfig, nodes, s.reporter()))
 		},
 	}
 	command.Flags().StringSliceVar(&nodes, "nodes", nil, "Load only on these nodes")

@@ -145,9 +145,9 @@ func (f *nodeExecFlags) run(ctx context.Context, o *options, node string, comman
 	if err != nil {
 		return 0, orInterrupt(ctx, err)
 	}
-	forwarding, stopForwarding := context.WithCancel(context.WithoutCancel(ctx)) // the helper pod is deleted after a signal
+	kubeconfig, stopForwarding := s.forwardUntilStopped(ctx, lease, access.kubeconfig)
 	defer stopForwarding()
-	cluster, err := nodeaccess.Connect(s.forwardIfNeeded(forwarding, lease, access.kubeconfig))
+	cluster, err := nodeaccess.Connect(kubeconfig)
 	if err != nil {
 		return 0, err
 	}

@@ -75,12 +75,10 @@ func (r *runner) connect(ctx context.Context, t *tenancy) error {
 	if err != nil {
 		return err
 	}
-	forwarding, stop := context.WithCancel(context.WithoutCancel(ctx)) // the command may clean up after a signal
-	t.whileLeased.add(stop)
-	detach := context.AfterFunc(ctx, stop)
 	internal := access.kubeconfig
-	access.kubeconfig = r.forwardIfNeeded(forwarding, t.lease, internal)
-	detach()
+	local, stop := r.forwardUntilStopped(ctx, t.lease, internal)
+	t.whileLeased.add(stop)
+	access.kubeconfig = local
 	r.mu.Lock()
 	t.access, t.internal = access, internal
 	r.mu.Unlock()
