@@ -61,6 +61,18 @@ func TestExecPassesEverythingThrough(t *testing.T) {
 	}
 }
 
+// Opening a named pipe would wait for a writer, and short input has ended by then.
+func TestACommandCanOpenInputThatHasEnded(t *testing.T) {
+	w := newWorld(t)
+	for want, stdin := range map[string]io.Reader{"input": strings.NewReader("input"), "": nil} {
+		var stdout strings.Builder
+		status, err := w.Exec(t.Context(), w.node, Command{Args: shell("sleep 0.5; timeout 10 cat /dev/stdin"), Stdin: stdin, Stdout: &stdout, Stderr: io.Discard})
+		if status != 0 || err != nil || stdout.String() != want {
+			t.Errorf("got the status %d, %v and %q, want %q", status, err, stdout.String(), want)
+		}
+	}
+}
+
 func TestACommandOutlivesItsConnection(t *testing.T) {
 	open := func(text string) io.Reader {
 		rest, _ := io.Pipe()

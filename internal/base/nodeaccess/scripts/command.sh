@@ -31,16 +31,18 @@ detach() {
 
 with_pipes() {
   local input out err
-  mkfifo in.pipe out.pipe err.pipe
-  exec {input}<&0
-  pump <&"$input" | record in >in.pipe &
+  mkfifo out.pipe err.pipe
   record out <out.pipe | pump &
   out=$!
   record err <err.pipe | pump >&2 &
   err=$!
-  exec {input}<&- 2>/dev/null # bash would report the signal that ends the command
-  (echo $BASHPID >pid && exec setsid "$@") <in.pipe >out.pipe 2>err.pipe
+  exec 2>/dev/null {input}<&0 # bash would report the signal that ends the command
+  # This pipe has no name, because opening a named one as /dev/stdin blocks once the input has ended.
+  exec < <(pump <&"$input" | record in)
+  exec {input}<&-
+  (echo $BASHPID >pid && exec setsid "$@") >out.pipe 2>err.pipe
   echo $? >status
+  exec </dev/null
   wait "$out" "$err"
 }
 
