@@ -33,7 +33,7 @@ func (r *rig) docker(ctx context.Context, args []string) error {
 		// env finds the command in the new PATH.
 		return engine.Exec(append([]string{"env"}, args[2:]...), confine.Environment(os.Environ(), engine.Variables()))
 	}
-	return errors.New("usage: rig docker up | down | exec -- COMMAND...")
+	return errors.New("usage: rig docker up | down | exec -- COMMAND [ARG]")
 }
 
 // dockerUp replaces an engine that runs, so that the new one has no containers, and sees all images of the rig's registry.
