@@ -148,12 +148,12 @@ func kindVersionLine() string {
 
 func (k *kindProgram) version(context.Context, []string) error {
 	if k.quiet {
-		return k.println(kindconfig.KindVersion)
+		return k.printLines(kindconfig.KindVersion)
 	}
-	return k.println(kindVersionLine())
+	return k.printLines(kindVersionLine())
 }
 
-func (k *kindProgram) println(lines ...string) error {
+func (k *kindProgram) printLines(lines ...string) error {
 	for _, line := range lines {
 		if _, err := fmt.Fprintln(k.Out, line); err != nil {
 			return err
@@ -183,7 +183,7 @@ func (k *kindProgram) getClusters(ctx context.Context, _ []string) error {
 		k.printf("No kind clusters found.")
 	}
 	for _, c := range response.Clusters {
-		err = cmp.Or(err, k.println(c.Name))
+		err = cmp.Or(err, k.printLines(c.Name))
 	}
 	return err
 }
@@ -200,7 +200,7 @@ func (k *kindProgram) getNodes(ctx context.Context, _ []string) error {
 	}
 	for _, c := range response.Clusters {
 		names, err := c.nodeNames(ctx, requestTimeout)
-		if err := cmp.Or(err, k.println(slices.Sorted(maps.Keys(names))...)); err != nil {
+		if err := cmp.Or(err, k.printLines(slices.Sorted(maps.Keys(names))...)); err != nil {
 			return err
 		}
 	}
@@ -229,7 +229,7 @@ func (k *kindProgram) getKubeconfig(ctx context.Context, _ []string) error {
 	if err != nil {
 		return err
 	}
-	return k.println(string(text))
+	return k.printLines(string(text))
 }
 
 func (k *kindProgram) exportKubeconfig(ctx context.Context, _ []string) error {

@@ -27,7 +27,7 @@ func (k *kindProgram) exportLogs(ctx context.Context, args []string) error {
 		return err
 	}
 	k.printf("Exporting logs for cluster %q to:", k.name)
-	if err := k.println(dir); err != nil {
+	if err := k.printLines(dir); err != nil {
 		return err
 	}
 	response, err := k.ask(ctx, kindRequest{Verb: kindLogs, Name: k.name, Dir: absolute})

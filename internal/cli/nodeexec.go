@@ -44,7 +44,7 @@ const nodeExecExamples = `  # Restart containerd on a node of the lease dev
 
 const nodeExecGrace = 10 * time.Second
 
-var errNodeExecOpenShift = errors.New("node-exec does not support OpenShift (types crc and hcp): use oc debug --kubeconfig LEASE_KUBECONFIG node/NODE")
+var errNodeExecOpenShift = errors.New("node-exec does not support OpenShift (types crc and hcp): use oc --kubeconfig LEASE_KUBECONFIG debug node/NODE")
 
 type nodeExecFlags struct {
 	lease, dir       string

@@ -40,8 +40,8 @@ func TestNodeExecRefuses(t *testing.T) {
 	t.Setenv("GUESTCLUSTER_NAMESPACE", "ci")
 	for _, tt := range []struct{ ofRun, line, want string }{
 		{"", "n true", "name the lease with --lease"},
-		{"", "--lease ci/dev n true", "oc debug"},
-		{"dev", "n ls -l", "oc debug"},
+		{"", "--lease ci/dev n true", "debug node/NODE"},
+		{"dev", "n ls -l", "debug node/NODE"},
 		{"dev", "--lease ci/other n true", "ci/other not found"},
 		{"dev", "n", "a node and a command"},
 		{"dev", "n -it bash", "flags before the node"},

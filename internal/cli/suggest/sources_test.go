@@ -52,7 +52,7 @@ func TestEverySuggestedCommandGetsTheFlags(t *testing.T) {
 		// selected commands name their cluster.
 		selected = regexp.MustCompile(`^\w+ (guestcluster [a-z-]+ --context=hub|--context=hub|([a-z]+-build )?--kubeconfig)`)
 		// harmless text reaches no cluster as it stands.
-		harmless = regexp.MustCompile(`^(kubectl (guestcluster$|kustomize|logs and|plugin)|helm template|virtctl console\)|oc login)`)
+		harmless = regexp.MustCompile(`^(kubectl (guestcluster$|kustomize|logs and|plugin|context to)|helm template|virtctl console\)|oc login)`)
 		// A verb may be an argument of Sprintf, or be appended.
 		computed = regexp.MustCompile(`(kubectl (?:guestcluster )?)(%s|%\[\d\]s|$)`)
 		checked  int
@@ -82,8 +82,8 @@ func TestOutputPassesTheFilter(t *testing.T) {
 	terminalTest := regexp.MustCompile(`unfiltered\([\w.]+\)\.\(\*os\.File\)`)
 	for way, allowed := range map[string][]string{
 		`\bos\.Std(out|err)\b|\b(fmt|log)\.Print|\bprintln\(|(Out|Err)OrStd|\.Print(Err)?(ln)?\(|[cC]ommand\.Print`: nil,
-		`\bunfiltered\(`:   {"filter.go", "kubeconfig.go", "progress.go", "run.go"},
-		`\bwithoutFlags\(`: {"describe.go", "filter.go", "init.go", "kubeconfig.go", "lease.go", "output.go"},
+		`\bunfiltered\(`:   {"filter.go", "kubeconfig.go", "nodeexec.go", "progress.go", "run.go"},
+		`\bwithoutFlags\(`: {"describe.go", "filter.go", "init.go", "init_kind.go", "kubeconfig.go", "lease.go", "output.go"},
 	} {
 		bypass := regexp.MustCompile(way)
 		for name, source := range sources(t, "internal/cli") {
