@@ -34,9 +34,9 @@ func TestPodSettings(t *testing.T) {
 	_, err := rig.Kube.CoreV1().Secrets(w.Namespace).Create(ctx, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "keys"}, Data: map[string][]byte{"a": {0, 255}, "b": nil}}, metav1.CreateOptions{})
 	noError(t, err)
 	template := pool.Spec.Template.Pod
-	template.Nodes[0].Files = []v1alpha1.NodeFile{{Path: "/opt/keys", SecretRef: &v1alpha1.LocalReference{Name: "keys"}, Mode: new(int32(0o600))}}
+	(*template.Nodes)[0].Files = []v1alpha1.NodeFile{{Path: "/opt/keys", SecretRef: &v1alpha1.LocalReference{Name: "keys"}, Mode: new(int32(0o600))}}
 	template.KubeadmPatches += `etcd: {local: {extraArgs: {unsafe-no-fsync: "true"}}}` + "\n---\n{kind: KubeletConfiguration, systemReserved: {ephemeral-storage: 1Gi}}"
-	template.ContainerdPatches = append(template.ContainerdPatches, "version = 3\n[plugins.'io.containerd.cri.v1.runtime'.containerd.runtimes.added]\nruntime_type = 'io.containerd.runc.v2'")
+	*template.ContainerdPatches = append(*template.ContainerdPatches, "version = 3\n[plugins.'io.containerd.cri.v1.runtime'.containerd.runtimes.added]\nruntime_type = 'io.containerd.runc.v2'")
 	w.Pool.Spec.Template.Pod = template
 	noError(t, w.CreatePool(ctx))
 	w.HostCluster, err = w.Acquire(ctx, "settings")
@@ -85,7 +85,7 @@ func TestPodSettings(t *testing.T) {
 	var record podrecord.Record
 	noError(t, json.Unmarshal([]byte(stored.Data[podrecord.Key]), &record))
 	digest, _, _ := strings.Cut(w.onNode(t, 1, "sha256sum /opt/keys/a"), " ")
-	has("the record", fmt.Sprintln(record.Template.FeatureGates, len(record.Files), record.Files), "map[ContextualLogging:false] 4 ", "{worker-1 /opt/keys/a "+digest+"}")
+	has("the record", fmt.Sprintln(*record.Template.FeatureGates, len(record.Files), record.Files), "map[ContextualLogging:false] 4 ", "{worker-1 /opt/keys/a "+digest+"}")
 
 	w.runOn(t, 1, nodeimage.Workload, "true", corev1.PodSucceeded)
 	w.runOn(t, 1, strings.Replace(nodeimage.Workload, registry, "localhost:5001", 1), "true", corev1.PodSucceeded)
@@ -101,7 +101,7 @@ func TestPodSettingsThatANodeRefuses(t *testing.T) {
 			v1alpha1.PodTemplate{KubeadmPatches: "{kind: ClusterConfiguration, apiServer: {extraVolumes: [{name: a, hostPath: /etc/kubernetes/audit.yaml, mountPath: /a, pathType: File}]}}"},
 			"names /etc/kubernetes/audit.yaml, which does not exist as a File"},
 		"a value of containerd": {
-			v1alpha1.PodTemplate{ContainerdPatches: []string{"[plugins.'io.containerd.grpc.v1.cri']\nimage_pull_progress_timeout = 'soon'"}},
+			v1alpha1.PodTemplate{ContainerdPatches: &[]string{"[plugins.'io.containerd.grpc.v1.cri']\nimage_pull_progress_timeout = 'soon'"}},
 			"): containerd refuses template.pod.containerdPatches or files: invalid cri image config: invalid image pull progress timeout"},
 		"a flag of etcd": {
 			v1alpha1.PodTemplate{KubeadmPatches: "{kind: ClusterConfiguration, etcd: {local: {extraArgs: {no-such-flag: a}}}}"},

@@ -12,6 +12,7 @@ import (
 	"github.com/distribution/reference"
 	"github.com/pelletier/go-toml/v2"
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 	"sigs.k8s.io/kind/pkg/apis/config/v1alpha4"
 
 	"opdev.io/guestcluster/internal/base/podrecord"
@@ -188,7 +189,7 @@ func (c *Config) compareNetworks(actual settings, template v1alpha1.PodTemplate,
 func (c *Config) compareGates(actual settings, template v1alpha1.PodTemplate, found *Differences) {
 	for _, gate := range slices.Sorted(maps.Keys(c.FeatureGates)) {
 		wanted := strconv.FormatBool(c.FeatureGates[gate])
-		on, recorded := template.FeatureGates[gate]
+		on, recorded := ptr.Deref(template.FeatureGates, nil)[gate]
 		patched := actual.has(pathOf(clusterKind, "apiServer", "extraArgs", "feature-gates"), encode(gate+"="+wanted)) &&
 			actual.has(pathOf(kubeletKind, "featureGates", gate), json.RawMessage(wanted))
 		if set := recorded && on == c.FeatureGates[gate]; !set && !patched {
@@ -198,8 +199,8 @@ func (c *Config) compareGates(actual settings, template v1alpha1.PodTemplate, fo
 }
 
 func (c *Config) compareContainerd(cluster Cluster, template v1alpha1.PodTemplate, found *Differences) {
-	wanted, _ := containerdSettings(c.ContainerdPatches)        // Convert has read them
-	actual, _ := containerdSettings(template.ContainerdPatches) // and the pool these
+	wanted, _ := containerdSettings(c.ContainerdPatches)                        // Convert has read them
+	actual, _ := containerdSettings(ptr.Deref(template.ContainerdPatches, nil)) // and the pool these
 	for _, path := range wanted.paths() {
 		if cluster.Record == nil {
 			found.Add(ContainerdPatches, "%s cannot be compared: %s", display(path), unrecorded)

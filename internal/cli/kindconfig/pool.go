@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/distribution/reference"
+	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podjob"
@@ -74,16 +75,20 @@ func (c *Config) Pool(name string) *Pool {
 	p.setImage(nodes)
 	p.setSubnet(PodSubnet, c.PodSubnet, func(t *v1alpha1.PodTemplate) { t.PodCIDR = c.PodSubnet.String() })
 	p.setSubnet(ServiceSubnet, c.ServiceSubnet, func(t *v1alpha1.PodTemplate) { t.ServiceCIDR = c.ServiceSubnet.String() })
-	p.carry(FeatureGates, "featureGates", func(t *v1alpha1.PodTemplate) { t.FeatureGates = c.FeatureGates })
+	if len(c.FeatureGates) > 0 {
+		p.carry(FeatureGates, "featureGates", func(t *v1alpha1.PodTemplate) { t.FeatureGates = new(c.FeatureGates) })
+	}
 	for i, patch := range c.ContainerdPatches {
-		p.carry(ContainerdPatches, fmt.Sprintf("containerdConfigPatches[%d]", i), func(t *v1alpha1.PodTemplate) { t.ContainerdPatches = append(t.ContainerdPatches, patch) })
+		p.carry(ContainerdPatches, fmt.Sprintf("containerdConfigPatches[%d]", i), func(t *v1alpha1.PodTemplate) {
+			t.ContainerdPatches = new(append(ptr.Deref(t.ContainerdPatches, nil), patch))
+		})
 	}
 	p.addFiles(nodes)
 	p.addPatches(nodes)
 	p.addLabelsAndTaints(nodes)
 	p.noteMissingPaths(nodes)
 	p.Notes = append(p.Notes, podnode.Warnings(podjob.New(&v1alpha1.ClusterTemplate{Pod: &p.Template}))...)
-	slices.SortFunc(p.Template.Nodes, func(a, b v1alpha1.PodNode) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortFunc(ptr.Deref(p.Template.Nodes, nil), func(a, b v1alpha1.PodNode) int { return strings.Compare(a.Name, b.Name) })
 	for _, port := range c.Ports {
 		p.Notes = append(p.Notes, port.note())
 	}
@@ -128,11 +133,12 @@ func checkBounds(t *v1alpha1.PodTemplate) error {
 		what       string
 		size, most int
 	}
-	bounds := []bound{{"nodes with settings", len(t.Nodes), maxNodes}, {"feature gates", len(t.FeatureGates), maxGates}, {"containerd patches", len(t.ContainerdPatches), maxItems}}
-	for _, patch := range t.ContainerdPatches {
+	nodes, gates, patches := ptr.Deref(t.Nodes, nil), ptr.Deref(t.FeatureGates, nil), ptr.Deref(t.ContainerdPatches, nil)
+	bounds := []bound{{"nodes with settings", len(nodes), maxNodes}, {"feature gates", len(gates), maxGates}, {"containerd patches", len(patches), maxItems}}
+	for _, patch := range patches {
 		bounds = append(bounds, bound{"bytes in a containerd patch", len(patch), maxContainerdSize})
 	}
-	for _, n := range append([]v1alpha1.PodNode{{Files: t.Files, KubeadmPatches: t.KubeadmPatches}}, t.Nodes...) {
+	for _, n := range append([]v1alpha1.PodNode{{Files: ptr.Deref(t.Files, nil), KubeadmPatches: t.KubeadmPatches}}, nodes...) {
 		bounds = append(bounds, bound{"labels of a node", len(n.Labels), maxLabels}, bound{"taints of a node", len(n.Taints), maxItems},
 			bound{"files of a node", len(n.Files), maxItems}, bound{"bytes of kubeadm patches", len(n.KubeadmPatches), maxPatchesSize})
 		for _, f := range n.Files {
@@ -149,11 +155,12 @@ func checkBounds(t *v1alpha1.PodTemplate) error {
 
 // entry returns the settings of the node with an index, and adds them if needed.
 func entry(t *v1alpha1.PodTemplate, node int) *v1alpha1.PodNode {
-	i := slices.IndexFunc(t.Nodes, func(n v1alpha1.PodNode) bool { return n.Name == podnode.Name(node) })
+	nodes := ptr.Deref(t.Nodes, nil)
+	i := slices.IndexFunc(nodes, func(n v1alpha1.PodNode) bool { return n.Name == podnode.Name(node) })
 	if i < 0 {
-		i, t.Nodes = len(t.Nodes), append(t.Nodes, v1alpha1.PodNode{Name: podnode.Name(node)})
+		i, t.Nodes = len(nodes), new(append(nodes, v1alpha1.PodNode{Name: podnode.Name(node)}))
 	}
-	return &t.Nodes[i]
+	return &(*t.Nodes)[i]
 }
 
 func (p *Pool) setImage(nodes []Node) {
@@ -193,7 +200,10 @@ func (p *Pool) addFiles(nodes []Node) {
 			if slices.ContainsFunc(nodes, lacks) {
 				p.addFile(f, func(t *v1alpha1.PodTemplate) *[]v1alpha1.NodeFile { return &entry(t, i).Files })
 			} else if i == 0 {
-				p.addFile(f, func(t *v1alpha1.PodTemplate) *[]v1alpha1.NodeFile { return &t.Files })
+				p.addFile(f, func(t *v1alpha1.PodTemplate) *[]v1alpha1.NodeFile {
+					t.Files = new(ptr.Deref(t.Files, nil))
+					return t.Files
+				})
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/host/podjob"
 )
@@ -47,7 +48,7 @@ func ContainerdConfig(job *podjob.Job, current string) (string, error) {
 	if version < kindVersion {
 		return "", errors.New("containerdPatches: the image's /etc/containerd/config.toml is not of version 2 or later; use a kindest/node image")
 	}
-	patch, err := containerdPatch(job.Template.ContainerdPatches, version)
+	patch, err := containerdPatch(ptr.Deref(job.Template.ContainerdPatches, nil), version)
 	if err != nil {
 		return "", err
 	}

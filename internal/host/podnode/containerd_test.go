@@ -43,7 +43,7 @@ func TestContainerdConfig(t *testing.T) {
 		"mirrors work beside config_path": {oldConfig, []string{mirror, certsDir}, certsDir},
 		"TLS settings become files":       {oldConfig, []string{oldRegistry + ".configs.r]\ntls.insecure_skip_verify = true"}, certsDir},
 	} {
-		job := newJob(v1alpha1.PodTemplate{ContainerdPatches: tt.patches})
+		job := newJob(v1alpha1.PodTemplate{ContainerdPatches: &tt.patches})
 		job.RegistryHosts, _ = RegistryHosts(job)
 		text, err := ContainerdConfig(job, tt.image)
 		got, _ := parseTOML(text)
@@ -56,7 +56,7 @@ func TestContainerdConfig(t *testing.T) {
 
 func TestRegistryHosts(t *testing.T) {
 	const pull = "capabilities = [\"pull\", \"resolve\"]\n"
-	job := newJob(v1alpha1.PodTemplate{PlainHTTPRegistries: []string{"cache:5000"}, ContainerdPatches: []string{
+	job := newJob(v1alpha1.PodTemplate{PlainHTTPRegistries: &[]string{"cache:5000"}, ContainerdPatches: &[]string{
 		mirror, newImages + ".registry]\nmirrors.'*'.endpoint = ['lab/v2/all/']\nconfigs.lab.tls.insecure_skip_verify = true",
 	}})
 	job.Mirrors = []v1alpha1.ImageMirror{{Source: "docker.io", Mirrors: []v1alpha1.ImageLocation{"cache:5000/hub", "cache:50000"}}}
@@ -80,7 +80,7 @@ func FuzzAcceptedContainerdPatchesGiveTOML(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, patch string) {
-		job := newJob(v1alpha1.PodTemplate{PlainHTTPRegistries: []string{"r"}, ContainerdPatches: []string{patch}})
+		job := newJob(v1alpha1.PodTemplate{PlainHTTPRegistries: &[]string{"r"}, ContainerdPatches: &[]string{patch}})
 		if Validate(job) != nil {
 			return
 		}

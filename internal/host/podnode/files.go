@@ -8,6 +8,8 @@ import (
 	"strings"
 	"unicode"
 
+	"k8s.io/utils/ptr"
+
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -47,7 +49,7 @@ func (s Source) Field() string {
 
 // Sources returns all entries in the order in which they are written.
 func Sources(t *v1alpha1.PodTemplate) (sources []Source) {
-	for _, n := range append([]v1alpha1.PodNode{{Files: t.Files}}, t.Nodes...) {
+	for _, n := range append([]v1alpha1.PodNode{{Files: ptr.Deref(t.Files, nil)}}, ptr.Deref(t.Nodes, nil)...) {
 		for _, f := range n.Files {
 			sources = append(sources, Source{f, n.Name})
 		}

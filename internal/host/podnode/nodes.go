@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -35,7 +36,7 @@ func names(t *v1alpha1.PodTemplate) (all []string) {
 
 // setNodes gives a cluster the template's feature gates and the settings of its nodes.
 func setNodes(c *kubeadm.Cluster, t *v1alpha1.PodTemplate) error {
-	for _, gate := range slices.Sorted(maps.Keys(t.FeatureGates)) {
+	for _, gate := range slices.Sorted(maps.Keys(ptr.Deref(t.FeatureGates, nil))) {
 		if !gateName.MatchString(gate) {
 			return fmt.Errorf("featureGates: %.80q is not the name of a feature gate; write one such as DynamicResourceAllocation", gate)
 		}
@@ -43,12 +44,12 @@ func setNodes(c *kubeadm.Cluster, t *v1alpha1.PodTemplate) error {
 	if t.TaintControlPlane && t.Workers == 0 {
 		return errors.New("taintControlPlane leaves no node for pods; remove it, or set workers")
 	}
-	c.FeatureGates, c.TaintControlPlane = t.FeatureGates, t.TaintControlPlane
-	if len(t.Nodes) == 0 {
+	c.FeatureGates, c.TaintControlPlane = ptr.Deref(t.FeatureGates, nil), t.TaintControlPlane
+	if len(ptr.Deref(t.Nodes, nil)) == 0 {
 		return nil
 	}
 	all, listed := names(t), map[string]v1alpha1.PodNode{}
-	for _, n := range t.Nodes {
+	for _, n := range *t.Nodes {
 		if !slices.Contains(all, n.Name) {
 			return fmt.Errorf("nodes[%s] does not exist, because workers is %d; raise workers, or remove the entry", n.Name, t.Workers)
 		}

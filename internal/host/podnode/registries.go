@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/host/podjob"
@@ -55,7 +56,7 @@ func (t registryTLS) lines() (text string) {
 }
 
 func registriesOf(t *v1alpha1.PodTemplate) (s registrySettings, err error) {
-	patch, err := containerdPatch(t.ContainerdPatches, kindVersion)
+	patch, err := containerdPatch(ptr.Deref(t.ContainerdPatches, nil), kindVersion)
 	if err != nil {
 		return s, err
 	}
@@ -90,7 +91,7 @@ func endpointURL(t *v1alpha1.PodTemplate, endpoint string) (*url.URL, bool) {
 		host, _, _ := strings.Cut(endpoint, "/")
 		name, _, _ := strings.Cut(host, ":")
 		scheme := "https://"
-		if name == "localhost" || name == "127.0.0.1" || slices.Contains(t.PlainHTTPRegistries, host) {
+		if name == "localhost" || name == "127.0.0.1" || slices.Contains(ptr.Deref(t.PlainHTTPRegistries, nil), host) {
 			scheme = "http://"
 		}
 		endpoint = scheme + endpoint
@@ -117,7 +118,7 @@ func addRegistryHosts(files map[string]string, t *v1alpha1.PodTemplate) error {
 	if err != nil {
 		return err
 	}
-	for _, host := range t.PlainHTTPRegistries {
+	for _, host := range ptr.Deref(t.PlainHTTPRegistries, nil) {
 		if !isRegistry(host) {
 			return fmt.Errorf("plainHTTPRegistries: %.80q is not a registry; write HOST or HOST:PORT", host)
 		}
@@ -134,7 +135,7 @@ func addRegistryHosts(files map[string]string, t *v1alpha1.PodTemplate) error {
 			files[host] = lines + files[host]
 		}
 	}
-	for _, host := range slices.Compact(slices.Sorted(slices.Values(t.PlainHTTPRegistries))) {
+	for _, host := range slices.Compact(slices.Sorted(slices.Values(ptr.Deref(t.PlainHTTPRegistries, nil)))) {
 		files[host] = fmt.Sprintf("server = %q\n", "http://"+host) + files[host]
 	}
 	readsFiles := s.ConfigPath == "" || slices.ContainsFunc(strings.Split(s.ConfigPath, ":"), func(dir string) bool { return path.Clean(dir) == hostsDir })
@@ -167,7 +168,7 @@ func (s registrySettings) addMirrors(files map[string]string, t *v1alpha1.PodTem
 
 // RegistryURLs returns the addresses of plainHTTPRegistries and of the registries that the containerdPatches name.
 func RegistryURLs(t *v1alpha1.PodTemplate) (urls []string) {
-	for _, host := range t.PlainHTTPRegistries {
+	for _, host := range ptr.Deref(t.PlainHTTPRegistries, nil) {
 		urls = append(urls, "http://"+host)
 	}
 	s, _ := registriesOf(t) // an invalid template gets no nodes

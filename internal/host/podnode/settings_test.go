@@ -92,11 +92,11 @@ func TestEachWorkerGetsOnlyItsOwnPatches(t *testing.T) {
 	}
 	for seed := range uint64(30) {
 		random := rand.New(rand.NewPCG(seed, 0))
-		template := v1alpha1.PodTemplate{Workers: 4, KubeadmPatches: strings.Repeat(patch("v", "shared"), 1+random.IntN(4))}
+		template := v1alpha1.PodTemplate{Workers: 4, Nodes: &[]v1alpha1.PodNode{}, KubeadmPatches: strings.Repeat(patch("v", "shared"), 1+random.IntN(4))}
 		listed := random.Perm(4)[:random.IntN(5)]
 		for _, n := range listed {
 			name := Name(n + 1)
-			template.Nodes = append(template.Nodes, v1alpha1.PodNode{Name: name, KubeadmPatches: strings.Repeat(patch("node-labels", "zone="+name), 1+random.IntN(2))})
+			*template.Nodes = append(*template.Nodes, v1alpha1.PodNode{Name: name, KubeadmPatches: strings.Repeat(patch("node-labels", "zone="+name), 1+random.IntN(2))})
 		}
 		for n, got := range configurations(t, newJob(template))[1:] {
 			want := 0

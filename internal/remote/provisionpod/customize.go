@@ -7,6 +7,8 @@ import (
 	"errors"
 	"strconv"
 
+	"k8s.io/utils/ptr"
+
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/internal/remote/sshconn"
@@ -56,7 +58,7 @@ func reserve(defaults string, r podnode.Reservation) sshconn.Command {
 
 // containerdConfig returns the node's patched config.toml, or nothing without patches.
 func (n *node) containerdConfig(ctx context.Context) (string, error) {
-	if len(n.job.Template.ContainerdPatches) == 0 {
+	if len(ptr.Deref(n.job.Template.ContainerdPatches, nil)) == 0 {
 		return "", nil
 	}
 	current, err := n.Run(ctx, sshconn.Command{Name: "read containerd's configuration", Script: "cat /etc/containerd/config.toml"})

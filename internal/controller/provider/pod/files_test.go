@@ -97,7 +97,7 @@ func TestInputsChangeOnlyWithFiles(t *testing.T) {
 
 func TestNodesReachPlainHTTPRegistries(t *testing.T) {
 	i := instance()
-	i.Spec.Template.Pod.PlainHTTPRegistries = []string{"registry.example.org:5000", "cache.example.org"}
+	i.Spec.Template.Pod.PlainHTTPRegistries = &[]string{"registry.example.org:5000", "cache.example.org"}
 	for address, want := range map[string]bool{"10.0.0.1:5000": true, "10.0.0.1:80": true, "10.0.0.1:443": false} {
 		if reaches(isolation(i), address) != want {
 			t.Errorf("%s: want %t", address, want)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/controller/kit"
@@ -103,7 +104,7 @@ func (p *Provider) resolve(ctx context.Context, namespace string, t *v1alpha1.Cl
 		return nil, invalid("%v", err)
 	}
 	kubeadm := &v1alpha1.HostTemplate{ManifestsRef: t.Pod.ManifestsRef, KubeadmPatches: t.Pod.KubeadmPatches}
-	for _, node := range t.Pod.Nodes {
+	for _, node := range ptr.Deref(t.Pod.Nodes, nil) {
 		kubeadm.KubeadmPatches += "\n---\n" + node.KubeadmPatches
 	}
 	if t.Pod.CNI == v1alpha1.PodCNINone {

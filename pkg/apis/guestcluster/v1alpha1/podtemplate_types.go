@@ -2,6 +2,8 @@ package v1alpha1
 
 import "k8s.io/apimachinery/pkg/api/resource"
 
+// The lists and maps of PodTemplate are pointers, because Go programs may compare it with ==.
+
 // PodTemplate describes a kubeadm cluster whose nodes are privileged pods of the management cluster.
 type PodTemplate struct {
 	// Image of the nodes, such as docker.io/kindest/node:v1.35.0. It determines the version of Kubernetes, which must be 1.33 or later.
@@ -50,17 +52,17 @@ type PodTemplate struct {
 	// +listType=map
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=32
-	Nodes []PodNode `json:"nodes,omitempty"`
+	Nodes *[]PodNode `json:"nodes,omitempty"`
 	// Files are written to every node before kubeadm runs.
 	// +optional
 	// +listType=map
 	// +listMapKey=path
 	// +kubebuilder:validation:MaxItems=16
-	Files []NodeFile `json:"files,omitempty"`
+	Files *[]NodeFile `json:"files,omitempty"`
 	// FeatureGates are set for the API server, the controller manager, the scheduler, the kubelets and kube-proxy.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=64
-	FeatureGates map[string]bool `json:"featureGates,omitempty"`
+	FeatureGates *map[string]bool `json:"featureGates,omitempty"`
 	// TaintControlPlane keeps pods that do not tolerate node-role.kubernetes.io/control-plane off the control plane. It needs a worker.
 	// +optional
 	TaintControlPlane bool `json:"taintControlPlane,omitempty"`
@@ -69,14 +71,14 @@ type PodTemplate struct {
 	// +listType=atomic
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:MaxLength=8192
-	ContainerdPatches []string `json:"containerdPatches,omitempty"`
+	ContainerdPatches *[]string `json:"containerdPatches,omitempty"`
 	// PlainHTTPRegistries are the registries and mirrors, as HOST or HOST:PORT, that the nodes reach without TLS.
 	// +optional
 	// +listType=set
 	// +kubebuilder:validation:MaxItems=16
 	// +kubebuilder:validation:items:MaxLength=253
 	// +kubebuilder:validation:items:Pattern=`^[a-z0-9]([-.a-z0-9]*[a-z0-9])?(:[0-9]{1,5})?$`
-	PlainHTTPRegistries []string `json:"plainHTTPRegistries,omitempty"`
+	PlainHTTPRegistries *[]string `json:"plainHTTPRegistries,omitempty"`
 	// NetworkPolicies says whether the cluster enforces the NetworkPolicies that are created in it; default Ignore.
 	// +optional
 	NetworkPolicies PodNetworkPolicies `json:"networkPolicies,omitempty"`

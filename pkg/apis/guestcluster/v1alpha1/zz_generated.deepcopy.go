@@ -2092,34 +2092,54 @@ func (in *PodTemplate) DeepCopyInto(out *PodTemplate) {
 	}
 	if in.Nodes != nil {
 		in, out := &in.Nodes, &out.Nodes
-		*out = make([]PodNode, len(*in))
-		for i := range *in {
-			(*in)[i].DeepCopyInto(&(*out)[i])
+		*out = new([]PodNode)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make([]PodNode, len(*in))
+			for i := range *in {
+				(*in)[i].DeepCopyInto(&(*out)[i])
+			}
 		}
 	}
 	if in.Files != nil {
 		in, out := &in.Files, &out.Files
-		*out = make([]NodeFile, len(*in))
-		for i := range *in {
-			(*in)[i].DeepCopyInto(&(*out)[i])
+		*out = new([]NodeFile)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make([]NodeFile, len(*in))
+			for i := range *in {
+				(*in)[i].DeepCopyInto(&(*out)[i])
+			}
 		}
 	}
 	if in.FeatureGates != nil {
 		in, out := &in.FeatureGates, &out.FeatureGates
-		*out = make(map[string]bool, len(*in))
-		for key, val := range *in {
-			(*out)[key] = val
+		*out = new(map[string]bool)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make(map[string]bool, len(*in))
+			for key, val := range *in {
+				(*out)[key] = val
+			}
 		}
 	}
 	if in.ContainerdPatches != nil {
 		in, out := &in.ContainerdPatches, &out.ContainerdPatches
-		*out = make([]string, len(*in))
-		copy(*out, *in)
+		*out = new([]string)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make([]string, len(*in))
+			copy(*out, *in)
+		}
 	}
 	if in.PlainHTTPRegistries != nil {
 		in, out := &in.PlainHTTPRegistries, &out.PlainHTTPRegistries
-		*out = make([]string, len(*in))
-		copy(*out, *in)
+		*out = new([]string)
+		if **in != nil {
+			in, out := *in, *out
+			*out = make([]string, len(*in))
+			copy(*out, *in)
+		}
 	}
 	if in.CPURequest != nil {
 		in, out := &in.CPURequest, &out.CPURequest
