@@ -26,11 +26,11 @@ func newAcquireCommand(o *options) *cobra.Command {
 
 The lease lasts until it is released or its ttl is over. If acquire fails or is
 interrupted, it releases the lease. For a single command, prefer run.`,
-		Example: `  # Keep a cluster for two days
-  kubectl guestcluster acquire --pool clusters/crc-pool --name dev --ttl 2d --file dev.kubeconfig
+		Example: `  # Keep a cluster for eight hours
+  kubectl guestcluster acquire -n ci --pool clusters/crc-pool --name dev --ttl 8h --file dev.kubeconfig
 
   # In a script
-  lease=$(kubectl guestcluster acquire --pool clusters/crc-pool --ttl 1h)`,
+  lease=$(kubectl guestcluster acquire -n ci --pool clusters/crc-pool --ttl 1h)`,
 		Args: func(command *cobra.Command, args []string) error {
 			if len(args) > 0 {
 				return usageError(command, fmt.Errorf("unexpected argument %q: name the pool with --pool and the lease with --name", args[0]))

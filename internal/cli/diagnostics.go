@@ -30,7 +30,7 @@ types pod and host, also save the logs of each node's kubelet and containerd.
 
 The cluster's Secrets are not read. A broken cluster gives a partial result, and
 summary.txt says what is missing. The lease is not changed.`,
-		Example:           "  kubectl guestcluster diagnostics dev --dir artifacts --timeout 30s",
+		Example:           "  kubectl guestcluster diagnostics dev -n ci --dir artifacts --timeout 30s",
 		Args:              oneLease,
 		ValidArgsFunction: firstArgument(o.completeNames("clusterleases")),
 		RunE: func(command *cobra.Command, args []string) error {

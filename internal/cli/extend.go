@@ -22,11 +22,11 @@ func newExtendCommand(o *options) *cobra.Command {
 
 If the pool's maxTTL or maxHold allows only a part of the time, extend warns. If it
 allows none, extend fails.`,
-		Example: `  # Four more hours
-  kubectl guestcluster extend dev --by 4h
+		Example: `  # Two more hours
+  kubectl guestcluster extend dev -n ci --by 2h
 
-  # Three days in all, counted from the binding
-  kubectl guestcluster extend dev --ttl 3d`,
+  # Eight hours in all, counted from the binding
+  kubectl guestcluster extend dev -n ci --ttl 8h`,
 		Args:              oneLease,
 		ValidArgsFunction: firstArgument(o.completeNames("clusterleases")),
 		RunE: func(command *cobra.Command, args []string) error {

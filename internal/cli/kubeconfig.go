@@ -30,11 +30,11 @@ func newKubeconfigCommand(o *options) *cobra.Command {
 
 --file creates a file with mode 0600. It replaces only an empty file, or one that
 this plugin wrote and that has not changed since.`,
-		Example: `  kubectl guestcluster kubeconfig dev --file dev.kubeconfig
+		Example: `  kubectl guestcluster kubeconfig dev -n ci --file dev.kubeconfig
   kubectl --kubeconfig dev.kubeconfig get nodes
 
   # The password for the OpenShift console and oc login
-  kubectl guestcluster kubeconfig dev --kubeadmin-password`,
+  kubectl guestcluster kubeconfig dev -n ci --kubeadmin-password`,
 		Args:              oneLease,
 		ValidArgsFunction: firstArgument(o.completeNames("clusterleases")),
 		RunE: func(command *cobra.Command, args []string) error {

@@ -33,10 +33,10 @@ func newReleaseCommand(o *options) *cobra.Command {
 
 Releasing an ended lease succeeds. An unreachable API server is retried for three
 minutes. Diagnostics that fail or are interrupted do not prevent the release.`,
-		Example: `  kubectl guestcluster release dev
+		Example: `  kubectl guestcluster release dev -n ci
 
   # In a job's clean-up step
-  kubectl guestcluster release "job-$CI_JOB_ID" --ignore-not-found --diagnostics artifacts`,
+  kubectl guestcluster release "job-$CI_JOB_ID" -n ci --ignore-not-found --diagnostics artifacts`,
 		ValidArgsFunction: o.completeNames("clusterleases"),
 		RunE: func(command *cobra.Command, args []string) error {
 			switch {

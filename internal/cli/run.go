@@ -40,23 +40,23 @@ The exit status is the command's, or:
   127    the command was not found
   128+N  signal N ended the command or the wait for a cluster`
 
-const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace clusters
-  kubectl guestcluster run --pool clusters/crc-pool -- make e2e
+const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace clusters, with the lease in namespace ci
+  kubectl guestcluster run -n ci --pool clusters/crc-pool -- make e2e
 
-  # Run them on a cluster of any pool in that namespace that has the label tier=small
-  kubectl guestcluster run --selector tier=small --pool-namespace clusters -- make e2e
+  # Run them on a cluster of any pool in namespace clusters that has the label tier=small
+  kubectl guestcluster run -n ci --selector tier=small --pool-namespace clusters -- make e2e
 
   # Save events and logs, and keep the cluster for two hours if the tests fail
-  kubectl guestcluster run --pool clusters/crc-pool --diagnostics artifacts --hold-on-failure 2h -- make e2e
+  kubectl guestcluster run -n ci --pool clusters/crc-pool --diagnostics artifacts --hold-on-failure 2h -- make e2e
 
   # Test an image that you have just built
-  kubectl guestcluster run --pool pod-clusters/pod-pool --load app.tar -- make e2e
+  kubectl guestcluster run -n ci --pool pod-clusters/pod-pool --load app.tar -- make e2e
 
   # Run a suite that was written for kind
-  kubectl guestcluster run --pool pod-clusters/pod-pool --kind -- make test-e2e
+  kubectl guestcluster run -n ci --pool pod-clusters/pod-pool --kind -- make test-e2e
 
   # Open a shell; leaving it releases the cluster
-  kubectl guestcluster run --pool clusters/crc-pool -- bash`
+  kubectl guestcluster run -n ci --pool clusters/crc-pool -- bash`
 
 // runner is one invocation of run.
 type runner struct {
