@@ -30,7 +30,7 @@ type Settings struct {
 	// AlwaysAllowed extends the SourceRanges of every Target that has some.
 	AlwaysAllowed []string
 	// Dial replaces the default dialer of probes if it is set.
-	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	Dial dialFunc
 
 	store *config.Store
 }
@@ -43,19 +43,24 @@ func (s Settings) Current() Settings {
 	return s
 }
 
-type settingsKey struct{}
+type dialKey struct{}
+
+type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
 // WithSettings adds the settings to a context.
 func WithSettings(ctx context.Context, s Settings) context.Context {
 	ctx = config.WithRouteFlags(ctx, settings.Values{IngressDomain: s.IngressDomain, RouteLabels: s.RouteLabels, RouteSourceRanges: s.AlwaysAllowed})
-	return context.WithValue(ctx, settingsKey{}, s)
+	return context.WithValue(ctx, dialKey{}, s.Dial)
 }
 
 // SettingsFrom returns the settings of a context, or the defaults.
 func SettingsFrom(ctx context.Context) Settings {
-	s, _ := ctx.Value(settingsKey{}).(Settings)
-	s.store = config.From(ctx)
-	return s
+	flags := config.RouteFlags(ctx)
+	dial, _ := ctx.Value(dialKey{}).(dialFunc)
+	return Settings{
+		IngressDomain: flags.IngressDomain, RouteLabels: flags.RouteLabels, AlwaysAllowed: flags.RouteSourceRanges,
+		Dial: dial, store: config.From(ctx),
+	}
 }
 
 // Client holds what the Targets of a controller share.
