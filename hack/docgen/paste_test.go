@@ -44,12 +44,11 @@ func paste(t *testing.T, block, failing string) (calls []string) {
 // kindBlock returns the README's commands for kind.
 func kindBlock(t *testing.T) string {
 	t.Helper()
-	_, section, _ := strings.Cut(readFiles(t, ".md", "README.md")["README.md"], "\n## Install\n")
-	block := shellBlock.FindStringSubmatch(section)
-	if block == nil {
-		t.Fatal("README.md has no commands under Install")
+	block, err := exec.Command("../ci/doc-block.sh", "../../README.md", "Install").CombinedOutput()
+	if err != nil {
+		t.Fatalf("%v: %s", err, block)
 	}
-	return block[1]
+	return string(block)
 }
 
 func TestKindBlockTouchesNoOtherCluster(t *testing.T) {
