@@ -6,8 +6,12 @@ dir=$run_dir/$name.unit
 umask 077
 
 attached=false
-while [[ -d $dir && $(systemctl show --value -p ActiveState "$unit") == *activating ]]; do
-  attached=true
+while [[ -d $dir ]]; do
+  case $(systemctl show --value -p ActiveState "$unit") in
+  activating) attached=true ;;
+  deactivating) ;; # A command that finds the unit stopping acts as one that comes after its end.
+  *) break ;;
+  esac
   sleep 0.5
 done
 
