@@ -26,8 +26,8 @@ func newAcquireCommand(o *options) *cobra.Command {
 
 The lease lasts until it is released or its ttl is over. If acquire fails or is
 interrupted, it releases the lease. For a single command, prefer run.`,
-		Example: `  # Keep a cluster for eight hours
-  kubectl guestcluster acquire -n ci --pool clusters/crc-pool --name dev --ttl 8h --file dev.kubeconfig
+		Example: `  # Keep a cluster for three hours
+  kubectl guestcluster acquire -n ci --pool clusters/crc-pool --name dev --ttl 3h --file dev.kubeconfig
 
   # In a script
   lease=$(kubectl guestcluster acquire -n ci --pool clusters/crc-pool --ttl 1h)`,
