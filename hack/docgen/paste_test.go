@@ -44,7 +44,7 @@ func paste(t *testing.T, block, failing string) (calls []string) {
 // kindBlock returns the README's commands for kind.
 func kindBlock(t *testing.T) string {
 	t.Helper()
-	block, err := exec.Command("../ci/doc-block.sh", "../../README.md", "Install").CombinedOutput()
+	block, err := exec.Command("bash", "../ci/doc-block.sh", "../../README.md", "Install").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v: %s", err, block)
 	}
