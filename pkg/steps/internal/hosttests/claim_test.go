@@ -122,6 +122,26 @@ func TestUnitResumes(t *testing.T) {
 	}
 }
 
+// The packages of systemd and libc run daemon-reexec, which closes the connection of systemd-run.
+func TestUnitSurvivesAnUpgradeOfSystemd(t *testing.T) {
+	w := newWorld(t, 31)
+	_, host := w.claim(0, "")
+	out, err := host.Unit(w.ctx, "upgrade", sshconn.Command{Script: "systemctl daemon-reexec; sleep 3; printf upgraded"})
+	if err != nil || out != "upgraded" {
+		t.Errorf("got %q and %v, want the unit's output", out, err)
+	}
+}
+
+// systemd's default would wait for 90 s, by when a step has no time left to report the output.
+func TestUnitThatIgnoresSIGTERMEndsSoonAfterItsLimit(t *testing.T) {
+	w := newWorld(t, 31)
+	_, host := w.claim(0, "")
+	_, err := host.Unit(w.ctx, "stubborn", sshconn.Command{Script: "trap '' TERM; echo still waiting >&2; sleep 80", Timeout: 2 * time.Second})
+	if exit, ok := errors.AsType[*sshconn.ExitError](err); !ok || !strings.Contains(exit.Stderr, "still waiting") {
+		t.Errorf("got %v, want the unit's output", err)
+	}
+}
+
 func TestHostileTextStaysData(t *testing.T) {
 	w := newWorld(t, 31)
 	const text = "-x $(touch executed) `touch executed` ]'\"; touch executed #\n* \\040 %s \xff"

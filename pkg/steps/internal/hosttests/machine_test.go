@@ -170,7 +170,7 @@ func TestMachineFailures(t *testing.T) {
 	})
 	w.run("stopped unit", func(*testing.T) {
 		c := newCluster(w)
-		// The unit is still stopping when the step asks for its report.
+		// The unit takes seconds to stop, and its name is taken until then.
 		done := c.bootstrap(c.ctx, "#cloud-config\nruncmd: [trap '' TERM, echo still waiting, touch /run/waiting, sleep 8]")
 		c.await(0, "[[ -e /run/waiting ]]")
 		c.sh(0, "systemctl stop guestcluster-cloud-config")
