@@ -153,12 +153,17 @@ type policyGuest struct {
 	log, kernel string
 	// rulesAfter is when the rules of node b appear.
 	rulesAfter time.Duration
+	// needsEvent keeps them away until the trial policy changes.
+	needsEvent bool
 	deleted    string
 }
 
 func (g *policyGuest) RoundTrip(r *http.Request) (*http.Response, error) {
 	if r.Method == http.MethodDelete {
 		g.deleted = r.URL.Path
+	}
+	if r.Method == http.MethodPatch && r.URL.Path == trialPolicyPath {
+		g.needsEvent = false
 	}
 	if g.log == "" || !strings.HasSuffix(r.URL.Path, "/log") {
 		return g.guest.RoundTrip(r)
@@ -172,7 +177,7 @@ func (g *policyGuest) onB(_ context.Context, c sshconn.Command) (string, error) 
 	switch {
 	case c.Script == policyKernelScript && g.kernel != "":
 		return "", &sshconn.ExitError{Name: c.Name, Code: exitUnsuitable, Stderr: g.kernel}
-	case c.Script == policyRulesScript && time.Since(g.began) < g.rulesAfter:
+	case c.Script == policyRulesScript && (g.needsEvent || time.Since(g.began) < g.rulesAfter):
 		time.Sleep(3 * time.Second)
 		return "", nil
 	}
@@ -190,7 +195,7 @@ func TestClusterIsReadyOnlyIfEveryNodeEnforcesPolicies(t *testing.T) {
 		want string
 	}{
 		"a slow pull":     {policyGuest: policyGuest{guest: only(waitingPod("kube-router", "ContainerCreating", "")), rulesAfter: 3 * time.Minute}},
-		"one sync failed": {policyGuest: policyGuest{guest: only(runningPod("kube-router")), log: aborted, rulesAfter: 10 * time.Second}},
+		"one sync failed": {policyGuest: policyGuest{guest: only(runningPod("kube-router")), log: aborted, rulesAfter: 10 * time.Second, needsEvent: true}},
 		"no physdev":      {policyGuest{kernel: "install the module xt_physdev"}, step.ExitUser, "is Enforce, but install the module xt_physdev"},
 		"no ipset":        {policyGuest{guest: only(runningPod("kube-router")), log: aborted, rulesAfter: never}, step.ExitUser, "xt_set: Failed to sync network policy chains: set type not supported"},
 		"it crashes":      {policyGuest{guest: guest{pods: crashingFor(podGroup{labels: "k8s-app=kube-router"})}, rulesAfter: never}, step.ExitInfra, "keeps exiting"},

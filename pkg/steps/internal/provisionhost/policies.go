@@ -8,8 +8,10 @@ import (
 	"net"
 	"strconv"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/bootstrap"
@@ -19,7 +21,10 @@ import (
 )
 
 // trialPolicy is the NetworkPolicy of manifests/kube-router.yaml, whose rules prove that a node's controller works.
-const trialPolicy = "guestcluster-trial"
+const (
+	trialPolicy     = "guestcluster-trial"
+	trialPolicyPath = "/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies/" + trialPolicy
+)
 
 var (
 	//go:embed manifests/kube-router.yaml
@@ -61,7 +66,7 @@ func (p *imageProvisioner) waitForPolicies(ctx context.Context) error {
 	}
 	p.report("all nodes enforce NetworkPolicies")
 	return p.poll(ctx, func(ctx context.Context) error {
-		return p.api.delete(ctx, "/apis/networking.k8s.io/v1/namespaces/kube-system/networkpolicies/"+trialPolicy)
+		return p.api.delete(ctx, trialPolicyPath)
 	})
 }
 
@@ -83,8 +88,18 @@ func (p *imageProvisioner) waitForPolicyRules(ctx context.Context, n *node) erro
 		if err != nil || rules != "" {
 			return afterReconnect(ctx, err)
 		}
-		return failing.judge(p.explainNoRules(ctx, controller), errPolicySync)
+		cause := p.explainNoRules(ctx, controller)
+		if errors.Is(cause, errPolicySync) {
+			p.requestPolicySync(ctx)
+		}
+		return failing.judge(cause, errPolicySync)
 	})
+}
+
+// requestPolicySync changes the trial policy, because kube-router repeats a failed sync only after an event, or after five minutes.
+func (p *imageProvisioner) requestPolicySync(ctx context.Context) {
+	patch := fmt.Appendf(nil, `{"metadata":{"annotations":{"sync-requested":%q}}}`, p.clock.Now().Format(time.RFC3339))
+	p.api.Patch(types.MergePatchType).AbsPath(trialPolicyPath).Body(patch).Do(ctx) // the next try repeats a request that has failed
 }
 
 // explainNoRules quotes the error with which a running controller has given up, if its log has one.
