@@ -29,6 +29,9 @@ interrupted, it releases the lease. For a single command, prefer run.`,
 		Example: `  # Keep a cluster for three hours
   kubectl guestcluster acquire -n ci --pool clusters/crc-pool --name dev --ttl 3h --file dev.kubeconfig
 
+  # A Kubernetes cluster, for load and node-exec
+  kubectl guestcluster acquire -n ci --pool pod-clusters/pod-pool --name pods --ttl 1h
+
   # In a script
   lease=$(kubectl guestcluster acquire -n ci --pool clusters/crc-pool --ttl 1h)`,
 		Args: func(command *cobra.Command, args []string) error {

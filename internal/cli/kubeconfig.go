@@ -30,7 +30,8 @@ func newKubeconfigCommand(o *options) *cobra.Command {
 
 --file creates a file with mode 0600. It replaces only an empty file, or one that
 this plugin wrote and that has not changed since.`,
-		Example: `  kubectl guestcluster kubeconfig dev -n ci --file dev.kubeconfig
+		Example: `  # If the cluster has only an internal address, this prints how to forward a port
+  kubectl guestcluster kubeconfig dev -n ci --file dev.kubeconfig
   kubectl --kubeconfig dev.kubeconfig get nodes
 
   # The password for the OpenShift console and oc login

@@ -27,10 +27,10 @@ Layers that a node has are not sent. A pod pulls the tag latest again unless it
 sets imagePullPolicy, so prefer another tag.`
 
 const loadExamples = `  # An image of your Docker
-  kubectl guestcluster load dev docker-daemon:app:dev -n ci
+  kubectl guestcluster load pods docker-daemon:app:dev -n ci
 
   # An archive without a name, and an image of a private registry
-  kubectl guestcluster load dev app:dev=image.tar.gz registry.example.com/team/db:1.4 -n ci`
+  kubectl guestcluster load pods app:dev=image.tar.gz registry.example.com/team/db:1.4 -n ci`
 
 func newLoadCommand(o *options) *cobra.Command {
 	sources := imageload.Sources{Engine: imageload.EngineFallback}

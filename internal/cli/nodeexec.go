@@ -33,14 +33,14 @@ The exit status is the command's, or:
   127    the command was not found
   128+N  signal N ended the command or the wait for the node`
 
-const nodeExecExamples = `  # Restart containerd on a node of the lease dev
-  kubectl guestcluster node-exec --lease dev worker-1 systemctl restart containerd
+const nodeExecExamples = `  # Restart containerd on a node of the lease pods
+  kubectl guestcluster node-exec --lease ci/pods worker-1 systemctl restart containerd
 
   # Inside run: write a file, with kind's name of the node
   kubectl guestcluster node-exec -i kind-control-plane cp /dev/stdin /etc/example.conf <example.conf
 
   # Open a shell
-  kubectl guestcluster node-exec --lease dev -it control-plane bash`
+  kubectl guestcluster node-exec --lease ci/pods -it control-plane bash`
 
 const nodeExecGrace = 10 * time.Second
 
