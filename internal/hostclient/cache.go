@@ -15,10 +15,10 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
 
+	"opdev.io/guestcluster/internal/base/managedfields"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/injection/client"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/index"
 )
 
 // Client is the API with shared informers. Cached objects must not be changed.
@@ -47,7 +47,7 @@ func init() {
 		informer := func(resource string, example runtime.Object, indexers cache.Indexers) cache.SharedIndexInformer {
 			source := cache.NewListWatchFromClient(c.rest, resource, injection.GetNamespaceScope(ctx), fields.Everything())
 			created := cache.NewSharedIndexInformer(source, example, controller.GetResyncPeriod(ctx), indexers)
-			_ = created.SetTransform(index.WithoutManagedFields) // fails only after the start
+			_ = created.SetTransform(managedfields.Drop) // fails only after the start
 			return created
 		}
 		c.HostInformer = informer("hosts", &v1alpha1.Host{}, cache.Indexers{hostIndex: hostKeys})

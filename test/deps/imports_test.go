@@ -92,7 +92,7 @@ var mayImport = map[string][]string{
 	"internal/decision":        baseLayer,
 	"internal/diagnostics":     baseLayer,
 	"internal/host":            hostLayer,
-	"internal/hostclient":      slices.Concat(baseLayer, []string{"internal/decision", "pkg/client", "pkg/plan", "pkg/reconciler/index"}),
+	"internal/hostclient":      slices.Concat(baseLayer, []string{"internal/decision", "pkg/client", "pkg/plan"}),
 	"internal/imageload":       baseLayer,
 	"internal/inputs":          inputsLayer,
 	"internal/version":         nil,
