@@ -17,6 +17,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/optin"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -46,11 +47,13 @@ type checker struct {
 	controllerErr error
 	// controllerLacks is set once a review has not confirmed a permission of the controller.
 	controllerLacks bool
+	// runAccount is the ServiceAccount of the namespace's PipelineRuns.
+	runAccount string
 }
 
 // Run returns an error only if the cluster does not answer.
 func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interface, request Request) (*Report, error) {
-	c := &checker{Report: Report{Namespace: request.Namespace}, client: reviews.RESTClient(), reviews: reviews}
+	c := &checker{Report: Report{Namespace: request.Namespace}, client: reviews.RESTClient(), reviews: reviews, runAccount: optin.PipelineAccount}
 	if err := c.kubernetes(ctx); err != nil {
 		return nil, err
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 
+	rbacv1 "k8s.io/api/rbac/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
@@ -31,9 +32,7 @@ func (c *checker) ciNamespace(ctx context.Context, use usage) {
 		lease = append(lease, c.to(verb, kubeapi.Leases))
 	}
 	if tasksWanted {
-		allowed, err = c.accountCan(ctx, c.Namespace, optin.PipelineAccount, append(lease, c.to("delete", kubeapi.Leases))...)
-		err = cmp.Or(c.exists(ctx, kubeapi.ServiceAccounts, c.Namespace, optin.PipelineAccount), err)
-		c.recommend("ServiceAccount "+optin.PipelineAccount, allowed, err, "it does not exist or cannot manage leases", fix)
+		c.findRunAccount(ctx, append(lease, c.to("delete", kubeapi.Leases)), fix)
 	}
 
 	allowed, err = c.userCan(ctx, append(lease, c.to("get", kubeapi.Secrets))...)
@@ -51,6 +50,27 @@ func (c *checker) ciNamespace(ctx context.Context, use usage) {
 	if use.nodePods {
 		c.add(Warn, "CI apart from node pods", optin.SharedNodePods+"; lease from another namespace", ciElsewhere)
 	}
+}
+
+// findRunAccount looks for a ServiceAccount whose PipelineRuns can lease. Without one, it reports the one that init creates.
+func (c *checker) findRunAccount(ctx context.Context, needed []permission, fix string) {
+	canLease := func(account string) (bool, error) {
+		allowed, err := c.accountCan(ctx, c.Namespace, account, needed...)
+		return allowed, cmp.Or(c.exists(ctx, kubeapi.ServiceAccounts, c.Namespace, account), err)
+	}
+	allowed, err := canLease(optin.PipelineAccount)
+	if err != nil || !allowed {
+		// A binding that cannot be read names no account.
+		binding, _ := kubeapi.Get[rbacv1.RoleBinding](ctx, c.client, kubeapi.RoleBindings, c.Namespace, optin.LesseeRole)
+		for _, account := range optin.OwnRunAccounts(binding) {
+			if allowed, err := canLease(account); allowed && err == nil {
+				c.runAccount = account
+				c.add(Pass, "ServiceAccount "+account, "", "")
+				return
+			}
+		}
+	}
+	c.recommend("ServiceAccount "+optin.PipelineAccount, allowed, err, "it does not exist or cannot manage leases", fix)
 }
 
 // unsafeForCI reports whether a Task in the namespace could become root on hosts or nodes.

@@ -134,7 +134,7 @@ func (c *checker) taskPod(ctx context.Context, name string, limits limitrange.Se
 	}
 	step := installed.Spec.Steps[0]
 	pod := stepPod(step.Image, step.ComputeResources, nil)
-	pod.Spec.ServiceAccountName = optin.PipelineAccount
+	pod.Spec.ServiceAccountName = c.runAccount
 	refusal, title := c.dryRun(ctx, pod), "Pod of Task "+name
 	if fitted := optin.FitStep(step.ComputeResources, limits); refusal != nil && !equality.Semantic.DeepEqual(fitted, step.ComputeResources) {
 		c.judgePod(title, refusal, Fail, "its size does not fit the LimitRanges", "kubectl guestcluster init --ci "+c.Namespace)

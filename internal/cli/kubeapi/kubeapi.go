@@ -81,6 +81,13 @@ func List[T any](ctx context.Context, c rest.Interface, resource schema.GroupVer
 	return Decode[Collection[T]](ctx, Request(c, resource, namespace).Param("labelSelector", selector), what)
 }
 
+// ListMetadata is List without the objects' content, which for Secrets is credentials.
+func ListMetadata(ctx context.Context, c rest.Interface, resource schema.GroupVersionResource, namespace, selector string) (*Collection[metav1.PartialObjectMetadata], error) {
+	const onlyMetadata = runtime.ContentTypeJSON + ";as=PartialObjectMetadataList;g=meta.k8s.io;v=v1"
+	request := Request(c, resource, namespace).Param("labelSelector", selector).SetHeader("Accept", onlyMetadata)
+	return Decode[Collection[metav1.PartialObjectMetadata]](ctx, request, "list "+resource.Resource+" in "+Scope(namespace))
+}
+
 // Scope names a namespace in a message.
 func Scope(namespace string) string {
 	if namespace == "" {

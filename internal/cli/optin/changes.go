@@ -1,6 +1,7 @@
 package optin
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -64,6 +65,21 @@ func ciChanges(namespace string) []change {
 		bind(namespace, LesseeRole, namespace, PipelineAccount, externalAccount),
 		bind(namespace, "guestcluster-lessee-kubeconfig", namespace, externalAccount),
 	}
+}
+
+// OwnRunAccounts returns the ServiceAccounts that a binding of LesseeRole names in place of PipelineAccount.
+// The account for external CI runs no PipelineRuns.
+func OwnRunAccounts(binding *rbacv1.RoleBinding) (accounts []string) {
+	for _, subject := range binding.Subjects {
+		local := subject.Kind == rbacv1.ServiceAccountKind && cmp.Or(subject.Namespace, binding.Namespace) == binding.Namespace
+		if local && subject.Name != externalAccount {
+			accounts = append(accounts, subject.Name)
+		}
+	}
+	if slices.Contains(accounts, PipelineAccount) {
+		return nil
+	}
+	return accounts
 }
 
 // bind adds ServiceAccounts to the RoleBinding that has the ClusterRole's name.

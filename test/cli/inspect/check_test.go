@@ -25,6 +25,13 @@ func (f *fixture) result(flags, name string) check.Result {
 	return check.Result{}
 }
 
+// report returns the text of check, whatever its exit status.
+func (f *fixture) report(flags string) string {
+	f.Helper()
+	report := decode[check.Report](f, "check "+flags)
+	return report.Text()
+}
+
 // repair requires a check to have a status, runs its fix with the placeholders replaced, and requires that the complaint ends.
 func (f *fixture) repair(flags, name string, status check.Status, placeholders ...string) {
 	f.Helper()
