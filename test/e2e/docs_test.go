@@ -15,26 +15,15 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/test/internal/manual"
 )
 
-// leaseDocs returns the first YAML block and the commands of a section of
-// docs/use/tekton.md. Only the names of the namespace and the pool are replaced.
-func leaseDocs(t *testing.T, heading, ns string) (manifest, script string) {
+// leaseDocs joins the blocks of one language in a section of docs/use/tekton.md.
+// Only the names of the namespace and the pool are replaced.
+func leaseDocs(t *testing.T, heading, language, ns string) string {
 	t.Helper()
-	page, err := os.ReadFile(filepath.Join(rig.Root, "docs", "use", "tekton.md"))
-	noError(t, err)
-	_, section, found := strings.Cut(string(page), "\n## "+heading+"\n")
-	if !found {
-		t.Fatalf("docs/use/tekton.md has no section %q", heading)
-	}
-	section, _, _ = strings.Cut(section, "\n## ")
-	section = regexp.MustCompile(` ci\b`).ReplaceAllString(strings.ReplaceAll(section, "crc-pool", poolName), " "+ns)
-	_, rest, _ := strings.Cut(section, "```yaml\n")
-	manifest, _, _ = strings.Cut(rest, "```")
-	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
-		script += block[1]
-	}
-	return manifest, script
+	text := strings.Join(manual.Blocks(t, filepath.Join(rig.Root, "docs", "use", "tekton.md"), heading, language), "")
+	return regexp.MustCompile(` ci\b`).ReplaceAllString(strings.ReplaceAll(text, "crc-pool", poolName), " "+ns)
 }
 
 func runScript(t *testing.T, dir, script string) {
@@ -51,7 +40,7 @@ func documentedNamespace(t *testing.T) string {
 	ns, err := namespaces.Create(t.Context(), &corev1.Namespace{ObjectMeta: meta}, metav1.CreateOptions{})
 	noError(t, err)
 	t.Cleanup(func() { noError(t, namespaces.Delete(context.Background(), ns.Name, metav1.DeleteOptions{})) })
-	_, script := leaseDocs(t, "Prepare a CI namespace", ns.Name)
+	script := leaseDocs(t, "Prepare a CI namespace", "sh", ns.Name)
 	bin := t.TempDir()
 	if out, err := exec.CommandContext(t.Context(), "go", "build", "-C", rig.Root, "-o", bin, "./cmd/kubectl-guestcluster").CombinedOutput(); err != nil {
 		t.Fatalf("build the plugin: %v\n%s", err, out)
@@ -63,7 +52,8 @@ func documentedNamespace(t *testing.T) string {
 func documentedPipelineRuns(t *testing.T) {
 	t.Parallel()
 	ns := documentedNamespace(t)
-	manifest, script := leaseDocs(t, "Lease from a pipeline", ns)
+	const heading = "Lease from a pipeline"
+	manifest, script := leaseDocs(t, heading, "yaml", ns), leaseDocs(t, heading, "sh", ns)
 	dir := t.TempDir()
 	noError(t, os.WriteFile(filepath.Join(dir, "pipelinerun.yaml"), []byte(manifest), 0o600))
 	runScript(t, dir, strings.Replace(script, "--timeout=1h", "--timeout=6m", 1))
@@ -76,7 +66,8 @@ func documentedPipelineRuns(t *testing.T) {
 func documentedLeaseWorks(t *testing.T) {
 	t.Parallel()
 	ns := documentedNamespace(t)
-	manifest, script := leaseDocs(t, "Lease with kubectl", ns)
+	const heading = "Lease with kubectl"
+	manifest, script := leaseDocs(t, heading, "yaml", ns), leaseDocs(t, heading, "sh", ns)
 	dir := t.TempDir()
 	noError(t, os.WriteFile(filepath.Join(dir, "lease.yaml"), []byte(manifest), 0o600))
 	runScript(t, dir, script+"test -s kubeconfig")

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"opdev.io/guestcluster/test/internal/manual"
 	"opdev.io/guestcluster/test/internal/server"
 	"opdev.io/guestcluster/test/rigtest"
 )
@@ -85,19 +86,9 @@ func (u user) doc(page, heading string) []string {
 	return docBlocks(u.t, page, heading)
 }
 
-func docBlocks(t *testing.T, page, heading string) (blocks []string) {
+func docBlocks(t *testing.T, page, heading string) []string {
 	t.Helper()
-	text, err := os.ReadFile(filepath.Join(server.Root(), "docs", page+".md"))
-	must(t, err)
-	_, section, _ := strings.Cut(string(text), "\n## "+heading+"\n")
-	section, _, _ = strings.Cut(section, "\n## ")
-	for _, match := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(section, -1) {
-		blocks = append(blocks, match[1])
-	}
-	if len(blocks) == 0 {
-		t.Fatalf("docs/%s.md has no commands under %q", page, heading)
-	}
-	return blocks
+	return manual.Blocks(t, filepath.Join(server.Root(), "docs", page+".md"), heading, "sh")
 }
 
 func (u user) fromRelease() {

@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"testing"
 
+	"opdev.io/guestcluster/test/internal/manual"
 	"opdev.io/guestcluster/test/rig/nodeimage"
 	"opdev.io/guestcluster/test/rigtest"
 )
@@ -41,9 +42,9 @@ func find(t *testing.T, rig *rigtest.Rig, page, pattern string) string {
 // followReadme pastes the README's installation, the command of its transcript and the quickstart's image into one shell, in the checkout.
 func followReadme(t *testing.T, rig *rigtest.Rig) {
 	blocks := []string{
-		find(t, rig, "README.md", "(?s)\n## Install\n.*?```sh\n(.*?)```"),
+		manual.Blocks(t, filepath.Join(rig.Root, "README.md"), "Install", "sh")[0],
 		find(t, rig, "README.md", "```console\n\\$ (.*\n)"),
-		find(t, rig, "docs/start/quickstart.md", "(?s)\n## Run your image\n.*?```sh\n(.*?)```"),
+		manual.Blocks(t, filepath.Join(rig.Root, "docs/start/quickstart.md"), "Run your image", "sh")[0],
 	}
 	deletion := find(t, rig, "README.md", "`(kind delete cluster[^`]*)`")
 
@@ -64,6 +65,7 @@ func followReadme(t *testing.T, rig *rigtest.Rig) {
 		"the node of the transcript":     `\ncontrol-plane +Ready`,
 		"the log of the user's image":    `\n` + rigtest.AppGreeting + `\npod/app condition met\n`,
 		"check's approval of the policy": `(?mi)^pass +Admission policy`,
+		"the quickstart's account":       `(?m)^pass +ServiceAccount quickstart`,
 	} {
 		if !regexp.MustCompile(pattern).MatchString(out) {
 			t.Errorf("the output lacks %s:\n%s", what, out)
