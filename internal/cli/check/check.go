@@ -104,6 +104,8 @@ type usage struct {
 	pools       []v1alpha1.ClusterPool
 	inventories []v1alpha1.HostInventory
 	leasedPools []types.NamespacedName
+	// instanceUIDs are those of all instances in the namespace.
+	instanceUIDs []types.UID
 
 	err, inventoriesErr error
 }
@@ -122,6 +124,7 @@ func (c *checker) usage(ctx context.Context, request Request) usage {
 		use.specs = append(use.specs, p.Spec)
 	}
 	for _, i := range instances.Items {
+		use.instanceUIDs = append(use.instanceUIDs, i.UID)
 		if i.Standalone() {
 			use.specs = append(use.specs, v1alpha1.ClusterPoolSpec{Type: i.Spec.Type, Provisioning: i.Spec.Provisioning, Template: i.Spec.Template})
 		}

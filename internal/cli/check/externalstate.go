@@ -1,13 +1,12 @@
 package check
 
 import (
-	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/apimachinery/pkg/util/sets"
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -15,26 +14,32 @@ import (
 	"opdev.io/guestcluster/pkg/plan"
 )
 
-// externalState reports the state Secrets of instances that ended without deprovisioning, as after a restore.
+const (
+	externalClusters = "External clusters"
+	printSecretData  = `-o go-template='{{range $key, $value := .data}}{{$key}}={{base64decode $value}}{{"\n"}}{{end}}'`
+)
+
+// externalState reports the state Secrets that have outlived their instances, as after a restore.
 // The controller's sweep cannot find them, because it may not list Secrets.
 func (c *checker) externalState(ctx context.Context, use usage) {
-	const name = "External clusters"
-	// An instance is older than its Secret, so reading the instances last misses no new one.
-	secrets, secretsErr := kubeapi.ListMetadata(ctx, c.client, kubeapi.Secrets, c.Namespace, guestcluster.InstanceUIDLabel)
-	instances, instancesErr := kubeapi.ListMetadata(ctx, c.client, kubeapi.Instances, c.Namespace, "")
-	err := cmp.Or(secretsErr, instancesErr)
-	var orphans []orphanedState
-	if err == nil {
-		orphans = orphanedStates(secrets.Items, instances.Items)
+	before := len(c.Checks)
+	secrets, err := kubeapi.ListMetadata(ctx, c.client, kubeapi.Secrets, c.Namespace, guestcluster.InstanceUIDLabel)
+	for _, secret := range secrets.Items {
+		owner, isState := stateOwner(&secret)
+		suspect := isState && !slices.Contains(use.instanceUIDs, owner.UID)
+		if !suspect || !c.instanceIsGone(ctx, owner) {
+			continue
+		}
+		if apierrors.IsNotFound(c.exists(ctx, kubeapi.Secrets, c.Namespace, secret.Name)) {
+			continue // deprovisioning has just ended
+		}
+		c.add(Warn, "Secret "+secret.Name,
+			fmt.Sprintf("its instance %s (UID %s) is gone, so an external cluster may still run; "+
+				"read its state with this command, delete the cluster if it exists, then delete the Secret", owner.Name, owner.UID),
+			"kubectl get secret "+secret.Name+" -n "+c.Namespace+" "+printSecretData)
 	}
-	for _, orphan := range orphans {
-		c.add(Warn, "Secret "+orphan.secret,
-			"its instance "+orphan.instance.Name+" (UID "+string(orphan.instance.UID)+") is gone and was not deprovisioned, so its external cluster may still run; "+
-				"delete that cluster, then this Secret",
-			"kubectl get secret "+orphan.secret+" -n "+c.Namespace+` -o go-template='{{range $key, $value := .data}}{{$key}}={{base64decode $value}}{{"\n"}}{{end}}'`)
-	}
-	if len(orphans) == 0 && slices.ContainsFunc(use.specs, deprovisions) {
-		c.recommend(name, true, err, "the Secrets or instances of this namespace were not found", "")
+	if len(c.Checks) == before && slices.ContainsFunc(use.specs, deprovisions) {
+		c.recommend(externalClusters, true, err, "the namespace's Secrets were not found", "")
 	}
 }
 
@@ -42,23 +47,18 @@ func deprovisions(spec v1alpha1.ClusterPoolSpec) bool {
 	return spec.Provisioning != nil && spec.Provisioning.DeprovisionPipeline != ""
 }
 
-type orphanedState struct {
-	secret   string
-	instance plan.InstanceID
+// stateOwner returns the instance of a state Secret, the only Secret that names its instance in an annotation.
+func stateOwner(secret *metav1.PartialObjectMetadata) (owner plan.InstanceID, isState bool) {
+	naming := plan.Names(secret)
+	if naming.Proof != plan.ProofOwner || metav1.GetControllerOf(secret) != nil {
+		return owner, false
+	}
+	return naming.Instances[0], true
 }
 
-// orphanedStates compares UIDs, because a restored pool gives its new instances the old names.
-func orphanedStates(secrets, instances []metav1.PartialObjectMetadata) (orphans []orphanedState) {
-	existing := sets.New[types.UID]()
-	for _, instance := range instances {
-		existing.Insert(instance.UID)
-	}
-	for _, secret := range secrets {
-		naming := plan.Names(&secret)
-		isState := naming.Proof == plan.ProofOwner && len(secret.OwnerReferences) == 0
-		if isState && !existing.Has(naming.Instances[0].UID) {
-			orphans = append(orphans, orphanedState{secret.Name, naming.Instances[0]})
-		}
-	}
-	return orphans
+// instanceIsGone compares UIDs, because a restored pool gives its new instances the old names.
+// The instance of a copied Secret may still exist in another namespace.
+func (c *checker) instanceIsGone(ctx context.Context, id plan.InstanceID) bool {
+	instance, err := kubeapi.Get[metav1.PartialObjectMetadata](ctx, c.client, kubeapi.Instances, id.Namespace, id.Name)
+	return !c.unknown(externalClusters, err) && instance.UID != id.UID
 }

@@ -38,6 +38,11 @@ func TestCheckReportsExternalClustersWithoutAnInstance(t *testing.T) {
 	}
 	f.match(f.report("-n $NS"+f.user("view", "$NS")), "note +External clusters: list secrets .*forbidden", "not Secret .*-state")
 
+	// A restore into another namespace, while the first still has its instance.
+	f.run(0, "init --pools $CI")
+	f.shell("kubectl get secrets -n $NS -o yaml | /bin/sed 's/^    namespace: .*/    namespace: $CI/' | kubectl create -f -", "")
+	f.match(f.report("-n $CI"), "warn +Secret "+lost, "not UID "+current)
+
 	f.shell("kubectl delete clusterpool -n $NS p --cascade=orphan; kubectl delete clusterinstance -n $NS p-0", "")
 	f.match(f.report("-n $NS"), "(?s)warn +Secret .*-state: .*warn +Secret .*-state: ")
 }
