@@ -83,6 +83,28 @@ func TestResetFencesEarlierCommands(t *testing.T) {
 	wantFenced("under the next claim")
 }
 
+// A reset kills whatever waits for its lock. It may kill a child first, so a script can end with any code.
+func TestCommandThatAResetEndsIsFenced(t *testing.T) {
+	w := newWorld(t, 31)
+	_, host := w.claim(0, "")
+	for name, end := range map[string]string{"killed": "kill -KILL $BASHPID", "child killed": "exit 1"} {
+		w.run(name, func(t *testing.T) {
+			w.sh(0, "rm -f /root/running /root/locked; printf '%-9s' active 1<>"+sshhost.ClaimFile)
+			ctx, cancel := context.WithTimeout(w.ctx, 20*time.Second)
+			defer cancel()
+			ended := inBackground(func() (string, error) {
+				return host.Change(ctx, sshconn.Command{Script: "exec 9<&-; touch /root/running; until [[ -e /root/locked ]]; do sleep 0.1; done; " + end})
+			})
+			w.await(0, "test -e /root/running")
+			w.sh(0, "printf resetting 1<>"+sshhost.ClaimFile+"; systemd-run --collect --unit=reset flock /var/lib/guestcluster sh -c 'touch /root/locked; sleep 100'")
+			if err := <-ended; !errors.Is(err, sshhost.ErrFenced) {
+				t.Errorf("got %v, want %v", err, sshhost.ErrFenced)
+			}
+			w.sh(0, "systemctl stop reset")
+		})
+	}
+}
+
 func TestUnitResumes(t *testing.T) {
 	w := newWorld(t, 31)
 	_, host := w.claim(0, "")

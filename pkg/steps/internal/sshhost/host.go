@@ -37,9 +37,11 @@ const RouteProtocol = podnetwork.RouteProtocol
 const (
 	exitFenced  = 90
 	exitStale   = 91
-	exitKilled  = 137
 	unitTimeout = 15 * time.Minute
 )
+
+// requireClaimScript takes no lock, because a reset kills whatever waits for it.
+const requireClaimScript = `claim_is active || exit "$exit_fenced"`
 
 // ErrFenced reports a change that the host's claim file does not allow.
 var ErrFenced = errors.New("the host's claim is not active for this consumer: it was released, or its claim file was changed")
@@ -85,8 +87,9 @@ func (h *Host) Run(ctx context.Context, command sshconn.Command) (string, error)
 // of scripts/journal.sh. Commands of the same name run one at a time.
 func (h *Host) Change(ctx context.Context, command sshconn.Command) (string, error) {
 	out, err := h.Run(ctx, fenced(command, "command "+command.Name))
-	if exit, ok := errors.AsType[*sshconn.ExitError](err); ok && exit.Code == exitKilled {
-		if _, again := h.Run(ctx, fenced(sshconn.Command{Name: command.Name}, "probe")); errors.Is(again, ErrFenced) {
+	// A script that a reset kills can end with any code, because its child may die first.
+	if _, failed := errors.AsType[*sshconn.ExitError](err); failed {
+		if _, again := h.Run(ctx, sshconn.Command{Name: command.Name, Script: requireClaimScript}); errors.Is(again, ErrFenced) {
 			return "", again
 		}
 	}
