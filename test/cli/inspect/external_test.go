@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 )
@@ -28,9 +29,12 @@ func TestCheckReportsExternalClustersWithoutAnInstance(t *testing.T) {
 	}
 
 	saveState(current)
-	f.match(f.report("-n $NS"), "pass +External clusters", "not Secret .*-state")
-
 	const lostUID = "0f6b1c52-6f0e-4a39-9d57-3c1d1a7e5b42"
+	// A step's Secret that the garbage collector has not deleted yet holds no state.
+	f.apply("apiVersion: v1, kind: Secret, metadata: {namespace: $NS, name: of-a-step, labels: {"+guestcluster.InstanceUIDLabel+": "+lostUID+"}, "+
+		"ownerReferences: [{"+ours+"kind: ClusterInstance, name: p-0, uid: "+lostUID+"}]}", "")
+	f.match(f.report("-n $NS"), "pass +External clusters", "not Secret (of-a-step|.*-state)")
+
 	lost := saveState(lostUID)
 	f.match(f.report("-n $NS"), "warn +Secret "+lost+": its instance p-0 .*"+lostUID, "not External clusters|cluster-17")
 	if state := f.shell(f.result("-n $NS", "Secret "+lost).Fix, ""); strings.TrimSpace(state) != "id=cluster-17" {
@@ -42,6 +46,7 @@ func TestCheckReportsExternalClustersWithoutAnInstance(t *testing.T) {
 	f.run(0, "init --pools $CI")
 	f.shell("kubectl get secrets -n $NS -o yaml | /bin/sed 's/^    namespace: .*/    namespace: $CI/' | kubectl create -f -", "")
 	f.match(f.report("-n $CI"), "warn +Secret "+lost, "not UID "+current)
+	f.match(f.report("-n $CI"+f.user("edit", "$CI")), "warn +Secret "+lost+": its instance $NS/p-0 cannot be read", "not is gone")
 
 	f.shell("kubectl delete clusterpool -n $NS p --cascade=orphan; kubectl delete clusterinstance -n $NS p-0", "")
 	f.match(f.report("-n $NS"), "(?s)warn +Secret .*-state: .*warn +Secret .*-state: ")
