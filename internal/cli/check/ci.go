@@ -88,8 +88,11 @@ func (c *checker) lesseeTasks(ctx context.Context, fix string) {
 	for _, want := range catalog.Tasks {
 		found, err := kubeapi.Get[task](ctx, c.client, kubeapi.Tasks, c.Namespace, want.GetName())
 		problem := "its image is not that of the installed release"
-		if err != nil {
+		switch {
+		case err != nil:
 			problem = "it is not installed here"
+		case fix == ciElsewhere:
+			problem += "; apply that release's manifest of the Task, such as a quickstart, or move CI to another namespace"
 		}
 		c.recommend("Task "+want.GetName(), slices.Contains(found.Spec.Steps, step{catalog.Image}), err, problem, fix)
 	}

@@ -26,5 +26,8 @@ func TestCheckAdvisesNoCIWhereItWouldBeRoot(t *testing.T) {
 		f.run(0, "init --ci $NS", "Warning: CI shares")
 		f.shell("kubectl delete task -n $NS release-cluster", "")
 		f.run(1, "check -n $NS", advice, never, "pass +Task acquire-cluster", "warn +Task release-cluster")
+
+		f.shell(`kubectl patch task -n $NS acquire-cluster --type=json -p '[{"op": "replace", "path": "/spec/steps/0/image", "value": "example.com/steps:old"}]'`, "")
+		f.run(1, "check -n $NS", never, "warn +Task acquire-cluster: .*apply that release's manifest")
 	}
 }
