@@ -31,6 +31,7 @@ default_e2e=(
 default_hosts=(
   TestClaimIsExclusiveAndFollowsTheBaseline
   TestResetFencesEarlierCommands
+  TestCommandThatAResetEndsIsFenced
   TestResetRestoresTheHost
   TestResetDeletesNothingThroughMountsOrLinks
 )
