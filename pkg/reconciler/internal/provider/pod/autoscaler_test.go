@@ -134,9 +134,11 @@ func TestAutoscalersMayEvictOnlySpares(t *testing.T) {
 func TestARefusedAnnotationIsRetriedLater(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s, refused := newSyncer(t, spareYAML, leasedYAML), true
+		s.kube.Lock() // PrependReactor takes no lock, and the informer is running
 		s.kube.PrependReactor("patch", "pods", func(clienttesting.Action) (bool, runtime.Object, error) {
 			return refused, nil, apierrors.NewForbidden(corev1.Resource("pods"), "node", errors.New("cannot patch"))
 		})
+		s.kube.Unlock()
 		if patches := s.sync() + s.sync(); patches != 1 {
 			t.Errorf("%d refused patches, want 1", patches)
 		}
