@@ -28,6 +28,15 @@ var coldPhases = []timeline.Phase{
 	{Name: "controller: probe; the benchmark's query"},
 }
 
+var jobPhases = []timeline.Phase{
+	{Name: "start the script", Until: `^job: started`},
+	{Name: "kind create cluster", Until: `^job: created`},
+	{Name: "kind load docker-image", Until: `^job: loaded`},
+	{Name: "a pod, until it is Ready", Until: `^job: ready`},
+	{Name: "kind delete cluster", Until: `^job: deleted`},
+	{Name: "exit"},
+}
+
 func main() {
 	var b bench
 	flag.IntVar(&b.rounds, "rounds", rounds.Default, "number of measurements of each side")
@@ -67,12 +76,15 @@ func (b *bench) run(ctx context.Context) error {
 		return err
 	}
 	b.timeline.PrintProfile(os.Stdout, "cold", coldPhases, b.cold)
+	b.timeline.PrintProfile(os.Stdout, "the job on a warm pool", jobPhases, b.warm)
 	for _, s := range sides {
 		fmt.Printf("%-8s %-13s DNS %s   job %s\n", "median", s.name, s.dns.Summary(1, "s"), s.job.Summary(1, "s"))
 	}
 	if b.withBaseline {
+		b.timeline.PrintProfile(os.Stdout, "the limit", jobPhases, b.limit)
+		limit := rounds.Of(b.limit, timeline.Span.Seconds)
 		fmt.Printf("%-8s %-13s job %s: the load and the pod on a kind cluster that stands; a warm pool takes %.2f of that\n",
-			"median", "limit", b.limit.Summary(1, "s"), product.job.Median()/b.limit.Median())
+			"median", "limit", limit.Summary(1, "s"), product.job.Median()/limit.Median())
 		fmt.Printf("pod: cold %.2f of kind, warm %.3f of kind\n", product.dns.Median()/baseline.dns.Median(), product.job.Median()/baseline.job.Median())
 	}
 	return nil

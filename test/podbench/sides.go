@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"opdev.io/guestcluster/pkg/steps/step"
-	"opdev.io/guestcluster/test/internal/rounds"
 	"opdev.io/guestcluster/test/internal/timeline"
 	"opdev.io/guestcluster/test/rig/docker"
 	"opdev.io/guestcluster/test/rigtest"
@@ -41,8 +40,8 @@ type bench struct {
 	timeline timeline.Timeline
 	// cold has Guestcluster's span until DNS works, for each round.
 	cold []timeline.Span
-	// limit has the seconds of job.sh on a kind cluster that already stands.
-	limit rounds.Sample
+	// warm has the spans of job.sh on a warm pool, and limit those on a kind cluster that already stands.
+	warm, limit []timeline.Span
 }
 
 // buildApp builds the image that job.sh loads.
@@ -81,7 +80,7 @@ func (b *bench) kind(ctx context.Context) (dns, job float64, err error) {
 		return 0, 0, err
 	}
 	step.Pause(ctx, settle)
-	limit, err := timed(b.docker.Command(ctx, "bash", "-c", jobScript, "job.sh"))
+	limit, err := b.timeline.Run(b.docker.Command(ctx, "bash", "-c", jobScript, "job.sh"))
 	if err != nil {
 		return 0, 0, err
 	}
@@ -122,9 +121,13 @@ func (b *bench) product(ctx context.Context) (dns, job float64, err error) {
 	}
 
 	step.Pause(ctx, settle)
-	job, err = timed(b.createWith(b.docker.CommandInRig(ctx, filepath.Join(b.rig.Root, "bin", "kubectl-guestcluster"), "run",
+	warm, err := b.timeline.Run(b.createWith(b.docker.CommandInRig(ctx, filepath.Join(b.rig.Root, "bin", "kubectl-guestcluster"), "run",
 		"--namespace", b.pool.Namespace, "--pool", b.pool.Pool.Name, "--kind", "--", "bash", "-c", jobScript, "job.sh")))
-	return cold.Seconds(), job, errors.Join(err, b.pool.DeletePool(ctx), b.deletePods(ctx))
+	b.warm = append(b.warm, warm)
+	if b.events {
+		b.timeline.PrintEvents(os.Stdout, warm)
+	}
+	return cold.Seconds(), warm.Seconds(), errors.Join(err, b.pool.DeletePool(ctx), b.deletePods(ctx))
 }
 
 // deletePods waits until the pods of one side no longer compete with the other.

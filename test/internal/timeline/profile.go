@@ -70,7 +70,7 @@ func (t *Timeline) PrintProfile(w io.Writer, title string, phases []Phase, spans
 		if missing[i] > 0 {
 			note = fmt.Sprintf("; its end is missing in %d of %d rounds", missing[i], len(spans))
 		}
-		fmt.Fprintf(w, "  %-40s %s%s\n", phase.Name, samples[i].Summary(1, "s"), note)
+		fmt.Fprintf(w, "  %-40s %s%s\n", phase.Name, samples[i].Summary(2, "s"), note)
 	}
 }
 
