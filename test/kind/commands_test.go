@@ -50,15 +50,21 @@ func runCommandsOnKind(t *testing.T, rig *rigtest.Rig) {
 }
 
 // runCommandsOnLeases uses a pool without the labels, the taint and the port of the script's configuration.
-func runCommandsOnLeases(t *testing.T, rig *rigtest.Rig) {
-	pool, err := rig.PodPool("kind-commands", 1)
+// runOnNewPool creates a pool for the test, and returns the start of a command that leases from it with run --kind.
+func runOnNewPool(t *testing.T, rig *rigtest.Rig, namespace string, workers int32) []string {
+	pool, err := rig.PodPool(namespace, workers)
 	must(t, err)
 	spec := &pool.Pool.Spec
 	spec.MaxSize, spec.AllowedNamespaces = 2, nil
 	t.Cleanup(func() { must(t, pool.Stop(t.Context())) })
 	must(t, pool.CreateNamespace(t.Context()))
 	must(t, pool.CreatePool(t.Context()))
-	run := []string{filepath.Join(rig.Root, "bin", "kubectl-guestcluster"), "run", "--namespace", pool.Namespace, "--pool", pool.Pool.Name, "--kind", "--"}
+	plugin := filepath.Join(rig.Root, "bin", "kubectl-guestcluster")
+	return []string{plugin, "run", "--namespace", pool.Namespace, "--pool", pool.Pool.Name, "--kind", "--"}
+}
+
+func runCommandsOnLeases(t *testing.T, rig *rigtest.Rig) {
+	run := runOnNewPool(t, rig, "kind-commands", 1)
 	transcript, log := place(rig.Docker().CommandInRig).run(t, append(run, commands(t)...)...)
 	assertTranscript(t, transcript, log)
 }

@@ -3,7 +3,6 @@
 package kind
 
 import (
-	"path/filepath"
 	"strings"
 	"testing"
 
@@ -33,16 +32,9 @@ echo "contexts: $(kubectl config current-context) of $(kubectl config get-contex
 `
 
 func runSuitesWithTheirOwnKind(t *testing.T, rig *rigtest.Rig) {
-	pool, err := rig.PodPool("kind-own", 0)
-	must(t, err)
-	spec := &pool.Pool.Spec
-	spec.MaxSize, spec.AllowedNamespaces = 2, nil
-	t.Cleanup(func() { must(t, pool.Stop(t.Context())) })
-	must(t, pool.CreateNamespace(t.Context()))
-	must(t, pool.CreatePool(t.Context()))
-	out, log := place(rig.Docker().CommandInRig).run(t, "env", "--chdir="+t.TempDir(), "bash", "-c", ownKind, "bash",
-		rig.Docker().Path("bin", "kind"), docker.NodeImage, filepath.Join(rig.Root, "bin", "kubectl-guestcluster"),
-		"run", "--namespace", pool.Namespace, "--pool", pool.Pool.Name, "--kind", "--")
+	shell := []string{"env", "--chdir=" + t.TempDir(), "bash", "-c", ownKind, "bash",
+		rig.Docker().Path("bin", "kind"), docker.NodeImage}
+	out, log := place(rig.Docker().CommandInRig).run(t, append(shell, runOnNewPool(t, rig, "kind-own", 0)...)...)
 	want := "clusters: mine\nstatus: 125\ncontexts: kind-mine of kind-mine\n"
 	if out != want || !strings.Contains(log, "--kind-make") {
 		t.Errorf("got\n%s\nwant\n%s\nstderr:\n%s", out, want, log)
