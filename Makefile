@@ -172,6 +172,10 @@ bench-host: rig-hosts rig-deploy ## benchmark host provisioning, reset and turno
 bench-pod: rig-pods rig-deploy kubectl-guestcluster ## benchmark pools of type pod against real kind; WORKERS=0 uses one node, ROUNDS=1 is a quick run
 	@go run ./test/podbench $(BENCH_FLAGS) $(if $(WORKERS),-workers $(WORKERS))
 
+.PHONY: bench-remote
+bench-remote: rig-remote rig-deploy ## benchmark acquire-cluster from another cluster against a local one; ROUNDS=1 is a quick run
+	@set -o pipefail; ROUNDS="$(ROUNDS)" go test $(E2E) -run '^$$' -bench Acquire -benchtime 1x -timeout 60m ./test/remote | $(FIGURES)
+
 .PHONY: bench-capi
 bench-capi: rig-capi-prepare rig-deploy ## benchmark the bootstrap of Cluster API Machines against plain ssh; ROUNDS=1 is a quick run
 	@hack/need.sh ssh:openssh-client

@@ -26,13 +26,18 @@ type tenant struct {
 	*remote.Site
 }
 
-func TestRemote(t *testing.T) {
+func startSite(t testing.TB) *remote.Site {
 	rig, err := rigtest.Connect()
 	noError(t, err)
 	site := &remote.Site{Rig: rig}
 	t.Cleanup(func() { noError(t, site.Stop(context.Background())) })
 	noError(t, site.Start(t.Context()))
 	noError(t, site.PrepareTenant(t.Context()))
+	return site
+}
+
+func TestRemote(t *testing.T) {
+	site := startSite(t)
 	t.Run("the example", func(t *testing.T) {
 		logs, err := site.RunExample(t.Context())
 		t.Log(logs)
@@ -42,7 +47,7 @@ func TestRemote(t *testing.T) {
 	t.Run("a run that is cancelled with its cluster", func(t *testing.T) { tenant{t, site}.cancelBound() })
 	t.Run("a test that fails only in its result", func(t *testing.T) { tenant{t, site}.holdByResult() })
 
-	leases, err := rig.Guest.GuestclusterV1alpha1().ClusterLeases(remote.Leases).List(t.Context(), metav1.ListOptions{})
+	leases, err := site.Rig.Guest.GuestclusterV1alpha1().ClusterLeases(remote.Leases).List(t.Context(), metav1.ListOptions{})
 	noError(t, err)
 	for _, lease := range leases.Items {
 		if lease.Wanted() {
@@ -51,7 +56,7 @@ func TestRemote(t *testing.T) {
 	}
 }
 
-func noError(t *testing.T, err error) {
+func noError(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
