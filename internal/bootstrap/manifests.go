@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/base/manifest"
+	"opdev.io/guestcluster/internal/base/sleep"
 )
 
 const (
@@ -81,7 +82,8 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 		problems[0] = fmt.Errorf("%w; %w, and no manifest creates what is missing", problems[0], ErrRejected)
 	}
 	err := summarize(problems)
-	if m.Pending = failed; ctx.Err() == nil {
+	m.Pending = failed
+	if !sleep.Ended(ctx) {
 		m.problem = err
 	}
 	return err

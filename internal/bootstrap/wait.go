@@ -28,7 +28,7 @@ func (e *engine) poll(parent context.Context, subject string, limit time.Duratio
 			return err
 		}
 		// A request that was cancelled says less than the one before it.
-		if ctx.Err() == nil && err.Error() != last {
+		if !sleep.Ended(ctx) && err.Error() != last {
 			last = err.Error()
 			fmt.Fprintf(e.Log, "Waiting for %s: %s\n", subject, last)
 		} else if last == "" {

@@ -14,3 +14,13 @@ func For(ctx context.Context, d time.Duration) bool {
 	}
 	return ctx.Err() == nil
 }
+
+// Ended reports whether ctx has ended. If only its deadline has passed, it waits for the timer that ends it.
+// In that moment, dialers and client-go's rate limiter already fail, with errors that say nothing about the server.
+func Ended(ctx context.Context) bool {
+	deadline, limited := ctx.Deadline()
+	if limited && !time.Now().Before(deadline) {
+		<-ctx.Done()
+	}
+	return ctx.Err() != nil
+}

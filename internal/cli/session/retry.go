@@ -36,7 +36,7 @@ func (s *Session) Retry(ctx context.Context, action string, request func(context
 		switch {
 		case err == nil:
 			return nil
-		case ctx.Err() != nil:
+		case sleep.Ended(ctx):
 			return fmt.Errorf("%s: %w", action, cmp.Or(last, err))
 		case transient(err):
 			failed = time.Now()

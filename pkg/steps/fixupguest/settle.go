@@ -7,6 +7,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/pkg/steps/guest"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -102,7 +103,7 @@ func (f *fixup) waitForOperators(ctx context.Context) error {
 		switch {
 		case step.Final(err):
 			return err
-		case ctx.Err() != nil:
+		case sleep.Ended(ctx):
 			return step.Interrupted(ctx, last)
 		case err == nil:
 			good++

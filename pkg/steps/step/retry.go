@@ -37,7 +37,7 @@ func Retry(ctx context.Context, pause wait.Backoff, progress io.Writer, do func(
 		if err == nil || Final(err) {
 			return err
 		}
-		if ctx.Err() != nil {
+		if sleep.Ended(ctx) {
 			return Interrupted(ctx, last)
 		}
 		if !errors.Is(err, ErrAgain) {

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
@@ -69,7 +70,7 @@ func (p *provisioner) waitForEndpoint(ctx context.Context) error {
 		var cause error
 		err := p.poll(limited, func(ctx context.Context) error {
 			_, err := n.attempt(ctx, command)
-			if ctx.Err() == nil {
+			if !sleep.Ended(ctx) {
 				cause = err
 			}
 			return err

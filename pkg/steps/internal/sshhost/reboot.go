@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
@@ -87,7 +88,7 @@ func (r *reset) leaveBoot(ctx context.Context, bootID string) error {
 				return err
 			}
 			last, sudoFailed, pause = err, true, sudoPause
-		case err != nil && wait.Err() == nil:
+		case err != nil && !sleep.Ended(wait):
 			last = err
 		}
 		if !step.Pause(wait, pause) {
