@@ -49,7 +49,6 @@ func runCommandsOnKind(t *testing.T, rig *rigtest.Rig) {
 	assertTranscript(t, transcript, log)
 }
 
-// runCommandsOnLeases uses a pool without the labels, the taint and the port of the script's configuration.
 // runOnNewPool creates a pool for the test, and returns the start of a command that leases from it with run --kind.
 func runOnNewPool(t *testing.T, rig *rigtest.Rig, namespace string, workers int32) []string {
 	pool, err := rig.PodPool(namespace, workers)
@@ -63,6 +62,7 @@ func runOnNewPool(t *testing.T, rig *rigtest.Rig, namespace string, workers int3
 	return []string{plugin, "run", "--namespace", pool.Namespace, "--pool", pool.Pool.Name, "--kind", "--"}
 }
 
+// runCommandsOnLeases uses a pool without the labels, the taint and the port of the script's configuration.
 func runCommandsOnLeases(t *testing.T, rig *rigtest.Rig) {
 	run := runOnNewPool(t, rig, "kind-commands", 1)
 	transcript, log := place(rig.Docker().CommandInRig).run(t, append(run, commands(t)...)...)
