@@ -92,7 +92,11 @@ func parseCrashes(out string) (crashes []crash) {
 		c.immediate = !began.IsZero() && !ended.IsZero() && ended.Sub(began) < shortLife
 		// After a wrong flag, the cause is the first line and the rest is the help text.
 		if first := quoteStart(logText(lines[1:2])); c.immediate && !strings.Contains(c.output, first) {
-			c.output = first + " ... " + sshconn.Tail(logText(lines[2:]), maxQuote-len(first)-len(" ... "))
+			rest := sshconn.Tail(logText(lines[2:]), maxQuote-len(first)-len(" ... "))
+			c.output = first
+			if rest != "" {
+				c.output += " ... " + rest
+			}
 		}
 		crashes = append(crashes, c)
 	}

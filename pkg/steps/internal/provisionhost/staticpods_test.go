@@ -65,6 +65,15 @@ func TestACrashNamesItsCause(t *testing.T) {
 	}
 }
 
+func TestACrashWithOneLineOfTextQuotesOnlyThatLine(t *testing.T) {
+	const blankLine = "2026-01-01T00:00:00.2Z stderr F "
+	got := fmt.Sprint(parseCrashes("etcd 3\n" + firstLine + blankLine))
+	want := "[etcd keeps exiting: starting]"
+	if got != want {
+		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
 func FuzzCrashesArePrintableAndBounded(f *testing.F) {
 	f.Add("etcd 3\n" + firstLine + unknownFlag + "\x1b\xff\x00")
 	f.Add("etcd 1\n\na b c " + strings.Repeat("é ", 400))
