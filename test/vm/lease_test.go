@@ -76,6 +76,8 @@ func (l *lease) acquire(t *testing.T) {
 	l.Pool.Spec.MinSize = 0
 	template := l.Pool.Spec.Template.Host
 	template.PodCIDR, template.ServiceCIDR = hosts.PodCIDR, hosts.ServiceCIDR
+	// The example has a tunnel, but systemd-networkd deletes routes only on the interfaces that it manages.
+	template.CNI = v1alpha1.HostCNIBridge
 	noError(t, l.controlPlane.Up(ctx))
 	noError(t, l.CreateInventory(ctx))
 	_, err := l.WaitHosts(ctx, v1alpha1.HostAvailable)
