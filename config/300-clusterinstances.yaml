@@ -1088,6 +1088,12 @@ spec:
                     required:
                     - image
                     type: object
+                  priorityClassName:
+                    description: PriorityClassName names the PriorityClass of the
+                      cluster's VMs or node pods, and of the pods of its runs.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
                   proxy:
                     description: Proxy is the HTTP proxy through which the cluster
                       reaches other networks.
@@ -1523,6 +1529,11 @@ spec:
                   lastFailure:
                     description: LastFailure reports why the last attempt failed.
                     properties:
+                      disrupted:
+                        description: |-
+                          Disrupted is true if the management cluster took the cluster's VM or pods away.
+                          Such a failure does not count toward the pool's circuit breaker.
+                        type: boolean
                       exitCode:
                         description: 'ExitCode of the failed step: 10 user error,
                           11 infrastructure error, 12 timeout, 13 interrupted.'
@@ -1583,7 +1594,13 @@ spec:
                     properties:
                       attempt:
                         description: Attempt counts from 0; it increases when a run
-                          is deleted, is cancelled externally or loses a pod.
+                          is deleted, is cancelled externally, loses a pod or is disrupted.
+                        format: int32
+                        type: integer
+                      disruptions:
+                        description: |-
+                          Disruptions is how many earlier attempts ended by an eviction, a preemption or an unreachable webhook.
+                          They do not count toward the limit of three attempts.
                         format: int32
                         type: integer
                       name:
@@ -1617,6 +1634,11 @@ spec:
               failure:
                 description: Failure reports why the instance is Failed.
                 properties:
+                  disrupted:
+                    description: |-
+                      Disrupted is true if the management cluster took the cluster's VM or pods away.
+                      Such a failure does not count toward the pool's circuit breaker.
+                    type: boolean
                   exitCode:
                     description: 'ExitCode of the failed step: 10 user error, 11 infrastructure
                       error, 12 timeout, 13 interrupted.'
@@ -1661,6 +1683,15 @@ spec:
                     type: string
                 required:
                 - reason
+                type: object
+              healthyAtReady:
+                additionalProperties:
+                  format: int32
+                  type: integer
+                description: |-
+                  HealthyAtReady counts the healthy Nodes, APIServices, ClusterOperators and pods of kube-system at readyTime.
+                  A spare is withheld while it falls short of these.
+                maxProperties: 32
                 type: object
               host:
                 description: Host is the state of a cluster on SSH hosts.
@@ -1766,7 +1797,13 @@ spec:
                 properties:
                   attempt:
                     description: Attempt counts from 0; it increases when a run is
-                      deleted, is cancelled externally or loses a pod.
+                      deleted, is cancelled externally, loses a pod or is disrupted.
+                    format: int32
+                    type: integer
+                  disruptions:
+                    description: |-
+                      Disruptions is how many earlier attempts ended by an eviction, a preemption or an unreachable webhook.
+                      They do not count toward the limit of three attempts.
                     format: int32
                     type: integer
                   name:
@@ -1790,7 +1827,13 @@ spec:
                 properties:
                   attempt:
                     description: Attempt counts from 0; it increases when a run is
-                      deleted, is cancelled externally or loses a pod.
+                      deleted, is cancelled externally, loses a pod or is disrupted.
+                    format: int32
+                    type: integer
+                  disruptions:
+                    description: |-
+                      Disruptions is how many earlier attempts ended by an eviction, a preemption or an unreachable webhook.
+                      They do not count toward the limit of three attempts.
                     format: int32
                     type: integer
                   name:

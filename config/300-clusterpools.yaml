@@ -1252,6 +1252,12 @@ spec:
                     required:
                     - image
                     type: object
+                  priorityClassName:
+                    description: PriorityClassName names the PriorityClass of the
+                      cluster's VMs or node pods, and of the pods of its runs.
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                    type: string
                   proxy:
                     description: Proxy is the HTTP proxy through which the cluster
                       reaches other networks.
@@ -1709,6 +1715,11 @@ spec:
                 description: LastFailure is the latest failure of an instance that
                   never became Ready.
                 properties:
+                  disrupted:
+                    description: |-
+                      Disrupted is true if the management cluster took the cluster's VM or pods away.
+                      Such a failure does not count toward the pool's circuit breaker.
+                    type: boolean
                   exitCode:
                     description: 'ExitCode of the failed step: 10 user error, 11 infrastructure
                       error, 12 timeout, 13 interrupted.'

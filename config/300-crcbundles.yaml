@@ -294,6 +294,11 @@ spec:
               failure:
                 description: Failure reports why the bundle is Failed.
                 properties:
+                  disrupted:
+                    description: |-
+                      Disrupted is true if the management cluster took the cluster's VM or pods away.
+                      Such a failure does not count toward the pool's circuit breaker.
+                    type: boolean
                   exitCode:
                     description: 'ExitCode of the failed step: 10 user error, 11 infrastructure
                       error, 12 timeout, 13 interrupted.'
@@ -407,7 +412,13 @@ spec:
                 properties:
                   attempt:
                     description: Attempt counts from 0; it increases when a run is
-                      deleted, is cancelled externally or loses a pod.
+                      deleted, is cancelled externally, loses a pod or is disrupted.
+                    format: int32
+                    type: integer
+                  disruptions:
+                    description: |-
+                      Disruptions is how many earlier attempts ended by an eviction, a preemption or an unreachable webhook.
+                      They do not count toward the limit of three attempts.
                     format: int32
                     type: integer
                   name:

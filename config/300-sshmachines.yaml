@@ -338,7 +338,13 @@ spec:
                 properties:
                   attempt:
                     description: Attempt counts from 0; it increases when a run is
-                      deleted, is cancelled externally or loses a pod.
+                      deleted, is cancelled externally, loses a pod or is disrupted.
+                    format: int32
+                    type: integer
+                  disruptions:
+                    description: |-
+                      Disruptions is how many earlier attempts ended by an eviction, a preemption or an unreachable webhook.
+                      They do not count toward the limit of three attempts.
                     format: int32
                     type: integer
                   name:

@@ -26,6 +26,8 @@ const (
 	// EndpointLabel carries the instance's UID on the one pod that serves the
 	// guest API on port 6443: the instance's Service selects it.
 	EndpointLabel = GroupName + "/endpoint"
+	// LeasedLabel is "true" on the node pods and the launcher pod of a leased or held cluster.
+	LeasedLabel = GroupName + "/leased"
 	// BundleLabel carries the name of the CRCBundle on its golden volume, boot key and runs.
 	BundleLabel = GroupName + "/bundle"
 	// AttemptLabel carries the attempt number, from 0, on provisioning runs.
@@ -42,7 +44,8 @@ const (
 const (
 	// TemplateHashAnnotation on an instance is the hash of the pool template it was made from.
 	TemplateHashAnnotation = GroupName + "/template-hash"
-	// TemplateAnnotation on a run and its pods holds the template's labels, annotations and vmTolerations as JSON.
+	// TemplateAnnotation on a run and its pods holds the template's labels, annotations, vmTolerations
+	// and priorityClassName as JSON.
 	TemplateAnnotation = GroupName + "/template"
 	// StepRoleAnnotation on a Pipeline names the ClusterRole that the
 	// controller binds to the instance's ServiceAccount in its namespace.

@@ -143,6 +143,11 @@ type ClusterInstanceStatus struct {
 	// ReadyTime is when the instance first became Ready.
 	// +optional
 	ReadyTime *metav1.Time `json:"readyTime,omitempty"`
+	// HealthyAtReady counts the healthy Nodes, APIServices, ClusterOperators and pods of kube-system at readyTime.
+	// A spare is withheld while it falls short of these.
+	// +optional
+	// +kubebuilder:validation:MaxProperties=32
+	HealthyAtReady map[string]int32 `json:"healthyAtReady,omitempty"`
 	// Run is the current provisioning run.
 	// +optional
 	Run *RunStatus `json:"run,omitempty"`

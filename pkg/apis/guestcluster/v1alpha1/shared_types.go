@@ -179,6 +179,11 @@ type ClusterTemplate struct {
 	// HCP holds the network settings of the hosted cluster (hcp).
 	// +optional
 	HCP *HCPTemplate `json:"hcp,omitempty"`
+	// PriorityClassName names the PriorityClass of the cluster's VMs or node pods, and of the pods of its runs.
+	// +optional
+	// +kubebuilder:validation:MaxLength=253
+	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
+	PriorityClassName string `json:"priorityClassName,omitempty"`
 }
 
 // LabelValue is the value of a label.
@@ -272,6 +277,10 @@ type FailureStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=4096
 	LogTail string `json:"logTail,omitempty"`
+	// Disrupted is true if the management cluster took the cluster's VM or pods away.
+	// Such a failure does not count toward the pool's circuit breaker.
+	// +optional
+	Disrupted bool `json:"disrupted,omitempty"`
 }
 
 // RunStatus names the current provisioning run of an instance.
@@ -284,9 +293,13 @@ type RunStatus struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=64
 	UID types.UID `json:"uid,omitempty"`
-	// Attempt counts from 0; it increases when a run is deleted, is cancelled externally or loses a pod.
+	// Attempt counts from 0; it increases when a run is deleted, is cancelled externally, loses a pod or is disrupted.
 	// +optional
 	Attempt int32 `json:"attempt,omitempty"`
+	// Disruptions is how many earlier attempts ended by an eviction, a preemption or an unreachable webhook.
+	// They do not count toward the limit of three attempts.
+	// +optional
+	Disruptions int32 `json:"disruptions,omitempty"`
 	// StartedAt is when the timeout began: with the first attempt, or with the current one for deprovisioning and SSHMachines.
 	// +optional
 	StartedAt *metav1.Time `json:"startedAt,omitempty"`

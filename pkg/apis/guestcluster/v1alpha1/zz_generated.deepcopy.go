@@ -417,6 +417,13 @@ func (in *ClusterInstanceStatus) DeepCopyInto(out *ClusterInstanceStatus) {
 		in, out := &in.ReadyTime, &out.ReadyTime
 		*out = (*in).DeepCopy()
 	}
+	if in.HealthyAtReady != nil {
+		in, out := &in.HealthyAtReady, &out.HealthyAtReady
+		*out = make(map[string]int32, len(*in))
+		for key, val := range *in {
+			(*out)[key] = val
+		}
+	}
 	if in.Run != nil {
 		in, out := &in.Run, &out.Run
 		*out = new(RunStatus)
