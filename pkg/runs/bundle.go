@@ -92,7 +92,7 @@ func BuildBundle(in BundleInput) (*pipelinev1.PipelineRun, error) {
 			},
 		},
 	}
-	return run, applyTemplate(run, in.Bundle.Spec.Template, nil)
+	return run, applyTemplate(run, in.Bundle.Spec.Template, v1alpha1.ClusterTemplate{})
 }
 
 func bundleValues(b *v1alpha1.CRCBundle) map[string]string {

@@ -182,7 +182,9 @@ func buildInlined(in Input, name, serviceAccount string) (*pipelinev1.PipelineRu
 			},
 		},
 	}
-	return run, applyTemplate(run, i.Spec.Template.Children(), i.Spec.Template.VMTolerations)
+	t := &i.Spec.Template
+	forSteps := v1alpha1.ClusterTemplate{VMTolerations: t.VMTolerations, PriorityClassName: t.PriorityClassName}
+	return run, applyTemplate(run, t.Children(), forSteps)
 }
 
 // params fills what the Pipeline declares; Validate has seen that the rest has defaults.

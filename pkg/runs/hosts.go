@@ -62,7 +62,7 @@ func BuildHostRun(in HostInput) (*pipelinev1.PipelineRun, error) {
 		},
 	}
 	BindCredentials(run, in.Secrets)
-	return run, applyTemplate(run, in.Template, nil)
+	return run, applyTemplate(run, in.Template, v1alpha1.ClusterTemplate{})
 }
 
 // HasOneStep reports whether a Pipeline runs a single step. Tasks has those that it refers to, by name.

@@ -103,7 +103,8 @@ func BuildSetup(in Input) (*pipelinev1.PipelineRun, error) {
 	if slices.ContainsFunc(in.Pipeline.Spec.Workspaces, isKubeconfig) {
 		run.Spec.Workspaces = []pipelinev1.WorkspaceBinding{{Name: kubeconfigWorkspace, Secret: &corev1.SecretVolumeSource{SecretName: i.KubeconfigSecretName()}}}
 	}
-	return run, applyTemplate(run, i.Spec.Template.Children(), nil)
+	t := &i.Spec.Template
+	return run, applyTemplate(run, t.Children(), v1alpha1.ClusterTemplate{PriorityClassName: t.PriorityClassName})
 }
 
 // Diagnose names the task and step at which a setup or deprovision run ended.

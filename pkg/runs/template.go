@@ -13,10 +13,12 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// applyTemplate places a run's pods and tells its steps what to add to their objects.
-// Tekton copies a run's annotations to its pods, so no Pipeline has to forward a param.
-func applyTemplate(run *pipelinev1.PipelineRun, t *v1alpha1.ChildTemplate, vmTolerations []v1alpha1.Toleration) error {
-	forSteps := v1alpha1.ClusterTemplate{VMTolerations: vmTolerations}
+// applyTemplate places a run's pods and tells its steps what to add to their objects: the labels and annotations
+// of t, and the fields of forSteps. Tekton copies a run's annotations to its pods, so no Pipeline has to forward a param.
+func applyTemplate(run *pipelinev1.PipelineRun, t *v1alpha1.ChildTemplate, forSteps v1alpha1.ClusterTemplate) error {
+	if class := forSteps.PriorityClassName; class != "" {
+		run.Spec.TaskRunTemplate.PodTemplate.PriorityClassName = &class
+	}
 	if t != nil {
 		forSteps.Labels, forSteps.Annotations = t.Labels, t.Annotations
 		place(run, t.StepPlacement)

@@ -9,6 +9,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/kube"
 )
 
@@ -35,6 +36,7 @@ func newPod(o *options) *corev1.Pod {
 	pod.Labels[guestcluster.EndpointLabel] = o.instanceUID
 	pod.Spec = corev1.PodSpec{
 		Tolerations:                   kube.Owner{Template: o.template}.VMTolerations(),
+		PriorityClassName:             ptr.Deref(o.template, v1alpha1.ClusterTemplate{}).PriorityClassName,
 		RestartPolicy:                 corev1.RestartPolicyAlways,
 		AutomountServiceAccountToken:  ptr.To(false),
 		EnableServiceLinks:            ptr.To(false),

@@ -10,6 +10,7 @@ import (
 // Place adds to a node's spec what concerns the management cluster.
 func Place(spec *corev1.PodSpec, t *v1alpha1.ClusterTemplate) {
 	spec.ServiceAccountName = guestcluster.NodeServiceAccount
+	spec.PriorityClassName = t.PriorityClassName
 	spec.Containers[0].TerminationMessagePolicy = corev1.TerminationMessageFallbackToLogsOnError
 	if name := t.Pod.RuntimeClassName; name != "" {
 		spec.RuntimeClassName = &name

@@ -12,6 +12,7 @@ import (
 	virtv1 "kubevirt.io/api/core/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // machines are the machine types by architecture.
@@ -30,6 +31,7 @@ func (o *Options) Build() *virtv1.VirtualMachine {
 	meta := o.Owner.Meta(o.Name)
 	inner := maps.Clone(meta.Labels)
 	inner[guestcluster.EndpointLabel] = string(o.Owner.UID)
+	template := ptr.Deref(o.Owner.Template, v1alpha1.ClusterTemplate{})
 	return &virtv1.VirtualMachine{
 		TypeMeta:   metav1.TypeMeta{APIVersion: virtv1.GroupVersion.String(), Kind: "VirtualMachine"},
 		ObjectMeta: meta,
@@ -38,10 +40,11 @@ func (o *Options) Build() *virtv1.VirtualMachine {
 			Template: &virtv1.VirtualMachineInstanceTemplateSpec{
 				ObjectMeta: metav1.ObjectMeta{Labels: inner, Annotations: maps.Clone(meta.Annotations)},
 				Spec: virtv1.VirtualMachineInstanceSpec{
-					Architecture:     o.Arch,
-					NodeSelector:     o.nodes(),
-					Tolerations:      o.Owner.VMTolerations(),
-					EvictionStrategy: ptr.To(virtv1.EvictionStrategyNone),
+					Architecture:      o.Arch,
+					NodeSelector:      o.nodes(),
+					Tolerations:       o.Owner.VMTolerations(),
+					PriorityClassName: template.PriorityClassName,
+					EvictionStrategy:  ptr.To(virtv1.EvictionStrategyNone),
 					// Nearly always the cluster is thrown away, and its slot is wanted: a
 					// drain is a power cut.
 					TerminationGracePeriodSeconds: ptr.To(int64(0)),

@@ -36,6 +36,9 @@ func (o *Options) Build() *cdiv1.DataVolume {
 		volume.Spec.Storage.VolumeMode = ptr.To(corev1.PersistentVolumeFilesystem)
 	}
 	metav1.SetMetaDataAnnotation(&volume.ObjectMeta, keepAnnotation, "false")
+	if t := o.Owner.Template; t != nil {
+		volume.Spec.PriorityClassName = t.PriorityClassName
+	}
 	if o.StorageClass != "" {
 		volume.Spec.Storage.StorageClassName = &o.StorageClass
 	}

@@ -15,7 +15,7 @@ import (
 )
 
 // meta returns the NodePool's metadata. A NodePool has no fields for the labels,
-// annotations and tolerations of its VMs, so an annotation holds them as a JSON patch.
+// annotations, tolerations and priority of its VMs, so an annotation holds them as a JSON patch.
 func (o *Options) meta() metav1.ObjectMeta {
 	meta := o.Owner.Meta(o.HostedCluster)
 	var patch []string
@@ -25,6 +25,10 @@ func (o *Options) meta() metav1.ObjectMeta {
 	}
 	if tolerations := o.Owner.VMTolerations(); len(tolerations) > 0 {
 		patch = append(patch, add("/spec/template/spec/tolerations", tolerations))
+	}
+	if t := o.Owner.Template; t != nil && t.PriorityClassName != "" {
+		patch = append(patch, add("/spec/template/spec/priorityClassName", t.PriorityClassName),
+			add("/spec/dataVolumeTemplates/0/spec/priorityClassName", t.PriorityClassName))
 	}
 	if len(patch) > 0 {
 		metav1.SetMetaDataAnnotation(&meta, hyperv1.JSONPatchAnnotation, "["+strings.Join(patch, ",")+"]")

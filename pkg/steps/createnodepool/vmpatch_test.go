@@ -17,14 +17,15 @@ func TestTemplateReachesTheVMs(t *testing.T) {
 		"template": {"metadata": {"labels": {"own": "x"}, "annotations": {"own": "x"}}, "spec": {}}}}`
 	const labels = `"labels": {"own": "x", "example.com/team": "qe", "empty": ""}`
 	const want = `{"metadata": {` + labels + `, "annotations": {"note": "a \"b\""}}, "spec": {
-		"dataVolumeTemplates": [{"metadata": {` + labels + `, "annotations": {"note": "a \"b\""}}}],
+		"dataVolumeTemplates": [{"metadata": {` + labels + `, "annotations": {"note": "a \"b\""}}, "spec": {"priorityClassName": "ci"}}],
 		"template": {"metadata": {` + labels + `, "annotations": {"own": "x", "note": "a \"b\""}},
-			"spec": {"tolerations": [{"key": "virt", "operator": "Exists"}]}}}}`
+			"spec": {"priorityClassName": "ci", "tolerations": [{"key": "virt", "operator": "Exists"}]}}}}`
 	o := options()
 	o.Owner.Template = &v1alpha1.ClusterTemplate{
-		Labels:        map[string]v1alpha1.LabelValue{"example.com/team": "qe", "empty": "", "app": "etcd"},
-		Annotations:   map[string]v1alpha1.AnnotationValue{"note": `a "b"`},
-		VMTolerations: []v1alpha1.Toleration{{Key: "virt", Operator: "Exists"}},
+		Labels:            map[string]v1alpha1.LabelValue{"example.com/team": "qe", "empty": "", "app": "etcd"},
+		Annotations:       map[string]v1alpha1.AnnotationValue{"note": `a "b"`},
+		VMTolerations:     []v1alpha1.Toleration{{Key: "virt", Operator: "Exists"}},
+		PriorityClassName: "ci",
 	}
 	patch, err := jsonpatch.DecodePatch([]byte(o.Build().Annotations[hyperv1.JSONPatchAnnotation]))
 	if err != nil {

@@ -11,8 +11,8 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-// BindTemplate declares the flag that carries a template's labels, annotations
-// and vmTolerations. Without a value the template stays nil.
+// BindTemplate declares the flag that carries a template's labels, annotations,
+// vmTolerations and priorityClassName. Without a value the template stays nil.
 func BindTemplate(flags *flag.FlagSet, to **v1alpha1.ClusterTemplate) {
 	step.OptionalFunc(flags, "template", "the pod's annotation "+guestcluster.TemplateAnnotation, func(value string) error {
 		if value == "" {
