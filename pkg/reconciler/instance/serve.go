@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -110,6 +111,10 @@ func (r *Reconciler) probe(i *v1alpha1.ClusterInstance, guest plan.GuestPlan) ti
 	facts.Good, facts.Awaited = facts.Good && !guest.Down(), guest.Reason != "" && guest.Step != plan.GuestAils
 	facts.Down = guest.Step == plan.GuestStart || guest.Step == plan.GuestDown // one that ails may do so with all others
 	facts.Degraded = guest.Step == plan.GuestAils
+	if shortfall(i, result) != "" {
+		// The guest has reported the fault itself, so no further probe has to confirm it.
+		facts.Good, facts.Misses = false, math.MaxInt
+	}
 	next := plan.Probe(facts, r.clock.Now())
 	r.applyProbe(i, next.Verdict, guest, result)
 	if next.Now && !i.IsFailed() {
@@ -118,11 +123,23 @@ func (r *Reconciler) probe(i *v1alpha1.ClusterInstance, guest plan.GuestPlan) ti
 	return next.After
 }
 
+// isSpare reports whether an instance is its pool's to judge. Any other is its user's to break.
+func isSpare(i *v1alpha1.ClusterInstance) bool { return i.Spec.ClaimRef == nil && !i.Standalone() }
+
+// shortfall says which part of a spare was healthy when it became Ready and no longer is, or is empty.
+func shortfall(i *v1alpha1.ClusterInstance, result probe.Result) string {
+	if !isSpare(i) {
+		return ""
+	}
+	return result.Health.Shortfall(i.Status.HealthyAtReady, i.Spec.Type == v1alpha1.TypeCustom)
+}
+
 func (r *Reconciler) target(i *v1alpha1.ClusterInstance, recovering bool) probe.Target {
 	i = i.DeepCopy()
 	return probe.Target{
 		UID: probed(i), Endpoint: i.Status.APIEndpoint, ServerName: i.TLSServerName(),
 		Full: i.Status.ReadyTime == nil || recovering, Rebooted: recovering,
+		Inspect:    isSpare(i) && (i.Status.ReadyTime == nil || len(i.Status.HealthyAtReady) > 0),
 		Kubeconfig: func(ctx context.Context) ([]byte, error) { return r.kubeconfig(ctx, i) },
 	}
 }
@@ -147,7 +164,7 @@ func (r *Reconciler) probeFacts(i *v1alpha1.ClusterInstance, result probe.Result
 		Good: result.Err == nil && (result.Full || ready && !plan.Recovering(i, result.Misses)),
 	}
 	facts.UnreachableSince, facts.Peers, facts.Failing = r.unreachable(i)
-	if spare := !facts.Claimed && !i.Standalone(); spare && facts.Crowded() {
+	if isSpare(i) && facts.Crowded() {
 		pool, _ := index.InstancesOfPool(r.turns.Found, i.Namespace+"/"+i.Spec.PoolRef.Name) // budget.New has added the index
 		facts.Ahead = plan.SparesAhead(i, pool)
 	}
@@ -203,16 +220,23 @@ func (r *Reconciler) applyProbe(i *v1alpha1.ClusterInstance, verdict plan.ProbeV
 	if guest.Reason != "" && (verdict == plan.ProbeUnreachable || verdict == plan.ProbeHeld) {
 		return // the machine's state says more, and was said
 	}
+	reason, outage := v1alpha1.ReasonGuestAPIUnreachable, "unreachable, so replacement is suspended: check ingress and the network; "
+	if shortfall(i, result) != "" {
+		reason, outage = v1alpha1.ReasonGuestDegraded, "unhealthy, so replacement is suspended: "
+	}
 	switch verdict {
 	case plan.ProbeReachable:
+		neverReady := i.Status.ReadyTime == nil
 		i.MarkReachable(metav1.NewTime(r.clock.Now()))
+		if neverReady && i.IsReady() {
+			i.Status.HealthyAtReady = result.Health.Record()
+		}
 	case plan.ProbeUnreachable:
-		markUnreachable(i, v1alpha1.ReasonGuestAPIUnreachable, r.unreachableText(i, result))
+		markUnreachable(i, reason, r.unreachableText(i, result))
 	case plan.ProbeHeld:
-		markUnreachable(i, v1alpha1.ReasonProbeHeld,
-			"more than half of the pool is unreachable, so replacement is suspended: check ingress and the network; "+r.unreachableText(i, result))
+		markUnreachable(i, v1alpha1.ReasonProbeHeld, "more than half of the pool is "+outage+r.unreachableText(i, result))
 	case plan.ProbeFailed:
-		reason, text := v1alpha1.ReasonGuestAPIUnreachable, r.unreachableText(i, result)
+		text := r.unreachableText(i, result)
 		if guest.Down() {
 			reason, text = guest.Reason, guest.Message
 		}
@@ -230,6 +254,10 @@ func markUnreachable(i *v1alpha1.ClusterInstance, reason v1alpha1.Reason, messag
 }
 
 func (r *Reconciler) unreachableText(i *v1alpha1.ClusterInstance, result probe.Result) string {
+	cause := shortfall(i, result)
+	if cause != "" {
+		return "the cluster is less healthy than when it became Ready: " + cause
+	}
 	if errors.Is(result.Err, probe.ErrNotRecovered) {
 		return runs.Redact(result.Err.Error())
 	}

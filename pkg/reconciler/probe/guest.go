@@ -19,6 +19,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/base/router"
+	"opdev.io/guestcluster/pkg/reconciler/internal/health"
 )
 
 const (
@@ -122,6 +123,15 @@ func (g *guest) awaitServiceAccount(ctx context.Context, namespace string) error
 	}
 }
 
+func (g *guest) list(ctx context.Context, path string, into *health.List) error {
+	return g.do(ctx, http.MethodGet, path, nil, into)
+}
+
+// unreadable is an error that a healthy guest can cause too.
+type unreadable struct{ error }
+
+func (unreadable) Is(target error) bool { return target == health.ErrUnreadable }
+
 // do makes one request; errors name method, path and status, never a body.
 func (g *guest) do(ctx context.Context, method, path string, body, into any) error {
 	request, err := g.request(ctx, method, path, body)
@@ -139,7 +149,9 @@ func (g *guest) do(ctx context.Context, method, path string, body, into any) err
 	case err != nil:
 		return fmt.Errorf("%s %s: read response: %w", method, path, err)
 	case len(raw) > maxResponse:
-		return fmt.Errorf("%s %s: the response is larger than %d bytes", method, path, maxResponse)
+		return unreadable{fmt.Errorf("%s %s: the response is larger than %d bytes", method, path, maxResponse)}
+	case response.StatusCode == http.StatusForbidden || response.StatusCode == http.StatusNotFound:
+		return unreadable{fmt.Errorf("%s %s: status %d", method, path, response.StatusCode)}
 	case response.StatusCode < 200 || response.StatusCode > 299:
 		return fmt.Errorf("%s %s: status %d", method, path, response.StatusCode)
 	case into == nil:

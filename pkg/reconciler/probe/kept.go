@@ -6,6 +6,8 @@ import (
 	"fmt"
 
 	"k8s.io/apimachinery/pkg/types"
+
+	"opdev.io/guestcluster/pkg/reconciler/internal/health"
 )
 
 const (
@@ -31,29 +33,31 @@ func (k kept) serves(t Target) bool {
 }
 
 // probe asks one guest, and returns what to keep for the next time. An error that is no fault of the guest wraps errUnknown.
-func (p *Pool) probe(ctx context.Context, t Target, last kept) (kept, error) {
+func (p *Pool) probe(ctx context.Context, t Target, last kept) (next kept, report *health.Report, err error) {
 	var missed error
 	if last.serves(t) {
-		if missed = t.ask(ctx, last.Credentials, p.options); missed == nil {
+		report, missed = t.ask(ctx, last.Credentials, p.options)
+		if missed == nil {
 			last.probes++
-			return last, nil
+			return last, report, nil
 		}
 	}
 	kubeconfig, err := t.Kubeconfig(ctx)
 	if err != nil {
-		return kept{}, fmt.Errorf("%w: %w", errUnknown, err)
+		return kept{}, nil, fmt.Errorf("%w: %w", errUnknown, err)
 	}
 	credentials, err := ParseNamed(kubeconfig, t.Endpoint, t.ServerName)
 	if err != nil {
-		return kept{}, err
+		return kept{}, nil, err
 	}
 	if missed != nil && credentials.equal(last.Credentials) {
-		return kept{}, missed
+		return kept{}, nil, missed
 	}
-	if err := t.ask(ctx, credentials, p.options); err != nil || credentials.size() > maxKept {
-		return kept{}, err
+	report, err = t.ask(ctx, credentials, p.options)
+	if err != nil || credentials.size() > maxKept {
+		return kept{}, report, err
 	}
-	return kept{Credentials: credentials, uid: t.UID, endpoint: t.Endpoint, serverName: t.ServerName, probes: 1}, nil
+	return kept{Credentials: credentials, uid: t.UID, endpoint: t.Endpoint, serverName: t.ServerName, probes: 1}, report, nil
 }
 
 func (c *Credentials) equal(other *Credentials) bool {

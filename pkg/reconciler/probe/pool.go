@@ -9,6 +9,8 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
+
+	"opdev.io/guestcluster/pkg/reconciler/internal/health"
 )
 
 const (
@@ -95,8 +97,8 @@ func (p *Pool) work(ctx context.Context) {
 		}
 		if target, last := p.requested(key); target != nil {
 			bounded, cancel := context.WithTimeout(ctx, probeTimeout)
-			next, err := p.probe(bounded, *target, last)
-			p.record(key, target, next, err)
+			next, report, err := p.probe(bounded, *target, last)
+			p.record(key, target, next, report, err)
 			cancel()
 			p.notify(key)
 		}
@@ -110,7 +112,7 @@ func (p *Pool) requested(key types.NamespacedName) (*Target, kept) {
 	return p.pending[key], p.kept[key]
 }
 
-func (p *Pool) record(key types.NamespacedName, target *Target, next kept, err error) {
+func (p *Pool) record(key types.NamespacedName, target *Target, next kept, report *health.Report, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.pending[key] != target {
@@ -129,5 +131,5 @@ func (p *Pool) record(key types.NamespacedName, target *Target, next kept, err e
 	case !errors.Is(err, errUnknown):
 		misses++
 	}
-	p.results[key] = Result{UID: target.UID, At: p.options.Clock.Now(), Full: target.Full, Err: err, Misses: misses}
+	p.results[key] = Result{UID: target.UID, At: p.options.Clock.Now(), Full: target.Full, Err: err, Health: report, Misses: misses}
 }

@@ -6,6 +6,8 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
+
+	"opdev.io/guestcluster/pkg/reconciler/internal/health"
 )
 
 // Target is what to probe.
@@ -21,6 +23,8 @@ type Target struct {
 	Full bool
 	// Rebooted adds readiness, node Lease, APIServices and OpenShift's operators to a full probe.
 	Rebooted bool
+	// Inspect also reads the health of the guest's parts.
+	Inspect bool
 	// Kubeconfig is read by the worker, unless it has kept the credentials.
 	Kubeconfig func(context.Context) ([]byte, error)
 }
@@ -35,6 +39,8 @@ type Result struct {
 	Full bool
 	// Err says why the guest did not answer as it should; nil is success.
 	Err error
+	// Health is set if the guest answered and the Target asked for it.
+	Health *health.Report
 	// Misses counts failed probes in a row.
 	Misses int
 	// Guests is how many have a result.
@@ -60,15 +66,24 @@ func Probe(ctx context.Context, kubeconfig []byte, endpoint string, o Options, f
 	if err != nil {
 		return err
 	}
-	return Target{Endpoint: endpoint, Full: full}.ask(ctx, credentials, o)
+	_, err = Target{Endpoint: endpoint, Full: full}.ask(ctx, credentials, o)
+	return err
 }
 
-func (t Target) ask(ctx context.Context, credentials *Credentials, o Options) error {
+func (t Target) ask(ctx context.Context, credentials *Credentials, o Options) (*health.Report, error) {
 	guest, err := newGuest(credentials, t.Endpoint, o.Dial, o.Clock)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer guest.close()
+	err = t.check(ctx, guest)
+	if err != nil || !t.Inspect {
+		return nil, err
+	}
+	return health.Inspect(ctx, guest.list), nil
+}
+
+func (t Target) check(ctx context.Context, guest *guest) error {
 	if err := guest.version(ctx); err != nil || !t.Full {
 		return err
 	}

@@ -1,0 +1,51 @@
+package health
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/pkg/redact"
+)
+
+// maxRecorded is the limit of an instance's status.healthyAtReady.
+const maxRecorded = 32
+
+// Record returns what to store when a spare becomes Ready. A component without a healthy object is left out,
+// so a cluster without nodes or without a pod network is never judged by them. The report may be nil.
+func (r *Report) Record() map[string]int32 {
+	if r == nil {
+		return nil
+	}
+	record := map[string]int32{}
+	for _, name := range slices.Sorted(maps.Keys(r.Components)) { // pods come last
+		healthy := r.Components[name].Healthy
+		if healthy > 0 && len(record) < maxRecorded {
+			record[name] = healthy
+		}
+	}
+	return record
+}
+
+// Shortfall says how a spare falls short of its record, or is empty. The report may be nil.
+// Objects that are merely gone are no fault, because workloads are scaled and rolled out.
+// Nodes are the exception, unless the cluster may have an autoscaler and one is left.
+func (r *Report) Shortfall(record map[string]int32, autoscaled bool) string {
+	if r == nil {
+		return ""
+	}
+	for _, name := range slices.Sorted(maps.Keys(record)) {
+		now, read := r.Components[name]
+		scaledDown := autoscaled && now.Healthy > 0
+		switch {
+		case !read || now.Healthy >= record[name]:
+		case len(now.Faults) > 0:
+			return redact.Text(printable.Line(strings.Join(now.Faults, "; ")))
+		case name == nodes && !scaledDown:
+			return fmt.Sprintf("%d of its %d Nodes are left", now.Healthy, record[name])
+		}
+	}
+	return ""
+}
