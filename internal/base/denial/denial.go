@@ -50,6 +50,9 @@ func Is(err error) bool {
 // ByAdmission says whether a text quotes a quota, policy or webhook, as opposed to RBAC or validation.
 func ByAdmission(text string) bool { return admission.MatchString(text) }
 
+// WebhookUnreachable says whether a text quotes a webhook that gave no answer, as opposed to one that denied a request.
+func WebhookUnreachable(text string) bool { return strings.Contains(text, "failed calling webhook") }
+
 // Quoted says whether another controller's message quotes a denial of any kind.
 func Quoted(text string) bool { return ByAdmission(text) || strings.Contains(text, " is forbidden: ") }
 

@@ -3,11 +3,13 @@ package session
 import (
 	"context"
 	"errors"
+	"fmt"
 	"sync"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/internal/cli/cmdutil"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -31,9 +33,11 @@ func (s *Session) Heartbeat(ctx context.Context, lease *v1alpha1.ClusterLease, t
 		_, err := s.patch(attempt, lease, leaseChange{RenewTime: new(metav1.Now())})
 		cancel()
 		if err != nil && !failing && ctx.Err() == nil {
-			warnings.Go(func() {
-				s.Printf("warning: renew lease %s: %v; it ends after %s without a heartbeat", LeaseKey(lease), err, cmdutil.ShortDuration(timeout))
-			})
+			effect := fmt.Sprintf("it ends after %s without a heartbeat", cmdutil.ShortDuration(timeout))
+			if denial.WebhookUnreachable(err.Error()) {
+				effect = "the controller waits up to an hour for that webhook"
+			}
+			warnings.Go(func() { s.Printf("warning: renew lease %s: %v; %s", LeaseKey(lease), err, effect) })
 		}
 		failing = err != nil
 	}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/watch"
 
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/internal/cli/cmdutil"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -115,6 +116,15 @@ func (s *Session) patchWithRetry(ctx context.Context, verb string, lease *v1alph
 	defer cancel()
 	err = s.Retry(ctx, verb+" lease "+LeaseKey(lease), func(ctx context.Context) (err error) {
 		patched, err = s.patch(ctx, lease, change)
+		if err == nil || !denial.WebhookUnreachable(err.Error()) {
+			return err
+		}
+		// No change can affect a lease that has ended, so there is no need to wait for the webhook.
+		live, readErr := s.Guest.ClusterLeases(lease.Namespace).Get(ctx, lease.Name, metav1.GetOptions{})
+		ended := readErr == nil && live.UID == lease.UID && live.Ending()
+		if ended {
+			patched, err = live, nil
+		}
 		return err
 	})
 	return patched, err

@@ -55,6 +55,8 @@ type Reconciler struct {
 	unseen    index.Unseen
 	// heartbeats has a plan.Heartbeat for each lease UID. A restart only lengthens the timeouts.
 	heartbeats sync.Map
+	// refusedRenewals has the time at which an unreachable webhook first refused the next renewal, for each renewalKey.
+	refusedRenewals kit.Recent
 	// failedHolders has the UIDs of leases whose holder's failure the watch has shown.
 	failedHolders sync.Map
 	// withoutPool has the time since which plan.WaitsWithoutPool is true, for each lease UID.
@@ -80,6 +82,7 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 	if err != nil {
 		return err
 	}
+	r.blameWebhook(lease, &next)
 	if next.Step == plan.LeaseKeep {
 		again := restoreEvery
 		if wait := r.Turns.Wait(lease.UID, r.Clock); wait > 0 {

@@ -112,9 +112,14 @@ func read(sent *http.Request) (r request, err error) {
 
 func (r request) isReview() bool { return r.resource.Resource == "selfsubjectaccessreviews" }
 
+func (r request) isDryRun() bool { return r.URL.Query().Has("dryRun") }
+
 // unsupported names the part of a request that would be misunderstood.
 func (r request) unsupported() string {
-	for _, option := range []string{"dryRun", "sendInitialEvents", "continue"} {
+	if r.isDryRun() && (r.Method != http.MethodPatch || r.isApply()) {
+		return "dryRun except for a patch"
+	}
+	for _, option := range []string{"sendInitialEvents", "continue"} {
 		if r.URL.Query().Has(option) {
 			return option
 		}

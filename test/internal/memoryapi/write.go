@@ -137,6 +137,8 @@ func (a *API) update(old *revision, r request) ([]byte, error) {
 	switch {
 	case reflect.DeepEqual(next.Object, old.Object):
 		return old.json, nil
+	case r.isDryRun():
+		return encode(next), nil
 	case next.GetDeletionTimestamp() != nil && len(next.GetFinalizers()) == 0:
 		a.store(k, watch.Deleted, old.DeepCopy(), old) // a watch sees the last stored state
 		return encode(next), nil
