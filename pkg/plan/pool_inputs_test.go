@@ -16,6 +16,7 @@ func TestServesDespiteInputs(t *testing.T) {
 	}{
 		"created while the lease waited": {func(*v1alpha1.ClusterInstance) {}, true},
 		"created before the lease":       {func(i *v1alpha1.ClusterInstance) { i.CreationTimestamp.Time = i.CreationTimestamp.Add(-time.Second) }, false},
+		"other labels":                   {func(i *v1alpha1.ClusterInstance) { i.Spec.Template.Labels = map[string]v1alpha1.LabelValue{"a": "b"} }, true},
 		"another template":               {func(i *v1alpha1.ClusterInstance) { i.Spec.Template.Cores = 8 }, false},
 		"claimed":                        {func(i *v1alpha1.ClusterInstance) { i.Spec.ClaimRef = &v1alpha1.ClaimReference{} }, false},
 		"not Ready":                      {func(i *v1alpha1.ClusterInstance) { i.Status.Conditions = nil }, false},
@@ -26,6 +27,7 @@ func TestServesDespiteInputs(t *testing.T) {
 			Spec:       v1alpha1.ClusterInstanceSpec{Type: pool.Spec.Type, PoolRef: &v1alpha1.OwnerPool{UID: pool.UID}, Slot: new(int32)},
 		}
 		i.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Status: metav1.ConditionTrue}}
+		i.Status.ReadyTime = &l.CreationTimestamp
 		row.change(i)
 		if got := ServesDespiteInputs(pool, i, "new", l); got != row.want {
 			t.Errorf("%s: %t", name, got)

@@ -80,9 +80,9 @@ func (r *Reconciler) instances(pool *v1alpha1.ClusterPool, hash string) ([]plan.
 	return found, nil
 }
 
-// awaited reports whether a pending lease may still bind an instance that Recreate would delete.
+// awaited reports whether a pending lease may still bind an instance that would be deleted because it is stale.
 func (r *Reconciler) awaited(pool *v1alpha1.ClusterPool, i *v1alpha1.ClusterInstance, hash string) bool {
-	if !plan.Withheld(pool, i, hash) {
+	if i.Status.ReadyTime != nil && !plan.Withheld(pool, i, hash) {
 		return false
 	}
 	leases, err := index.LeasesOfPool(r.Leases, pool.Namespace+"/"+pool.Name)
