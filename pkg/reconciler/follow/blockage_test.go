@@ -23,19 +23,26 @@ func TestBlockage(t *testing.T) {
 		unschedulable = `"status": {"conditions": [{"type": "PodScheduled", "status": "False", "message": "Insufficient cpu"}]}`
 		mount         = `"involvedObject": {"uid": "pod"}, "reason": "FailedMount", "message": "no such Secret"`
 		step          = `"involvedObject": {"name": "pod"}, "reason": "StepRequestRefused", "message": "failed calling webhook"`
+		hanging       = `[{"name": "mesh", "state": {"running": {"startedAt": "2026-08-01T11:58:00Z"}}}]`
+		initializing  = `"status": {"conditions": [{"type": "Initialized", "status": "False"}], "initContainerStatuses": `
+		sidecar       = `"status": {"phase": "Running", "containerStatuses": ` + hanging + `}`
 		creation      = `"involvedObject": {"uid": "run"}, "reason": "TaskRunsCreationFailed", "message": `
 	)
 	for name, row := range map[string]struct{ pod, event, want string }{
-		"a running task":   {},
-		"no node fits":     {pod: unschedulable, want: "task boot of PipelineRun run: its pod cannot be scheduled: Insufficient cpu"},
-		"a new pod":        {pod: recent + unschedulable},
-		"an init image":    {pod: `"status": {"initContainerStatuses": [{"state": {"waiting": {"message": "no such image"}}}]}`, want: "no such image"},
-		"a failed mount":   {pod: `"spec": {"nodeName": "n"}`, event: mount, want: "no such Secret"},
-		"a later mount":    {pod: `"spec": {"nodeName": "n"}, "status": {"conditions": [{"type": "PodReadyToStartContainers", "status": "True"}]}`, event: mount},
-		"a denied step":    {event: recent + step, want: "failed calling webhook"},
-		"an old denial":    {event: step},
-		"a denied TaskRun": {event: creation + `"[\"run-boot-2\"]: exceeded quota"`, want: "exceeded quota"},
-		"a later TaskRun":  {event: creation + `"[\"run-boot\"]: exceeded quota"`},
+		"a running task":       {},
+		"no node fits":         {pod: unschedulable, want: "task boot of PipelineRun run: its pod cannot be scheduled: Insufficient cpu"},
+		"a new pod":            {pod: recent + unschedulable},
+		"an init image":        {pod: `"status": {"initContainerStatuses": [{"state": {"waiting": {"message": "no such image"}}}]}`, want: "no such image"},
+		"a native sidecar":     {pod: initializing + hanging + `}`, want: "its pod waits for init container mesh"},
+		"a new init container": {pod: initializing + strings.Replace(hanging, "58:00", "59:50", 1) + `}`},
+		"an unready sidecar":   {pod: sidecar, want: "its pod waits for container mesh"},
+		"a started step":       {pod: `"metadata": {"annotations": {"tekton.dev/ready": "READY"}}, ` + sidecar},
+		"a failed mount":       {pod: `"spec": {"nodeName": "n"}`, event: mount, want: "no such Secret"},
+		"a later mount":        {pod: `"spec": {"nodeName": "n"}, "status": {"conditions": [{"type": "PodReadyToStartContainers", "status": "True"}]}`, event: mount},
+		"a denied step":        {event: recent + step, want: "failed calling webhook"},
+		"an old denial":        {event: step},
+		"a denied TaskRun":     {event: creation + `"[\"run-boot-2\"]: exceeded quota"`, want: "exceeded quota"},
+		"a later TaskRun":      {event: creation + `"[\"run-boot\"]: exceeded quota"`},
 		"no storage": {pod: `"spec": {"volumes": [{"persistentVolumeClaim": {"claimName": "golden"}}]}`,
 			event: `"involvedObject": {"kind": "PersistentVolumeClaim", "name": "golden"}, "message": "no space"`, want: "no space"},
 	} {

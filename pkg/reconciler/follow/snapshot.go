@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
@@ -15,6 +16,7 @@ import (
 	"knative.dev/pkg/apis"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/base/podstate"
 )
 
 // snapshot holds the pods of a run and the warnings of its namespace.
@@ -52,6 +54,10 @@ func (s *snapshot) taskBlockage(t *pipelinev1.TaskRun) string {
 		return c.Message
 	}
 	for _, pod := range s.pods {
+		holdup := podstate.Holdup(&pod, s.now, awaitedByTekton(&pod))
+		if pod.Name == t.Status.PodName && holdup != "" {
+			return "its pod " + holdup
+		}
 		if pod.Name == t.Status.PodName && pod.Status.Phase == corev1.PodPending && s.now.Sub(pod.CreationTimestamp.Time) >= StartGrace {
 			return s.podBlockage(&pod)
 		}
@@ -59,6 +65,12 @@ func (s *snapshot) taskBlockage(t *pipelinev1.TaskRun) string {
 	return s.newest(func(e corev1.Event) bool {
 		return e.Reason == denial.StepEvent && e.InvolvedObject.Name == t.Status.PodName && s.now.Sub(e.CreationTimestamp.Time) < stepEventLifetime
 	})
+}
+
+// awaitedByTekton selects the containers that must be ready before Tekton lets the first step start
+// (tektoncd/pipeline, pkg/pod/status.go: SidecarsReady).
+func awaitedByTekton(pod *corev1.Pod) func(container string) bool {
+	return func(container string) bool { return !podStarted(*pod) && !strings.HasPrefix(container, "step-") }
 }
 
 // podBlockage reads the pod because a TaskRun's condition omits init containers, volumes and which

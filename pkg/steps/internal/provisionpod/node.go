@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/host/podjob"
@@ -94,7 +95,7 @@ func pending(pod *corev1.Pod) error {
 			return fmt.Errorf("pod %s is not scheduled: %s", pod.Name, c.Message)
 		}
 	}
-	return fmt.Errorf("pod %s is starting", pod.Name)
+	return fmt.Errorf("pod %s %s", pod.Name, cmp.Or(podstate.Holdup(pod, time.Now(), nil), "is starting"))
 }
 
 func (n *node) waitForBoot(ctx context.Context) error {
