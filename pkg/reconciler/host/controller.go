@@ -91,12 +91,17 @@ type dependencies struct {
 	instances  listers.ClusterInstanceLister
 	leases     listers.ClusterLeaseLister
 	leaseIndex cache.Indexer
+	repairs    *kit.Repairs
 }
 
 func newDependencies(ctx context.Context) *dependencies {
 	leases := leaseinformer.Get(ctx)
 	kit.Must(ctx, index.Leases(leases.Informer()))
-	return &dependencies{Runner: hostrun.New(ctx), instances: instanceinformer.Get(ctx).Lister(), leases: leases.Lister(), leaseIndex: leases.Informer().GetIndexer()}
+	runner := hostrun.New(ctx)
+	return &dependencies{
+		Runner: runner, instances: instanceinformer.Get(ctx).Lister(),
+		leases: leases.Lister(), leaseIndex: leases.Informer().GetIndexer(), repairs: kit.NewRepairs(runner.Clock),
+	}
 }
 
 // gather returns a function that enqueues an inventory after a part of the time for which its events gather.

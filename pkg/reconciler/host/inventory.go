@@ -96,7 +96,12 @@ func (r *dependencies) syncHosts(ctx context.Context, inventory *v1alpha1.HostIn
 		}
 	}
 	for _, update := range sync.Update {
-		errs = append(errs, r.Hosts.Save(ctx, update.From, update.To))
+		// Save returns no object, so admission that undoes it shows as a Host that keeps being changed.
+		child := kit.Child{Owner: inventory, Kind: "Host", Name: update.From.Name, Watched: true}
+		listed := func(*v1alpha1.Host) *v1alpha1.Host { return update.To }
+		save := func(to *v1alpha1.Host) (*v1alpha1.Host, error) { return to, r.Hosts.Save(ctx, update.From, to) }
+		_, err := kit.Repair(ctx, r.repairs, child, update.From, listed, save)
+		errs = append(errs, err)
 	}
 	for _, h := range sync.Delete {
 		if err := hosts.Delete(ctx, h.Name, claim.OnlyThis(h.UID)); err == nil {

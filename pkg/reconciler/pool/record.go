@@ -3,6 +3,7 @@ package pool
 import (
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -27,6 +28,8 @@ const (
 	recordPause = 5 * time.Minute
 )
 
+var errRecordChanged = errors.New("admission changes the annotation " + guestcluster.PoolLabelsAnnotation)
+
 // recordLabels updates the record of the pool's labels on its current spares. A refusal is only reported:
 // the pool works without the record.
 func (r *Reconciler) recordLabels(ctx context.Context, pool *v1alpha1.ClusterPool, hash string, deleted []plan.Deletion) error {
@@ -39,7 +42,7 @@ func (r *Reconciler) recordLabels(ctx context.Context, pool *v1alpha1.ClusterPoo
 	var refusal error
 	for _, i := range r.unrecorded(pool, hash, record, deleted) {
 		switch err := r.patchRecord(ctx, i, record); {
-		case denial.Is(err):
+		case denial.Is(err) || errors.Is(err, errRecordChanged):
 			refusal = err
 		case err != nil:
 			return err
@@ -91,5 +94,8 @@ func (r *Reconciler) patchRecord(ctx context.Context, i *v1alpha1.ClusterInstanc
 		return fmt.Errorf("record the pool's labels on instance %s: %w", i.Name, err)
 	}
 	r.unseen.Add(i, written.ResourceVersion)
+	if written.Annotations[guestcluster.PoolLabelsAnnotation] != record {
+		return fmt.Errorf("instance %s: %w", i.Name, errRecordChanged)
+	}
 	return nil
 }

@@ -88,6 +88,8 @@ func APIRoute(meta metav1.ObjectMeta, host string) (*unstructured.Unstructured, 
 }
 
 // RouteDiffers says whether a live Route leads elsewhere than the wanted one.
+//
+// Deprecated: The controller no longer uses it.
 func RouteDiffers(live, want *unstructured.Unstructured) bool {
 	for _, path := range [][]string{
 		{"spec", "host"}, {"spec", "port", "targetPort"}, {"spec", "tls", "termination"},

@@ -6,11 +6,9 @@ import (
 	"strings"
 
 	discoveryv1 "k8s.io/api/discovery/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
-	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
@@ -44,14 +42,15 @@ func (t Target) EnsureEndpoints(ctx context.Context, facts plan.HostEndpointFact
 		facts.Listed = append(facts.Listed, endpoint.Addresses...)
 	}
 	want = endpointSlice(t.Child, facts.Addresses())
-	fixed := live.DeepCopy()
-	fixed.Labels, fixed.Endpoints, fixed.Ports = labels.Merge(live.Labels, want.Labels), want.Endpoints, want.Ports
-	if equality.Semantic.DeepEqual(live, fixed) {
-		return nil
+	fix := func(live *discoveryv1.EndpointSlice) *discoveryv1.EndpointSlice {
+		fixed := live.DeepCopy()
+		fixed.Labels, fixed.Endpoints, fixed.Ports = labels.Merge(live.Labels, want.Labels), want.Endpoints, want.Ports
+		return fixed
 	}
-	if _, err := client.Update(ctx, fixed, metav1.UpdateOptions{}); err != nil {
-		return fmt.Errorf("repair EndpointSlice %s: %w", want.Name, err)
+	write := func(fixed *discoveryv1.EndpointSlice) (*discoveryv1.EndpointSlice, error) {
+		return client.Update(ctx, fixed, metav1.UpdateOptions{})
 	}
-	decision.Log(ctx, t.Owner.Object, "ChildRepaired", "updated EndpointSlice "+want.Name+" to "+strings.Join(facts.Addresses(), ", "))
-	return nil
+	name := fmt.Sprintf("%s (%s)", want.Name, strings.Join(facts.Addresses(), ", ")) // other addresses have no backoff
+	_, err = kit.Repair(ctx, t.Repairs, t.child("EndpointSlice", name), live, fix, write)
+	return err
 }

@@ -69,6 +69,7 @@ type Client struct {
 	Kube    kubernetes.Interface
 	Dynamic dynamic.Interface
 	Clock   clock.PassiveClock
+	Repairs *kit.Repairs
 }
 
 // Target is the API of one cluster.
@@ -84,6 +85,9 @@ type Target struct {
 	// The backends are Hosts, which EnsureEndpoints lists, or else the pods that match Selector.
 	Selector map[string]string
 	Hosts    bool
+	// IgnoreReadiness is for a single pod that never restarts a container. One that admission
+	// has injected would otherwise take the API out of the Service for good when it exits.
+	IgnoreReadiness bool
 	// CheckNode makes EnsureAPIService list the nodes, to check that one still has the address of a node port.
 	CheckNode bool
 	// Field is the parent of the field exposure, and Alternatives are its types that need no load balancer. Messages name both.
@@ -98,6 +102,11 @@ func (t Target) Ensure(ctx context.Context) error {
 		return err
 	}
 	return t.EnsureAPIRoute(ctx)
+}
+
+// child describes a child that may still work if admission changes it.
+func (t Target) child(kind, name string) kit.Child {
+	return kit.Child{Owner: t.Owner.Object, Kind: kind, Name: name, Tolerant: true}
 }
 
 // allowed returns the CIDRs that may reach the API; none if all may.

@@ -1,6 +1,7 @@
 package expose
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/url"
@@ -12,7 +13,6 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/client-go/dynamic"
 
-	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
@@ -25,6 +25,8 @@ const (
 	AllowlistAnnotation = "haproxy.router.openshift.io/ip_allowlist"
 	WhitelistAnnotation = "haproxy.router.openshift.io/ip_whitelist"
 )
+
+type route = unstructured.Unstructured
 
 // plain gives a dynamic client the methods of a typed one.
 type plain struct{ dynamic.ResourceInterface }
@@ -66,26 +68,57 @@ func (t Target) EnsureRoute(ctx context.Context, want *unstructured.Unstructured
 	}
 	t.annotate(want, ranges)
 	c := plain{t.Dynamic.Resource(Routes).Namespace(want.GetNamespace())}
-	live, err := kit.EnsureOwned(ctx, c, t.Owner, "Route", want)
-	switch {
-	case catalog.NotServed(err):
+	child := kit.Child{Owner: t.Owner.Object, Kind: "Route", Name: want.GetName(), Watched: true}
+	live, err := t.createRoute(ctx, c, child, want)
+	if catalog.NotServed(err) {
 		return ErrRouteAPIMissing
-	case err != nil:
-		return err
-	case resources.RouteDiffers(live, want):
-		return t.recreateRoute(ctx, c, live, want)
-	case t.annotate(live, ranges):
-		if _, err := c.Update(ctx, live, metav1.UpdateOptions{}); err != nil {
-			return fmt.Errorf("update Route %s: %w", want.GetName(), err)
-		}
-		decision.Log(ctx, t.Owner.Object, "ChildRepaired", "updated Route "+want.GetName())
 	}
-	return checkAdmitted(live)
+	if err != nil {
+		return err
+	}
+	retarget := func(live *route) *route { return withTargetOf(live, want) }
+	recreate := func(changed *route) (*route, error) { return recreateRoute(ctx, c, changed, want) }
+	live, err = kit.Repair(ctx, t.Repairs, child, live, retarget, recreate)
+	if err != nil {
+		return err
+	}
+	annotate := func(live *route) *route { return t.annotate(live.DeepCopy(), ranges) }
+	update := func(fixed *route) (*route, error) { return c.Update(ctx, fixed, metav1.UpdateOptions{}) }
+	child.Tolerant = true
+	live, err = kit.Repair(ctx, t.Repairs, child, live, annotate, update)
+	return cmp.Or(err, checkAdmitted(live))
 }
 
-// annotate sets the labels and the allowlist of a Route, and reports whether that changed it.
-func (t Target) annotate(route *unstructured.Unstructured, ranges []string) bool {
-	before := route.DeepCopy()
+// createRoute returns the live Route. It creates a missing one, with a backoff if that keeps being deleted.
+func (t Target) createRoute(ctx context.Context, c plain, child kit.Child, want *route) (*route, error) {
+	missing := false
+	live, err := kit.EnsureOwned(ctx, c, kit.Owner{Object: t.Owner.Object, Fresh: func() error {
+		missing = true
+		_, err := t.Repairs.Backoff(child, "")
+		return cmp.Or(err, t.Owner.Fresh())
+	}}, "Route", want)
+	if missing && err == nil {
+		t.Repairs.Count(ctx, child, "", false)
+	}
+	return live, err
+}
+
+// withTargetOf returns a copy of a Route that leads where want does.
+func withTargetOf(live, want *route) *route {
+	fixed := live.DeepCopy()
+	for _, field := range []string{"host", "port.targetPort", "tls.termination", "to.kind", "to.name"} {
+		path := strings.Split("spec."+field, ".")
+		value, _, _ := unstructured.NestedString(want.Object, path...)
+		current, _, _ := unstructured.NestedString(live.Object, path...)
+		if current != value {
+			_ = unstructured.SetNestedField(fixed.Object, value, path...) // the schema makes each parent an object
+		}
+	}
+	return fixed
+}
+
+// annotate sets the labels and the allowlist of a Route, and returns it.
+func (t Target) annotate(route *route, ranges []string) *route {
 	wasRestricted := markRestricted(route, ranges)
 	annotations := route.GetAnnotations()
 	for _, key := range []string{AllowlistAnnotation, WhitelistAnnotation} {
@@ -95,19 +128,19 @@ func (t Target) annotate(route *unstructured.Unstructured, ranges []string) bool
 			delete(annotations, key)
 		}
 	}
+	if len(annotations) == 0 {
+		annotations = nil // as the API server stores it
+	}
 	route.SetAnnotations(annotations)
 	route.SetLabels(labels.Merge(route.GetLabels(), t.RouteLabels))
-	return !labels.Equals(before.GetLabels(), route.GetLabels()) || !labels.Equals(before.GetAnnotations(), annotations)
+	return route
 }
 
 // recreateRoute avoids an update, because changing a Route's host needs a further permission.
-func (t Target) recreateRoute(ctx context.Context, c plain, live, want *unstructured.Unstructured) error {
-	if err := c.Delete(ctx, want.GetName(), claim.OnlyThis(live.GetUID())); err != nil && !apierrors.IsNotFound(err) {
-		return fmt.Errorf("delete changed Route %s: %w", want.GetName(), err)
+func recreateRoute(ctx context.Context, c plain, live, want *route) (*route, error) {
+	err := c.Delete(ctx, want.GetName(), claim.OnlyThis(live.GetUID()))
+	if err != nil && !apierrors.IsNotFound(err) {
+		return nil, err
 	}
-	if _, err := c.Create(ctx, want, metav1.CreateOptions{}); err != nil && !apierrors.IsAlreadyExists(err) {
-		return fmt.Errorf("create Route %s: %w", want.GetName(), err)
-	}
-	decision.Log(ctx, t.Owner.Object, "ChildRepaired", "recreated Route "+want.GetName())
-	return nil
+	return c.Create(ctx, want, metav1.CreateOptions{})
 }

@@ -11,11 +11,9 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
@@ -66,7 +64,7 @@ func (t Target) ensureAPIService(ctx context.Context) (*corev1.Service, error) {
 	service := resources.APIService(t.Child)
 	spec := &service.Spec
 	if !t.Hosts {
-		spec.Selector = t.Selector
+		spec.Selector, spec.PublishNotReadyAddresses = t.Selector, t.IgnoreReadiness
 	}
 	if !t.Type.IsService() {
 		return t.EnsureService(ctx, service)
@@ -101,21 +99,22 @@ func (t Target) EnsureService(ctx context.Context, want *corev1.Service) (*corev
 	if err != nil {
 		return nil, err
 	}
-	fixed := live.DeepCopy()
-	if ranges := want.Spec.LoadBalancerSourceRanges; markRestricted(fixed, ranges) && len(ranges) == 0 {
-		fixed.Spec.LoadBalancerSourceRanges, fixed.Spec.AllocateLoadBalancerNodePorts = nil, nil
+	fix := func(live *corev1.Service) *corev1.Service {
+		fixed, ranges := live.DeepCopy(), want.Spec.LoadBalancerSourceRanges
+		wasRestricted := markRestricted(fixed, ranges)
+		if wasRestricted && len(ranges) == 0 {
+			fixed.Spec.LoadBalancerSourceRanges, fixed.Spec.AllocateLoadBalancerNodePorts = nil, nil
+		}
+		fixed.Spec.PublishNotReadyAddresses = fixed.Spec.PublishNotReadyAddresses || want.Spec.PublishNotReadyAddresses
+		return cmp.Or(resources.RepairService(fixed, want), fixed)
 	}
-	if fixed = cmp.Or(resources.RepairService(fixed, want), fixed); equality.Semantic.DeepEqual(live, fixed) {
-		return live, nil
-	}
-	if err := t.Owner.Fresh(); err != nil {
-		return nil, err
-	}
-	if live, err = services.Update(ctx, fixed, metav1.UpdateOptions{}); err != nil {
-		return nil, fmt.Errorf("repair Service %s: %w", want.Name, err)
-	}
-	decision.Log(ctx, t.Owner.Object, "ChildRepaired", "updated Service "+want.Name)
-	return live, nil
+	return kit.Repair(ctx, t.Repairs, t.child("Service", want.Name), live, fix, func(fixed *corev1.Service) (*corev1.Service, error) {
+		err := t.Owner.Fresh()
+		if err != nil {
+			return nil, err
+		}
+		return services.Update(ctx, fixed, metav1.UpdateOptions{})
+	})
 }
 
 // endpoints returns the URLs of a NodePort or LoadBalancer Service, or a WaitError if it has none.
