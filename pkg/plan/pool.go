@@ -63,8 +63,11 @@ func (i PoolInstance) deleting() bool { return !i.DeletionTime.IsZero() }
 func (i PoolInstance) live() bool { return !i.Foreign && !i.deleting() && !i.Failed }
 
 // neverWorked: it failed before it was Ready. The loss of a cluster that worked
-// says nothing of the next one.
-func (i PoolInstance) neverWorked() bool { return !i.Foreign && i.Failure != nil && !i.wasReady() }
+// says nothing of the next one, and neither does a disruption.
+func (i PoolInstance) neverWorked() bool {
+	ownFailure := i.Failure != nil && !i.Failure.Disrupted
+	return ownFailure && !i.Foreign && !i.wasReady()
+}
 
 func (i PoolInstance) wasReady() bool { return !i.ReadyTime.IsZero() }
 

@@ -18,7 +18,8 @@ const (
 	pullError        = `the step "boot" in TaskRun "run" failed to pull the image "example.org/boot". The pod errored with the message: "no such host."`
 	waitingStepEnded = `, "podName": "pod", "steps": [{"name": "boot", "terminationReason": "TaskRunImagePullFailed",
 		"terminated": {"exitCode": 1, "reason": "TaskRunImagePullFailed", "startedAt": "CREATED", "finishedAt": "CREATED"}}]`
-	noPod = `, "podName": ""`
+	noPod        = `, "podName": ""`
+	overOwnLimit = "Pod ephemeral local storage usage exceeds the total limit of containers 1Gi."
 )
 
 // registryLogin is the pull secret that the controllers name in every run.
@@ -29,6 +30,8 @@ type runKind struct {
 	start func(*testing.T, *runWorld)
 	// repeats is set if a run that starts no step is replaced, and counts as no attempt.
 	repeats bool
+	// reusesName is set if a disrupted run is replaced too.
+	reusesName bool
 	// The reasons while the run waits for a quota, for Tekton's controller and for Tekton's API.
 	blocked, queued, missing v1alpha1.Reason
 	// The reasons after a pod could not start, and after the timeout.
@@ -101,12 +104,13 @@ var runKinds = map[string]runKind{
 			w.watch(v1alpha1.SchemeGroupVersion.WithResource("hostinventories"), w.namespace, broker.InventoryName)
 			w.healthy = func() { h.free(hostA) }
 			w.counted = func() {
-				h.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonCheckFailed, "low on memory")
+				h.hostIs(hostA, v1alpha1.HostUnavailable, v1alpha1.ReasonCheckFailed, "exceeds the total limit")
 				w.clock.jump(time.Minute) // the backoff
 				h.list(hostA, hostB)
 			}
 		},
-		repeats: true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
+		reusesName: true,
+		repeats:    true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
 	},
 	"reset": {
 		start: func(t *testing.T, w *runWorld) {
@@ -118,7 +122,8 @@ var runKinds = map[string]runKind{
 			w.release(job)
 			w.healthy = func() { h.free(hostA) }
 		},
-		repeats: true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
+		reusesName: true,
+		repeats:    true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
 	},
 	"machine": {
 		start: func(t *testing.T, w *runWorld) {
@@ -190,7 +195,7 @@ func (k runKind) podNeverStarts(w *runWorld, reason, message, more, cause string
 var runFaults = map[string]func(runKind, *runWorld){
 	"lost pod": func(k runKind, w *runWorld) {
 		evict := func(run heldRun) {
-			run.setTask("False", "Failed", "PodEvicted", "The node was low on memory", `, "podName": "pod"`)
+			run.setTask("False", "Failed", "PodEvicted", overOwnLimit, `, "podName": "pod"`)
 		}
 		run := w.next()
 		if w.counted == nil {

@@ -10,7 +10,6 @@ import (
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/internal/driver"
 	"opdev.io/guestcluster/pkg/reconciler/internal/steplog"
-	"opdev.io/guestcluster/pkg/runs"
 )
 
 // drive is driver.Drive. It adds the end of the failed step's log to a failure, if that can be read.
@@ -19,7 +18,7 @@ func (r *Reconciler) drive(ctx context.Context, i *v1alpha1.ClusterInstance, job
 	diagnose := job.Diagnose
 	job.Diagnose = func(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) v1alpha1.FailureStatus {
 		failure := diagnose(run, taskRuns)
-		failed = taskRunOf(failure, run, taskRuns)
+		failed = driver.TaskRunOf(failure, run, taskRuns)
 		return failure
 	}
 	next, err := driver.Drive(ctx, r.clients(), job, status)
@@ -32,16 +31,4 @@ func (r *Reconciler) drive(ctx context.Context, i *v1alpha1.ClusterInstance, job
 		logging.FromContext(ctx).Infow("the failure is stored without its log", "run", next.Failure.Run, "error", err)
 	}
 	return next, nil
-}
-
-// taskRunOf returns the TaskRun that a failure describes, or nil. A matrix has several of one task.
-func taskRunOf(failure v1alpha1.FailureStatus, run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) *pipelinev1.TaskRun {
-	for _, t := range taskRuns {
-		own := runs.Diagnose(run, []*pipelinev1.TaskRun{t})
-		sameStep := own.Task == failure.Task && own.Step == failure.Step
-		if sameStep && own.ExitCode == failure.ExitCode {
-			return t
-		}
-	}
-	return nil
 }

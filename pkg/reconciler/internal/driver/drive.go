@@ -32,7 +32,7 @@ type drive struct {
 func Drive(ctx context.Context, c kit.Clients, job Job, status v1alpha1.RunStatus) (Result, error) {
 	d := &drive{Clients: c, job: job, now: c.Clock.Now(), Result: Result{Status: status},
 		finder: follow.Finder{Client: c.Tekton, Lister: c.Runs.PipelineRuns(job.Namespace), Namespace: job.Namespace, Warnings: c.Warnings}}
-	d.RunFacts = plan.RunFacts{Name: status.Name, Attempt: status.Attempt, Timeout: job.Timeout, StartedAt: d.now}
+	d.RunFacts = plan.RunFacts{Name: status.Name, Attempt: status.Attempt - status.Disruptions, Timeout: job.Timeout, StartedAt: d.now}
 	if status.StartedAt != nil {
 		d.StartedAt = status.StartedAt.Time
 	}
@@ -66,7 +66,7 @@ func (d *drive) step(ctx context.Context) (err error) {
 			return err
 		}
 	}
-	d.RunPlan = d.job.Unstarted.Apply(d.RunFacts, d.job.Decide(d.RunFacts, d.now), d.now)
+	d.RunPlan = d.decide()
 	d.explainQueue()
 	return d.apply(ctx, recorded != "")
 }
@@ -141,6 +141,12 @@ func (d *drive) observe(ctx context.Context) error {
 	if d.Failure = runs.Failure(d.Run, taskRuns); d.job.Diagnose != nil {
 		d.Failure = d.job.Diagnose(d.Run, taskRuns)
 	}
+	if d.State == plan.RunFailed || d.State == plan.RunInterrupted {
+		err = d.observeDisruption(ctx, taskRuns)
+		if err != nil || d.Disruption != "" {
+			return err
+		}
+	}
 	if d.State == plan.RunSucceeded || d.State == plan.RunInterrupted { // a lost pod counts as started
 		return nil
 	}
@@ -200,8 +206,15 @@ func (d *drive) apply(ctx context.Context, recorded bool) error {
 	}
 	switch d.Step {
 	case plan.RunRetry:
-		attempt := d.Status.Attempt + 1
-		d.Status = v1alpha1.RunStatus{Name: d.job.Name(attempt), Attempt: attempt, StartedAt: d.Status.StartedAt}
+		d.Status.Attempt++
+		d.Status.Name, d.Status.UID = d.job.Name(d.Status.Attempt), ""
+		if d.Disruption == "" {
+			return nil
+		}
+		d.Status.Disruptions++
+		if d.Run != nil && !d.Run.IsDone() { // its guest is gone, and its step may not have noticed
+			return Delete(ctx, d.Clients, d.Run)
+		}
 	case plan.RunFail:
 		d.explainFailure()
 	case plan.RunRepeat:

@@ -43,6 +43,8 @@ type Attempt struct {
 	Run *pipelinev1.PipelineRun
 	// Pending says which queue holds the run back; empty if none does.
 	Pending string
+	// Disruption continues the run's name with what the management cluster did to it or to its guest. It may be empty.
+	Disruption string
 	// Failure is complete, but for reason and time, when the Result's Step is RunFail.
 	Failure v1alpha1.FailureStatus
 }

@@ -13,6 +13,7 @@ import (
 
 	"k8s.io/client-go/util/exec"
 
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/base/podexec"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
@@ -59,6 +60,9 @@ func (n *node) Run(ctx context.Context, command sshconn.Command) (out string, re
 		result = &sshconn.ExitError{Name: command.Name, Code: exit.Code, Stderr: output.Stderr}
 		return nil
 	})
+	if err != nil && denial.WebhookUnreachable(err.Error()) { // the controller repeats an interrupted run
+		return "", step.InterruptedError("%s: %v", command.Name, err)
+	}
 	if err != nil {
 		return "", fmt.Errorf("%s: %w", command.Name, err)
 	}
