@@ -78,10 +78,10 @@ rules:
 - apiGroups: [route.openshift.io]
   resources: [routes]
   verbs: [list, watch]
-# The default of template.exposure.address.
+# The default of template.exposure.address, and the spares that must leave a cordoned node.
 - apiGroups: [""]
   resources: [nodes]
-  verbs: [list]
+  verbs: [list, watch]
 # The networks that a hosted cluster must not overlap.
 - apiGroups: [config.openshift.io]
   resources: [networks]

@@ -61,6 +61,10 @@ rules:
 - apiGroups: [""]
   resources: [persistentvolumeclaims]
   verbs: [get, list, delete]
+# crc: the launcher pod of a leased cluster gets a label for drains and annotations for autoscalers.
+- apiGroups: [""]
+  resources: [pods]
+  verbs: [patch]
 # crc: isolates the VM, which boots with the bundle's public credentials.
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]

@@ -10,7 +10,7 @@ metadata:
   labels:
     app.kubernetes.io/part-of: guestcluster
 rules:
-# Patch is for the annotations that autoscalers read.
+# Patch is for the label and the annotations that drains and autoscalers read.
 - apiGroups: [""]
   resources: [pods]
   verbs: [get, list, watch, create, patch, delete]

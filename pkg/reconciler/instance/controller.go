@@ -34,6 +34,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/reconciler/index"
 	"opdev.io/guestcluster/pkg/reconciler/internal/budget"
+	"opdev.io/guestcluster/pkg/reconciler/internal/cordon"
 	"opdev.io/guestcluster/pkg/reconciler/internal/expose"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
@@ -62,7 +63,8 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	var impl *controller.Impl
 	r.useProviders(provider.Base{
 		Hosts: hostclient.From(ctx), Bundles: bundleinformer.Get(ctx).Lister(), Exposure: expose.SettingsFrom(ctx),
-		Wake: func(key types.NamespacedName) { impl.EnqueueKey(key) },
+		Nodes: cordon.Watch(ctx, r.kube, func() { r.enqueueSpares(impl) }),
+		Wake:  func(key types.NamespacedName) { impl.EnqueueKey(key) },
 		Readyz: readyz.New(ctx, config.Dial, func(i metav1.Object) {
 			r.repaired.forget(i.GetUID())
 			impl.EnqueueKey(types.NamespacedName{Namespace: i.GetNamespace(), Name: i.GetName()})
@@ -122,6 +124,17 @@ func (r *Reconciler) repairAll(impl *controller.Impl) {
 	for _, i := range list {
 		r.repaired.forget(i.UID)
 		impl.EnqueueSlow(i)
+	}
+}
+
+// enqueueSpares reconciles the spares whose pods can be on a machine that was cordoned.
+func (r *Reconciler) enqueueSpares(impl *controller.Impl) {
+	list, _ := r.instances.List(labels.Everything()) // a cache does not fail
+	for _, i := range list {
+		hasPods := i.Spec.Type == v1alpha1.TypePod || i.Spec.Type == v1alpha1.TypeCRC
+		if hasPods && isSpare(i) {
+			impl.Enqueue(i)
+		}
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider/builtin"
 )
@@ -16,7 +17,7 @@ import (
 // useProviders builds the providers from the reconciler's clients and the listers in base.
 func (r *Reconciler) useProviders(base provider.Base) {
 	base.Client, base.Kube, base.Tekton, base.Dynamic, base.Namespaces = r.client, r.kube, r.tekton, r.dynamic, r.namespaces
-	base.Clock = r.clock
+	base.Clock, base.Repairs, base.Marked = r.clock, kit.NewRepairs(r.clock), &kit.Recent{}
 	base.Cached = func(gvr schema.GroupVersionResource, namespace, name string) *unstructured.Unstructured {
 		return r.kinds.get(gvr, namespace, name) // r.kinds is set later
 	}
@@ -31,6 +32,9 @@ func (r *Reconciler) provider(i *v1alpha1.ClusterInstance) provider.Provider {
 // tend syncs a provisioned cluster and sets the conditions that follow.
 func (r *Reconciler) tend(ctx context.Context, i *v1alpha1.ClusterInstance) (plan.GuestPlan, error) {
 	next, err := r.provider(i).Sync(ctx, i, monitor{r, i})
+	if i.IsFailed() {
+		return next, err
+	}
 	switch next.Step {
 	case plan.GuestRuns:
 	case plan.GuestGiveUp:

@@ -51,6 +51,11 @@ func (r *Reconciler) provision(ctx context.Context, i *v1alpha1.ClusterInstance)
 	}
 	job.Inspect = func(a *driver.Attempt) error {
 		poll, followErr = r.provider(i).Follow(ctx, i)
+		disrupted, ok := errors.AsType[provider.InterruptedError](followErr)
+		if ok {
+			a.State, a.Disruption, followErr = plan.RunInterrupted, disrupted.Error(), nil
+			return nil
+		}
 		return r.tryAccept(ctx, i, a)
 	}
 	job.Diagnose = func(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) v1alpha1.FailureStatus {

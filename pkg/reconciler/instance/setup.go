@@ -8,6 +8,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/internal/driver"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/runs"
 )
@@ -25,7 +26,7 @@ func (r *Reconciler) setUp(ctx context.Context, i *v1alpha1.ClusterInstance) (ti
 	case next.Step == plan.RunAccept:
 		i.MarkSetupSucceeded()
 	case next.Step == plan.RunFail:
-		r.markFailed(i, next.Reason, next.Failure)
+		r.failSetup(ctx, i, next)
 	default:
 		i.MarkSetup(next.Status, next.Reason, next.Message)
 		if next.Step == plan.RunWait && next.Run != nil {
@@ -33,6 +34,15 @@ func (r *Reconciler) setUp(ctx context.Context, i *v1alpha1.ClusterInstance) (ti
 		}
 	}
 	return next.After, err
+}
+
+// failSetup blames the setup Pipeline only if its cluster was not taken from it.
+func (r *Reconciler) failSetup(ctx context.Context, i *v1alpha1.ClusterInstance, run driver.Result) {
+	guest, _ := r.provider(i).Sync(ctx, i, monitor{r, i}) // without an answer, the run's own failure stands
+	if guest.Step == plan.GuestDown {
+		run.Failure.Disrupted, run.Failure.Message = true, guest.Message+"; "+run.Failure.Message
+	}
+	r.markFailed(i, run.Reason, run.Failure)
 }
 
 func (r *Reconciler) buildSetup(ctx context.Context, i *v1alpha1.ClusterInstance, timeout time.Duration) (*pipelinev1.PipelineRun, error) {

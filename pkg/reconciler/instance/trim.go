@@ -22,7 +22,7 @@ func trim(obj any) (any, error) {
 		{"spec", "runStrategy"}, {"spec", "running"},
 		{"spec", "host"}, {"spec", "to"}, {"spec", "port"}, {"spec", "tls", "termination"},
 		{"metadata", "annotations", expose.AllowlistAnnotation}, {"metadata", "annotations", expose.WhitelistAnnotation},
-		{"status", "phase"}, {"status", "ingress"},
+		{"status", "phase"}, {"status", "nodeName"}, {"status", "ingress"},
 	} {
 		if value, found, err := unstructured.NestedFieldNoCopy(full.Object, path...); found && err == nil {
 			_ = unstructured.SetNestedField(kept.Object, value, path...)

@@ -22,6 +22,7 @@ import (
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
+	"opdev.io/guestcluster/pkg/reconciler/internal/cordon"
 	"opdev.io/guestcluster/pkg/reconciler/internal/expose"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/reconciler/internal/readyz"
@@ -38,11 +39,15 @@ type Base struct {
 	// Hosts is nil in a reconciler that was built without injection.
 	Hosts *hostclient.Client
 
-	// Exposure, Tekton, Dynamic, Readyz, Wake and Cached are needed only by the methods that take an instance.
+	// The fields from here on are needed only by the methods that take an instance.
 	Exposure expose.Settings
 	Tekton   tekton.Interface
 	Dynamic  dynamic.Interface
 	Readyz   *readyz.Monitor
+	Nodes    *cordon.Nodes
+	Repairs  *kit.Repairs
+	// Marked remembers the calls of MarkPods.
+	Marked *kit.Recent
 	// Wake enqueues an instance.
 	Wake func(types.NamespacedName)
 	// Cached returns the last watched state of an object of a topology.Kind, or nil.
@@ -115,7 +120,7 @@ func (*Base) Release(context.Context, *v1alpha1.ClusterInstance) error { return 
 // Target describes an instance's API, whose backend is the pod with the instance's endpoint label.
 func (b *Base) Target(ctx context.Context, i *v1alpha1.ClusterInstance) expose.Target {
 	return expose.Target{
-		Client:       expose.Client{Settings: b.Exposure.Current(), Kube: b.Kube, Dynamic: b.Dynamic, Clock: b.Clock},
+		Client:       expose.Client{Settings: b.Exposure.Current(), Kube: b.Kube, Dynamic: b.Dynamic, Clock: b.Clock, Repairs: b.Repairs},
 		Owner:        kit.InstanceOwner(ctx, b.Client, i),
 		Child:        i.ChildMeta(i.DerivedName()),
 		Exposure:     v1alpha1.Exposure{Type: i.Status.Exposure, Address: cmp.Or(i.Spec.Template.Exposure, &v1alpha1.Exposure{}).Address},

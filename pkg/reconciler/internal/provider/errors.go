@@ -1,6 +1,6 @@
 package provider
 
-// InterruptedError reports that the work of a successful run may have been undone.
+// InterruptedError reports that the work of a run may have been undone.
 // Its text follows the run's name in a condition.
 type InterruptedError string
 

@@ -2,15 +2,12 @@ package provider
 
 import (
 	"context"
-	"fmt"
 
 	"github.com/tektoncd/pipeline/pkg/apis/pipeline"
 	corev1 "k8s.io/api/core/v1"
 	networkingv1 "k8s.io/api/networking/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
@@ -50,16 +47,19 @@ func ServiceRule(i *v1alpha1.ClusterInstance, service *corev1.Service) networkin
 func (b *Base) EnsurePolicy(ctx context.Context, i *v1alpha1.ClusterInstance, want *networkingv1.NetworkPolicy) error {
 	client := b.Kube.NetworkingV1().NetworkPolicies(i.Namespace)
 	live, err := kit.EnsureOwned(ctx, client, kit.InstanceOwner(ctx, b.Client, i), "NetworkPolicy", want)
-	if err != nil || equality.Semantic.DeepEqual(live.Spec, want.Spec) {
+	if err != nil {
 		return err
 	}
-	if err := kit.CheckFresh(ctx, b.Client, i); err != nil {
-		return err
+	fix := func(live *networkingv1.NetworkPolicy) *networkingv1.NetworkPolicy {
+		return &networkingv1.NetworkPolicy{TypeMeta: live.TypeMeta, ObjectMeta: live.ObjectMeta, Spec: want.Spec}
 	}
-	live.Spec = want.Spec
-	if _, err := client.Update(ctx, live, metav1.UpdateOptions{}); err != nil {
-		return fmt.Errorf("update NetworkPolicy %s: %w", want.Name, err)
+	write := func(fixed *networkingv1.NetworkPolicy) (*networkingv1.NetworkPolicy, error) {
+		err := kit.CheckFresh(ctx, b.Client, i)
+		if err != nil {
+			return nil, err
+		}
+		return client.Update(ctx, fixed, metav1.UpdateOptions{})
 	}
-	decision.Log(ctx, i, "ChildRepaired", "updated NetworkPolicy "+live.Name)
-	return nil
+	_, err = kit.Repair(ctx, b.Repairs, kit.Child{Owner: i, Kind: "NetworkPolicy", Name: want.Name, Tolerant: true}, live, fix, write)
+	return err
 }

@@ -51,11 +51,12 @@ type Provider interface {
 	EnsureNetwork(context.Context, *v1alpha1.ClusterInstance) error
 	// Follow reacts to the progress of a run. A positive duration requeues the instance.
 	// A kit.RefusedError also explains a run that has failed. A kit.WaitError with reason RunRunning only adds to the run's message.
+	// An InterruptedError means that the management cluster took the guest away, and starts another attempt.
 	Follow(context.Context, *v1alpha1.ClusterInstance) (time.Duration, error)
 	// Verify checks the kubeconfig Secret of a finished run. A problem fails the
 	// instance; an InterruptedError starts another attempt.
 	Verify(context.Context, *v1alpha1.ClusterInstance, *corev1.Secret) (problem string, err error)
-	// Sync checks and repairs a provisioned cluster. The plan applies even with an error.
+	// Sync checks and repairs a provisioned cluster. The plan applies even with an error, unless Sync has failed the instance.
 	Sync(context.Context, *v1alpha1.ClusterInstance, Monitor) (plan.GuestPlan, error)
 	// Teardown lists what to delete or wait for. It reads only caches.
 	Teardown(*v1alpha1.ClusterInstance) Teardown

@@ -34,7 +34,7 @@ func appsHosts(i *v1alpha1.ClusterInstance) (appsroutes.Hosts, error) {
 // pod, because the bundle's OAuth server accepts a well-known password.
 func appsService(i *v1alpha1.ClusterInstance, open bool) *corev1.Service {
 	service := &corev1.Service{ObjectMeta: i.ChildMeta(appsName(i)), Spec: corev1.ServiceSpec{
-		Selector: resources.Service(i).Spec.Selector, Ports: []corev1.ServicePort{routerPort},
+		Selector: resources.Service(i).Spec.Selector, Ports: []corev1.ServicePort{routerPort}, PublishNotReadyAddresses: true,
 	}}
 	if !open {
 		service.Spec.Selector[guestcluster.EndpointLabel] += "-closed"

@@ -1,6 +1,7 @@
 package crc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -21,8 +22,9 @@ import (
 var unstartedPhases = []string{"", "Pending", "PVCBound", "WaitForFirstConsumer", "PendingPopulation", "CloneScheduled"}
 
 // Follow fails an instance whose golden volume was deleted or replaced before its disk was filled.
+// It also reports a launcher pod that cannot start.
 func (p *Provider) Follow(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
-	return 0, p.checkClone(ctx, i)
+	return 0, cmp.Or(p.checkClone(ctx, i), p.checkLauncher(ctx, i))
 }
 
 func (p *Provider) checkClone(ctx context.Context, i *v1alpha1.ClusterInstance) error {

@@ -2,7 +2,7 @@ package crc
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +15,7 @@ import (
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
@@ -33,6 +34,13 @@ func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m prov
 		err = p.startMachine(ctx, i, machine)
 	case plan.GuestAdopt:
 		i.MarkMachine(facts.Running)
+	case plan.GuestGiveUp:
+		if next.Reason == v1alpha1.ReasonGuestRestarted {
+			p.FailDisrupted(i, next.Reason, next.Message)
+		}
+	}
+	if facts.Running != "" && next.Step != plan.GuestGiveUp {
+		err = errors.Join(err, p.prepareForDrains(ctx, i))
 	}
 	if next.Down() && facts.Reason != next.Reason {
 		// What it answered before it went down says nothing of what comes up.
@@ -86,16 +94,22 @@ func (p *Provider) lostDisk(ctx context.Context, i *v1alpha1.ClusterInstance, m 
 
 // startMachine undoes what stopped the machine; spec.running excludes the run strategy.
 func (p *Provider) startMachine(ctx context.Context, i *v1alpha1.ClusterInstance, machine *unstructured.Unstructured) error {
-	patch, err := json.Marshal(map[string]any{
-		"metadata": map[string]any{"uid": machine.GetUID(), "resourceVersion": machine.GetResourceVersion()},
-		"spec":     map[string]any{"runStrategy": strategyAlways, "running": nil},
-	})
-	if err != nil {
-		return fmt.Errorf("encode start of VirtualMachine: %w", err)
+	restart := func(stopped *unstructured.Unstructured) *unstructured.Unstructured {
+		started := stopped.DeepCopy()
+		unstructured.RemoveNestedField(started.Object, "spec", "running")
+		_ = unstructured.SetNestedField(started.Object, strategyAlways, "spec", "runStrategy") // the spec is an object
+		return started
 	}
-	_, err = p.Dynamic.Resource(topology.VirtualMachines).Namespace(i.Namespace).Patch(ctx, machine.GetName(), types.MergePatchType, patch, metav1.PatchOptions{})
+	patch := fmt.Appendf(nil, `{"metadata":{"uid":%q,"resourceVersion":%q},"spec":{"runStrategy":%q,"running":null}}`,
+		machine.GetUID(), machine.GetResourceVersion(), strategyAlways)
+	write := func(*unstructured.Unstructured) (*unstructured.Unstructured, error) {
+		machines := p.Dynamic.Resource(topology.VirtualMachines).Namespace(i.Namespace)
+		return machines.Patch(ctx, machine.GetName(), types.MergePatchType, patch, metav1.PatchOptions{})
+	}
+	child := kit.Child{Owner: i, Kind: "VirtualMachine", Name: machine.GetName(), Watched: true}
+	_, err := kit.Repair(ctx, p.Repairs, child, machine, restart, write)
 	if err != nil {
-		return fmt.Errorf("start VirtualMachine %s: %w", machine.GetName(), err)
+		return err
 	}
 	controller.GetEventRecorder(ctx).Eventf(i, corev1.EventTypeWarning, string(v1alpha1.ReasonGuestStopped),
 		"VirtualMachine %s was stopped externally: restored its run strategy to %s", machine.GetName(), strategyAlways)

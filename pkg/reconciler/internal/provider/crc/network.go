@@ -37,6 +37,7 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 }
 
 func ensureAPI(ctx context.Context, api expose.Target, open bool) error {
+	api.IgnoreReadiness = true
 	if open {
 		return api.Ensure(ctx)
 	}

@@ -20,6 +20,7 @@ import (
 
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
@@ -31,24 +32,12 @@ const (
 	leasedYAML = "{spec: {claimRef: {}}}"
 )
 
-// syncer calls Sync for one instance, and is its Monitor.
+// syncer calls Sync for one instance.
 type syncer struct {
-	provider.Monitor
 	t        *testing.T
 	kube     *fake.Clientset
 	provider *Provider
 	instance *v1alpha1.ClusterInstance
-	polled   time.Time
-}
-
-func (s *syncer) PollFailed() { s.polled = time.Time{} }
-
-func (s *syncer) PollDue(every time.Duration) bool {
-	due := time.Since(s.polled) >= every
-	if due {
-		s.polled = time.Now()
-	}
-	return due
 }
 
 func newSyncer(t *testing.T, changes ...string) *syncer {
@@ -57,6 +46,7 @@ func newSyncer(t *testing.T, changes ...string) *syncer {
 	job := podjob.New(&s.instance.Spec.Template)
 	job.Pods = s.instance.NodePodNames()
 	s.provider = &Provider{Base: provider.Base{Kube: s.kube, Clock: clock.RealClock{}, Wake: func(types.NamespacedName) {}}}
+	s.provider.Marked = &kit.Recent{}
 	s.provider.Watches(t.Context())
 	if err := s.provider.startNodes(t.Context(), s.instance, job); err != nil {
 		t.Fatal(err)
@@ -77,7 +67,7 @@ func (s *syncer) sync() (patches int) {
 	s.t.Helper()
 	synctest.Wait()
 	s.kube.ClearActions()
-	if next, err := s.provider.Sync(s.t.Context(), s.instance, s); err != nil || next.Reason != "" {
+	if next, err := s.provider.Sync(s.t.Context(), s.instance, nil); err != nil || next.Reason != "" {
 		s.t.Fatalf("Sync gives %+v, %v", next, err)
 	}
 	for _, action := range s.kube.Actions() {

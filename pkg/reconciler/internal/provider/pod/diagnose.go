@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -24,12 +25,16 @@ type problem struct {
 	message string
 	// lost is set if the node will never run again.
 	lost bool
+	// disrupted is set if it was lost to the management cluster, and not by a fault of its own.
+	disrupted bool
 }
 
 // diagnose judges the pod of a node, which is nil if it does not exist.
 func diagnose(i *v1alpha1.ClusterInstance, name string, pod *corev1.Pod, now time.Time) problem {
-	found := problem{reason: v1alpha1.ReasonNodeLost, message: "was deleted", lost: true}
+	found := problem{reason: v1alpha1.ReasonNodeLost, message: "was deleted", lost: true, disrupted: true}
 	if pod != nil && metav1.IsControlledBy(pod, i) {
+		deleted := pod.DeletionTimestamp != nil && !podstate.ExceededOwnLimit(pod.Status.Message)
+		found.disrupted = deleted || podstate.Disruption(pod) != ""
 		if found.reason, found.message = podnode.Lost(podjob.New(&i.Spec.Template), pod); found.reason == "" {
 			found = stuck(pod, now)
 		}
@@ -49,8 +54,10 @@ func stuck(pod *corev1.Pod, now time.Time) problem {
 		c := podnode.Condition(pod, kind)
 		return c.Status == corev1.ConditionFalse && now.Sub(cmp.Or(c.LastTransitionTime, pod.CreationTimestamp).Time) >= grace
 	}
-	waiting := podnode.State(pod).Waiting
+	waiting, holdup := podnode.State(pod).Waiting, podstate.Holdup(pod, now, nil)
 	switch {
+	case holdup != "":
+		return blocked("%s", holdup)
 	case lacks(corev1.PodScheduled, follow.StartGrace):
 		return blocked("cannot be scheduled: %s; check template.memory, vmNodeSelector and vmTolerations", podnode.Quote(podnode.Condition(pod, corev1.PodScheduled).Message))
 	case waiting != nil && strings.Contains(waiting.Reason, "Image"):

@@ -31,7 +31,9 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 	if err := p.EnsurePolicy(ctx, i, isolation(i)); err != nil {
 		return err
 	}
-	return p.Base.EnsureNetwork(ctx, i)
+	api := p.Target(ctx, i)
+	api.IgnoreReadiness = true
+	return api.Ensure(ctx)
 }
 
 // isolation keeps others from the nodes' unauthenticated VXLAN, and the guest's

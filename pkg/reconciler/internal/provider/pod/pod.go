@@ -50,7 +50,7 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	}, err
 }
 
-// Follow fails the instance when a node is lost, and reports a node that cannot start.
+// Follow fails the instance when a node is lost by its own fault, and reports a node that cannot start.
 func (p *Provider) Follow(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
 	found, err := p.inspect(ctx, i)
 	switch {
@@ -58,6 +58,8 @@ func (p *Provider) Follow(ctx context.Context, i *v1alpha1.ClusterInstance) (tim
 		return 0, err
 	case found.reason == "":
 		return 0, p.reportPull(i)
+	case found.disrupted:
+		return 0, provider.InterruptedError("lost its cluster: " + found.message)
 	case found.lost:
 		return 0, &kit.RefusedError{Reason: found.reason, Message: found.message}
 	}
@@ -65,18 +67,21 @@ func (p *Provider) Follow(ctx context.Context, i *v1alpha1.ClusterInstance) (tim
 }
 
 // Sync fails the instance when a node is lost. The API probe would miss a worker.
-// It also tells autoscalers whether they may evict the nodes.
-func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m provider.Monitor) (plan.GuestPlan, error) {
+// It also prepares the nodes for a drain of their machines.
+func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, _ provider.Monitor) (plan.GuestPlan, error) {
 	found, err := p.inspect(ctx, i)
 	switch {
 	case err != nil:
 		return plan.GuestPlan{}, err
 	case found.reason == "":
-		return plan.GuestPlan{}, p.annotateNodes(ctx, i, m)
+		return plan.GuestPlan{}, p.prepareForDrains(ctx, i)
 	case found.lost:
+		if found.disrupted {
+			p.FailDisrupted(i, found.reason, found.message)
+		}
 		return plan.GuestPlan{Step: plan.GuestGiveUp, Reason: found.reason, Message: found.message}, nil
 	}
-	return plan.GuestPlan{Step: plan.GuestAils, Reason: v1alpha1.ReasonNodesNotReady, Message: found.message}, p.annotateNodes(ctx, i, m)
+	return plan.GuestPlan{Step: plan.GuestAils, Reason: v1alpha1.ReasonNodesNotReady, Message: found.message}, p.prepareForDrains(ctx, i)
 }
 
 // Teardown lists the node pods before their NetworkPolicy.

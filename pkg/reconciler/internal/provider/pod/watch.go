@@ -76,7 +76,7 @@ func (w *watcher) start(namespace string) cache.SharedIndexInformer {
 	return informer
 }
 
-// trim drops what diagnose and annotateNodes do not read, such as the boot script.
+// trim drops what diagnose and prepareForDrains do not read, such as the boot script.
 func trim(obj any) (any, error) {
 	if pod, ok := obj.(*corev1.Pod); ok {
 		pod.ManagedFields = nil
