@@ -51,6 +51,18 @@ type Guests struct {
 
 	mu     sync.Mutex
 	silent map[string]bool
+	// responses has a response for some paths.
+	responses sync.Map
+}
+
+type response struct {
+	status int
+	body   string
+}
+
+// Respond sets what all guests answer for a path.
+func (g *Guests) Respond(path string, status int, body string) {
+	g.responses.Store(path, response{status, body})
 }
 
 // NewGuests starts them on a local port; they stop with the test.
@@ -113,12 +125,16 @@ func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
 	if rest, ok := strings.CutPrefix(r.URL.Path, externalPath); ok {
 		r.Host, r.URL.Path = r.Host+externalPath, rest // the token is valid only below the path
 	}
+	set, isSet := g.responses.Load(r.URL.Path)
 	switch {
 	case g.silenced(r.Host):
 		w.WriteHeader(http.StatusServiceUnavailable)
 	case r.URL.Path == "/readyz" && r.Header.Get("Authorization") == "": // public, through system:public-info-viewer
 	case r.Header.Get("Authorization") != "Bearer "+token(r.Host) && !(isService(r.TLS.ServerName) && r.Header.Get("Authorization") == "Bearer "+token(r.TLS.ServerName)):
 		w.WriteHeader(http.StatusUnauthorized)
+	case isSet:
+		w.WriteHeader(set.(response).status)
+		fmt.Fprint(w, set.(response).body)
 	case strings.HasPrefix(r.URL.Path, "/api/v1/nodes") && g.Nodes.Load() != nil:
 		g.Nodes.Load().ServeHTTP(w, r)
 	case r.URL.Path == "/version":
