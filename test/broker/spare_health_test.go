@@ -39,20 +39,17 @@ func healthySpare(t *testing.T) (*world, *v1alpha1.ClusterInstance) {
 func TestBrokenSpareIsWithheldAndReplaced(t *testing.T) {
 	t.Parallel()
 	for cause, fault := range map[string]struct {
-		path   string
-		status int
-		body   string
+		path string
+		body string
 	}{
-		"Node worker is not Ready":             {guestNodes, http.StatusOK, listOf("worker", "Ready=Unknown")},
-		"0 of its 1 Nodes are left":            {guestNodes, http.StatusOK, `{"items": []}`},
-		"pod kube-scheduler is not Ready":      {guestPods, http.StatusOK, listOf("kube-scheduler", "Ready=False")},
-		"ClusterOperator dns is not Available": {guestOperators, http.StatusOK, listOf("dns", "Available=False")},
-		"APIService v1.apps is not Available":  {guestServices, http.StatusOK, listOf("v1.apps", "Available=False")},
-		"status 500":                           {guestServices, http.StatusInternalServerError, ""},
+		"Node worker is not Ready":             {guestNodes, listOf("worker", "Ready=Unknown")},
+		"pod kube-scheduler is not Ready":      {guestPods, listOf("kube-scheduler", "Ready=False")},
+		"ClusterOperator dns is not Available": {guestOperators, listOf("dns", "Available=False")},
+		"APIService v1.apps is not Available":  {guestServices, listOf("v1.apps", "Available=False")},
 	} {
 		runInMemory(t, cause, func(t *testing.T) {
 			w, spare := healthySpare(t)
-			w.guests.Respond(fault.path, fault.status, fault.body)
+			w.guests.Respond(fault.path, http.StatusOK, fault.body)
 			time.Sleep(time.Minute + time.Second)
 			lacks := conditionLacks(w.slot(0).Status.Conditions, v1alpha1.ConditionReady, v1alpha1.ReasonGuestDegraded, []string{cause})
 			if lacks != "" {
@@ -66,6 +63,23 @@ func TestBrokenSpareIsWithheldAndReplaced(t *testing.T) {
 			w.bound(job) // its successor never had that part, so it is not judged by it
 		})
 	}
+}
+
+// An API server answers /version while its etcd is down.
+func TestSpareIsWithheldAfterTwoFailedLists(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w, _ := healthySpare(t)
+		w.guests.Respond(guestNodes, http.StatusInternalServerError, "")
+		time.Sleep(time.Minute + time.Second)
+		if !w.slot(0).IsReady() {
+			t.Error("one failed list has withheld the spare")
+		}
+		time.Sleep(time.Minute)
+		lacks := unlessContains(readyText(w.slot(0)), "cannot list objects: GET /api/v1/nodes: status 500")
+		if lacks != "" {
+			t.Error(lacks)
+		}
+	})
 }
 
 func TestWithheldSpareThatRecoversIsLeased(t *testing.T) {
@@ -91,6 +105,10 @@ func TestClusterIsJudgedOnlyOnEvidence(t *testing.T) {
 			w.lease(job, nil)
 			w.bound(job)
 			w.guests.Respond(guestNodes, http.StatusOK, listOf("worker", "Ready=False"))
+		},
+		"it scales to zero": func(w *world) {
+			w.guests.Respond(guestNodes, http.StatusOK, `{"items": []}`)
+			w.guests.Respond(guestServices, http.StatusOK, listOf("v1beta1.metrics.k8s.io", "Available=False"))
 		},
 		"the list is forbidden": func(w *world) { w.guests.Respond(guestNodes, http.StatusForbidden, "") },
 		"the list is too large": func(w *world) { w.guests.Respond(guestNodes, http.StatusOK, strings.Repeat(" ", 2<<20)) },

@@ -17,6 +17,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/index"
+	"opdev.io/guestcluster/pkg/reconciler/internal/health"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 	"opdev.io/guestcluster/pkg/reconciler/probe"
 	"opdev.io/guestcluster/pkg/runs"
@@ -114,6 +115,9 @@ func (r *Reconciler) probe(i *v1alpha1.ClusterInstance, guest plan.GuestPlan) ti
 	if shortfall(i, result) != "" {
 		// The guest has reported the fault itself, so no further probe has to confirm it.
 		facts.Good, facts.Misses = false, math.MaxInt
+	}
+	if errors.Is(result.Err, health.ErrList) {
+		facts.Misses++ // two such probes withhold a spare, which takes less than three minutes
 	}
 	next := plan.Probe(facts, r.clock.Now())
 	r.applyProbe(i, next.Verdict, guest, result)

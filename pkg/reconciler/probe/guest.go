@@ -13,6 +13,7 @@ import (
 	"net"
 	"net/http"
 	"net/url"
+	"slices"
 	"strings"
 	"time"
 
@@ -127,6 +128,9 @@ func (g *guest) list(ctx context.Context, path string, into *health.List) error 
 	return g.do(ctx, http.MethodGet, path, nil, into)
 }
 
+// lastingRefusals are how RBAC, and proxies in front of an API server, refuse a path.
+var lastingRefusals = []int{http.StatusBadRequest, http.StatusForbidden, http.StatusNotFound, http.StatusMethodNotAllowed}
+
 // unreadable is an error that a healthy guest can cause too.
 type unreadable struct{ error }
 
@@ -150,7 +154,7 @@ func (g *guest) do(ctx context.Context, method, path string, body, into any) err
 		return fmt.Errorf("%s %s: read response: %w", method, path, err)
 	case len(raw) > maxResponse:
 		return unreadable{fmt.Errorf("%s %s: the response is larger than %d bytes", method, path, maxResponse)}
-	case response.StatusCode == http.StatusForbidden || response.StatusCode == http.StatusNotFound:
+	case slices.Contains(lastingRefusals, response.StatusCode):
 		return unreadable{fmt.Errorf("%s %s: status %d", method, path, response.StatusCode)}
 	case response.StatusCode < 200 || response.StatusCode > 299:
 		return fmt.Errorf("%s %s: status %d", method, path, response.StatusCode)
@@ -158,7 +162,7 @@ func (g *guest) do(ctx context.Context, method, path string, body, into any) err
 		return nil
 	}
 	if json.Unmarshal(raw, into) != nil {
-		return fmt.Errorf("%s %s: the response is not JSON", method, path)
+		return unreadable{fmt.Errorf("%s %s: the response is not JSON", method, path)}
 	}
 	return nil
 }

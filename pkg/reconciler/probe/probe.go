@@ -80,7 +80,7 @@ func (t Target) ask(ctx context.Context, credentials *Credentials, o Options) (*
 	if err != nil || !t.Inspect {
 		return nil, err
 	}
-	return health.Inspect(ctx, guest.list), nil
+	return health.Inspect(ctx, guest.list)
 }
 
 func (t Target) check(ctx context.Context, guest *guest) error {

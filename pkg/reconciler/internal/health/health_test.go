@@ -13,12 +13,13 @@ import (
 
 // inspect reads a cluster that serves one kind, with the given items.
 func inspect(kind string, items ...string) *Report {
-	return Inspect(context.Background(), func(_ context.Context, path string, into *List) error {
+	report, _ := Inspect(context.Background(), func(_ context.Context, path string, into *List) error {
 		if !strings.HasSuffix(path, "/"+kind) {
 			return ErrUnreadable
 		}
 		return json.Unmarshal([]byte(`{"items": [`+strings.Join(items, ",")+`]}`), into)
 	})
+	return report // it is nil for items that are not JSON
 }
 
 const (
@@ -53,11 +54,12 @@ func TestShortfall(t *testing.T) {
 		"a full disk":                 {kind: "nodes", before: items{a}, now: items{named("a", fullDisk)}, want: "Node a has DiskPressure"},
 		"a cordoned node": {kind: "nodes", before: items{a}, now: items{named("a", `"spec": {"unschedulable": true}, `+ready)},
 			want: "Node a is cordoned"},
-		"a node that joins":          {kind: "nodes", before: items{a}, now: items{a, named("b", unready)}},
-		"a replaced node":            {kind: "nodes", before: items{a}, now: items{b}},
-		"a deleted node":             {kind: "nodes", before: items{a, b}, now: items{a}, want: "1 of its 2 Nodes are left"},
-		"a cluster that scales down": {kind: "nodes", before: items{a, b}, now: items{a}, autoscaled: true},
-		"a replaced pod":             {kind: "pods", before: items{replica("1", ready)}, now: items{replica("2", ready)}},
+		"a node that joins":             {kind: "nodes", before: items{a}, now: items{a, named("b", unready)}},
+		"a replaced node":               {kind: "nodes", before: items{a}, now: items{b}},
+		"a deleted node":                {kind: "nodes", before: items{a, b}, now: items{a}, want: "1 of its 2 Nodes are left"},
+		"a cluster that scales down":    {kind: "nodes", before: items{a, b}, now: items{a}, autoscaled: true},
+		"a cluster that scales to zero": {kind: "nodes", before: items{a, b}, autoscaled: true},
+		"a replaced pod":                {kind: "pods", before: items{replica("1", ready)}, now: items{replica("2", ready)}},
 		"a replacement that fails": {kind: "pods", before: items{replica("1", ready)}, now: items{replica("2", unready)},
 			want: "kube-system's pod dns-2 is not Ready: down"},
 		"a deleted pod beside one that was never Ready": {kind: "pods", before: items{a, replica("1", unready)}, now: items{replica("1", unready)}},

@@ -21,8 +21,12 @@ const (
 	podsPrefix       = "pods/"
 )
 
-// ErrUnreadable marks a list that is forbidden, not served or too large. It is no evidence of a fault.
-var ErrUnreadable = errors.New("the list cannot be read")
+var (
+	// ErrUnreadable marks a list that is forbidden, not served or too large. It is no evidence of a fault.
+	ErrUnreadable = errors.New("the list cannot be read")
+	// ErrList marks any other failure of a list.
+	ErrList = errors.New("it answers, but cannot list objects")
+)
 
 // Component is a group of objects: those of one kind, or the pods of one workload.
 type Component struct {
@@ -65,8 +69,8 @@ var nodeProblems = []string{"MemoryPressure", "DiskPressure", "PIDPressure", "Ne
 
 const maxFaults = 3
 
-// Inspect lists each kind with get, which decodes the response to a GET of the guest's API.
-func Inspect(ctx context.Context, get func(ctx context.Context, path string, into *List) error) *Report {
+// Inspect lists each kind with get, which decodes the response to a GET of the guest's API. Its error wraps ErrList.
+func Inspect(ctx context.Context, get func(ctx context.Context, path string, into *List) error) (*Report, error) {
 	report := &Report{Components: map[string]Component{}}
 	for _, k := range kinds {
 		var list List
@@ -75,8 +79,7 @@ func Inspect(ctx context.Context, get func(ctx context.Context, path string, int
 			continue
 		}
 		if err != nil {
-			report.add(k.component, err.Error())
-			continue
+			return nil, fmt.Errorf("%w: %w", ErrList, err)
 		}
 		report.Components[k.component] = Component{}
 		for _, object := range list.Items {
@@ -92,7 +95,7 @@ func Inspect(ctx context.Context, get func(ctx context.Context, path string, int
 			}
 		}
 	}
-	return report
+	return report, nil
 }
 
 func (r *Report) add(name, fault string) {

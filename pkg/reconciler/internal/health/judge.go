@@ -31,19 +31,23 @@ func (r *Report) Record() map[string]int32 {
 
 // Shortfall says how a spare falls short of its record, or is empty. The report may be nil.
 // Objects that are merely gone are no fault, because workloads are scaled and rolled out.
-// Nodes are the exception, unless the cluster may have an autoscaler and one is left.
+// Nodes are the exception, unless the cluster may have an autoscaler. That may even remove all of them.
 func (r *Report) Shortfall(record map[string]int32, autoscaled bool) string {
 	if r == nil {
 		return ""
 	}
+	left, listed := r.Components[nodes]
+	noNodes := listed && left.Healthy == 0 && len(left.Faults) == 0
+	if autoscaled && noNodes && record[nodes] > 0 {
+		return ""
+	}
 	for _, name := range slices.Sorted(maps.Keys(record)) {
 		now, read := r.Components[name]
-		scaledDown := autoscaled && now.Healthy > 0
 		switch {
 		case !read || now.Healthy >= record[name]:
 		case len(now.Faults) > 0:
 			return redact.Text(printable.Line(strings.Join(now.Faults, "; ")))
-		case name == nodes && !scaledDown:
+		case name == nodes && !autoscaled:
 			return fmt.Sprintf("%d of its %d Nodes are left", now.Healthy, record[name])
 		}
 	}
