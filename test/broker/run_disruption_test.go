@@ -29,6 +29,11 @@ var disruptions = map[string]disruption{
 	"unreachable webhook": {func(run heldRun) {
 		run.setTask("False", "Failed", "PodCreationFailed", "failed to create task run pod: "+webhookDown+". Maybe invalid TaskSpec", noPod)
 	}, `met an unreachable webhook: failed to create task run pod: ` + webhookDown},
+	"webhook for exec": {func(run heldRun) {
+		const step = `, "podName": "pod", "steps": [{"name": "boot", "terminated": {"exitCode": 13}}],
+			"results": [{"name": "failure", "type": "string", "value": %q}]`
+		run.setTask("False", "Failed", "StepFailed", `"step-boot" exited with code 13`, fmt.Sprintf(step, webhookDown))
+	}, "met an unreachable webhook: " + webhookDown},
 	"eviction": {func(run heldRun) {
 		run.podEvent("Killing", "Stopping container step-install")
 		run.killStep()
@@ -59,7 +64,7 @@ func (k runKind) survives(w *runWorld, d disruption) {
 			w.t.Fatalf("%s was repeated without a backoff", run.Name)
 		}
 		time.Sleep(80 * time.Second)
-		if k.reusesName {
+		if k.repeats {
 			run.replaced()
 		} else {
 			run.patch(`"finalizers": null`)

@@ -30,8 +30,6 @@ type runKind struct {
 	start func(*testing.T, *runWorld)
 	// repeats is set if a run that starts no step is replaced, and counts as no attempt.
 	repeats bool
-	// reusesName is set if a disrupted run is replaced too.
-	reusesName bool
 	// The reasons while the run waits for a quota, for Tekton's controller and for Tekton's API.
 	blocked, queued, missing v1alpha1.Reason
 	// The reasons after a pod could not start, and after the timeout.
@@ -109,8 +107,7 @@ var runKinds = map[string]runKind{
 				h.list(hostA, hostB)
 			}
 		},
-		reusesName: true,
-		repeats:    true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
+		repeats: true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
 	},
 	"reset": {
 		start: func(t *testing.T, w *runWorld) {
@@ -122,8 +119,7 @@ var runKinds = map[string]runKind{
 			w.release(job)
 			w.healthy = func() { h.free(hostA) }
 		},
-		reusesName: true,
-		repeats:    true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
+		repeats: true, blocked: v1alpha1.ReasonRunBlocked, queued: v1alpha1.ReasonRunBlocked, missing: v1alpha1.ReasonTektonMissing, refused: v1alpha1.ReasonRunBlocked,
 	},
 	"machine": {
 		start: func(t *testing.T, w *runWorld) {

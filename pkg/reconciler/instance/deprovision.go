@@ -60,7 +60,7 @@ func (r *Reconciler) runDone(i *v1alpha1.ClusterInstance, name string) bool {
 // deprovision lets plan.Deprovision count the attempts, and the driver run each.
 func (r *Reconciler) deprovision(ctx context.Context, i *v1alpha1.ClusterInstance, pipeline string) (err error) {
 	job := r.job(ctx, i)
-	job.Name, job.SharedTimeout, job.Decide, job.Reported = nil, false, plan.SingleRun, plan.DeprovisionBlockage(i)
+	job.SharedTimeout, job.Decide, job.Reported = false, plan.SingleRun, plan.DeprovisionBlockage(i)
 	facts := plan.DeprovisionFacts{Instance: i, Pipeline: pipeline, Timeout: job.Timeout}
 	var run driver.Result
 	if s := i.Status.Deprovision; s != nil && s.Run != nil && s.Run.UID != "" {

@@ -138,8 +138,8 @@ func (d *drive) decide() plan.RunPlan {
 		return d.job.Unstarted.Apply(d.RunFacts, next, d.now)
 	}
 	d.Failure.Message = "PipelineRun " + d.Name + " " + d.Disruption
-	if d.job.Name == nil {
-		// The caller counts attempts itself. Where it allows that, the run is replaced like one that started no step.
+	if !d.job.SharedTimeout {
+		// The run is replaced like one that started no step, or its owner retries it with a backoff of its own.
 		d.Unstarted, d.Cause = true, d.Failure.Message
 		return d.job.Unstarted.Apply(d.RunFacts, next, d.now)
 	}
@@ -158,9 +158,9 @@ type disruption struct {
 	earlier int
 }
 
-// afterDisruption repeats a run after a backoff, for as long as a shared timeout lasts.
+// afterDisruption repeats a run after a backoff, for as long as the shared timeout lasts.
 func afterDisruption(job Job, f plan.RunFacts, d disruption, now time.Time) plan.RunPlan {
-	if job.SharedTimeout && now.Sub(f.StartedAt) >= f.Timeout {
+	if now.Sub(f.StartedAt) >= f.Timeout {
 		f.State = plan.RunTimedOut
 		next := job.Decide(f, now)
 		next.Message = fmt.Sprintf("the timeout of %s has ended, and %s", f.Timeout, d.cause)

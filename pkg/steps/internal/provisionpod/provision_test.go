@@ -47,6 +47,8 @@ type management struct {
 	exec   func(pod, input string) (string, int)
 	inputs map[string]string
 	denied string
+	// webhookDown fails each exec.
+	webhookDown bool
 }
 
 func newManagement() *management {
@@ -91,6 +93,9 @@ func (m *management) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, `{"kind":"Status","apiVersion":"v1","status":"Failure","reason":"Forbidden","code":403,"message":"forbidden"}`)
 	case subresource == "log":
 		fmt.Fprint(w, m.console)
+	case m.webhookDown:
+		w.WriteHeader(http.StatusInternalServerError)
+		fmt.Fprint(w, `{"kind":"Status","apiVersion":"v1","status":"Failure","code":500,"message":"failed calling webhook"}`)
 	default:
 		m.serveExec(w, r, name)
 	}
@@ -176,6 +181,13 @@ func TestFailuresAreNamed(t *testing.T) {
 		"Evicted: low on disk": {step.ExitInfra, func(m *management) {
 			m.pods["b"].Status = corev1.PodStatus{Phase: corev1.PodFailed, Reason: "Evicted", Message: "low on disk"}
 		}},
+		"failed calling webhook": {step.ExitInterrupted, func(m *management) { m.webhookDown = true }},
+		"waits for init container mesh": {step.ExitTimeout, func(m *management) {
+			m.pods["b"].Status = corev1.PodStatus{
+				Conditions:            []corev1.PodCondition{{Type: corev1.PodInitialized, Status: corev1.ConditionFalse}},
+				InitContainerStatuses: []corev1.ContainerStatus{{Name: "mesh", RestartCount: 1}},
+			}
+		}},
 		"another owner":   {step.ExitUser, func(m *management) { m.pods["b"].OwnerReferences = nil }},
 		"no IPv4 address": {step.ExitUser, func(m *management) { m.pods["b"].Status.PodIPs = nil }},
 		"Insufficient memory": {step.ExitTimeout, func(m *management) {
@@ -210,7 +222,7 @@ func TestFailuresAreNamed(t *testing.T) {
 		t.Run(want, func(t *testing.T) {
 			t.Parallel()
 			m, timeout := newManagement(), 20*time.Second
-			if tt.change(m); tt.code == step.ExitTimeout {
+			if tt.change(m); tt.code == step.ExitTimeout || m.webhookDown {
 				timeout = 2 * time.Second
 			}
 			if _, err := m.boot(t, timeout); step.ExitCode(err) != tt.code || !strings.Contains(err.Error(), want) {
