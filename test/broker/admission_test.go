@@ -137,6 +137,21 @@ func TestRouteThatKeepsBeingChangedBacksOff(t *testing.T) {
 	}
 }
 
+func TestRewrittenHostIsReported(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w, policy := newHostWorld(t, broker.NewLab(t), nil), &rewriter{resource: "hosts/", from: `"rack":"b"`, to: `"rack":"a"`}
+		policy.enabled.Store(true)
+		w.start(policy.wrap)
+		w.inventory(hostA)
+		for _, rack := range []v1alpha1.LabelValue{"a", "b"} {
+			w.edit(func(s *v1alpha1.HostInventorySpec) { s.Hosts[0].Labels = map[string]v1alpha1.LabelValue{"rack": rack} })
+			time.Sleep(time.Minute)
+		}
+		w.warns(v1alpha1.ReasonChildModified, "admission changes metadata.labels.rack of Host")
+		w.free(hostA)
+	})
+}
+
 func TestRewrittenRecordOfLabelsIsReported(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w, policy := newWorld(t, nil), &rewriter{resource: "clusterinstances/pool-0", from: "tier=large", to: "tier=small"}

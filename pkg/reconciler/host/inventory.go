@@ -96,12 +96,7 @@ func (r *dependencies) syncHosts(ctx context.Context, inventory *v1alpha1.HostIn
 		}
 	}
 	for _, update := range sync.Update {
-		// Save returns no object, so admission that undoes it shows as a Host that keeps being changed.
-		child := kit.Child{Owner: inventory, Kind: "Host", Name: update.From.Name, Watched: true}
-		listed := func(*v1alpha1.Host) *v1alpha1.Host { return update.To }
-		save := func(to *v1alpha1.Host) (*v1alpha1.Host, error) { return to, r.Hosts.Save(ctx, update.From, to) }
-		_, err := kit.Repair(ctx, r.repairs, child, update.From, listed, save)
-		errs = append(errs, err)
+		errs = append(errs, r.updateHost(ctx, inventory, update))
 	}
 	for _, h := range sync.Delete {
 		if err := hosts.Delete(ctx, h.Name, claim.OnlyThis(h.UID)); err == nil {
@@ -111,6 +106,21 @@ func (r *dependencies) syncHosts(ctx context.Context, inventory *v1alpha1.HostIn
 		}
 	}
 	return errors.Join(errs...)
+}
+
+// updateHost gives a Host the settings of its entry.
+func (r *dependencies) updateHost(ctx context.Context, inventory *v1alpha1.HostInventory, update plan.HostUpdate) error {
+	listed := func(*v1alpha1.Host) *v1alpha1.Host { return update.To }
+	save := func(to *v1alpha1.Host) (*v1alpha1.Host, error) {
+		err := r.Hosts.Save(ctx, update.From, to)
+		if to.ResourceVersion == update.From.ResourceVersion { // admission has undone the patch
+			return update.From, err
+		}
+		return to, err
+	}
+	child := kit.Child{Owner: inventory, Kind: "Host", Name: update.From.Name, Watched: true, Tolerant: true}
+	_, err := kit.Repair(ctx, r.repairs, child, update.From, listed, save)
+	return err
 }
 
 // finalizeInventory removes the finalizer when a live list shows none of the
