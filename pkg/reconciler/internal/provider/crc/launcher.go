@@ -5,6 +5,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"opdev.io/guestcluster/internal/base/podstate"
@@ -40,9 +41,24 @@ func (p *Provider) checkLauncher(ctx context.Context, i *v1alpha1.ClusterInstanc
 // prepareForDrains replaces a spare on a cordoned machine, and marks the launcher pod of a leased cluster.
 func (p *Provider) prepareForDrains(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	if i.Spec.ClaimRef == nil {
-		return p.Evacuate(ctx, i, launcherLabel, p.vmiStatus(i, "nodeName"))
+		machine := p.vmiStatus(i, "nodeName")
+		if !p.Nodes.Cordoned(machine) || p.goldenVolumeIsCordoned(ctx, i) {
+			return nil
+		}
+		return p.Evacuate(ctx, i, launcherLabel, machine)
 	}
 	return p.MarkPods(ctx, i, func() ([]corev1.Pod, error) { return p.GuestPods(ctx, i, launcherLabel) })
+}
+
+// goldenVolumeIsCordoned reports whether a replacement might not be cloned, because the bundle's volume was
+// provisioned for a machine that is cordoned. The controller cannot read whether the volume is local to it.
+func (p *Provider) goldenVolumeIsCordoned(ctx context.Context, i *v1alpha1.ClusterInstance) bool {
+	if i.ChosenBundle() == nil {
+		return false
+	}
+	volumes := p.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace)
+	golden, err := volumes.Get(ctx, i.ChosenBundle().Name, metav1.GetOptions{})
+	return err != nil || p.Nodes.Cordoned(golden.Annotations["volume.kubernetes.io/selected-node"])
 }
 
 // vmiStatus returns a field of the cached VirtualMachineInstance's status, or "".
