@@ -1532,7 +1532,7 @@ spec:
                       disrupted:
                         description: |-
                           Disrupted is true if the management cluster took the cluster's VM or pods away.
-                          Such a failure does not count toward the pool's circuit breaker.
+                          Such a failure counts toward the pool's circuit breaker only if it keeps happening.
                         type: boolean
                       exitCode:
                         description: 'ExitCode of the failed step: 10 user error,
@@ -1637,7 +1637,7 @@ spec:
                   disrupted:
                     description: |-
                       Disrupted is true if the management cluster took the cluster's VM or pods away.
-                      Such a failure does not count toward the pool's circuit breaker.
+                      Such a failure counts toward the pool's circuit breaker only if it keeps happening.
                     type: boolean
                   exitCode:
                     description: 'ExitCode of the failed step: 10 user error, 11 infrastructure

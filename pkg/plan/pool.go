@@ -63,10 +63,10 @@ func (i PoolInstance) deleting() bool { return !i.DeletionTime.IsZero() }
 func (i PoolInstance) live() bool { return !i.Foreign && !i.deleting() && !i.Failed }
 
 // neverWorked: it failed before it was Ready. The loss of a cluster that worked
-// says nothing of the next one, and neither does a disruption.
+// says nothing of the next one, and neither does a cordoned machine.
 func (i PoolInstance) neverWorked() bool {
-	ownFailure := i.Failure != nil && !i.Failure.Disrupted
-	return ownFailure && !i.Foreign && !i.wasReady()
+	failed := i.Failure != nil && i.Failure.Reason != string(v1alpha1.ReasonMachineCordoned)
+	return failed && !i.Foreign && !i.wasReady()
 }
 
 func (i PoolInstance) wasReady() bool { return !i.ReadyTime.IsZero() }

@@ -14,6 +14,9 @@ const (
 	breakerMax  = 10 * time.Minute
 )
 
+// oneDisruption is the time within which disrupted instances count as one, because a drain takes several at once.
+const oneDisruption = time.Minute
+
 // breaker counts failures in the order of their times, and successes that end
 // a row of them. A failure is counted once: its UID is remembered while the
 // object exists, for several fail in one second and are seen one after the other.
@@ -40,7 +43,13 @@ func (p *poolPlanner) breaker() {
 		if slices.Contains(p.Status.CountedFailures, i.UID) {
 			continue
 		}
-		if i.Failure.Time.Time.After(newestReady) && !i.Stale {
+		// A template can cause its own evictions, so they count from the second occasion in a row.
+		again := i.Failure.Disrupted && last.After(newestReady) && s.LastFailure.Disrupted
+		if again && i.Failure.Time.Sub(last) < oneDisruption {
+			continue
+		}
+		counts := again || !i.Failure.Disrupted
+		if counts && i.Failure.Time.Time.After(newestReady) && !i.Stale {
 			s.ConsecutiveFailures++
 		}
 		if s.LastFailure == nil || compareFailures(i.Failure, s.LastFailure) > 0 {

@@ -136,6 +136,27 @@ func TestSpareLeavesACordonedMachine(t *testing.T) {
 	}
 }
 
+func TestSpareStaysWhileItsGoldenVolumeIsCordoned(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w, bundle := runningCRC(t, nil), newBundle(t)
+		bundle.ready()
+		volumes := w.server.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace)
+		patch := []byte(`{"metadata": {"annotations": {"volume.kubernetes.io/selected-node": "a"}}}`)
+		_, err := volumes.Patch(t.Context(), bundle.bundle.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+		w.succeeds(err)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) { crcPool(1)(s); s.Template = bundle.template() })
+		w.available(1)
+		spare := w.slot(0)
+		w.launch(spare, "Running")
+		w.addMachines("a", "b")
+		w.cordon("a")
+		time.Sleep(5 * time.Minute)
+		if w.slot(0).UID != spare.UID || !w.slot(0).IsReady() {
+			t.Error("the spare was given up, although no other can be cloned")
+		}
+	})
+}
+
 func TestLeasedClusterIsMarkedAndStaysOnACordonedMachine(t *testing.T) {
 	t.Parallel()
 	for name, start := range spareOnMachineA {
@@ -215,7 +236,7 @@ func TestNodePodOverItsOwnLimitCounts(t *testing.T) {
 	})
 }
 
-func TestClusterLostDuringItsSetupDoesNotCount(t *testing.T) {
+func TestClusterLostDuringItsSetupIsDisrupted(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := podWorld{newWorld(t, byAttempt(map[string]broker.Act{"setup-0": {Delay: time.Minute, Fail: true, ExitCode: 1}}))}
 		w.enable()
@@ -230,8 +251,8 @@ func TestClusterLostDuringItsSetupDoesNotCount(t *testing.T) {
 		w.warns(v1alpha1.ReasonNodeLost, "PreemptionByScheduler")
 		w.destroyed(i)
 		last := w.available(1).Status.LastFailure
-		if last != nil {
-			t.Errorf("the pool has counted %+v", last)
+		if last == nil || !last.Disrupted {
+			t.Errorf("the pool has recorded %+v", last)
 		}
 	})
 }

@@ -25,8 +25,10 @@ func (r *Reconciler) setUp(ctx context.Context, i *v1alpha1.ClusterInstance) (ti
 	case err != nil:
 	case next.Step == plan.RunAccept:
 		i.MarkSetupSucceeded()
-	case next.Step == plan.RunFail:
+	case next.Reason == v1alpha1.ReasonSetupFailed:
 		r.failSetup(ctx, i, next)
+	case next.Step == plan.RunFail:
+		r.markFailed(i, next.Reason, next.Failure)
 	default:
 		i.MarkSetup(next.Status, next.Reason, next.Message)
 		if next.Step == plan.RunWait && next.Run != nil {

@@ -278,7 +278,7 @@ type FailureStatus struct {
 	// +kubebuilder:validation:MaxLength=4096
 	LogTail string `json:"logTail,omitempty"`
 	// Disrupted is true if the management cluster took the cluster's VM or pods away.
-	// Such a failure does not count toward the pool's circuit breaker.
+	// Such a failure counts toward the pool's circuit breaker only if it keeps happening.
 	// +optional
 	Disrupted bool `json:"disrupted,omitempty"`
 }
