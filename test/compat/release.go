@@ -13,6 +13,7 @@ var Releases = []string{
 	"8c29f0598dbda6be044a35c5146b34bde2afc7d3",
 	"52c28c0e590a16b34f682a766e44461d2fd8e7fd",
 	"4b11656d6ff6a5389ff31cc6efbf5f154d17cf44",
+	"af8a976c7a1368a3d63e21bcaa0c9218c3f28a71",
 }
 
 // Export writes the files of a release from a repository into an existing folder.
