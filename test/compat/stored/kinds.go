@@ -25,6 +25,7 @@ const (
 	bundleKind = "CRCBundle"
 
 	readyReason = `{.status.conditions[?(@.type=="Ready")].reason}`
+	boundReason = `{.status.conditions[?(@.type=="Bound")].reason}`
 )
 
 // kinds has owners before their dependents, which the garbage collector would otherwise delete during a restore.

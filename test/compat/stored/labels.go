@@ -11,9 +11,8 @@ import (
 // of its one spare shows that this was created with cni=calico, so only the selector team=a may get it.
 func (n Namespace) SelectOutdatedSpare(pools Namespace) {
 	n.T.Helper()
-	const reason = `{.status.conditions[?(@.type=="Bound")].reason}`
 	n.createSelectorLease("changed-label", pools, "cni", "cilium")
-	n.Await("ClusterLease/changed-label", reason, string(v1alpha1.ReasonPoolPaused))
+	n.Await("ClusterLease/changed-label", boundReason, string(v1alpha1.ReasonPoolPaused))
 	n.createSelectorLease("kept-label", pools, "team", "a")
 	n.Await("ClusterLease/kept-label", "{.status.phase}", string(v1alpha1.LeaseBound))
 }

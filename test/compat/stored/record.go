@@ -15,6 +15,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 
+	"opdev.io/guestcluster/internal/base/hostedcluster"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/passwordlog"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -33,7 +34,7 @@ const Password = redacted
 // publicKeys are the keys of Secrets that hold no credential.
 var publicKeys = []string{
 	guestcluster.OCPVersionKey, guestcluster.RunUIDKey, guestcluster.VMIUIDKey, guestcluster.HostedClusterUIDKey,
-	hostjob.ProvisionKey, "sshUser", passwordlog.Key,
+	hostjob.ProvisionKey, "sshUser", passwordlog.Key, hostedcluster.CatalogsKey,
 }
 
 // rigTrust are the ConfigMaps that the rig fills with its machine's CAs and its signing key. They are not recorded.
@@ -75,7 +76,11 @@ func (n Namespace) objects() []unstructured.Unstructured {
 	})
 }
 
+// redact leaves the Secret of an ended lease as it is, because it has no credentials and steps read its kubeconfig.
 func (n Namespace) redact(secret *unstructured.Unstructured) {
+	if secret.GetAnnotations()[guestcluster.EndedLeaseAnnotation] != "" {
+		return
+	}
 	n.editSecret(secret, func(key string, value []byte) []byte {
 		if slices.Contains(publicKeys, key) {
 			return value

@@ -52,6 +52,8 @@ var continuations = map[string]continuation{
 	"52c28c0/pod":      releasePodCluster,
 	"4b11656/labels":   selectOutdatedSpare,
 	"4b11656/password": withholdPassword,
+	"af8a976/finally":  endRunsInFinally,
+	"af8a976/remote":   releaseRemoteLease,
 }
 
 // TestStoredObjects restores what TestUpgrade recorded from releases, and starts the current controllers.

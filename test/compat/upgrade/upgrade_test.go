@@ -16,6 +16,7 @@ var scenarios = map[string]scenario{
 	"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight, "pod": leasedPodClusterAndWaitingSelector,
 	"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machine": runningMachine,
 	"password": rejectedPassword, "labels": outdatedSpareWithLabels,
+	"finally": deferredReleaseAndEndedLease, "remote": remoteLease,
 }
 
 // TestUpgrade replaces the rig's installation by the newest release, and upgrades
