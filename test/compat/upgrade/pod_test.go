@@ -3,6 +3,9 @@
 package upgrade
 
 import (
+	"slices"
+	"strings"
+
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/rigtest"
@@ -10,6 +13,9 @@ import (
 
 // budgetOfOneNode has the cores of one node in examples/pod/pool.yaml.
 const budgetOfOneNode = `{apiVersion: v1, kind: ResourceQuota, metadata: {name: budget}, spec: {hard: {requests.guestcluster.opdev.io/cpu: "2"}}}`
+
+// egressRange is reserved for documentation. Nothing connects to it.
+const egressRange = "192.0.2.0/24"
 
 // leasedPodClusterAndWaitingSelector keeps a cluster that takes the whole budget, and a lease
 // with a selector that waits for it. That lease gets the instance that the release created for it.
@@ -19,6 +25,8 @@ func leasedPodClusterAndWaitingSelector(c *cluster) {
 	pool, err := c.release.PodPool(c.pools.Name, 0)
 	c.must(err)
 	pool.Pool.Labels = map[string]string{"tier": "small"}
+	pool.Pool.Spec.Template.Labels = map[string]v1alpha1.LabelValue{guestcluster.QueueLabel: "ci"}
+	pool.Pool.Spec.Template.Pod.AllowedEgressRanges = &[]string{egressRange}
 	c.createPoolAndLease(&pool.ExamplePool)
 	c.onLeasedCluster("job", "create", "namespace", "before-upgrade")
 	c.apply(c.ci.Name, `{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterLease, metadata: {name: waiting},
@@ -42,10 +50,25 @@ func leasedPodClusterAndWaitingSelector(c *cluster) {
 	c.plugin("release", "job")
 	c.ci.Await("ClusterLease/waiting", phase+" {.status.instanceRef.uid}", string(v1alpha1.LeaseBound)+" "+instance)
 	c.onLeasedCluster("waiting", "create", "namespace", "after-upgrade")
+	c.requireQueueAndEgress(second)
 	c.plugin("release", "waiting")
 	c.pools.Await("ClusterInstance", names, "")
 	if left := c.nodePods(); left != "" {
 		c.t.Errorf("the instances are gone, but not the node pods: %s", left)
+	}
+}
+
+// requireQueueAndEgress requires that the current controller has applied the queue label and the
+// egress range in the template of the namespace's only instance.
+func (c *cluster) requireQueueAndEgress(instance string) {
+	c.t.Helper()
+	queue := c.pools.Get("PipelineRun/"+c.pools.RunOf(instance), `{.metadata.labels.kueue\.x-k8s\.io/queue-name}`)
+	if queue != "ci" {
+		c.t.Errorf("the provisioning run is in the queue %q, want ci", queue)
+	}
+	ranges := c.pools.Get("NetworkPolicy", "{.items[*].spec.egress[*].to[*].ipBlock.cidr}")
+	if !slices.Contains(strings.Fields(ranges), egressRange) {
+		c.t.Errorf("the nodes may connect to %s, want also %s", ranges, egressRange)
 	}
 }
 

@@ -31,9 +31,11 @@ func crcSpare(c *cluster) {
 }
 
 // provisioningInFlight upgrades during an hcp provisioning run that the release's Tasks wait for.
+// The template chooses its catalogs, which its hash and the identity Secret must keep.
 func provisioningInFlight(c *cluster) {
 	c.prepareOpenShift("hcp")
-	c.applyExample("hcp/pool.yaml", "warmSpares: 1", "warmSpares: 0")
+	c.applyExample("hcp/pool.yaml", "warmSpares: 1", "warmSpares: 0",
+		"nodePoolReplicas: 1", "nodePoolReplicas: 1\n    hcp: {catalogs: Guest}")
 	c.kubectl("annotate", "namespace", c.pools.Name, stall+"=true")
 	c.awaitOthers()
 	c.startCIRun(hcpPool)
