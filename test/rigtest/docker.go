@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os/exec"
 
+	"k8s.io/client-go/tools/clientcmd"
+
 	"opdev.io/guestcluster/test/rig/confine"
 	"opdev.io/guestcluster/test/rig/docker"
 )
@@ -40,6 +42,21 @@ func (d Docker) Command(ctx context.Context, argv ...string) *exec.Cmd {
 func (d Docker) CommandInRig(ctx context.Context, argv ...string) *exec.Cmd {
 	const withClient = `PATH=${0%/*}:$PATH exec "$@"`
 	return d.command(ctx, append([]string{"exec", "--", "env", "DOCKER_HOST=" + d.Host(), "sh", "-c", withClient, d.Client()}, argv...)...)
+}
+
+// Cluster returns the current kind cluster as a Rig, so that the helpers for pools of type pod work on it.
+// Its clients work only in a process that Command has started.
+func (d Docker) Cluster() (*Rig, error) {
+	cfg, err := clientcmd.BuildConfigFromFlags("", d.Path("kubeconfig"))
+	if err != nil {
+		return nil, fmt.Errorf("read kind's kubeconfig: %w", err)
+	}
+	cfg.QPS, cfg.Burst = d.rig.Config.QPS, d.rig.Config.Burst
+	cluster := &Rig{
+		Config: cfg, Root: d.rig.Root,
+		program: d.rig.program, state: string(d.State), enter: []string{"docker", "exec", "--"},
+	}
+	return cluster, cluster.clients()
 }
 
 func (d Docker) command(ctx context.Context, args ...string) *exec.Cmd {

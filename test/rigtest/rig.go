@@ -8,6 +8,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -32,6 +33,8 @@ type Rig struct {
 	Root string
 	// program is the rig's own binary, state its folder.
 	program, state string
+	// enter has the program's arguments that run a command in the cluster's network.
+	enter []string
 	// GuestImage is the rig's image with kube-apiserver, etcd and kubectl.
 	GuestImage string
 }
@@ -49,7 +52,7 @@ func Connect() (*Rig, error) {
 		return nil, err
 	}
 	r := &Rig{
-		Config: cfg, Root: root, state: state,
+		Config: cfg, Root: root, state: state, enter: []string{"exec", "--"},
 		program: filepath.Join(envOr("RIG_CACHE", filepath.Join(os.Getenv("HOME"), ".cache/guestcluster-rig")), "rig"),
 	}
 	if r.GuestImage, err = stateValue(state, "RIG_GUEST_IMAGE"); err != nil {
@@ -74,7 +77,7 @@ func (r *Rig) clients() (err error) {
 
 // Exec runs a command inside the rig and returns what it printed.
 func (r *Rig) Exec(ctx context.Context, stdin string, command ...string) (string, error) {
-	cmd := exec.CommandContext(ctx, r.program, append([]string{"exec", "--"}, command...)...)
+	cmd := exec.CommandContext(ctx, r.program, slices.Concat(r.enter, command)...)
 	cmd.Dir = r.Root
 	cmd.Stdin = strings.NewReader(stdin)
 	var out, errs bytes.Buffer
