@@ -128,3 +128,8 @@ steps:
 json:
   - change: "lease: .spec.poolRef: now omitted when empty"
     reason: It is empty only in a lease with a poolSelector, which no release can create.
+exports:
+  - change: "opdev.io/guestcluster/pkg/reconciler/probe: Result.Health: added"
+    reason: The released interface Prober returns this struct. The field's type is internal.
+  - change: "opdev.io/guestcluster/pkg/reconciler/probe: Target.Inspect: added"
+    reason: The released interface Prober takes this struct.
