@@ -62,7 +62,7 @@ vulncheck: ## report known vulnerabilities that the shipped programs can reach; 
 
 # STAGES="unit faults" runs only those stages of test, test-e2e or test-all. These need the rig, as does upgrade in test-all.
 STAGES ?=
-RIG_STAGES := rig guests network hosts vm conformance capi e2e versions remote plain install kind olm
+RIG_STAGES := rig guests network hosts vm conformance capi e2e versions remote plain install kind drain olm
 E2E_STAGES := $(or $(STAGES),hosts e2e plain)
 # rig_for is the target that starts the rig, if a stage of its argument needs it.
 rig_for = $(if $(filter $(RIG_STAGES),$(1)),rig-hosts)

@@ -11,7 +11,7 @@ source hack/test-env.sh
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults upgrade) ;;
-all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi e2e versions remote plain install kind olm upgrade) ;;
+all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi e2e versions remote plain install kind drain olm upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -196,6 +196,10 @@ reads_install() {
 prepare_kind() { hack/need.sh curl && make -s -o rig-up rig-pods kubectl-guestcluster && hack/rig-deploy.sh; }
 stage_kind() { go_test -count=1 -tags integration,e2e ./test/kind; }
 reads_kind() { tested && deployed && files README.md docs/start/quickstart.md; }
+
+prepare_drain() { go list -export ./cmd/controller ./cmd/steps >/dev/null; } # ko runs in the rig, which cannot download modules
+stage_drain() { go_test -count=1 -tags integration,e2e ./test/drain; }
+reads_drain() { tested && deployed && files README.md docs/operate/drain.md; }
 
 prepare_olm() { make -s -o rig-up rig-olm-prepare; }
 stage_olm() { only olm_tests -count=1 -tags integration,e2e ./test/install; }
