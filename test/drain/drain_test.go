@@ -257,6 +257,7 @@ func (s site) stopLeader(t *testing.T, pool *rigtest.PodPool) {
 		}
 		return "", nil
 	})
+	// As the page says, a lease can get that spare until Kubernetes has noticed the stop.
 	wait(t, "the stopped machine's spare is withheld", func(ctx context.Context) (string, error) {
 		spare, err := client.ClusterInstances(namespace).Get(ctx, spares[stopped].Name, metav1.GetOptions{})
 		if err == nil && spare.IsReady() {
