@@ -32,7 +32,8 @@ const (
 	patience = 8 * time.Minute
 
 	controlPlane = "kind-control-plane"
-	kindConfig   = "{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, nodes: [{role: control-plane}, {role: worker}, {role: worker}]}"
+	kindConfig   = "{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, " +
+		"nodes: [{role: control-plane}, {role: worker}, {role: worker}]}"
 
 	// showState is for a test that has failed.
 	showState = `set +e
