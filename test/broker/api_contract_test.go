@@ -186,9 +186,9 @@ var apiContract = map[string]func(contract){
 		c.answers("a patch with another UID", patch(`"uid":"another"`), invalid)
 		c.answers("a patch of the status with another UID", patch(`"uid":"another"`, "status"), "")
 		dryRun := metav1.PatchOptions{DryRun: []string{metav1.DryRunAll}}
-		tried := got(c.leases.Patch(c.ctx, job, types.MergePatchType, []byte(`{"spec":{"release":true}}`), dryRun))
+		tried := got(c.leases.Patch(c.ctx, job, types.MergePatchType, []byte(`{"metadata":{"labels":{"a":"b"}}}`), dryRun))
 		stored := got(c.leases.Get(c.ctx, job, metav1.GetOptions{}))
-		c.equal("a dry run and the stored lease", fmt.Sprint(tried.Spec.Release, stored.Spec.Release), "true false")
+		c.equal("a dry run and the stored lease", fmt.Sprint(tried.Labels, stored.Labels), "map[a:b] map[]")
 		c.answers("an outdated deletion", remove(metav1.Preconditions{ResourceVersion: &old.ResourceVersion}), conflict)
 		c.answers("a deletion with another UID", remove(metav1.Preconditions{UID: &other}), conflict)
 		_ = c.leases.Delete(c.ctx, job, metav1.DeleteOptions{DryRun: []string{metav1.DryRunAll}}) // in memory it is refused, and must not delete either

@@ -97,7 +97,7 @@ func TestWhatStillCountsTowardTheBreaker(t *testing.T) {
 	}{
 		"a webhook that stays down":   {disruptions["unreachable webhook"].inflict, 9, v1alpha1.ReasonProvisioningTimeout, webhookDown},
 		"a pod over its own limit":    {ownLimit, 3, v1alpha1.ReasonRunLost, "exceeds the total limit"},
-		"a failed pod that is pruned": {heldRun.killStep, 3, v1alpha1.ReasonRunLost, "exited with code 1"},
+		"a failed pod that is pruned": {heldRun.killStep, 3, v1alpha1.ReasonRunFailed, "exited with code 1"},
 		"a failed step": {func(run heldRun) {
 			run.applyManifest(fmt.Sprintf("{apiVersion: v1, kind: Pod, metadata: {name: %s, namespace: %s}}", run.Name, run.Namespace))
 			run.killStep()

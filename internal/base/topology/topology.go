@@ -28,6 +28,10 @@ type Topology struct {
 	ExternalHostOnly bool
 	// PublicCredentials is set when the clusters accept credentials that everyone can download.
 	PublicCredentials bool
+	// Drained is set when a spare's pods are in its namespace, so that it can leave a cordoned machine.
+	Drained bool
+	// Autoscaled is set when a cluster may remove idle Nodes by itself.
+	Autoscaled bool
 	// SpareMaxAge is the default of a pool's spec.spareMaxAge; zero is no limit.
 	SpareMaxAge time.Duration
 	// MinimumVM is the smallest VM or node pod that a template may ask for; nil if the type creates none.
@@ -47,7 +51,7 @@ type VMSize struct {
 }
 
 var topologies = map[v1alpha1.ClusterType]Topology{
-	v1alpha1.TypeCustom: {Size: customSize},
+	v1alpha1.TypeCustom: {Size: customSize, Autoscaled: true},
 	v1alpha1.TypeCRC: {
 		// crc-org/crc, pkg/crc/validation/validation.go: ValidateCPUs, ValidateMemory, ValidateDiskSize.
 		MinimumVM: &VMSize{Cores: 4, Memory: 10752 << 20, Disk: 31 << 30},
@@ -59,6 +63,7 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 			{Resource: DataVolumes, Label: guestcluster.InstanceUIDLabel},
 		},
 		PublicCredentials: true,
+		Drained:           true,
 		SpareMaxAge:       480 * time.Hour,
 		StepRules: func(i *v1alpha1.ClusterInstance) []rbacv1.PolicyRule {
 			return []rbacv1.PolicyRule{WriteRule("configmaps", i.GatherName())}
@@ -70,6 +75,7 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 		Size:      podSize,
 		Fits:      podFits,
 		PodRole:   PodNodesRole,
+		Drained:   true,
 	},
 	v1alpha1.TypeHCP: {
 		// openshift/hypershift, cmd/nodepool/kubevirt/create.go: the limits for cores and disk.

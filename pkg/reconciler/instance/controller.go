@@ -18,6 +18,7 @@ import (
 	"knative.dev/pkg/injection/clients/dynamicclient"
 	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/base/topology"
 	controllerconfig "opdev.io/guestcluster/internal/config"
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -131,8 +132,7 @@ func (r *Reconciler) repairAll(impl *controller.Impl) {
 func (r *Reconciler) enqueueSpares(impl *controller.Impl) {
 	list, _ := r.instances.List(labels.Everything()) // a cache does not fail
 	for _, i := range list {
-		hasPods := i.Spec.Type == v1alpha1.TypePod || i.Spec.Type == v1alpha1.TypeCRC
-		if hasPods && isSpare(i) {
+		if topology.Of(i.Spec.Type).Drained && isSpare(i) {
 			impl.Enqueue(i)
 		}
 	}

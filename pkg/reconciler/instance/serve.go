@@ -13,11 +13,12 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/health"
 	"opdev.io/guestcluster/internal/base/kubeconfig"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/index"
-	"opdev.io/guestcluster/pkg/reconciler/internal/health"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 	"opdev.io/guestcluster/pkg/reconciler/probe"
 	"opdev.io/guestcluster/pkg/runs"
@@ -135,7 +136,7 @@ func shortfall(i *v1alpha1.ClusterInstance, result probe.Result) string {
 	if !isSpare(i) {
 		return ""
 	}
-	return result.Health.Shortfall(i.Status.HealthyAtReady, i.Spec.Type == v1alpha1.TypeCustom)
+	return result.Health.Shortfall(i.Status.HealthyAtReady, topology.Of(i.Spec.Type).Autoscaled)
 }
 
 func (r *Reconciler) target(i *v1alpha1.ClusterInstance, recovering bool) probe.Target {

@@ -19,8 +19,8 @@ import (
 
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/base/health"
 	"opdev.io/guestcluster/internal/base/router"
-	"opdev.io/guestcluster/pkg/reconciler/internal/health"
 )
 
 const (

@@ -7,7 +7,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"opdev.io/guestcluster/pkg/reconciler/internal/health"
+	"opdev.io/guestcluster/internal/base/health"
 )
 
 const (

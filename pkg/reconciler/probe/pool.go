@@ -10,7 +10,7 @@ import (
 	"k8s.io/client-go/util/workqueue"
 	"k8s.io/utils/clock"
 
-	"opdev.io/guestcluster/pkg/reconciler/internal/health"
+	"opdev.io/guestcluster/internal/base/health"
 )
 
 const (

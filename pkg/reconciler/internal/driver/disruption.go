@@ -1,6 +1,7 @@
 package driver
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"regexp"
@@ -68,13 +69,15 @@ func (d *drive) observeDisruption(ctx context.Context, taskRuns []*pipelinev1.Ta
 		return nil
 	}
 	how, gone, err := d.podDisruption(ctx, task)
-	lost := runs.Redact(fmt.Sprintf("lost the pod of task %s (%s)", failure.Task, how))
+	lost := d.RunFacts
+	lost.State = plan.RunInterrupted
+	lost.Lost = runs.Redact(fmt.Sprintf("lost the pod of task %s (%s)", failure.Task, cmp.Or(how, "it was deleted")))
 	switch {
 	case how != "":
-		d.Disruption = lost
-	case gone && d.State == plan.RunFailed:
-		// A cleaner may have deleted a pod that had failed by itself, so the attempts stay limited.
-		d.State, d.Lost = plan.RunInterrupted, fmt.Sprintf("lost the pod of task %s (%s)", failure.Task, failure.Message)
+		d.Disruption = lost.Lost
+	case gone && d.job.Decide(lost, d.now).Step == plan.RunRetry:
+		// A cleaner may have deleted a pod that had failed by itself, so the last attempt reports the step's failure.
+		d.RunFacts = lost
 	}
 	if apierrors.IsForbidden(err) { // a copy of an older role must not hide the run's end
 		return nil

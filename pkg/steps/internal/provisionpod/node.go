@@ -15,7 +15,6 @@ import (
 	"k8s.io/apimachinery/pkg/util/wait"
 	"k8s.io/client-go/rest"
 
-	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/host/podjob"
@@ -95,7 +94,12 @@ func pending(pod *corev1.Pod) error {
 			return fmt.Errorf("pod %s is not scheduled: %s", pod.Name, c.Message)
 		}
 	}
-	return fmt.Errorf("pod %s %s", pod.Name, cmp.Or(podstate.Holdup(pod, time.Now(), nil), "is starting"))
+	for _, c := range pod.Status.InitContainerStatuses {
+		if !c.Ready {
+			return fmt.Errorf("pod %s waits for init container %s", pod.Name, c.Name)
+		}
+	}
+	return fmt.Errorf("pod %s is starting", pod.Name)
 }
 
 func (n *node) waitForBoot(ctx context.Context) error {
