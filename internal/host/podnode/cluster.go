@@ -15,6 +15,8 @@ import (
 const Patches = `kind: ClusterConfiguration
 # RSA keys take seconds to generate.
 encryptionAlgorithm: ECDSA-P256
+# Joins and CoreDNS wait for the controller manager, which would throttle its own start for about four seconds.
+controllerManager: {extraArgs: [{name: kube-api-burst, value: "400"}]}
 ---
 kind: KubeletConfiguration
 # The image's units prepare this cgroup.

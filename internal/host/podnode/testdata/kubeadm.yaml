@@ -22,6 +22,8 @@ apiVersion: kubeadm.k8s.io/v1beta4
 controlPlaneEndpoint: 10.244.0.5:6443
 controllerManager:
   extraArgs:
+  - name: kube-api-burst
+    value: "400"
   - name: leader-elect
     value: "false"
   - name: enable-hostpath-provisioner

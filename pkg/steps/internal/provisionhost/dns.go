@@ -13,6 +13,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/bootstrap"
+	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podnetwork"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -25,6 +26,17 @@ const (
 )
 
 var errDropped = errors.New("pod traffic between hosts is dropped")
+
+// dnsEnv returns the variables, as items of a JSON list, that lead CoreDNS straight to the API server in a node pod.
+// CoreDNS starts with kube-proxy, and backs off for seconds if it asks the Service before that has rules.
+// Hosts keep the Service, because they may have several API servers.
+func dnsEnv(controlPlane *node) string {
+	if controlPlane.pod == "" {
+		return ""
+	}
+	const env = `{"name": "KUBERNETES_SERVICE_HOST", "value": %q}, {"name": "KUBERNETES_SERVICE_PORT", "value": "%d"}`
+	return fmt.Sprintf(env, controlPlane.facts.InternalIP, kubeadm.APIPort)
+}
 
 // waitForDNS queries the DNS Service from a host, which also tests its kube-proxy and its routes to pods.
 func (p *provisioner) waitForDNS(ctx context.Context, n *node) error {

@@ -90,7 +90,7 @@ func (p *provisioner) kubeadmInit(ctx context.Context, n *node, part initPart) e
 	command := sshconn.Command{Name: "kubeadm init", Script: kubeadmScript + initScript, Args: skipped, Vars: map[string]string{
 		"config": string(config), "invalid_config": strconv.Itoa(exitInvalidConfig), "patches_dir": kubeadm.PatchesDir,
 		"part": string(part), "assets_dir": assetsDir, "spread_dns": strconv.FormatBool(len(p.controlPlanes()) > 1),
-		"node_names": p.nodeNamesPatch(),
+		"node_names": p.nodeNamesPatch(), "dns_env": dnsEnv(n),
 	}}
 	return p.repeatKubeadm(ctx, n, func() error { return n.runKubeadm(ctx, string(part), command) })
 }

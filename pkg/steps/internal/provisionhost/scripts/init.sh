@@ -3,8 +3,9 @@
 
 patch_dns() {
   # CoreDNS often misses its first readiness probe, and by default the next comes 10 seconds later.
-  put_file "$patches_dir/corednsdeployment.json" 644 <<'EOF'
-{"spec": {"template": {"spec": {"containers": [{"name": "coredns", "readinessProbe": {"periodSeconds": 1, "failureThreshold": 30}}]}}}}
+  put_file "$patches_dir/corednsdeployment.json" 644 <<EOF
+{"spec": {"template": {"spec": {"containers": [{"name": "coredns", "env": [${dns_env:-}],
+  "readinessProbe": {"periodSeconds": 1, "failureThreshold": 30}}]}}}}
 EOF
   [[ -z ${node_names:-} ]] || put_file "$patches_dir/corednsdeployment2.json" 644 <<<"$node_names"
   [[ $spread_dns == true ]] || return 0
