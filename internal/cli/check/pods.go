@@ -113,17 +113,29 @@ func (c *checker) transferSize(ctx context.Context) corev1.ResourceRequirements 
 }
 
 func (c *checker) poolPods(ctx context.Context, spec v1alpha1.ClusterPoolSpec, image string, limits limitrange.Set, severity Status) {
-	c.stepPod(ctx, "Step pod of type "+string(spec.Type), typicalStep(image, spec.Template.Children(), limits), severity)
+	step := typicalStep(image, spec.Template.Children(), limits)
+	step.Spec.PriorityClassName = spec.Template.PriorityClassName
+	c.stepPod(ctx, "Step pod of type "+string(spec.Type), step, severity)
 	enabled := c.namespace.Labels[guestcluster.PodNodesLabel] == "true" // podNodes reports if not
 	if spec.Type == v1alpha1.TypePod && enabled && topology.Of(spec.Type).Fits(&spec.Template, limits) == nil {
-		c.judgePod("Node pod", c.dryRun(ctx, nodePod(&spec.Template, limits)), severity, labelAdvice+"template.labels and template.annotations", "")
+		refusal := c.dryRun(ctx, nodePod(&spec.Template, limits))
+		c.judgePod("Node pod", refusal, severity, templateAdvice(refusal), "")
 	}
 }
 
 func (c *checker) stepPod(ctx context.Context, name string, pod *corev1.Pod, severity Status) {
-	if c.judgePod(name, c.dryRun(ctx, pod), severity, labelAdvice+"template.labels and template.annotations", "") {
+	refusal := c.dryRun(ctx, pod)
+	if c.judgePod(name, refusal, severity, templateAdvice(refusal), "") {
 		c.initContainer(ctx, pod)
 	}
+}
+
+// templateAdvice names the fields of a template that can end the refusal of its pods.
+func templateAdvice(refusal error) string {
+	if refusal != nil && strings.Contains(refusal.Error(), "no PriorityClass with name") {
+		return "create its PriorityClass, or correct template.priorityClassName"
+	}
+	return labelAdvice + "template.labels and template.annotations"
 }
 
 // taskPod tries the pod of a Task for CI. Its labels come from the user's run, so only its size is certain.

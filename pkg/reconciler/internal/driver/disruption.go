@@ -172,7 +172,7 @@ func afterDisruption(job Job, f plan.RunFacts, d disruption, now time.Time) plan
 	backoff := kit.Backoff(minDisruptionBackoff, maxDisruptionBackoff, d.earlier)
 	left := backoff - now.Sub(d.at)
 	if left > 0 && left <= 2*backoff { // a longer wait comes from a wrong clock
-		return plan.RunPlan{Reason: v1alpha1.ReasonRunBlocked, Message: d.cause, After: left}
+		return plan.RunPlan{Reason: v1alpha1.ReasonRunBlocked, Message: "waiting to repeat the run: " + d.cause, After: left}
 	}
 	return plan.RunPlan{Step: plan.RunRetry, Reason: v1alpha1.ReasonPreparing, Message: "starting another run, because " + d.cause}
 }
