@@ -16,8 +16,8 @@ import (
 // applyTemplate places a run's pods and tells its steps what to add to their objects: the labels and annotations
 // of t, and the fields of forSteps. Tekton copies a run's annotations to its pods, so no Pipeline has to forward a param.
 func applyTemplate(run *pipelinev1.PipelineRun, t *v1alpha1.ChildTemplate, forSteps v1alpha1.ClusterTemplate) error {
-	if class := forSteps.PriorityClassName; class != "" {
-		run.Spec.TaskRunTemplate.PodTemplate.PriorityClassName = &class
+	if forSteps.PriorityClassName != "" {
+		run.Spec.TaskRunTemplate.PodTemplate.PriorityClassName = &forSteps.PriorityClassName
 	}
 	if t != nil {
 		forSteps.Labels, forSteps.Annotations = t.Labels, t.Annotations

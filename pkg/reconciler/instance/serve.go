@@ -225,7 +225,8 @@ func (r *Reconciler) applyProbe(i *v1alpha1.ClusterInstance, verdict plan.ProbeV
 	if guest.Reason != "" && (verdict == plan.ProbeUnreachable || verdict == plan.ProbeHeld) {
 		return // the machine's state says more, and was said
 	}
-	reason, outage := v1alpha1.ReasonGuestAPIUnreachable, "unreachable, so replacement is suspended: check ingress and the network; "
+	reason := v1alpha1.ReasonGuestAPIUnreachable
+	outage := "unreachable, so replacement is suspended: check ingress and the network; "
 	if shortfall(i, result) != "" {
 		reason, outage = v1alpha1.ReasonGuestDegraded, "unhealthy, so replacement is suspended: "
 	}

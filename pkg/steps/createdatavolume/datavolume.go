@@ -36,8 +36,8 @@ func (o *Options) Build() *cdiv1.DataVolume {
 		volume.Spec.Storage.VolumeMode = ptr.To(corev1.PersistentVolumeFilesystem)
 	}
 	metav1.SetMetaDataAnnotation(&volume.ObjectMeta, keepAnnotation, "false")
-	if t := o.Owner.Template; t != nil {
-		volume.Spec.PriorityClassName = t.PriorityClassName
+	if o.Owner.Template != nil {
+		volume.Spec.PriorityClassName = o.Owner.Template.PriorityClassName
 	}
 	if o.StorageClass != "" {
 		volume.Spec.Storage.StorageClassName = &o.StorageClass

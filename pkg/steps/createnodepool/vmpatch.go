@@ -26,7 +26,8 @@ func (o *Options) meta() metav1.ObjectMeta {
 	if tolerations := o.Owner.VMTolerations(); len(tolerations) > 0 {
 		patch = append(patch, add("/spec/template/spec/tolerations", tolerations))
 	}
-	if t := o.Owner.Template; t != nil && t.PriorityClassName != "" {
+	t := o.Owner.Template
+	if t != nil && t.PriorityClassName != "" {
 		patch = append(patch, add("/spec/template/spec/priorityClassName", t.PriorityClassName),
 			add("/spec/dataVolumeTemplates/0/spec/priorityClassName", t.PriorityClassName))
 	}
