@@ -18,6 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"opdev.io/guestcluster/internal/base/denial"
 	versioned "opdev.io/guestcluster/pkg/client/clientset/versioned"
 	"opdev.io/guestcluster/test/rig/confine"
 )
@@ -115,14 +116,19 @@ func (r *Rig) Apply(ctx context.Context, namespace string, paths ...string) erro
 	return r.ApplyText(ctx, namespace, resolved)
 }
 
-// ApplyText applies YAML documents.
+// ApplyText applies YAML documents. It tries three times, because Tekton's webhook can time out on a busy machine.
 func (r *Rig) ApplyText(ctx context.Context, namespace, text string) error {
 	args := []string{"kubectl", "apply", "-f", "-"}
 	if namespace != "" {
 		args = append(args, "-n", namespace)
 	}
-	_, err := r.Exec(ctx, text, args...)
-	return err
+	for try := 1; ; try++ {
+		_, err := r.Exec(ctx, text, args...)
+		timedOut := err != nil && denial.WebhookUnreachable(err.Error())
+		if !timedOut || try == 3 {
+			return err
+		}
+	}
 }
 
 // PlaceholderImage is the image in examples/ that users replace by their own.
