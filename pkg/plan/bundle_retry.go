@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/backoff"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -39,7 +40,7 @@ func BundleRetry(b *v1alpha1.CRCBundle, now time.Time) (BundleRetryPlan, bool) {
 	next := BundleRetryPlan{Failures: s.ConsecutiveFailures}
 	if s.NextAttemptTime == nil {
 		next.Failures++
-		next.At = s.Failure.Time.Add(backoff(minBundleBackoff, maxBundleBackoff, s.ConsecutiveFailures))
+		next.At = s.Failure.Time.Add(backoff.Doubled(minBundleBackoff, maxBundleBackoff, s.ConsecutiveFailures))
 	} else {
 		next.At = s.NextAttemptTime.Time
 	}

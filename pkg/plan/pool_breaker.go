@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/backoff"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -65,14 +66,9 @@ func (p *poolPlanner) breaker() {
 		return
 	}
 	p.breakerOpen = true
-	next := last.Add(backoff(breakerBase, breakerMax, s.ConsecutiveFailures-limit))
+	next := last.Add(backoff.Doubled(breakerBase, breakerMax, s.ConsecutiveFailures-limit))
 	s.NextAttemptTime = ptrTime(next)
 	p.lookAgain(next.Sub(p.now))
-}
-
-// backoff doubles the first delay for each earlier one, up to a limit.
-func backoff(first, limit time.Duration, earlier int32) time.Duration {
-	return min(first<<min(max(earlier, 0), 10), limit)
 }
 
 // notLaterThanNow mends the time that a wrong clock gave a failure: else no

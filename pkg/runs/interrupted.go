@@ -11,6 +11,8 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	"knative.dev/pkg/apis"
+
+	"opdev.io/guestcluster/internal/base/podstate"
 )
 
 // Exit codes of a container that a signal ended: SIGKILL, and SIGTERM.
@@ -67,15 +69,12 @@ func lost(t *pipelinev1.TaskRun) string {
 	return ""
 }
 
-// evicted matches the kubelet's messages (pkg/kubelet/eviction/helpers.go).
-var evicted = regexp.MustCompile(`^(The node was low on|The node had condition|Pod ephemeral local storage|Usage of EmptyDir|Container \S+ exceeded its local)`)
-
 // specificReason derives from the message what Tekton before 1.12 reports as Failed.
 func specificReason(c *apis.Condition) pipelinev1.TaskRunReason {
 	switch reason := pipelinev1.TaskRunReason(c.Reason); {
 	case reason != pipelinev1.TaskRunReasonFailed:
 		return reason
-	case evicted.MatchString(c.Message):
+	case podstate.EvictedForNodePressure(c.Message), podstate.ExceededOwnLimit(c.Message):
 		return pipelinev1.TaskRunReasonPodEvicted
 	case strings.HasSuffix(c.Message, oomKilled):
 		return pipelinev1.TaskRunReasonStepOOM

@@ -4,6 +4,7 @@ package podstate
 import (
 	"fmt"
 	"regexp"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -12,11 +13,22 @@ import (
 // startGrace is how long a container may take before it counts as holding up the others.
 const startGrace = 30 * time.Second
 
-// ownLimit matches the kubelet's messages in pkg/kubelet/eviction/helpers.go.
-var ownLimit = regexp.MustCompile(`Pod ephemeral local storage usage exceeds|Usage of EmptyDir|exceeded its local ephemeral`)
+// These match the kubelet's messages in pkg/kubelet/eviction/helpers.go.
+var (
+	nodePressure = regexp.MustCompile(`^The node (was low on|had condition)`)
+	diskLimit    = regexp.MustCompile(`Pod ephemeral local storage usage exceeds|exceeded its local ephemeral`)
+)
+
+// EvictedForNodePressure reports whether a message is that of an eviction from a node that ran short of something.
+func EvictedForNodePressure(message string) bool { return nodePressure.MatchString(message) }
+
+// ExceededDiskLimit reports whether a message is that of an eviction for a limit of ephemeral storage.
+func ExceededDiskLimit(message string) bool { return diskLimit.MatchString(message) }
 
 // ExceededOwnLimit reports whether a message is that of an eviction which would happen on any node.
-func ExceededOwnLimit(message string) bool { return ownLimit.MatchString(message) }
+func ExceededOwnLimit(message string) bool {
+	return ExceededDiskLimit(message) || strings.Contains(message, "Usage of EmptyDir")
+}
 
 // Disruption returns how a pod was evicted or preempted. It is empty for a pod that exceeded its own limit.
 func Disruption(pod *corev1.Pod) string {

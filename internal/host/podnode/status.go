@@ -9,6 +9,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 
+	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -24,9 +25,6 @@ const (
 // cannotExecute matches what runc, crun and the kernel say of a command that the image lacks, or has for another architecture.
 var cannotExecute = regexp.MustCompile(`exec format error|exec(utable file|:| container process).*(not found|[Nn]o such file)`)
 
-// exceedsDisk matches the kubelet's messages for the limit of a pod and of a container.
-var exceedsDisk = regexp.MustCompile(`ephemeral local storage usage exceeds|exceeded its local ephemeral storage limit`)
-
 // Lost returns why a pod will never run its node again, with a message that continues the pod's name. Otherwise both are empty.
 func Lost(job *podjob.Job, pod *corev1.Pod) (v1alpha1.Reason, string) {
 	notNodeImage := func(cause string) (v1alpha1.Reason, string) {
@@ -38,7 +36,7 @@ func Lost(job *podjob.Job, pod *corev1.Pod) (v1alpha1.Reason, string) {
 	switch {
 	case pod.Status.Reason == "OutOfmemory":
 		return v1alpha1.ReasonNodeOutOfMemory, fmt.Sprintf("does not fit on node %s: %s; free memory there, or lower template.memory, which is %s", pod.Spec.NodeName, Quote(pod.Status.Message), &job.Memory)
-	case over && job.Template.DiskLimit != nil && exceedsDisk.MatchString(pod.Status.Message):
+	case over && job.Template.DiskLimit != nil && podstate.ExceededDiskLimit(pod.Status.Message):
 		return v1alpha1.ReasonNodeLost, fmt.Sprintf("was evicted from node %s: %s; raise template.pod.diskLimit", pod.Spec.NodeName, Quote(pod.Status.Message))
 	case over && pod.Status.Reason != "":
 		return v1alpha1.ReasonNodeLost, fmt.Sprintf("was stopped on node %s: %s: %s", pod.Spec.NodeName, Quote(pod.Status.Reason), Quote(pod.Status.Message))

@@ -132,7 +132,7 @@ func (r *Reconciler) repairAll(impl *controller.Impl) {
 func (r *Reconciler) enqueueSpares(impl *controller.Impl) {
 	list, _ := r.instances.List(labels.Everything()) // a cache does not fail
 	for _, i := range list {
-		if topology.Of(i.Spec.Type).Drained && isSpare(i) {
+		if topology.Of(i.Spec.Type).Drained && provider.IsSpare(i) {
 			impl.Enqueue(i)
 		}
 	}

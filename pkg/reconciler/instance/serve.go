@@ -128,12 +128,9 @@ func (r *Reconciler) probe(i *v1alpha1.ClusterInstance, guest plan.GuestPlan) ti
 	return next.After
 }
 
-// isSpare reports whether an instance is its pool's to judge. Any other is its user's to break.
-func isSpare(i *v1alpha1.ClusterInstance) bool { return i.Spec.ClaimRef == nil && !i.Standalone() }
-
 // shortfall says which part of a spare was healthy when it became Ready and no longer is, or is empty.
 func shortfall(i *v1alpha1.ClusterInstance, result probe.Result) string {
-	if !isSpare(i) {
+	if !provider.IsSpare(i) {
 		return ""
 	}
 	return result.Health.Shortfall(i.Status.HealthyAtReady, topology.Of(i.Spec.Type).Autoscaled)
@@ -144,7 +141,7 @@ func (r *Reconciler) target(i *v1alpha1.ClusterInstance, recovering bool) probe.
 	return probe.Target{
 		UID: probed(i), Endpoint: i.Status.APIEndpoint, ServerName: i.TLSServerName(),
 		Full: i.Status.ReadyTime == nil || recovering, Rebooted: recovering,
-		Inspect:    isSpare(i) && (i.Status.ReadyTime == nil || len(i.Status.HealthyAtReady) > 0),
+		Inspect:    provider.IsSpare(i) && (i.Status.ReadyTime == nil || len(i.Status.HealthyAtReady) > 0),
 		Kubeconfig: func(ctx context.Context) ([]byte, error) { return r.kubeconfig(ctx, i) },
 	}
 }
@@ -169,7 +166,7 @@ func (r *Reconciler) probeFacts(i *v1alpha1.ClusterInstance, result probe.Result
 		Good: result.Err == nil && (result.Full || ready && !plan.Recovering(i, result.Misses)),
 	}
 	facts.UnreachableSince, facts.Peers, facts.Failing = r.unreachable(i)
-	if isSpare(i) && facts.Crowded() {
+	if provider.IsSpare(i) && facts.Crowded() {
 		pool, _ := index.InstancesOfPool(r.turns.Found, i.Namespace+"/"+i.Spec.PoolRef.Name) // budget.New has added the index
 		facts.Ahead = plan.SparesAhead(i, pool)
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -15,11 +14,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/apis"
 
+	"opdev.io/guestcluster/internal/base/backoff"
 	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
-	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -35,8 +34,6 @@ var (
 		pipelinev1.TaskRunReasonFailed, pipelinev1.TaskRunReasonStepFailed, pipelinev1.TaskRunReasonPodEvicted,
 		pipelinev1.TaskRunReasonInitContainerFailed, pipelinev1.TaskRunReasonSidecarFailed,
 	}
-	// nodePressure matches the kubelet's messages in pkg/kubelet/eviction/helpers.go.
-	nodePressure = regexp.MustCompile(`^The node (was low on|had condition)`)
 	// verdicts are the exit codes with which our steps report a failure of their own.
 	verdicts = []int32{runs.ExitUser, runs.ExitInfrastructure, runs.ExitTimeout}
 )
@@ -98,7 +95,7 @@ func failedWithItsPod(task *pipelinev1.TaskRun) bool {
 // it has stopped, so that often only its Events are left.
 func (d *drive) podDisruption(ctx context.Context, task *pipelinev1.TaskRun) (how string, gone bool, err error) {
 	name, message := task.Status.PodName, task.Status.GetCondition(apis.ConditionSucceeded).Message
-	if nodePressure.MatchString(message) {
+	if podstate.EvictedForNodePressure(message) {
 		return "evicted: " + message, false, nil
 	}
 	core := d.Kube.CoreV1()
@@ -146,7 +143,7 @@ func (d *drive) decide() plan.RunPlan {
 		d.Unstarted, d.Cause = true, d.Failure.Message
 		return d.job.Unstarted.Apply(d.RunFacts, next, d.now)
 	}
-	this := disruption{cause: d.Failure.Message, at: d.CreatedAt, earlier: int(d.Status.Disruptions)}
+	this := disruption{cause: d.Failure.Message, at: d.CreatedAt, earlier: d.Status.Disruptions}
 	if d.Run != nil && d.Run.Status.CompletionTime != nil {
 		this.at = d.Run.Status.CompletionTime.Time
 	}
@@ -158,7 +155,7 @@ type disruption struct {
 	// at is the end of the run, or its creation if it has lost its guest and still runs.
 	at time.Time
 	// earlier is the number of the job's disruptions before this one.
-	earlier int
+	earlier int32
 }
 
 // afterDisruption repeats a run after a backoff, for as long as the shared timeout lasts.
@@ -169,9 +166,9 @@ func afterDisruption(job Job, f plan.RunFacts, d disruption, now time.Time) plan
 		next.Message = fmt.Sprintf("the timeout of %s has ended, and %s", f.Timeout, d.cause)
 		return next
 	}
-	backoff := kit.Backoff(minDisruptionBackoff, maxDisruptionBackoff, d.earlier)
-	left := backoff - now.Sub(d.at)
-	if left > 0 && left <= 2*backoff { // a longer wait comes from a wrong clock
+	delay := backoff.Doubled(minDisruptionBackoff, maxDisruptionBackoff, d.earlier)
+	left := delay - now.Sub(d.at)
+	if left > 0 && left <= 2*delay { // a longer wait comes from a wrong clock
 		return plan.RunPlan{Reason: v1alpha1.ReasonRunBlocked, Message: "waiting to repeat the run: " + d.cause, After: left}
 	}
 	return plan.RunPlan{Step: plan.RunRetry, Reason: v1alpha1.ReasonPreparing, Message: "starting another run, because " + d.cause}

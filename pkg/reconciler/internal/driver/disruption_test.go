@@ -29,7 +29,7 @@ func TestRandomDisruptionsEndAtTheTimeout(t *testing.T) {
 			}
 			now = now.Add(next.After)
 		}
-		if last.earlier == 0 || last.earlier > 4+int(facts.Timeout/maxDisruptionBackoff) {
+		if last.earlier == 0 || last.earlier > 4+int32(facts.Timeout/maxDisruptionBackoff) {
 			t.Errorf("seed %d: %d repeats in %s", seed, last.earlier, facts.Timeout)
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/cache"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/base/backoff"
 	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -49,7 +50,7 @@ type Child struct {
 
 // repaired is the last repair of some fields of a child.
 type repaired struct {
-	count int
+	count int32
 	next  time.Time
 	// obstacle explains the backoff. It is nil for a change that is tolerated.
 	obstacle *WaitError
@@ -64,14 +65,18 @@ func (c Child) key(fields string) string {
 // Without fields, the repair is the creation of a deleted child.
 func (r *Repairs) Backoff(c Child, fields string) (waits bool, err error) {
 	last := r.last(c, fields)
-	if last.next.IsZero() || !r.clock.Now().Before(last.next) {
+	if last.next.IsZero() {
+		return false, nil
+	}
+	left := last.next.Sub(r.clock.Now())
+	if left <= 0 || left > maxRepairBackoff { // a longer wait comes from a clock that was set back
 		return false, nil
 	}
 	if last.obstacle == nil {
 		return true, nil
 	}
 	wait := *last.obstacle
-	wait.After = min(last.next.Sub(r.clock.Now()), maxRepairBackoff)
+	wait.After = left
 	return true, &wait
 }
 
@@ -98,17 +103,12 @@ func (r *Repairs) Count(ctx context.Context, c Child, fields string, rewritten b
 		message = fmt.Sprintf("%s of %s %s keeps being changed: find the controller that does that", fields, c.Kind, c.Name)
 	}
 	if this.count >= freeRepairs {
-		this.next = r.clock.Now().Add(Backoff(minRepairBackoff, maxRepairBackoff, this.count-freeRepairs))
+		this.next = r.clock.Now().Add(backoff.Doubled(minRepairBackoff, maxRepairBackoff, this.count-freeRepairs))
 	}
 	if !rewritten || !c.Tolerant {
 		this.obstacle = &WaitError{Reason: v1alpha1.ReasonChildModified, Message: message, Denied: true}
 	}
 	r.recent.Add(c.key(fields), this, 2*maxRepairBackoff)
-}
-
-// Backoff doubles a first delay some times, up to a limit.
-func Backoff(first, limit time.Duration, doublings int) time.Duration {
-	return min(first<<min(doublings, 10), limit)
 }
 
 // Repair writes what fix makes of a live child if that differs, and returns the child as it is then stored.

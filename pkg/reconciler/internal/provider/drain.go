@@ -110,11 +110,13 @@ func (b *Base) GuestPods(ctx context.Context, i *v1alpha1.ClusterInstance, label
 	return list.Items, nil
 }
 
+// IsSpare reports whether an instance is its pool's to judge. Any other is its user's to break.
+func IsSpare(i *v1alpha1.ClusterInstance) bool { return i.Spec.ClaimRef == nil && !i.Standalone() }
+
 // Evacuate fails a spare that has a pod with a label on a cordoned machine, if another machine could take that pod.
 // It reads the pods only if one of the given machines is cordoned.
 func (b *Base) Evacuate(ctx context.Context, i *v1alpha1.ClusterInstance, label string, machines ...string) error {
-	spare := i.Spec.ClaimRef == nil && !i.Standalone()
-	if !spare || !slices.ContainsFunc(machines, b.Nodes.Cordoned) {
+	if !IsSpare(i) || !slices.ContainsFunc(machines, b.Nodes.Cordoned) {
 		return nil
 	}
 	pods, err := b.GuestPods(ctx, i, label)
