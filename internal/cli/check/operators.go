@@ -54,7 +54,7 @@ func (c *checker) hyperShiftOperator(ctx context.Context) {
 	}
 	c.require("HyperShift operator", operator.Status.AvailableReplicas > 0, err, problem, fix)
 	if err == nil {
-		c.providerImage(operator)
+		c.providerImage(ctx, operator)
 	}
 }
 

@@ -96,11 +96,18 @@ func TestCRDsAloneAreNoOperator(t *testing.T) {
 }
 
 func TestTheImageOfTheClusterAPIProvider(t *testing.T) {
-	operator := func(version, env string) objects {
-		return objects{hyperShiftPath: fmt.Sprintf(`{metadata: {namespace: hypershift, annotations: {hypershift.openshift.io/install-cli-version: %q}},
-spec: {template: {spec: {containers: [{name: operator, env: [%s]}]}}}, status: {availableReplicas: 1}}`, version, env)}
+	// The installer is older than the operator, as it is by default.
+	rollout := func(versions, env string, replicas int) objects {
+		return objects{
+			hyperShiftPath: fmt.Sprintf(`{metadata: {namespace: hypershift,
+annotations: {hypershift.openshift.io/install-cli-version: "Latest supported OCP: 4.21.0"}},
+spec: {template: {spec: {containers: [{name: operator, env: [%s]}]}}},
+status: {replicas: %d, updatedReplicas: 1, availableReplicas: 1}}`, env, replicas),
+			"/api/v1/namespaces/hypershift/configmaps/supported-versions": fmt.Sprintf("data: {supported-versions: %q}", versions),
+		}
 	}
-	const newer, older = "openshift/hypershift: 2f5225b6. Latest supported OCP: 4.22.0", "Latest supported OCP: 4.21.0"
+	operator := func(versions, env string) objects { return rollout(versions, env, 1) }
+	const newer, older = `{"versions":["4.22","4.21","4.9"]}`, `{"versions":["4.21","4.20"]}`
 	const cure = `.*\n.*kubectl set env deployment/operator -n hypershift .*IMAGE_KUBEVIRT_CAPI_PROVIDER=`
 	expectReports(t, map[string]reportCase{
 		"a plain install":    {objects: operator(newer, ""), want: "fail +Cluster API provider: " + cure},
@@ -108,7 +115,9 @@ spec: {template: {spec: {containers: [{name: operator, env: [%s]}]}}}, status: {
 		"an unknown version": {objects: operator("", ""), want: "warn +Cluster API provider: " + cure},
 		"an older version":   {objects: operator(older, ""), want: "pass +Cluster API provider"},
 		"with the variable":  {objects: operator(newer, "{name: IMAGE_KUBEVIRT_CAPI_PROVIDER, value: a/b}"), want: "pass +Cluster API provider"},
-		"no operator":        {want: "HyperShift operator", absent: "Cluster API provider"},
+		"during the rollout": {objects: rollout(newer, "{name: IMAGE_KUBEVIRT_CAPI_PROVIDER, value: a/b}", 2),
+			want: "warn +Cluster API provider: .*\n.*kubectl rollout status deployment/operator -n hypershift"},
+		"no operator": {want: "HyperShift operator", absent: "Cluster API provider"},
 	})
 }
 
