@@ -68,7 +68,8 @@ func (b *Booter) Run(ctx context.Context) error {
 	warnings := &virt.Warnings{Events: b.Clients.Events, Now: b.Now}
 	b.disks = &virt.Disks{Clients: b.Clients, Owner: b.Owner, Warnings: warnings}
 	b.log = &virt.Log{Out: b.Progress, Now: b.Now}
-	b.ofDisk.Now, b.ofVM.Now = b.Now, b.Now
+	b.ofDisk = virt.Patience{Now: b.Now, Timeout: b.Timeout}
+	b.ofVM = b.ofDisk
 	if err := step.Retry(ctx, b.Pause, b.Progress, b.look); err != nil {
 		return b.log.Explain(ctx, err, warnings)
 	}

@@ -11,6 +11,7 @@ import (
 	virtv1 "kubevirt.io/api/core/v1"
 
 	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/pkg/steps/internal/limit"
 	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/pkg/steps/virt"
 )
@@ -23,7 +24,7 @@ const (
 	// pull is for registries that are away, and for imports that are tried again.
 	pull = 2 * time.Minute
 	// room is for quotas: another guest of the pool may be going.
-	room = 5 * time.Minute
+	room = limit.Upstream
 	// schedule is the kind of trouble that no node fits.
 	schedule = "schedule"
 	// maxMessage bounds what KubeVirt says.
@@ -53,6 +54,9 @@ func judge(vm *virtv1.VirtualMachine, vmi *virtv1.VirtualMachineInstance, schedu
 	}
 	if s.address == "" {
 		s.trouble = trouble(vm, vmi, scheduleGrace)
+	}
+	if s.trouble.Kind == schedule {
+		s.trouble.Setting = "provisioning.schedulingTimeout"
 	}
 	noStatus := vm.Status.PrintableStatus == "" && len(vm.Status.Conditions) == 0
 	if noStatus && vmi == nil {
@@ -115,7 +119,8 @@ func trouble(vm *virtv1.VirtualMachine, vmi *virtv1.VirtualMachineInstance, sche
 	case virtv1.VirtualMachineStatusCrashLoopBackOff:
 		return crash(vm, infra, synchronized)
 	case virtv1.VirtualMachineStatusErrImagePull, virtv1.VirtualMachineStatusImagePullBackOff:
-		return infra("image", pull, "an image of KubeVirt cannot be pulled: "+cmp.Or(synchronized, string(status)))
+		return infra("image", limit.Upstream,
+			"an image of KubeVirt cannot be pulled: "+cmp.Or(synchronized, string(status))+"; its registry is slow or unreachable")
 	case virtv1.VirtualMachineStatusPvcNotFound:
 		return infra("claim", flap, "the PersistentVolumeClaim of its disk no longer exists")
 	case virtv1.VirtualMachineStatusDataVolumeError:

@@ -26,14 +26,14 @@ func TestASlowCopyIsAwaited(t *testing.T) {
 }
 
 func TestAStalledCopyFailsAndSaysWhyItIsACopy(t *testing.T) {
-	for _, text := range []string{"has stayed at 41.01%", "No volume expansion is possible"} {
-		newBench(t, copying("41.01%", "41.01%")...).expect(step.ExitInfra, text)
+	for _, text := range []string{"has stayed at 41.01%", "No volume expansion is possible", "provisioning.timeout"} {
+		newBench(t, copying("41.01%", "41.01%", "41.01%")...).expect(step.ExitInfra, text)
 	}
 }
 
 // On LVMS or without a snapshot class, a copy is the StorageProfile's strategy and has no fallback reason.
 func TestACopyByStrategyIsExplained(t *testing.T) {
-	script := copying("41.01%", "41.01%")
+	script := copying("41.01%", "41.01%", "41.01%")
 	script[0].do = func(b *bench) {
 		b.claim("DataVolume", "volume-uid", corev1.ClaimPending)
 		b.api.Merge(claimPath, "{metadata: {annotations: {cdi.kubevirt.io/cloneType: copy}}, spec: {storageClassName: lvms-vg1}}")

@@ -71,7 +71,7 @@ func (c *Creator) Run(ctx context.Context) error {
 	warnings := &virt.Warnings{Events: c.Clients.Events, Now: c.Now}
 	c.disks = &virt.Disks{Clients: c.Clients, Owner: c.Owner, Warnings: warnings}
 	c.log = &virt.Log{Out: c.Progress, Now: c.Now}
-	c.patience.Now = c.Now
+	c.patience = virt.Patience{Now: c.Now, Timeout: c.Timeout}
 	c.log.Say("source", origin(c.source()))
 	if strings.HasPrefix(c.SourceURL, "http://") {
 		fmt.Fprintln(c.Progress, "warning: http:// has no integrity protection, so the disk image can be replaced in transit; use https://")

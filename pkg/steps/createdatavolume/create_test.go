@@ -62,8 +62,8 @@ func TestWhatEndsTheWait(t *testing.T) {
 			[]frame{{volume: "status: {phase: Failed, conditions: [{type: Running, status: 'False', reason: Error, message: 'checksum mismatch'}]}"}, {wait: 2 * time.Minute}},
 			step.ExitInfra, "Failed: checksum mismatch"},
 		"CDI does not run": {
-			[]frame{{}, {wait: 2 * time.Minute}, {volume: "status: {phase: Succeeded}"}},
-			step.ExitInfra, "has no status: check that CDI's controller (cdi-deployment) is running"},
+			[]frame{{}, {wait: 10 * time.Minute}, {volume: "status: {phase: Succeeded}"}},
+			step.ExitInfra, "has no status: CDI's controller (cdi-deployment) is slow or is not running"},
 		"three restarts": {
 			[]frame{{volume: "status: {phase: ImportInProgress, restartCount: 3, conditions: [{type: Running, status: 'False', reason: Error, message: 'server answered 404'}]}"}},
 			step.ExitInfra, "restarted 3 times: server answered 404"},

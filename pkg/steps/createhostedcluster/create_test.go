@@ -43,18 +43,37 @@ func later(d time.Duration) frame { return frame{Wait: d} }
 
 var available = says("Available=True AsExpected: The hosted control plane is available")
 
+const unreachable = `Available=False KASLoadBalancerNotReachable: Get "https://elb.example.com:6443/healthz": `
+
 func TestTheControlPlaneIsAvailable(t *testing.T) {
 	for name, script := range map[string][]frame{
 		"as usual": {{}, says("Available=False StatusUnknown: The hosted control plane is not found", "InfrastructureReady=Unknown StatusUnknown: "),
 			says("InfrastructureReady=False InfraStatusFailure: load balancer is not provisioned; 12s since creation"),
 			says("InfrastructureReady=True AsExpected: ", "EtcdAvailable=False EtcdWaitingForQuorum: "), available},
-		"after a slow operator":             {{}, later(110 * time.Second), says("EtcdAvailable=False X: "), later(19 * time.Minute), available},
-		"after a slow load balancer":        {says("InfrastructureReady=False X: not provisioned"), later(4 * time.Minute), available},
-		"after the registry was away":       {says("ValidReleaseImage=False InvalidImage: 503"), later(time.Minute), available},
-		"after etcd waited for its volumes": {says("EtcdAvailable=False EtcdWaitingForQuorum: "), later(19 * time.Minute), available},
-		"after an API that was not healthy": {says("Available=False KASLoadBalancerNotReachable: APIServer endpoint is not healthy (status 500)"), later(10 * time.Minute), available},
-		"whatever else is wrong":            {says("ValidReleaseInfo=False X: ", "Available=True AsExpected: "), later(time.Hour)},
-		"after two problems in turn":        {says("ValidConfiguration=False X: "), later(50 * time.Second), says("ValidReleaseImage=False Y: "), later(time.Minute), available},
+		"after a slow operator":              {{}, later(110 * time.Second), says("EtcdAvailable=False X: "), later(19 * time.Minute), available},
+		"after a slow load balancer":         {says("InfrastructureReady=False X: not provisioned"), later(4 * time.Minute), available},
+		"after the registry was away":        {says("ValidReleaseImage=False InvalidImage: 503"), later(time.Minute), available},
+		"after etcd waited for its volumes":  {says("EtcdAvailable=False EtcdWaitingForQuorum: "), later(19 * time.Minute), available},
+		"after an API that was not healthy":  {says("Available=False KASLoadBalancerNotReachable: APIServer endpoint is not healthy (status 500)"), later(10 * time.Minute), available},
+		"after a slow node for the operator": {{}, later(9 * time.Minute), available},
+		"after a slow first pull":            {says("InfrastructureReady=Unknown StatusUnknown: "), later(29 * time.Minute), available},
+		"after slow catalogs": {
+			says("Available=False X: Waiting for components to be available: redhat-operators-catalog"),
+			later(29 * time.Minute), available,
+		},
+		"after a slow disk for etcd": {says("EtcdAvailable=False EtcdWaitingForQuorum: "), later(50 * time.Minute), available},
+		"after a release that was slow to read": {
+			says("ValidReleaseImage=False InvalidImage: context deadline exceeded"), later(9 * time.Minute), available,
+		},
+		"after a new name was unknown, and then did not answer": {
+			says(unreachable + "i/o timeout"), says(unreachable + "lookup elb.example.com: no such host"),
+			later(20 * time.Minute), says(unreachable + "i/o timeout"), later(9 * time.Minute), available,
+		},
+		"after a change of HyperShift's leader": {
+			says("ReconciliationSucceeded=False X: IMAGE_KUBEVIRT_CAPI_PROVIDER"), later(3 * time.Minute), available,
+		},
+		"whatever else is wrong":     {says("ValidReleaseInfo=False X: ", "Available=True AsExpected: "), later(time.Hour)},
+		"after two problems in turn": {says("ValidConfiguration=False X: "), later(50 * time.Second), says("ValidReleaseImage=False Y: "), later(time.Minute), available},
 	} {
 		t.Run(name, func(t *testing.T) { b := bench(t, script...); b.Expect(creator(b), 0, "") })
 	}
@@ -72,17 +91,27 @@ func TestWhatEndsTheWait(t *testing.T) {
 			step.ExitUser, "ValidConfiguration is False: InvalidConfiguration: needs KubeVirt 1.0.0; correct"},
 		"an operator for other platforms": {[]frame{says("SupportedHostedCluster=False UnsupportedHostedCluster: "), later(2 * time.Minute)},
 			step.ExitUser, "no message; configure the HyperShift operator"},
-		"no load balancer": {[]frame{says("InfrastructureReady=False X: load balancer is not provisioned; 1m since creation"), later(6 * time.Minute)},
-			step.ExitInfra, "is waiting for its load balancer: InfrastructureReady is False: X: load balancer is not provisioned; 1m since creation; Service kube-apiserver in namespace clusters-" + hostedtest.Name + " needs an address"},
-		"no router for a cluster on a node port": {[]frame{{Cluster: "spec: {services: [{service: APIServer, servicePublishingStrategy: {type: NodePort, nodePort: {address: 192.0.2.7}}}]}"},
-			says("InfrastructureReady=False X: route is not admitted"), later(6 * time.Minute)},
-			step.ExitInfra, "is waiting for its node port and Routes: InfrastructureReady is False"},
+		"no load balancer": {[]frame{says("InfrastructureReady=False X: load balancer is not provisioned; 1m since creation"), later(10 * time.Minute)},
+			step.ExitInfra, "is waiting for its load balancer: InfrastructureReady is False: X: load balancer is not provisioned; 1m since creation; a Service in namespace clusters-" + hostedtest.Name + " needs an address"},
+		"a wrong password": {
+			[]frame{says("ReconciliationSucceeded=False X: failed to get controlPlaneOperatorImage: unauthorized"), later(2 * time.Minute)},
+			step.ExitUser, "give the Secret of template.pullSecretRef a valid login",
+		},
+		"an early error that is not about the release": {
+			[]frame{says(`ReconciliationSucceeded=False X: no matches for kind "Infrastructure"`), later(5 * time.Minute)},
+			step.ExitInfra, "see the log of Deployment operator in namespace hypershift",
+		},
+		"catalogs that do not start": {
+			[]frame{says("Available=False X: Waiting for components to be available: redhat-operators-catalog"), later(30 * time.Minute)},
+			step.ExitUser, "pull is slow, or the site cannot pull from registry.redhat.io: then set template.hcp.catalogs to None " +
+				"(waited 30 min; a longer provisioning.timeout waits longer)",
+		},
 		"a load balancer in the guest's own network": {[]frame{{Cluster: "status: {controlPlaneEndpoint: {host: 172.31.9.9, port: 6443}}"}, available},
 			step.ExitUser, "template.hcp.serviceCIDR 172.31.0.0/16 overlaps 172.31.9.9/32, the address of the API's load balancer"},
 		"an unreachable API before 4.22": {[]frame{says(`Available=False KASLoadBalancerNotReachable: Get "https://192.0.2.1:6443/healthz": dial tcp`),
-			later(5 * time.Minute), available}, step.ExitInfra, "set template.hcp.apiPublishing to NodePort"},
-		"no operator": {[]frame{{}, later(2 * time.Minute), available},
-			step.ExitInfra, "HostedCluster clusters/" + hostedtest.Name + " has no status: check that HyperShift's operator is running"},
+			later(10 * time.Minute), available}, step.ExitInfra, "set template.hcp.apiPublishing to NodePort"},
+		"no operator": {[]frame{{}, later(10 * time.Minute), available},
+			step.ExitInfra, "HostedCluster clusters/" + hostedtest.Name + " has no status: HyperShift's operator is slow or is not running"},
 		"somebody who deletes it": {[]frame{{}, {Do: func(b *hostedtest.Bench) { b.API.Remove(hostedtest.ClusterPath) }}},
 			step.ExitInfra, "was deleted during provisioning"},
 		"somebody who makes another one": {[]frame{{}, {Cluster: "metadata: {ownerReferences: [{kind: ClusterInstance, uid: other}]}"}},
@@ -97,22 +126,27 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 		script []frame
 		text   string
 	}{
-		"nobody looks at it":   {nil, "has no status: check that HyperShift's operator is running"},
-		"etcd":                 {[]frame{says("EtcdAvailable=False EtcdWaitingForQuorum: Waiting for etcd to reach quorum")}, "is waiting for etcd: EtcdAvailable is False: EtcdWaitingForQuorum: Waiting for etcd to reach quorum; see pods and PersistentVolumeClaims"},
-		"the API server":       {[]frame{says("EtcdAvailable=True X: ", "KubeAPIServerAvailable=False NotFound: no pod")}, "is waiting for its API server: KubeAPIServerAvailable is False: NotFound: no pod"},
-		"the operator":         {[]frame{says("ReconciliationSucceeded=False ReconcileError: namespace is taken")}, "ReconcileError: namespace is taken"},
-		"an earlier one":       {[]frame{{Cluster: "metadata: {deletionTimestamp: '2030-01-01T00:00:00Z', finalizers: [hypershift.openshift.io/finalizer]}"}}, "is being deleted; waiting for its finalizers: hypershift.openshift.io/finalizer"},
-		"a release with holes": {[]frame{says("ValidReleaseInfo=False MissingReleaseImages: etcd", "EtcdAvailable=False X: ")}, "a node with free capacity; also ValidReleaseInfo is False: MissingReleaseImages: etcd"},
+		"nobody looks at it": {nil, "has no status: HyperShift's operator is slow or is not running"},
+		"etcd":               {[]frame{says("EtcdAvailable=False EtcdWaitingForQuorum: Waiting for etcd to reach quorum")}, "is waiting for etcd: EtcdAvailable is False: EtcdWaitingForQuorum: Waiting for etcd to reach quorum; see pods and PersistentVolumeClaims"},
+		"a healthy start": {
+			[]frame{says("InfrastructureReady=False X: Cluster infrastructure is still provisioning")},
+			"; see the Services and Routes in namespace clusters-" + hostedtest.Name +
+				" (if the site is only slow, raise provisioning.timeout)",
+		},
+		"the API server":                          {[]frame{says("EtcdAvailable=True X: ", "KubeAPIServerAvailable=False NotFound: no pod")}, "is waiting for its API server: KubeAPIServerAvailable is False: NotFound: no pod"},
+		"the operator":                            {[]frame{says("ReconciliationSucceeded=False ReconcileError: namespace is taken")}, "ReconcileError: namespace is taken"},
+		"an earlier one":                          {[]frame{{Cluster: "metadata: {deletionTimestamp: '2030-01-01T00:00:00Z', finalizers: [hypershift.openshift.io/finalizer]}"}}, "is being deleted; waiting for its finalizers: hypershift.openshift.io/finalizer"},
+		"a release with holes":                    {[]frame{says("ValidReleaseInfo=False MissingReleaseImages: etcd", "EtcdAvailable=False X: ")}, "a node with free capacity; also ValidReleaseInfo is False: MissingReleaseImages: etcd"},
 		"the operator, after it read the release": {[]frame{says("ValidReleaseImage=True X: ", "ReconciliationSucceeded=False X: busy")}, "busy; see the log"},
 		"an operator's error behind another wait": {[]frame{says("ValidReleaseImage=True X: ", "EtcdAvailable=False X: ", "ReconciliationSucceeded=False X: denied")}, "ReconciliationSucceeded is False: X: denied"},
-		"something else": {[]frame{says("Available=False KubeconfigWaitingForCreate: Waiting for hosted control plane kubeconfig to be created")}, "is waiting for its control plane: Available is False: KubeconfigWaitingForCreate"},
+		"something else":                          {[]frame{says("Available=False KubeconfigWaitingForCreate: Waiting for hosted control plane kubeconfig to be created")}, "is waiting for its control plane: Available is False: KubeconfigWaitingForCreate"},
 	} {
 		t.Run(name, func(t *testing.T) { b := bench(t, tc.script...); b.ExpectTimeout(creator(b), tc.text) })
 	}
 }
 
 func TestProgressIsToldWhenItChanges(t *testing.T) {
-	b := bench(t, says("InfrastructureReady=False InfraStatusFailure: 1s since creation"), says("InfrastructureReady=False InfraStatusFailure: 16s since creation"),
+	b := bench(t, says("InfrastructureReady=False InfraStatusFailure: load balancer is not provisioned; 1s since creation"), says("InfrastructureReady=False InfraStatusFailure: load balancer is not provisioned; 16s since creation"),
 		says("EtcdAvailable=False EtcdWaitingForQuorum: "), available)
 	b.Expect(creator(b), 0, "")
 	want := `created HostedCluster clusters/gc-hcp-0-0123456789abcdef with release quay.io/openshift-release-dev/ocp-release:4.20.5-multi
@@ -129,7 +163,7 @@ func TestAWaitThatLastsShowsItsCause(t *testing.T) {
 	waits := func(seconds string) frame { return says("InfrastructureReady=False X: " + seconds + " since creation") }
 	b := bench(t, waits("1s"), waits("16s"), waits("31s"), waits("46s"), waits("61s"), available)
 	b.Expect(creator(b), 0, "")
-	got := regexp.MustCompile(`(\d+)s since creation; Service kube-apiserver .*\((\d+)s\)`).FindAllStringSubmatch(b.Out.String(), -1)
+	got := regexp.MustCompile(`(\d+)s since creation; see the Services .*\((\d+)s\)`).FindAllStringSubmatch(b.Out.String(), -1)
 	if len(got) != 2 || got[0][2] != "30" || got[1][2] != "60" {
 		t.Errorf("want the message and the advice after 30 and 60 seconds:\n%s", b.Out)
 	}

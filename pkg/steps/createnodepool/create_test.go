@@ -57,7 +57,11 @@ func TestTheClusterGetsItsNodes(t *testing.T) {
 	for name, script := range map[string][]frame{
 		"as usual": {{}, says("AllMachinesReady=False NotFound: No Machines are created", "AllNodesHealthy=False NotFound: "), says("AllMachinesReady=True X: ", "ReachedIgnitionEndpoint=False ignitionNotReached: "),
 			says("AllNodesHealthy=False NodeProvisioning: "), nodes("1"), nodes("2"), {Cluster: partial}, done},
-		"after slow machines":            {says("AllMachinesReady=False DVNotReady: Machine a: DVNotReady"), later(50 * time.Minute), nodes("2"), done},
+		"after slow machines":             {says("AllMachinesReady=False DVNotReady: Machine a: DVNotReady"), later(50 * time.Minute), nodes("2"), done},
+		"after a node that joined slowly": {says("AllNodesHealthy=False X: "), later(50 * time.Minute), nodes("2"), done},
+		"after a VM waited for a new machine": {
+			says("AllMachinesReady=False Unschedulable: "), later(50 * time.Minute), nodes("2"), done,
+		},
 		"after late core configs":        {says("ValidMachineConfig=False X: expected 2 core ignition configs, found 0"), later(9 * time.Minute), nodes("2"), done},
 		"after the registry was away":    {says("ValidPlatformImage=False X: 503"), later(time.Minute), nodes("2"), done},
 		"though the network looked odd":  {says("ClusterNetworkCIDRConflict=True CIDRConflict: "), later(19 * time.Minute), nodes("2"), done},
@@ -93,8 +97,8 @@ func TestWhatEndsTheWait(t *testing.T) {
 
 // Each phase has words of its own.
 func TestANodePoolWithoutStatusNamesTheOperator(t *testing.T) {
-	b := bench(t, frame{}, later(2*time.Minute), nodes("2"), done)
-	b.Expect(creator(b), step.ExitInfra, "NodePool clusters/"+hostedtest.Name+" has no status: check that HyperShift's operator is running")
+	b := bench(t, frame{}, later(10*time.Minute), nodes("2"), done)
+	b.Expect(creator(b), step.ExitInfra, "NodePool clusters/"+hostedtest.Name+" has no status: HyperShift's operator is slow or is not running")
 }
 
 func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
@@ -102,7 +106,7 @@ func TestTheDeadlineSaysWhatWasWaitedFor(t *testing.T) {
 		script []frame
 		text   string
 	}{
-		"no HyperShift": {nil, "has no status: check that HyperShift's operator is running"},
+		"no HyperShift": {nil, "has no status: HyperShift's operator is slow or is not running"},
 		"no room":       {[]frame{says("AllMachinesReady=False VMNotReady: 0/3 nodes are available")}, "is waiting for the VMs of its nodes: AllMachinesReady is False: VMNotReady: 0/3 nodes are available; see VirtualMachines"},
 		"no ignition":   {[]frame{says("AllMachinesReady=True X: ", "ReachedIgnitionEndpoint=False ignitionNotReached: ")}, "must reach Route ignition-server of namespace clusters-" + hostedtest.Name},
 		"no node joins": {[]frame{says("AllMachinesReady=True X: ", "AllNodesHealthy=False NodeProvisioning: no node")}, "is waiting for its nodes to join: AllNodesHealthy is False: NodeProvisioning: no node"},

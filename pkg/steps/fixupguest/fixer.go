@@ -15,6 +15,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/redact"
 	"opdev.io/guestcluster/pkg/steps/guest"
+	"opdev.io/guestcluster/pkg/steps/internal/limit"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -132,20 +133,20 @@ const adviseAfter = 30 * time.Second
 
 // perform repeats a phase until it succeeds, fails for good or its limit is reached.
 func (f *fixup) perform(ctx context.Context, p phase) error {
-	began, limit := f.Now(), p.limit
+	began, allowed := f.Now(), limit.Scale(p.limit, f.Timeout)
 	if f.Limit != nil && f.Limit(p.name) > 0 {
-		limit = min(limit, f.Limit(p.name))
+		allowed = min(allowed, f.Limit(p.name))
 	}
 	fmt.Fprintf(f.out, "%s: started\n", p.name)
-	ctx, cancel := context.WithTimeout(ctx, limit)
+	limited, cancel := context.WithTimeout(ctx, allowed)
 	defer cancel()
 	advised := false
-	err := step.Retry(ctx, f.Pause, f.out, func(ctx context.Context) error {
+	err := step.Retry(limited, f.Pause, f.out, func(ctx context.Context) error {
 		err := p.run(f, ctx)
 		lasts := err != nil && f.Now().Sub(began) >= adviseAfter
 		if lasts && !advised {
 			advised = true
-			fmt.Fprintf(f.out, "%s: may take up to %s; if it does not end, %s\n", p.name, limit, p.hint)
+			fmt.Fprintf(f.out, "%s: may take minutes; if it does not end, %s\n", p.name, p.hint)
 		}
 		return err
 	})
@@ -155,11 +156,15 @@ func (f *fixup) perform(ctx context.Context, p phase) error {
 		return nil
 	}
 	fmt.Fprintf(f.out, "%s: failed after %.1f s\n", p.name, took)
-	hint := ""
-	if step.ExitCode(err) == step.ExitTimeout {
-		hint = "; " + p.hint
+	err = fmt.Errorf("phase %q: %w", p.name, err)
+	switch {
+	case step.ExitCode(err) != step.ExitTimeout:
+	case ctx.Err() != nil:
+		err = limit.AtDeadline(ctx, fmt.Errorf("%w; %s", err, p.hint))
+	default:
+		err = limit.Reached(fmt.Errorf("%w; the guest is slow or stuck: %s", err, p.hint), allowed, limit.TimeoutSetting)
 	}
-	return &plain{fmt.Errorf("phase %q: %w%s", p.name, err, hint)}
+	return &plain{err}
 }
 
 // plain is an error without credentials: guests have a say in its text.

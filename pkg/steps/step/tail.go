@@ -1,6 +1,7 @@
 package step
 
 import (
+	"errors"
 	"io"
 	"strings"
 	"sync"
@@ -8,6 +9,7 @@ import (
 	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/redact"
+	"opdev.io/guestcluster/pkg/steps/internal/limit"
 )
 
 // tailLines and tailLength bound what is kept of a step's progress: the run's
@@ -47,6 +49,10 @@ func (t *tail) failure(err error) string {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	text := redact.Text(printable.Text(err.Error()))
+	advised, hasAdvice := errors.AsType[*limit.Error](err)
+	if hasAdvice && len(text) > maxFailure {
+		text = v1alpha1.Truncate(strings.Replace(text, advised.Advice, "", 1), maxFailure-len(advised.Advice)) + advised.Advice
+	}
 	if len(t.lines) == 0 {
 		return text
 	}

@@ -9,6 +9,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
+
+	"opdev.io/guestcluster/pkg/steps/internal/limit"
 )
 
 func TestLogAndFailureStayText(t *testing.T) {
@@ -31,5 +34,13 @@ func TestLogAndFailureStayText(t *testing.T) {
 		if strings.ContainsAny(text, controls) || !strings.Contains(text, "printed") || !strings.Contains(text, "failed") {
 			t.Errorf("got %q", text)
 		}
+	}
+}
+
+func TestALongFailureKeepsTheSettingThatGivesMoreTime(t *testing.T) {
+	err := limit.Reached(InfraError("%s", strings.Repeat("slow ", 200)), time.Minute, limit.TimeoutSetting)
+	text := (&tail{}).failure(err)
+	if len(text) > maxFailure || !strings.HasSuffix(text, "provisioning.timeout waits longer)") {
+		t.Errorf("got %d bytes: %s", len(text), text)
 	}
 }

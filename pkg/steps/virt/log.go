@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/pkg/steps/internal/limit"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -77,8 +78,8 @@ func (l *Log) Explain(ctx context.Context, err error, warnings *Warnings) error 
 	if warning := warnings.Text(); warning != "" && !strings.Contains(err.Error(), Brief(warnings.newest.Message)) {
 		known = append(known, warning)
 	}
-	if len(known) == 0 {
-		return err
+	if len(known) > 0 {
+		err = &step.Error{Code: step.ExitCode(err), Err: fmt.Errorf("%w; last seen: %s", err, strings.Join(known, "; "))}
 	}
-	return &step.Error{Code: step.ExitCode(err), Err: fmt.Errorf("%w; last seen: %s", err, strings.Join(known, "; "))}
+	return limit.AtDeadline(ctx, err)
 }

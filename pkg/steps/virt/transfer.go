@@ -11,6 +11,7 @@ import (
 	"k8s.io/utils/ptr"
 	cdiv1 "kubevirt.io/containerized-data-importer-api/pkg/apis/core/v1beta1"
 
+	"opdev.io/guestcluster/pkg/steps/internal/limit"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -52,8 +53,9 @@ func (d *Disks) followTransfer(ctx context.Context, disk *Disk) {
 	// CDI counts the bytes read: not the scan before, nor the conversion and sync after.
 	percent, err := percentDone(disk.Volume)
 	if err == nil && percent > 0 && percent < 99 && disk.Trouble.Kind == "" && now.Sub(t.since) >= stallLimit {
-		disk.Trouble = Trouble{Kind: "stalled", Code: step.ExitInfra, Text: fmt.Sprintf(
-			"DataVolume %s has stayed at %s for %s (%s); check the storage and CDI's pods", disk.Volume.Name, t.progress, stallLimit, disk.Said)}
+		disk.Trouble = Trouble{Kind: "stalled", Code: step.ExitInfra, Grace: limit.Upstream, Text: fmt.Sprintf(
+			"DataVolume %s has stayed at %s for over %s (%s); the storage or the link is very slow, or CDI's pod is stuck",
+			disk.Volume.Name, t.progress, stallLimit, disk.Said)}
 	}
 }
 

@@ -1,14 +1,15 @@
 package virt
 
 import (
-	"math"
+	"errors"
 	"time"
 
+	"opdev.io/guestcluster/pkg/steps/internal/limit"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
 // Forever is the grace of trouble that is waited out until the deadline.
-const Forever = time.Duration(math.MaxInt64)
+const Forever = limit.Never
 
 // Trouble is something wrong that may pass by itself. The zero value is none.
 type Trouble struct {
@@ -20,12 +21,17 @@ type Trouble struct {
 	Grace time.Duration
 	// Code is the exit code when it lasts.
 	Code int
+	// Setting is the field that sets Grace. Without one, Grace grows with the step's timeout.
+	Setting string
 }
 
 // Patience knows since when the same trouble lasts.
 type Patience struct {
 	// Now is the clock.
-	Now   func() time.Time
+	Now func() time.Time
+	// Timeout is the step's. Beyond an hour, it lengthens every grace in proportion.
+	Timeout time.Duration
+
 	kind  string
 	since time.Time
 }
@@ -36,11 +42,16 @@ func (p *Patience) Bear(t Trouble) error {
 	if t.Kind != p.kind {
 		p.kind, p.since = t.Kind, p.Now()
 	}
-	if t.Kind == "" || t.Grace == Forever || p.Now().Sub(p.since) < t.Grace {
+	grace, setting := t.Grace, t.Setting
+	if setting == "" {
+		grace, setting = limit.ForFault(t.Grace, t.Text, p.Timeout), limit.TimeoutSetting
+	}
+	if t.Kind == "" || p.Now().Sub(p.since) < grace {
 		return nil
 	}
+	code := step.ExitInfra
 	if t.Code == step.ExitUser {
-		return step.UserError("%s", t.Text)
+		code = step.ExitUser
 	}
-	return step.InfraError("%s", t.Text)
+	return limit.Reached(&step.Error{Code: code, Err: errors.New(t.Text)}, grace, setting)
 }

@@ -62,7 +62,7 @@ func assess(p phase, cluster *hyperv1.HostedCluster, pool *hyperv1.NodePool) ass
 		// AllNodesHealthy is true while a machine has no node yet.
 		said := fmt.Sprintf("has %d of %d nodes", pool.Status.Replicas, ptr.Deref(pool.Spec.Replicas, 0))
 		text := fmt.Sprintf("%s %s; see VirtualMachines in namespace %s-%s", poolName, said, pool.Namespace, pool.Name)
-		a.stages = []finding{{State: State{Said: said, Trouble: virt.Trouble{Text: text, Grace: stalled, Code: infra}}}}
+		a.stages = []finding{{State: State{Said: said, Trouble: virt.Trouble{Text: text, Grace: unlimited, Code: infra}}}}
 	}
 	return a
 }
@@ -74,10 +74,17 @@ func (a assessment) shown() State {
 		return State{}
 	}
 	s := causes[0].State
+	s.Text = a.withHints(causes[0])
+	return s
+}
+
+// withHints is the text of a finding, followed by the other faults and the hints.
+func (a assessment) withHints(cause finding) string {
+	text := cause.Text
 	for _, other := range slices.Concat(a.faults, a.hints) {
-		if other.condition != causes[0].condition {
-			s.Text += other.also
+		if other.condition != cause.condition {
+			text += other.also
 		}
 	}
-	return s
+	return text
 }

@@ -3,6 +3,7 @@ package hosted
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -22,7 +23,7 @@ const (
 
 const (
 	// maxText lets a state with its advice fit into the result that says why a step failed.
-	maxText = 600
+	maxText = 570
 	// minMessage is what HyperShift's own message keeps in any case.
 	minMessage = 160
 )
@@ -83,9 +84,22 @@ func (r *Rule) state(subject string, c metav1.Condition) State {
 	if c.Reason != "" {
 		said += ": " + c.Reason
 	}
+	c.Message = sortComponents(c.Message)
 	room := max(maxText-len(subject+said+r.Advice), minMessage)
 	text := fmt.Sprintf("%s %s: %s; %s", subject, said, cmp.Or(printable.Brief(c.Message, room), "no message"), r.Advice)
 	return State{Said: said, Trouble: virt.Trouble{Kind: c.Type, Text: text, Grace: r.Grace, Code: r.Code}}
+}
+
+// sortComponents sorts the names that HyperShift lists in a changing order, so that the log does not repeat them.
+func sortComponents(message string) string {
+	const intro = "components to be available: "
+	before, list, found := strings.Cut(message, intro)
+	if !found {
+		return message
+	}
+	names := strings.Split(list, ", ")
+	slices.Sort(names)
+	return before + intro + strings.Join(names, ", ")
 }
 
 // Leaving is the state of an object that must be gone before it is made anew.

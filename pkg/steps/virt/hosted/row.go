@@ -18,7 +18,7 @@ const (
 	ignore class = iota
 	// hint is appended to what is shown, and never ends a wait.
 	hint
-	// stage is normal for a while. It ends the wait if no stage changes for its grace.
+	// stage is normal for a while. Only one that can also be a fault has a grace.
 	stage
 	// fault ends the wait when it has lasted for its grace, whatever else happens.
 	fault
@@ -43,8 +43,6 @@ const (
 
 	atOnce    time.Duration = 0
 	unlimited               = virt.Forever
-	// stalled is how long a stage may go without progress, unless its row has another limit.
-	stalled = 20 * time.Minute
 )
 
 // row gives a state of a condition its class.
@@ -88,7 +86,7 @@ func (r row) fails(grace time.Duration, code int, says, advice string) row {
 }
 
 func (r row) stage(says, advice string) row {
-	r.class, r.Grace, r.Code, r.Says, r.Advice = stage, stalled, infra, says, advice
+	r.class, r.Grace, r.Code, r.Says, r.Advice = stage, unlimited, infra, says, advice
 	return r
 }
 

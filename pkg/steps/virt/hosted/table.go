@@ -4,20 +4,29 @@ import (
 	"time"
 
 	hyperv1 "github.com/openshift/hypershift/api/hypershift/v1beta1"
+
+	"opdev.io/guestcluster/pkg/steps/internal/limit"
 )
 
 const (
-	// lasting is longer than an operator's restart, and than a cloud needs for a load balancer.
+	// lasting is longer than an operator's restart and the change of its leader.
 	lasting = 5 * time.Minute
-	// long is longer than an update of KubeVirt, and than the first start of a catalog.
-	long = 10 * time.Minute
+	// long is longer than an update of KubeVirt. HyperShift's tests wait as long for a kubeconfig or a first connection.
+	long = limit.Upstream
+	// slow is for a fault that looks like a slow pull. HyperShift's tests wait as long for a control plane or a DNS name.
+	slow = 30 * time.Minute
 )
 
 const (
 	refused = "was rejected by HyperShift"
+	// unauthorized matches a registry's refusal of a login.
+	unauthorized = `(?i:unauthorized|authentication required|invalid username/password)`
+	// aboutRelease matches the errors of HyperShift's operator while it reads a release.
+	aboutRelease = `(?i:controlPlaneOperatorImage|release)`
 
 	adviceRelease = "set template.releaseImage to a release that the HyperShift operator supports " +
 		"and the pull secret can pull"
+	adviceLogin    = "give the Secret of template.pullSecretRef a valid login for the registry of template.releaseImage"
 	adviceTemplate = "correct the pool's template or the management cluster accordingly"
 	adviceOperator = "see the log of Deployment operator in namespace hypershift"
 	adviceIngress  = "see the guest's ClusterOperators; its ingress needs wildcard Routes: in the management cluster " +
@@ -28,16 +37,14 @@ const (
 // condition, the first that matches counts. Of several faults or stages, the first is shown.
 func table(cluster *hyperv1.HostedCluster) []row {
 	namespace := "namespace " + cluster.Namespace + "-" + cluster.Name
-	published, adviceService := "is waiting for its load balancer", "Service kube-apiserver in "+namespace+
-		" needs an address: set template.hcp.apiPublishing to NodePort, "+
-		"or install MetalLB or another load balancer provider with free addresses"
+	adviceBalancer := "a Service in " + namespace + " needs an address, and its provider is slow or missing: " +
+		"set template.hcp.apiPublishing to NodePort, or install MetalLB or another provider with free addresses"
+	adviceServices := "see the Services and Routes in " + namespace
 	adviceAddress := "pods must reach the address of Service kube-apiserver in " + namespace +
 		": set template.hcp.apiPublishing to NodePort, or correct the load balancer's addresses"
 	api := "the load balancer of Service kube-apiserver (proxy.noProxy)"
 	address := NodePortAddress(cluster)
 	if address != "" {
-		published = "is waiting for its node port and Routes"
-		adviceService = "see Service kube-apiserver and the Routes in " + namespace + ": a router must admit them"
 		adviceAddress = "set template.hcp.nodePortAddress to an address at which pods reach node ports"
 		api = "the node port of Service kube-apiserver at " + address + " (template.hcp.nodePortAddress)"
 	}
@@ -50,6 +57,7 @@ func table(cluster *hyperv1.HostedCluster) []row {
 			fails(atOnce, user, refused, "configure the HyperShift operator for platform KubeVirt"),
 		ofCluster("ValidReleaseImage", no).saying(`(latest|minimum) version supported|releases before`).
 			fails(atOnce, user, refused, adviceRelease),
+		ofCluster("ValidReleaseImage", no).saying(unauthorized).fails(Pull, user, "cannot read its release", adviceLogin),
 		ofCluster("ValidReleaseImage", no).fails(Pull, user, refused, adviceRelease),
 		ofCluster("ValidConfiguration", no).saying(`unable to validate OpenShift Virtualization version`).
 			fails(long, infra, "is waiting for KubeVirt's API",
@@ -61,7 +69,7 @@ func table(cluster *hyperv1.HostedCluster) []row {
 		ofCluster("PlatformCredentialsFound", no).fails(Pull, infra, "has no credentials for KubeVirt", adviceOperator),
 		ofCluster("ReconciliationSucceeded", no).saying(`configuration is invalid`).ignored(), // repeats ValidConfiguration
 		ofCluster("ReconciliationSucceeded", no).saying(`IMAGE_KUBEVIRT_CAPI_PROVIDER`).
-			fails(Pull, user, "can get no nodes",
+			fails(lasting, user, "can get no nodes",
 				"this prints the command that sets it: kubectl guestcluster check --type hcp -n "+cluster.Namespace),
 		ofCluster("ReconciliationSucceeded", no).saying(`backwards compatible image`).
 			fails(Pull, user, "can get no Cluster API",
@@ -70,19 +78,27 @@ func table(cluster *hyperv1.HostedCluster) []row {
 		ofCluster("ReconciliationSucceeded", no).saying(`temporary route`).
 			fails(lasting, infra, "is waiting for its base domain", "if that lasts, check the default IngressController"),
 		// HyperShift 4.19 to 4.22 report a release that they cannot read only here.
-		ofCluster("ReconciliationSucceeded", no).before("ValidReleaseImage").
+		ofCluster("ReconciliationSucceeded", no).before("ValidReleaseImage").saying(aboutRelease+".*"+unauthorized).
+			fails(Pull, user, "cannot read its release", adviceLogin),
+		ofCluster("ReconciliationSucceeded", no).before("ValidReleaseImage").saying(aboutRelease).
 			fails(Pull, user, "is waiting for HyperShift to read its release", "set template.releaseImage to a release "+
 				"that HyperShift can pull with the pull secret and the management cluster's own mirrors, proxy and CAs"),
 		ofCluster("ReconciliationSucceeded", no).fails(lasting, infra, "is waiting for HyperShift's operator", adviceOperator),
-		ofCluster("InfrastructureReady", no).fails(lasting, infra, published, adviceService),
+		ofCluster("InfrastructureReady", no).saying(`load balancer is not provisioned`).
+			fails(long, infra, "is waiting for its load balancer", adviceBalancer),
+		ofCluster("InfrastructureReady", no).saying(`^InfraStatusFailure`).
+			fails(lasting, infra, "cannot publish its Services", adviceServices),
 		ofCluster("EtcdAvailable", no).saying(`volume claim .* pending`).
 			fails(long, infra, "is waiting for the volume of etcd",
 				"check template.storageClassName or the default StorageClass, and its provisioner"),
 		ofCluster("EtcdRecoveryActive", no).saying(`^EtcdRecoveryJobFailed`).
 			fails(lasting, infra, "lost etcd", "see the pods of etcd and their volumes in "+namespace),
+		// A resolver can cache for 15 minutes that the name of a new load balancer does not exist.
+		ofCluster("Available", no).saying(`^KASLoadBalancerNotReachable: .*no such host`).
+			fails(slow, infra, "cannot resolve the name of its own API", "DNS is slow to learn it, or it is wrong; "+adviceAddress),
 		// The reason is the same for an API server that answers but is not healthy yet.
 		ofCluster("Available", no).saying(`^KASLoadBalancerNotReachable: .*(Get "https://|health check to APIServer)`).
-			fails(lasting, infra, "cannot reach its own API", adviceAddress),
+			fails(long, infra, "cannot reach its own API", "its address is slow to answer, or wrong; "+adviceAddress),
 		ofCluster("ClusterVersionReleaseAccepted", no).during(release).
 			fails(lasting, infra, "cannot load its release", "see the log of pod cluster-version-operator in "+namespace),
 
@@ -110,16 +126,18 @@ func table(cluster *hyperv1.HostedCluster) []row {
 		// The stages of the control plane. The operator caches releases by name, so it may accept one that the pull secret
 		// cannot pull. The control plane's own operator then writes no status.
 		ofCluster("InfrastructureReady", unknown).
-			stage("is waiting for its control-plane operator", "check that template.pullSecretRef can pull the release, "+
-				"and see the log of Deployment control-plane-operator in "+namespace).within(lasting),
+			stage("is waiting for its control-plane operator", "its node or its image is slow to arrive, or "+
+				"template.pullSecretRef cannot pull the release: see Deployment control-plane-operator in "+namespace).
+			within(slow),
+		ofCluster("InfrastructureReady", no).stage("is waiting for its Services and Routes", adviceServices),
 		ofCluster("EtcdAvailable", no).stage("is waiting for etcd", "see pods and PersistentVolumeClaims of etcd in "+
 			namespace+": it needs a StorageClass and a node with free capacity"),
 		ofCluster("KubeAPIServerAvailable", no).stage("is waiting for its API server",
 			"see pod kube-apiserver in "+namespace+": it needs a node with free capacity"),
 		ofCluster("Available", no).saying(`components to be available: ([\w-]+-catalog(, |$))+$`).
 			stage("is waiting for Red Hat's catalogs",
-				"they come from registry.redhat.io, and not from mirrors: set template.hcp.catalogs to None or Guest").
-			within(long).blaming(user),
+				"their pull is slow, or the site cannot pull from registry.redhat.io: then set template.hcp.catalogs to None").
+			within(slow).blaming(user),
 		ofCluster("Available", notTrue).during(controlPlane).stage("is waiting for its control plane", "see the pods in "+namespace),
 		ofCluster("Available", no).stage("lost its control plane", "see the pods in "+namespace),
 
@@ -128,10 +146,8 @@ func table(cluster *hyperv1.HostedCluster) []row {
 			stage("is waiting for its ignition server", "see pod ignition-server in "+namespace),
 		ofPool("IgnitionEndpointAvailable", no).during(nodes).
 			stage("is waiting for its ignition server", "see Route and pod ignition-server in "+namespace),
-		// Cluster API does not say how far an import has come.
 		ofPool("AllMachinesReady", no).saying(`DVNotReady`).during(nodes).
-			stage("is waiting for the disks of its nodes", "the DataVolumes in "+namespace+" show their progress").
-			within(unlimited),
+			stage("is waiting for the disks of its nodes", "the DataVolumes in "+namespace+" show their progress"),
 		ofPool("AllMachinesReady", no).during(nodes).stage("is waiting for the VMs of its nodes", adviceVMs),
 		ofPool("AllMachinesReady", unknown).during(nodes).stage("is waiting for Cluster API", adviceOperator),
 		ofPool("ValidGeneratedPayload", unknown).during(nodes).

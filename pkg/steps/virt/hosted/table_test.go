@@ -1,14 +1,12 @@
 package hosted
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"regexp"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -42,14 +40,14 @@ func (r row) line() string {
 	}
 	ends := fmt.Sprintf("after %d min", int(r.Grace.Minutes()))
 	switch {
-	case r.class < stage || r.Grace == unlimited:
+	case r.class < stage:
 		ends = "never"
+	case r.Grace == unlimited:
+		ends, r.Code = "at the deadline", step.ExitTimeout
 	case r.Grace == atOnce:
 		ends = "at once"
-	case r.Grace == stalled:
-		ends = "without progress"
 	}
-	blame := map[int]string{user: "10", infra: "11"}[r.Code]
+	blame := map[int]string{user: "10", infra: "11", step.ExitTimeout: "12"}[r.Code]
 	if ends == "never" {
 		blame = ""
 	}
@@ -99,47 +97,51 @@ func drawObjects(t *rapid.T) (*hyperv1.HostedCluster, *hyperv1.NodePool) {
 	return cluster, pool
 }
 
-func TestNoStateThatLastsOrAlternatesReachesTheDeadline(t *testing.T) {
+func TestOnlyAStateWithALimitEndsTheWaitAndOnlyAfterThatLimit(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		p := rapid.SampledFrom([]phase{controlPlane, nodes, release}).Draw(t, "phase")
 		cluster, pool := drawObjects(t)
-		otherCluster, otherPool := drawObjects(t)
-		first, second := assess(p, cluster, pool), assess(p, otherCluster, otherPool)
-		if first.shown().Said == "" {
-			t.Skip("the step has finished")
+		a := assess(p, cluster, pool)
+		limited := a.faults
+		if len(limited) == 0 {
+			limited = a.stages
 		}
-		// A fault that comes and goes is not lasting.
-		if len(slices.Concat(first.faults, second.faults)) > 0 || len(second.stages) == 0 {
-			otherCluster, otherPool = cluster, pool
+		shortest := unlimited
+		for _, f := range limited {
+			shortest = min(shortest, f.Grace)
 		}
-		now := time.Unix(1e9, 0)
-		w := NewWait(io.Discard, func() time.Time { return now })
-		for range 22 {
-			if !errors.Is(w.during(p, cluster, pool), step.ErrAgain) {
-				return
+		var waited time.Duration
+		w := NewWait(io.Discard, func() time.Time { return time.Unix(1e9, 0).Add(waited) })
+		for ; waited < time.Hour; waited += time.Minute {
+			err := w.during(p, cluster, pool)
+			if step.Final(err) != (waited >= shortest) {
+				t.Fatalf("after %s of %s: %v", waited, shortest, err)
 			}
-			now = now.Add(time.Minute)
-			cluster, pool, otherCluster, otherPool = otherCluster, otherPool, cluster, pool
+			endsLate := step.Final(err) && shortest > 0
+			if endsLate && !strings.Contains(err.Error(), "provisioning.timeout") {
+				t.Fatalf("the error names no setting: %v", err)
+			}
 		}
-		t.Errorf("still waiting: %s", w.last)
 	})
 }
 
-func TestProgressAndALongTimeoutExtendTheWait(t *testing.T) {
-	now := time.Unix(1e9, 0)
-	w := NewWait(io.Discard, func() time.Time { return now })
+func TestALongTimeoutExtendsALimitAndANewOrderDoesNot(t *testing.T) {
+	var log strings.Builder
+	var waited time.Duration
+	w := NewWait(&log, func() time.Time { return time.Unix(1e9, 0).Add(waited) })
 	w.Timeout = 3 * time.Hour
-	for _, look := range []struct {
-		minutes    time.Duration
-		components string
-		ends       bool
-	}{{0, "a, b", false}, {59, "a, b", false}, {2, "a", false}, {59, "a", false}, {1, "a", true}} {
-		now = now.Add(look.minutes * time.Minute)
+	names := []string{"a-catalog", "b-catalog", "c-catalog"}
+	for ; waited < w.Timeout; waited += time.Minute {
+		names = append(names[1:], names[0])
 		cluster := &hyperv1.HostedCluster{}
-		cluster.Status.Conditions = []metav1.Condition{{Type: "Available", Status: no, Message: look.components}}
-		err := w.ForControlPlane(cluster)
-		if step.Final(err) != look.ends {
-			t.Fatalf("%+v: got %v", look, err)
+		cluster.Status.Conditions = []metav1.Condition{
+			{Type: "Available", Status: no, Message: "Waiting for components to be available: " + strings.Join(names, ", ")},
 		}
+		if step.Final(w.ForControlPlane(cluster)) {
+			break
+		}
+	}
+	if waited != 3*slow || strings.Count(log.String(), "-catalog,") != 2 {
+		t.Errorf("the wait ended after %s, with the log:\n%s", waited, &log)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	hyperv1 "github.com/openshift/hypershift/api/hypershift/v1beta1"
 
+	"opdev.io/guestcluster/pkg/steps/internal/limit"
 	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/pkg/steps/virt"
 )
@@ -35,7 +36,7 @@ func (w *Wait) Say(topic, text string) { w.log.Say(topic, text) }
 // For tells a state and returns ErrAgain while it is tolerated.
 func (w *Wait) For(topic string, s State) error {
 	w.log.Wait(topic, s.Said, s.Text)
-	w.last = s.Text
+	w.last, w.patience.Timeout = s.Text, w.Timeout
 	if err := w.patience.Bear(s.Trouble); err != nil {
 		return err
 	}
@@ -72,8 +73,11 @@ func (w *Wait) during(p phase, cluster *hyperv1.HostedCluster, pool *hyperv1.Nod
 
 // Explain adds to the error of a wait that ctx ended what was waited for.
 func (w *Wait) Explain(ctx context.Context, err error) error {
-	if err == nil || ctx.Err() == nil || w.last == "" {
+	if err == nil || ctx.Err() == nil {
 		return err
 	}
-	return &step.Error{Code: step.ExitCode(err), Err: fmt.Errorf("%w; %s", err, w.last)}
+	if w.last != "" {
+		err = &step.Error{Code: step.ExitCode(err), Err: fmt.Errorf("%w; %s", err, w.last)}
+	}
+	return limit.AtDeadline(ctx, err)
 }

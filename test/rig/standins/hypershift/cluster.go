@@ -252,7 +252,7 @@ func (d *clusterDecision) conditions(f clusterFacts, now metav1.Time) {
 	} {
 		d.status.Conditions = objects.Set(d.status.Conditions, other.condition(generation), now)
 	}
-	d.status.Conditions = override(d.status.Conditions, f.cluster.Status.Conditions, f.environment(), now)
+	d.status.Conditions = override(d.status.Conditions, f.cluster.Status.Conditions, f.environment(now), now)
 	if e := f.endpoint(); e != nil {
 		d.status.Endpoint = e
 	}

@@ -43,7 +43,7 @@ func (f clusterFacts) earlyError() string {
 }
 
 // environment returns the conditions by which a fault of the management cluster shows.
-func (f clusterFacts) environment() []objects.Condition {
+func (f clusterFacts) environment(now metav1.Time) []objects.Condition {
 	failed := func(kind, reason, message string) objects.Condition {
 		return finding{kind: kind, problem: message, reason: reason}.condition(f.cluster.Generation)
 	}
@@ -77,9 +77,10 @@ func (f clusterFacts) environment() []objects.Condition {
 			`health check to APIServer endpoint 192.0.2.1 failed: Get "https://192.0.2.1:6443/healthz?verbose": `+
 				"dial tcp 192.0.2.1:6443: connect: no route to host")}
 	case f.faults.Has(faults.NoCatalogs) && hasCatalogs:
-		return []objects.Condition{
-			unavailable("certified-operators-catalog, community-operators-catalog, redhat-operators-catalog"),
-		}
+		// The operator lists its components from a cache, whose order changes.
+		names := []string{"certified-operators-catalog", "community-operators-catalog", "redhat-operators-catalog"}
+		first := now.Minute() % len(names)
+		return []objects.Condition{unavailable(strings.Join(slices.Concat(names[first:], names[:first]), ", "))}
 	}
 	return nil
 }

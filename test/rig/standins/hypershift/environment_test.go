@@ -31,11 +31,11 @@ func TestAFaultOfTheEnvironmentEndsTheWaitWithItsCause(t *testing.T) {
 		within        time.Duration
 		cause, advice string
 	}{
-		faults.NoProviderImage:     {step.ExitUser, 5 * time.Minute, "IMAGE_KUBEVIRT_CAPI_PROVIDER", "check --type hcp"},
-		faults.WrongPullSecret:     {step.ExitInfra, 6 * time.Minute, "template.pullSecretRef", "Deployment control-plane-operator"},
-		faults.NoCatalogs:          {step.ExitUser, 11 * time.Minute, "redhat-operators-catalog", "template.hcp.catalogs"},
+		faults.NoProviderImage:     {step.ExitUser, 8 * time.Minute, "IMAGE_KUBEVIRT_CAPI_PROVIDER", "check --type hcp"},
+		faults.WrongPullSecret:     {step.ExitInfra, 31 * time.Minute, "template.pullSecretRef", "Deployment control-plane-operator"},
+		faults.NoCatalogs:          {step.ExitUser, 31 * time.Minute, "redhat-operators-catalog", "template.hcp.catalogs"},
 		faults.NoSecondRelease:     {step.ExitUser, 3 * time.Minute, ": manifest unknown", "second release"},
-		faults.UnreachableBalancer: {step.ExitInfra, 6 * time.Minute, "no route to host", "apiPublishing to NodePort"},
+		faults.UnreachableBalancer: {step.ExitInfra, 11 * time.Minute, "no route to host", "apiPublishing to NodePort"},
 		faults.KubeVirtOutage:      {step.ExitInfra, 11 * time.Minute, "unable to handle the request", "virt-api"},
 	} {
 		t.Run(filepath.Base(fault), func(t *testing.T) {
@@ -87,7 +87,7 @@ func TestAllNodesAreBrieflyHealthyBeforeThereIsOne(t *testing.T) {
 	p.Expect(p.cluster, 0, "")
 	p.API.Put(hostedtest.PoolPath, p.pool.Build())
 	p.Watched = hostedtest.PoolPath
-	p.Expect(p.pool, step.ExitInfra, "")
+	p.ExpectTimeout(p.pool, "")
 	if !p.sawHealthyWithoutNodes || strings.Contains(p.Out.String(), "all healthy") {
 		t.Errorf("simulated: %t; log:\n%s", p.sawHealthyWithoutNodes, p.Out)
 	}

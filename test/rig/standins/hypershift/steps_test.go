@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
 	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/internal/base/hostedcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -31,6 +33,7 @@ type provisioning struct {
 	// faultFrames, if set, is for how many reconciles the faults last.
 	faultFrames int
 
+	elapsed                time.Duration
 	sawHealthyWithoutNodes bool
 }
 
@@ -77,7 +80,8 @@ func (p *provisioning) reconcile(b *hostedtest.Bench) {
 		}
 		mergeStatus(b, hostedtest.PoolPath, status)
 	}
-	mergeStatus(b, hostedtest.ClusterPath, decideCluster(f, start).status)
+	p.elapsed += 15 * time.Second
+	mergeStatus(b, hostedtest.ClusterPath, decideCluster(f, metav1.NewTime(start.Add(p.elapsed))).status)
 }
 
 func mergeStatus[T clusterStatus | poolStatus](b *hostedtest.Bench, path string, status T) {
