@@ -232,6 +232,16 @@ spec:
                     maxLength: 63
                     minLength: 1
                     type: string
+                  keepFailed:
+                    description: |-
+                      KeepFailed is how long the pool keeps the guest of one failed instance that was never leased; by default it keeps
+                      none. A lease that has no other room ends that sooner (crc, hcp, host, pod).
+                    maxLength: 32
+                    type: string
+                    x-kubernetes-validations:
+                    - message: must be a positive duration such as 90m or 48h
+                      rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
+                        && duration(self) > duration('0s')
                   pipeline:
                     description: Pipeline in the controller's namespace; default provision-<type>,
                       required for custom.
@@ -396,6 +406,21 @@ spec:
                     maximum: 512
                     minimum: 1
                     type: integer
+                  crc:
+                    description: CRC holds the settings of the guest (crc).
+                    properties:
+                      catalogs:
+                        description: Catalogs is None to disable the default operator
+                          catalogs; default Guest, where provisioning waits for them.
+                        enum:
+                        - Management
+                        - Guest
+                        - None
+                        type: string
+                        x-kubernetes-validations:
+                        - message: must be Guest or None
+                          rule: self != 'Management'
+                    type: object
                   crcArch:
                     description: CRCArch is the architecture of the bundle; default
                       amd64 (crc).
@@ -1574,6 +1599,10 @@ spec:
                 or use crcPreset openshift'
               rule: '!has(self.template.crcPreset) || self.template.crcPreset != ''okd''
                 || !has(self.template.crcArch) || self.template.crcArch == ''amd64'''
+            - message: template.crc is for type crc only
+              rule: self.type == 'crc' || !has(self.template.crc)
+            - message: provisioning.keepFailed is not for type custom
+              rule: self.type != 'custom' || !has(self.provisioning) || !has(self.provisioning.keepFailed)
             - message: template.hcp is for type hcp only
               rule: self.type == 'hcp' || !has(self.template.hcp)
             - message: provisioning.schedulingTimeout is for type crc only

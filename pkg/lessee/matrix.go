@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -48,12 +50,17 @@ func (h *Holder) sharing(lease *v1alpha1.ClusterLease) string {
 		creator, lease.Name, poolselector.Target(lease))
 }
 
-// BoundMessage is the lease's message, with a warning if runs of a matrix share the cluster.
+// BoundMessage is the lease's message, with warnings if runs of a matrix share the cluster or a catalog is not ready.
 func (h *Holder) BoundMessage(lease *v1alpha1.ClusterLease) string {
+	message := lease.Status.BoundMessage()
 	if text := h.sharing(lease); text != "" {
-		return lease.Status.BoundMessage() + "\nwarning: " + text
+		message += "\nwarning: " + text
 	}
-	return lease.Status.BoundMessage()
+	catalogs := meta.FindStatusCondition(lease.Status.Conditions, v1alpha1.ConditionCatalogsReady)
+	if catalogs != nil {
+		message += "\nwarning: " + catalogs.Message
+	}
+	return message
 }
 
 // LeaseNames are the names that Find chooses from, the plain one first.

@@ -43,6 +43,25 @@ func TestSchedulingTimeout(t *testing.T) {
 	})
 }
 
+func TestCatalogsOfTypeCRC(t *testing.T) {
+	runOnPoolsAndInstances(t, "type: crc, template: {crcVersion: 4.19.3}", []row{
+		{name: "none", with: "spec: {template: {crc: {catalogs: None}}}"},
+		{name: "in a control plane", with: "spec: {template: {crc: {catalogs: Management}}}", refused: "must be Guest or None"},
+		{name: "another type", with: "spec: {type: pod, template: {crcVersion: null, pod: {image: a}, crc: {}}}",
+			refused: "template.crc is for type crc only"},
+	})
+}
+
+func TestKeepFailedIsForPoolsOfBuiltInTypes(t *testing.T) {
+	run(t, pools, []row{
+		{name: "crc", with: "spec: {type: crc, template: {crcVersion: 4.19.3}, provisioning: {keepFailed: 4h}}"},
+		{name: "custom", with: "spec: {provisioning: {keepFailed: 4h}}", refused: "keepFailed is not for type custom"},
+	})
+	run(t, instances, []row{
+		{name: "standalone", with: "spec: {poolRef: null, slot: null, provisioning: {keepFailed: 4h}}", refused: "for pools only"},
+	})
+}
+
 func TestPublicEgress(t *testing.T) {
 	egress := func(value string) string { return "spec: {template: {pod: {publicEgress: " + value + "}}}" }
 	runOnPoolsAndInstances(t, "type: pod, template: {pod: {image: 'kindest/node:v1.36.4'}}", []row{

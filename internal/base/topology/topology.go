@@ -32,6 +32,8 @@ type Topology struct {
 	Drained bool
 	// Autoscaled is set when a cluster may remove idle Nodes by itself.
 	Autoscaled bool
+	// Unkeepable is set when the controller does not know what a failed guest consists of, or how it is exposed.
+	Unkeepable bool
 	// SpareMaxAge is the default of a pool's spec.spareMaxAge; zero is no limit.
 	SpareMaxAge time.Duration
 	// MinimumVM is the smallest VM or node pod that a template may ask for; nil if the type creates none.
@@ -51,7 +53,7 @@ type VMSize struct {
 }
 
 var topologies = map[v1alpha1.ClusterType]Topology{
-	v1alpha1.TypeCustom: {Size: customSize, Autoscaled: true},
+	v1alpha1.TypeCustom: {Size: customSize, Autoscaled: true, Unkeepable: true},
 	v1alpha1.TypeCRC: {
 		// crc-org/crc, pkg/crc/validation/validation.go: ValidateCPUs, ValidateMemory, ValidateDiskSize.
 		MinimumVM: &VMSize{Cores: 4, Memory: 10752 << 20, Disk: 31 << 30},
@@ -76,6 +78,10 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 		Fits:      podFits,
 		PodRole:   PodNodesRole,
 		Drained:   true,
+		StepRules: func(i *v1alpha1.ClusterInstance) []rbacv1.PolicyRule {
+			events := rbacv1.PolicyRule{APIGroups: []string{""}, Resources: []string{"events"}, Verbs: []string{"list"}}
+			return []rbacv1.PolicyRule{WriteRule("configmaps", i.GatherName()), events}
+		},
 	},
 	v1alpha1.TypeHCP: {
 		// openshift/hypershift, cmd/nodepool/kubevirt/create.go: the limits for cores and disk.
@@ -96,7 +102,7 @@ var topologies = map[v1alpha1.ClusterType]Topology{
 			return []rbacv1.PolicyRule{{
 				APIGroups: []string{""}, Resources: []string{"secrets"}, Verbs: []string{"get"},
 				ResourceNames: []string{name + "-admin-kubeconfig", name + "-kubeadmin-password"},
-			}}
+			}, WriteRule("configmaps", i.GatherName())}
 		},
 	},
 }

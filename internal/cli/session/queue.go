@@ -75,6 +75,10 @@ func (s *Session) ReportBound(lease *v1alpha1.ClusterLease) {
 		s.Printf("  Expires:  %s", cmdutil.Timestamp(status.ExpiresAt))
 	}
 	s.warnIfCapped(lease)
+	catalogs := meta.FindStatusCondition(status.Conditions, v1alpha1.ConditionCatalogsReady)
+	if catalogs != nil {
+		s.Printf("warning: %s", catalogs.Message)
+	}
 }
 
 func (s *Session) reportConsole(lease *v1alpha1.ClusterLease) {

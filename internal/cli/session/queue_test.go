@@ -1,10 +1,12 @@
 package session
 
 import (
+	"strings"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/cli/cmdutil"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -28,5 +30,16 @@ func TestActivityNamesThePullOfANodeImage(t *testing.T) {
 	instance.MarkProvisioning(v1alpha1.ReasonRunRunning, "PipelineRun a is running"+pull)
 	if got, want := activity(instance, []string{"provision"}), "Provisioning clusters/a: task provision"+pull; got != want {
 		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
+func TestABoundLeaseWarnsOfACatalog(t *testing.T) {
+	var out strings.Builder
+	lease := &v1alpha1.ClusterLease{}
+	lease.Status.InstanceRef = &v1alpha1.ObjectReference{}
+	lease.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionCatalogsReady, Message: "no catalog"}}
+	(&Session{Progress: cmdutil.NewProgress(&out)}).ReportBound(lease)
+	if !strings.Contains(out.String(), "warning: no catalog") {
+		t.Errorf("got %q", &out)
 	}
 }

@@ -9,10 +9,12 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/follow"
@@ -58,7 +60,19 @@ func (r *Reconciler) accept(ctx context.Context, i *v1alpha1.ClusterInstance) er
 		return nil
 	}
 	i.MarkProvisioned(version(secret, results))
+	warnOfCatalogs(i, string(secret.Data[topology.CatalogWarningKey]))
 	return nil
+}
+
+func warnOfCatalogs(i *v1alpha1.ClusterInstance, warning string) {
+	const maxWarning = 1000
+	if warning == "" {
+		return
+	}
+	meta.SetStatusCondition(&i.Status.Conditions, metav1.Condition{
+		Type: v1alpha1.ConditionCatalogsReady, Status: metav1.ConditionFalse, Reason: string(v1alpha1.ReasonCatalogNotReady),
+		Message: v1alpha1.Truncate(runs.Redact(printable.Line(warning)), maxWarning),
+	})
 }
 
 // removeOtherServers accepts the kubeconfigs of providers that list several addresses of a cluster.

@@ -10,6 +10,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"knative.dev/pkg/controller"
 
@@ -43,6 +44,10 @@ func (r *Reconciler) handOver(ctx context.Context, lease *v1alpha1.ClusterLease,
 		Secret: lease.AccessSecretName(), OCPVersion: printable.Text(instance.Status.OCPVersion), ConsoleURL: instance.Status.ConsoleURL,
 		Topology: instance.Status.Topology, APIEndpoint: instance.Status.APIEndpoint, TTL: ttl,
 	}, metav1.NewTime(r.Clock.Now()))
+	catalogs := meta.FindStatusCondition(instance.Status.Conditions, v1alpha1.ConditionCatalogsReady)
+	if catalogs != nil { // a lessee may not read the instance
+		meta.SetStatusCondition(&lease.Status.Conditions, *catalogs)
+	}
 	if err := claim.WriteStatus(ctx, r.Client, before, lease); err != nil {
 		return errors.Join(err, r.takeBack(ctx, lease))
 	}

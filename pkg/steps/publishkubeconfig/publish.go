@@ -16,6 +16,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/kube"
@@ -82,7 +83,11 @@ func (p *Publisher) Run(ctx context.Context) error {
 		return err
 	}
 	fmt.Fprintf(p.Progress, "guest API answers at %s, version %s\n", p.endpoint(), version)
-	if err := p.publish(ctx, id, version); err != nil {
+	warning, err := p.waitForCatalogs(ctx, id)
+	if err != nil {
+		return err
+	}
+	if err := p.publish(ctx, id, version, warning); err != nil {
 		return err
 	}
 	fmt.Fprintf(p.Progress, "wrote Secret %s/%s\n", p.Namespace, p.KubeconfigSecret)
@@ -119,7 +124,7 @@ func (p *Publisher) waitForGuest(ctx context.Context, id *identity) (proven *ide
 	return proven, version, hostedWait.Explain(ctx, err)
 }
 
-func (p *Publisher) publish(ctx context.Context, id *identity, version string) error {
+func (p *Publisher) publish(ctx context.Context, id *identity, version, warning string) error {
 	kubeconfig, err := id.kubeconfig(p.endpoint())
 	if err != nil {
 		return err
@@ -143,6 +148,9 @@ func (p *Publisher) publish(ctx context.Context, id *identity, version string) e
 		}
 		if !ownedBy(secret, p.Instance) {
 			return step.UserError("Secret %s/%s is not owned by ClusterInstance %s and was not written", p.Namespace, p.KubeconfigSecret, p.Instance)
+		}
+		if warning != string(secret.Data[topology.CatalogWarningKey]) { // an earlier attempt may have left one
+			data[topology.CatalogWarningKey] = []byte(warning)
 		}
 		return p.classify("write Secret", p.Secrets.SetData(ctx, secret, data))
 	})

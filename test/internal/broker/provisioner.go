@@ -22,6 +22,7 @@ import (
 	duckv1 "knative.dev/pkg/apis/duck/v1"
 
 	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/runs"
@@ -52,6 +53,8 @@ type Act struct {
 	Endpoint string
 	// ConsoleURL is reported in the kubeconfig Secret.
 	ConsoleURL string
+	// CatalogWarning is reported there too.
+	CatalogWarning string
 	// FixUp is the result of FixUpTask, which then runs first (crc).
 	FixUp corev1.ConditionStatus
 	// VMIUID replaces the UID of the machine that runs (crc).
@@ -218,6 +221,9 @@ func (p *Provisioner) publish(ctx context.Context, run *pipelinev1.PipelineRun, 
 		}
 		if act.ConsoleURL != "" {
 			secret.Data[appsroutes.ConsoleURLKey] = []byte(act.ConsoleURL)
+		}
+		if act.CatalogWarning != "" {
+			secret.Data[topology.CatalogWarningKey] = []byte(act.CatalogWarning)
 		}
 		maps.Copy(secret.Data, more)
 		_, err = secrets.Update(ctx, secret, metav1.UpdateOptions{})

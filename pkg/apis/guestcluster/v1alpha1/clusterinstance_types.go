@@ -55,6 +55,8 @@ type ClusterInstance struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.template.appsRoutes)",message="template.appsRoutes is for type crc only"
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !(has(self.template.crcPreset) || has(self.template.vmCPURequest))",message="template.crcPreset and vmCPURequest are for type crc only"
 // +kubebuilder:validation:XValidation:rule="!has(self.template.crcPreset) || self.template.crcPreset != 'okd' || !has(self.template.crcArch) || self.template.crcArch == 'amd64'",message="OKD bundles exist only for amd64: remove template.crcArch, or use crcPreset openshift"
+// +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.template.crc)",message="template.crc is for type crc only"
+// +kubebuilder:validation:XValidation:rule="has(self.slot) || !has(self.provisioning) || !has(self.provisioning.keepFailed)",message="provisioning.keepFailed is for pools only"
 // +kubebuilder:validation:XValidation:rule="self.type == 'hcp' || !has(self.template.hcp)",message="template.hcp is for type hcp only"
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.provisioning) || !has(self.provisioning.schedulingTimeout)",message="provisioning.schedulingTimeout is for type crc only"
 type ClusterInstanceSpec struct {
@@ -169,7 +171,7 @@ type ClusterInstanceStatus struct {
 	// Host is the state of a cluster on SSH hosts.
 	// +optional
 	Host *HostClusterStatus `json:"host,omitempty"`
-	// Conditions: Ready, Provisioned, GuestAPIReachable, VersionMismatch, RootDiskExpanded, ProvisioningAllowed, SetupSucceeded, Deprovisioned, Deleting.
+	// Conditions: Ready, Provisioned, GuestAPIReachable, VersionMismatch, RootDiskExpanded, CatalogsReady, ProvisioningAllowed, SetupSucceeded, Kept, Deprovisioned, Deleting.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -207,6 +207,7 @@ type ClusterLeaseStatus struct {
 	QueuePositionTime *metav1.Time `json:"queuePositionTime,omitempty"`
 	// Conditions: Bound, and Ready which mirrors it; GuestAPIReachable once the instance has been unreachable.
 	// Extendable is False while the pool does not allow the namespace of a bound lease.
+	// CatalogsReady is False if the cluster had an operator catalog that was not ready.
 	// Holdable is False after another lease of the same run has failed with the reason Deadlock.
 	// +optional
 	// +listType=map

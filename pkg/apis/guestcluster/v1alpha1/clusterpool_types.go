@@ -58,6 +58,8 @@ type ClusterPool struct {
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.template.appsRoutes)",message="template.appsRoutes is for type crc only"
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !(has(self.template.crcPreset) || has(self.template.vmCPURequest))",message="template.crcPreset and vmCPURequest are for type crc only"
 // +kubebuilder:validation:XValidation:rule="!has(self.template.crcPreset) || self.template.crcPreset != 'okd' || !has(self.template.crcArch) || self.template.crcArch == 'amd64'",message="OKD bundles exist only for amd64: remove template.crcArch, or use crcPreset openshift"
+// +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.template.crc)",message="template.crc is for type crc only"
+// +kubebuilder:validation:XValidation:rule="self.type != 'custom' || !has(self.provisioning) || !has(self.provisioning.keepFailed)",message="provisioning.keepFailed is not for type custom"
 // +kubebuilder:validation:XValidation:rule="self.type == 'hcp' || !has(self.template.hcp)",message="template.hcp is for type hcp only"
 // +kubebuilder:validation:XValidation:rule="self.type == 'crc' || !has(self.provisioning) || !has(self.provisioning.schedulingTimeout)",message="provisioning.schedulingTimeout is for type crc only"
 type ClusterPoolSpec struct {
@@ -218,6 +220,10 @@ type Provisioning struct {
 	// SchedulingTimeout is how long a VM may wait for a node before its instance fails; default 5m (crc).
 	// +optional
 	SchedulingTimeout *Duration `json:"schedulingTimeout,omitempty"`
+	// KeepFailed is how long the pool keeps the guest of one failed instance that was never leased; by default it keeps
+	// none. A lease that has no other room ends that sooner (crc, hcp, host, pod).
+	// +optional
+	KeepFailed *Duration `json:"keepFailed,omitempty"`
 }
 
 // ClusterPoolStatus is the observed state of a pool.

@@ -28,14 +28,14 @@ type HCPTemplate struct {
 	Catalogs Catalogs `json:"catalogs,omitempty"`
 }
 
-// Catalogs is where a hosted cluster's default operator catalogs run.
+// Catalogs is where a cluster's default operator catalogs run.
 // +kubebuilder:validation:Enum=Management;Guest;None
 type Catalogs string
 
 const (
 	// CatalogsManagement runs them in the control plane.
 	CatalogsManagement Catalogs = "Management"
-	// CatalogsGuest runs them on the cluster's nodes, which do not wait for them.
+	// CatalogsGuest runs them on the cluster's nodes.
 	CatalogsGuest Catalogs = "Guest"
 	// CatalogsNone disables them.
 	CatalogsNone Catalogs = "None"

@@ -179,6 +179,9 @@ type ClusterTemplate struct {
 	// HCP holds the network settings of the hosted cluster (hcp).
 	// +optional
 	HCP *HCPTemplate `json:"hcp,omitempty"`
+	// CRC holds the settings of the guest (crc).
+	// +optional
+	CRC *CRCTemplate `json:"crc,omitempty"`
 	// PriorityClassName names the PriorityClass of the cluster's VMs or node pods, and of the pods of its runs.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253

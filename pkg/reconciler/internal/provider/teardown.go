@@ -60,6 +60,11 @@ func Credentials(i *v1alpha1.ClusterInstance, identityLast bool) []Child {
 	}
 }
 
+// Gathered is the ConfigMap that the step gather fills.
+func Gathered(i *v1alpha1.ClusterInstance) Child {
+	return Child{Resource: ConfigMaps, Kind: "ConfigMap", Name: i.GatherName(), Evidence: true}
+}
+
 // CommonChildren lists Credentials and what EnsureNetwork creates.
 func CommonChildren(i *v1alpha1.ClusterInstance) []Child {
 	return append(Credentials(i, false),

@@ -83,6 +83,7 @@ func parkedObjects(content Content) []object {
 	addConfig(add)
 	addMachines(add, content)
 	addWorkloads(add)
+	addCatalogs(add)
 	addIngress(add)
 	addComponents(add, content.mutations)
 	add(kubeAPIServers, "KubeAPIServer", "", "cluster", literal(`{spec: {managementState: Managed}, status: {nodeStatuses: [{nodeName: %s}]}}`, NodeName))

@@ -88,7 +88,7 @@ func (c *Cluster) RunStaticPods(ctx context.Context) {
 	for _, loop := range []func(context.Context) error{
 		c.syncTrust, c.syncRotated, c.syncVersion(), c.syncWorkloads(),
 		c.inPod(c.syncProxy), c.inPod(c.syncRevision()), c.inPod(c.syncMachineConfig()), c.inPod(c.syncIngress()), c.inPod(c.syncOperators),
-		c.inPod(c.syncComponents), c.inPod(c.runRouter),
+		c.inPod(c.syncComponents), c.inPod(c.runRouter), c.inPod(c.syncCatalog()),
 	} {
 		all.Go(func() { c.loop(ctx, loop) })
 	}

@@ -19,9 +19,10 @@ const (
 	OperatorsDownAfterReboot = "operators-down-after-reboot" // from the second boot on, only etcd and the API server run
 	IngressExpired           = "ingress-expired"             // the bundle's ingress certificate has expired
 	NeedsProxy               = "needs-proxy"                 // operator image-registry is degraded until proxy/cluster is set
+	CatalogUnreachable       = "catalog-unreachable"         // the image of a default CatalogSource cannot be pulled
 )
 
-var all = []string{SSHOtherKey, SudoDenied, CSRForeign, OperatorsNever, Certs, Version, OperatorsDownAfterReboot, IngressExpired, NeedsProxy}
+var all = []string{SSHOtherKey, SudoDenied, CSRForeign, OperatorsNever, Certs, Version, OperatorsDownAfterReboot, IngressExpired, NeedsProxy, CatalogUnreachable}
 
 // Set is what a guest was told, by name.
 type Set map[string]string

@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 
+	"opdev.io/guestcluster/internal/base/hostedcluster"
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -58,6 +59,10 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	if i.Bundle() != "" {
 		setup.RoleBindings = []*rbacv1.RoleBinding{resources.CloneBinding(i)}
 	}
+	crc := i.Spec.Template.CRC
+	if crc != nil && crc.Catalogs != "" {
+		setup.IdentityData[hostedcluster.CatalogsKey] = []byte(crc.Catalogs)
+	}
 	equipImport(i, &setup)
 	return setup, err
 }
@@ -72,7 +77,7 @@ func (*Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 		{Resource: topology.VirtualMachineInstances, Kind: "VirtualMachineInstance", Name: name, Of: &vm, Guest: true},
 		volume,
 		{Resource: corev1.SchemeGroupVersion.WithResource("persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Name: name, Of: &volume, Last: true},
-		{Resource: provider.ConfigMaps, Kind: "ConfigMap", Name: i.GatherName(), Evidence: true},
+		provider.Gathered(i),
 	}, provider.CommonChildren(i)...)}
 	teardown.Children = slices.Concat(teardown.Children, importChildren(i), appsChildren(i))
 	teardown.Children = append(teardown.Children, provider.PolicyChild(i))
