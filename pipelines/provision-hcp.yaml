@@ -22,6 +22,9 @@ spec:
       description: UID of the ClusterInstance.
     - name: hosted-cluster
       description: Name of HostedCluster and NodePool.
+    - name: service
+      description: Prefix of the names of the instance's objects.
+      default: ""
     - name: api-host
       description: External host of the guest API.
     - name: serving-secret
@@ -158,3 +161,31 @@ spec:
           value: $(context.pipelineRun.uid)
         - name: timeout
           value: $(params.step-deadline)
+  finally:
+    - name: gather
+      taskRef:
+        name: gather
+      when:
+        - input: $(tasks.status)
+          operator: in
+          values: [Failed]
+      timeout: 4m0s
+      params:
+        - name: instance
+          value: $(params.instance)
+        - name: namespace
+          value: $(params.namespace)
+        - name: instance-uid
+          value: $(params.instance-uid)
+        - name: type
+          value: hcp
+        - name: name
+          value: $(params.hosted-cluster)
+        - name: kubeconfig-secret
+          value: $(params.kubeconfig-secret)
+        - name: identity-secret
+          value: $(params.identity-secret)
+        - name: configmap
+          value: $(params.service)-gather
+        - name: timeout
+          value: 3m

@@ -14,6 +14,9 @@ spec:
       description: Namespace of the ClusterInstance.
     - name: instance-uid
       description: UID of the ClusterInstance.
+    - name: service
+      description: Prefix of the names of the instance's objects.
+      default: ""
     - name: api-host
       description: External host of the guest API.
     - name: kubeconfig-secret
@@ -52,3 +55,31 @@ spec:
           value: $(context.pipelineRun.uid)
         - name: timeout
           value: $(params.step-deadline)
+  finally:
+    - name: gather
+      taskRef:
+        name: gather
+      when:
+        - input: $(tasks.status)
+          operator: in
+          values: [Failed]
+      timeout: 4m0s
+      params:
+        - name: instance
+          value: $(params.instance)
+        - name: namespace
+          value: $(params.namespace)
+        - name: instance-uid
+          value: $(params.instance-uid)
+        - name: type
+          value: pod
+        - name: name
+          value: $(params.service)
+        - name: kubeconfig-secret
+          value: $(params.kubeconfig-secret)
+        - name: identity-secret
+          value: $(params.identity-secret)
+        - name: configmap
+          value: $(params.service)-gather
+        - name: timeout
+          value: 3m

@@ -9,10 +9,12 @@ metadata:
     tekton.dev/displayName: Gather
 spec:
   description: >-
-    Collects diagnostics from a guest whose run failed: the conditions and
-    events of its VM and disk and, if it is reachable, its journal, operators
-    and certificate requests. Stores them, limited in size and with credentials
-    redacted, in one ConfigMap that the ClusterInstance owns.
+    Collects diagnostics from a guest whose run failed. For type crc these are
+    the conditions and Events of its VM and disk, and its journal, operators and
+    certificate requests. For hcp they are the status of its HostedCluster and
+    NodePool, and for pod the Events, consoles, journals and containers of its
+    nodes. Stores them, limited in size and with credentials redacted, in one
+    ConfigMap that the ClusterInstance owns.
   params:
     - name: instance
       description: Name of the ClusterInstance.
@@ -20,8 +22,11 @@ spec:
       description: Namespace of the ClusterInstance.
     - name: instance-uid
       description: UID of the ClusterInstance.
+    - name: type
+      description: Type of the ClusterInstance, which is crc, hcp or pod.
+      default: crc
     - name: name
-      description: Name of the VirtualMachine and the DataVolume.
+      description: Name of the VirtualMachine or the HostedCluster, or the prefix of the node pods' names.
     - name: kubeconfig-secret
       description: Secret that stores the pinned SSH host key.
     - name: identity-secret
@@ -40,11 +45,6 @@ spec:
       secret:
         secretName: $(params.identity-secret)
         optional: true
-        items:
-          - {key: ssh-privatekey, path: ssh-privatekey}
-          - {key: boot-ssh-privatekey, path: boot-ssh-privatekey}
-          - {key: admin.crt, path: admin.crt}
-          - {key: admin.key, path: admin.key}
   steps:
     - name: gather
       image: ko://opdev.io/guestcluster/cmd/steps
@@ -54,6 +54,7 @@ spec:
         - --instance=$(params.instance)
         - --namespace=$(params.namespace)
         - --instance-uid=$(params.instance-uid)
+        - --type=$(params.type)
         - --name=$(params.name)
         - --kubeconfig-secret=$(params.kubeconfig-secret)
         - --identity-dir=/var/run/guestcluster/identity

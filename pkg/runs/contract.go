@@ -84,7 +84,7 @@ const (
 	ResultFailure = "failure"
 )
 
-// What the finally task of crc leaves of a guest that failed.
+// What the finally task leaves of a guest that failed.
 const (
 	// TaskGather is its name in the Pipeline.
 	TaskGather = "gather"

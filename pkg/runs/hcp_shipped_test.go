@@ -16,7 +16,7 @@ import (
 func TestShippedProvisionHCPKeepsTheContract(t *testing.T) {
 	pipeline, tasks, root := &pipelinev1.Pipeline{}, map[string]*pipelinev1.Task{}, filepath.Join("..", "..")
 	read(t, filepath.Join(root, "pipelines", "provision-hcp.yaml"), pipeline)
-	for _, task := range pipeline.Spec.Tasks {
+	for _, task := range slices.Concat(pipeline.Spec.Tasks, pipeline.Spec.Finally) {
 		found := &pipelinev1.Task{}
 		read(t, filepath.Join(root, "tasks", task.TaskRef.Name+".yaml"), found)
 		tasks[found.Name] = found

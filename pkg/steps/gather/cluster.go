@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/virt"
 )
@@ -38,6 +39,14 @@ func (c *cluster) parts() []part {
 		{key: "virtualmachineinstance.json", limit: 16 << 10, ask: c.status(virt.RunningResource)},
 		{key: "datavolume.json", limit: 16 << 10, ask: c.status(virt.DataVolumesResource)},
 		{key: "events.txt", limit: 24 << 10, newest: true, ask: c.listEvents},
+	}
+}
+
+// hostedParts are what the pool's namespace shows of a hosted cluster. The step may read nothing of its control plane.
+func (c *cluster) hostedParts() []part {
+	return []part{
+		{key: "hostedcluster.json", limit: 64 << 10, ask: c.status(topology.HostedClusters)},
+		{key: "nodepool.json", limit: 64 << 10, ask: c.status(topology.NodePools)},
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/guest"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -65,10 +66,24 @@ func (g *Gatherer) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	parts, done := append(cluster.parts(), g.guestParts()...), g.link()
-	defer done.close()
-	for i := range parts {
-		parts[i].inside = done
+	var parts []part
+	switch g.Type {
+	case v1alpha1.TypeCRC, "":
+		done := g.link()
+		defer done.close()
+		parts = append(cluster.parts(), g.guestParts()...)
+		for i := range parts {
+			parts[i].inside = done
+		}
+	case v1alpha1.TypeHCP:
+		parts = cluster.hostedParts()
+	case v1alpha1.TypePod:
+		parts, err = cluster.nodeParts(g.IdentityDir)
+	default:
+		err = step.UserError("type %q must be crc, hcp or pod", g.Type)
+	}
+	if err != nil {
+		return err
 	}
 	data := g.collect(ctx, parts)
 	// A run that was cancelled in the middle keeps what there is.

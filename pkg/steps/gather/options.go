@@ -4,6 +4,7 @@ import (
 	"flag"
 	"time"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -12,7 +13,9 @@ import (
 type Options struct {
 	// Owner is the ClusterInstance that owns the ConfigMap.
 	Owner kube.Owner
-	// Name is that of the VirtualMachine and the DataVolume.
+	// Type is that of the instance. Empty means crc.
+	Type v1alpha1.ClusterType
+	// Name is that of the VirtualMachine and the DataVolume, or of the HostedCluster and the NodePool.
 	Name string
 	// IdentityDir is where the instance's identity Secret is mounted.
 	IdentityDir string
@@ -29,7 +32,11 @@ type Options struct {
 // Bind declares the flags.
 func (o *Options) Bind(flags *flag.FlagSet) {
 	o.Owner.Bind(flags)
-	step.Required(flags, &o.Name, "name", "name of the VirtualMachine and the DataVolume")
+	step.OptionalFunc(flags, "type", "type of the instance: crc, hcp or pod", func(value string) error {
+		o.Type = v1alpha1.ClusterType(value)
+		return nil
+	})
+	step.Required(flags, &o.Name, "name", "name of the guest's objects")
 	flags.StringVar(&o.IdentityDir, "identity-dir", "", "where the identity Secret is mounted")
 	step.Required(flags, &o.KubeconfigSecret, "kubeconfig-secret", "Secret that stores the pinned host key")
 	step.Required(flags, &o.ConfigMap, "configmap", "ConfigMap to write")

@@ -14,7 +14,7 @@ func ServiceAccount(i *v1alpha1.ClusterInstance) *corev1.ServiceAccount {
 }
 
 // Role lets the steps fill what the controller made empty for them: the
-// kubeconfig Secret, and for type crc the ConfigMap of step gather. For type hcp
+// kubeconfig Secret, and the ConfigMap of step gather. For type hcp
 // they also read the credentials that HyperShift makes.
 func Role(i *v1alpha1.ClusterInstance) *rbacv1.Role {
 	rules := []rbacv1.PolicyRule{topology.WriteRule("secrets", i.KubeconfigSecretName())}

@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 
+	"opdev.io/guestcluster/internal/base/podlog"
 	"opdev.io/guestcluster/internal/base/printable"
 )
 
@@ -86,7 +87,7 @@ spec:
   volumes: [{emptyDir: {}}, {secret: {secretName: volume}}, {projected: {sources: [{configMap: {name: other}}, {secret: {name: projected}}]}}]
   initContainers: [{envFrom: [{configMapRef: {name: other}}, {secretRef: {name: all}}]}]
   containers: [{env: [{value: other}, {valueFrom: {fieldRef: {}}}, {valueFrom: {secretKeyRef: {name: one}}}]}]`), &pod)
-	if diff := cmp.Diff([]string{"volume", "projected", "all", "one"}, secretsOf(&pod)); err != nil || diff != "" {
+	if diff := cmp.Diff([]string{"volume", "projected", "all", "one"}, podlog.SecretsOf(&pod)); err != nil || diff != "" {
 		t.Errorf("%v (-want +got):\n%s", err, diff)
 	}
 }

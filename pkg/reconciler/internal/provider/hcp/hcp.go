@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
@@ -75,6 +76,7 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 		return provider.Setup{}, err
 	}
 	setup := provider.Setup{Inputs: inputs, DerivedSecret: resources.ServingSecret}
+	setup.ConfigMaps = []*corev1.ConfigMap{resources.GatherConfigMap(i)}
 	if i.Spec.Template.TrustedCARef != nil {
 		setup.DerivedConfigMap = trustedCA
 	}
@@ -111,5 +113,5 @@ func (p *Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 		children = append(children, provider.Child{Resource: provider.ConfigMaps, Kind: "ConfigMap", Name: hostedcluster.TrustedCAName(i.HostedClusterName()), Last: true})
 	}
 	serving := provider.Child{Resource: provider.Secrets, Kind: "Secret", Name: i.ServingSecretName(), Last: true}
-	return provider.Teardown{Children: append(children, serving), Awaited: p.controlPlaneLeft(i)}
+	return provider.Teardown{Children: append(children, serving, provider.Gathered(i)), Awaited: p.controlPlaneLeft(i)}
 }

@@ -12,6 +12,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/instance/resources"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
@@ -45,6 +46,7 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	data, err := identityData(job)
 	return provider.Setup{
 		IdentityData: data,
+		ConfigMaps:   []*corev1.ConfigMap{resources.GatherConfigMap(i)},
 		Rules:        []rbacv1.PolicyRule{rule("pods", "get", "list", "watch"), rule("pods/log", "get"), rule("pods/exec", "get", "create")},
 		Start:        func(ctx context.Context) error { return p.startNodes(ctx, i, job) },
 	}, err
@@ -92,5 +94,5 @@ func (p *Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 		children = append(children, provider.Child{Resource: corev1.SchemeGroupVersion.WithResource("pods"), Kind: "Pod", Name: name, Guest: true, Lingering: rescue})
 	}
 	children = append(children, provider.CommonChildren(i)...)
-	return provider.Teardown{Children: append(children, provider.PolicyChild(i))}
+	return provider.Teardown{Children: append(children, provider.PolicyChild(i), provider.Gathered(i))}
 }

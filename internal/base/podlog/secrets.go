@@ -1,0 +1,79 @@
+package podlog
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/base/topology"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+)
+
+// OptOut is the variable of a step whose log must stay in its pod.
+var OptOut = corev1.EnvVar{Name: "GUESTCLUSTER_KEEP_LOG", Value: "false"}
+
+// AllowsKeeping reports whether a pod has a container whose log may be copied.
+func AllowsKeeping(pod *corev1.Pod, container string) bool {
+	return slices.ContainsFunc(pod.Spec.Containers, func(c corev1.Container) bool {
+		return c.Name == container && !slices.Contains(c.Env, OptOut)
+	})
+}
+
+// SecretsOf names the Secrets of all containers, because steps pass values on in shared volumes.
+func SecretsOf(pod *corev1.Pod) (names []string) {
+	for _, volume := range pod.Spec.Volumes {
+		if volume.Secret != nil {
+			names = append(names, volume.Secret.SecretName)
+		}
+		if volume.Projected == nil {
+			continue
+		}
+		for _, source := range volume.Projected.Sources {
+			if source.Secret != nil {
+				names = append(names, source.Secret.Name)
+			}
+		}
+	}
+	for _, c := range slices.Concat(pod.Spec.InitContainers, pod.Spec.Containers) {
+		for _, source := range c.EnvFrom {
+			if source.SecretRef != nil {
+				names = append(names, source.SecretRef.Name)
+			}
+		}
+		for _, variable := range c.Env {
+			if from := variable.ValueFrom; from != nil && from.SecretKeyRef != nil {
+				names = append(names, from.SecretKeyRef.Name)
+			}
+		}
+	}
+	return names
+}
+
+// Secrets reads the Secrets of one namespace.
+type Secrets interface {
+	Get(ctx context.Context, name string, options metav1.GetOptions) (*corev1.Secret, error)
+}
+
+// Values returns the values of the named Secrets, and the names of those that do not exist.
+func Values(ctx context.Context, secrets Secrets, names []string) (values, missing []string, err error) {
+	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
+		secret, err := secrets.Get(ctx, name, metav1.GetOptions{})
+		if apierrors.IsNotFound(err) {
+			missing = append(missing, name)
+			continue
+		}
+		if err != nil {
+			return nil, nil, fmt.Errorf("read Secret %s to hide its values: %w", name, err)
+		}
+		for key, value := range secret.Data {
+			if key != guestcluster.OCPVersionKey && key != topology.CatalogWarningKey {
+				values = append(values, string(value))
+			}
+		}
+	}
+	return values, missing, nil
+}
