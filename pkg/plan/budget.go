@@ -211,7 +211,7 @@ func isLeaving(i *v1alpha1.ClusterInstance, now time.Time) bool {
 	if i.DeletionTimestamp != nil {
 		return now.Sub(i.DeletionTimestamp.Time) < stuckAfter
 	}
-	cleaning := i.IsFailed() && !isCleanedUp(i)
+	cleaning := i.IsFailed() && !isCleanedUp(i) && !i.IsKept()
 	return cleaning && now.Sub(i.Status.Failure.Time.Time) < stuckAfter
 }
 

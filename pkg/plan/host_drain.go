@@ -37,6 +37,8 @@ func (f HostFacts) drainAwaits() string {
 		return "the drain ends that reservation"
 	case f.Host.Spec.ConsumerRef.Kind == infrav1.MachineKind:
 		return "the drain waits until you delete its Machine"
+	case i != nil && i.IsKept():
+		return "provisioning.keepFailed keeps that failed guest, so the drain waits until that ends or you delete the instance"
 	case i == nil || f.releasesSoon():
 		return "the drain waits for the host's release"
 	case i.Spec.ClaimRef != nil:

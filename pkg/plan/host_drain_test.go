@@ -29,6 +29,7 @@ func TestDrainDeletesOnlyASpare(t *testing.T) {
 		"without a pool":     {func(f *HostFacts) { f.Instance.Spec.PoolRef = nil }, false, "until you delete it"},
 		"terminating":        {func(f *HostFacts) { f.Instance.DeletionTimestamp = new(metav1.NewTime(hostNow)) }, false, "release"},
 		"its bootstrap host": {func(f *HostFacts) { f.Host.Spec.ConsumerRef.Role = v1alpha1.HostRoleBootstrap }, false, "release"},
+		"a kept guest":       {func(f *HostFacts) { asKept(f.Instance) }, false, "provisioning.keepFailed"},
 		"only reserved":      {func(f *HostFacts) { f.Host.Spec.Claim = nil }, false, "reservation"},
 		"a Machine":          {func(f *HostFacts) { f.Instance, f.Host.Spec.ConsumerRef.Kind = nil, infrav1.MachineKind }, false, "delete its Machine"},
 	} {

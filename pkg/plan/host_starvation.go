@@ -61,6 +61,8 @@ func (r hostReleases) expected(h *v1alpha1.Host, waited time.Duration) bool {
 		return within(r.deleted[ref.UID], stuckAfter)
 	case i.DeletionTimestamp != nil:
 		return within(i.DeletionTimestamp.Time, stuckAfter)
+	case i.IsKept():
+		return false
 	case i.IsFailed():
 		return within(i.Status.Failure.Time.Time, stuckAfter)
 	case i.Status.ReadyTime != nil && i.Spec.ClaimRef == nil:

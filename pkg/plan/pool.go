@@ -56,6 +56,8 @@ type PoolInstance struct {
 	NoStatusSince time.Time
 	// UnstartedSince is zero once its provisioning timeout applies.
 	UnstartedSince time.Time
+	// Kept is set if it has failed and still has its guest. BlocksLease is set if a lease waits for that guest's hosts.
+	Kept, BlocksLease bool
 }
 
 func (i PoolInstance) deleting() bool { return !i.DeletionTime.IsZero() }
@@ -124,6 +126,7 @@ type PoolPlan struct {
 //	fewer live than wanted       | create in the lowest free slots, at most maxConcurrent provisioning
 //	leases wait, spares are held | create as if those were not there
 //	no free slot, Failed objects | delete as many of them as slots are wanted
+//	a failed guest is kept       | its slot is not for spares; delete it for a lease, or after keepFailed
 //	none of those, held spares   | delete one while nothing else provisions or goes
 //	more work than wanted, 2 min | delete free ones: beyond maxSize, not Ready, stale, newest first
 //	stale, rejected by a lease   | delete one, unless the lease gets an instance anyway
@@ -142,6 +145,7 @@ func Pool(f PoolFacts, now time.Time) PoolPlan {
 	p.countWaiting()
 	p.breaker()
 	p.removeFailed()
+	p.keepOne()
 	p.followBudget()
 	if !f.Spec.Paused {
 		p.replaceStale()
@@ -172,6 +176,8 @@ type poolPlanner struct {
 	waiting, stalled []PoolInstance
 	// unfunded wait for the namespace's budget.
 	unfunded []PoolInstance
+	// kept is the failed instance whose guest stays, or nil.
+	kept *PoolInstance
 }
 
 func (p *poolPlanner) count() {
@@ -252,6 +258,9 @@ func (p *poolPlanner) withheld(i PoolInstance) bool {
 func (p *poolPlanner) removeFailed() {
 	for _, i := range p.Instances {
 		if i.Foreign || i.deleting() || !i.Failed || !i.free() {
+			continue
+		}
+		if i.Kept {
 			continue
 		}
 		age := p.now.Sub(i.Failure.Time.Time)
@@ -396,6 +405,7 @@ func (p *poolPlanner) vacate(slots int) {
 		case p.makesRoom(i):
 			slots--
 		case i.Foreign || i.deleting() || !i.free() || p.deleting[i.Name]:
+		case i.Kept:
 		case i.Failed:
 			failed = append(failed, i)
 		case p.isHeld(i):
@@ -409,6 +419,9 @@ func (p *poolPlanner) vacate(slots int) {
 	slices.SortFunc(failed, func(a, b PoolInstance) int { return compareFailures(a.Failure, b.Failure) })
 	for _, i := range failed[:max(min(slots, len(failed)), 0)] {
 		p.remove(i, "it failed and its slot is needed")
+	}
+	if slots > len(failed) {
+		p.yieldKept()
 	}
 }
 

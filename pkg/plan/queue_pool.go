@@ -76,6 +76,9 @@ func (s *scheduler) newPoolQueue(offer PoolOffer, byInstance map[types.UID]*v1al
 			q.freeing++
 		case i.DeletionTimestamp != nil:
 			s.room.countPermanent(i)
+		case i.IsKept():
+			q.unusable = append(q.unusable, u)
+			q.freeing++ // a lease prefers any slot that is free now
 		case i.IsFailed():
 			s.observeFailed(u)
 			free++ // the pool deletes it when it needs the slot

@@ -69,6 +69,7 @@ func (s *scheduler) shareRest() {
 }
 
 // spares returns those that have started, in the order of eviction: failed, not Ready, of the pool with the most, newest.
+// A kept guest is the last.
 // Those that wait are in the order of their starts: first those of the pool with the fewest.
 func (s *scheduler) spares() (started, waiting []rankedSpare) {
 	for _, q := range slices.Concat(s.pools, s.standalone) {
@@ -91,7 +92,8 @@ func (s *scheduler) spares() (started, waiting []rankedSpare) {
 		}
 	}
 	slices.SortFunc(started, func(a, b rankedSpare) int {
-		return cmp.Or(compareBool(b.IsFailed(), a.IsFailed()), compareBool(a.IsReady(), b.IsReady()), compareSpareRanks(b, a))
+		return cmp.Or(compareBool(a.IsKept(), b.IsKept()), compareBool(b.IsFailed(), a.IsFailed()),
+			compareBool(a.IsReady(), b.IsReady()), compareSpareRanks(b, a))
 	})
 	slices.SortFunc(waiting, compareSpareRanks)
 	return started, waiting

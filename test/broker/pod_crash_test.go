@@ -12,6 +12,7 @@ import (
 
 // podStories are what the controllers do for a pod cluster in several writes.
 var podStories = []story[podWorld]{
+	keptStory,
 	{
 		name:  "pod provision",
 		begin: func(w podWorld) { w.podPool(1, "") },

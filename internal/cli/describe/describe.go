@@ -23,6 +23,8 @@ type Describer struct {
 	Core coreclient.CoreV1Interface
 	// Tail is the number of log lines of each step.
 	Tail int64
+	// OnlyKeptLogs leaves out the logs of pods, and shows those that failures have kept.
+	OnlyKeptLogs bool
 }
 
 // Resource resolves a kind in any spelling that kubectl accepts, or lease, pool or instance.

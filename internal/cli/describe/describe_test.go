@@ -92,3 +92,22 @@ func TestFailureOfAnOpenBreakerIsShownOnce(t *testing.T) {
 		t.Errorf("want the failure once in:\n%s", text)
 	}
 }
+
+func TestAKeptGuestIsShownWithAWayIn(t *testing.T) {
+	for kind, want := range map[string]string{
+		"pod":  `kubectl exec -it -n clusters gc-p-0-\w+-node-0 -- bash`,
+		"crc":  `kubectl port-forward -n clusters .*=i0 -o name\) 2222:22`,
+		"hcp":  `kubectl get secret -n clusters gc-p-0-\w+-admin-kubeconfig`,
+		"host": `use ssh`,
+	} {
+		text := describeFrom(t, map[string]string{
+			"p": `{"spec":{"provisioning":{"keepFailed":"2h"}}}`,
+			"p-0": `{"metadata":{"namespace":"clusters","name":"p-0","uid":"i0"},
+				"spec":{"type":"` + kind + `","poolRef":{"name":"p"},"template":{"pod":{}}},
+				"status":{"failure":{"time":"2030-01-01T10:00:00Z"},"conditions":[{"type":"Kept","status":"True"}]}}`,
+		}, "instance/p-0", 0).Text(ASCII)
+		if !regexp.MustCompile(`(?s)Kept until: 2030-01-01T12:00:00Z.*` + want).MatchString(text) {
+			t.Errorf("want %s in:\n%s", want, text)
+		}
+	}
+}

@@ -133,6 +133,7 @@ func (d Describer) instance(ctx context.Context, parent *Node, i *v1alpha1.Clust
 	n := parent.child("ClusterInstance", i.Namespace, i.Name, string(s.Phase))
 	n.conditions(s.Conditions)
 	n.detail("Version", s.OCPVersion)
+	d.keptGuest(ctx, n, i)
 	if claim := i.Spec.ClaimRef; claim != nil {
 		n.detail("Lease", claim.LeaseNamespace+"/"+claim.LeaseName)
 	}

@@ -115,7 +115,8 @@ func (d Describer) currentStep(ctx context.Context, parent *Node, task *run) {
 }
 
 func (d Describer) log(ctx context.Context, n *Node, pod, container string) {
-	if d.Tail == 0 || pod == "" {
+	wanted := d.Tail > 0 && !d.OnlyKeptLogs
+	if !wanted || pod == "" {
 		return
 	}
 	ctx, cancel := context.WithTimeout(ctx, logTimeout)

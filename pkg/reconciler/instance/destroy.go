@@ -113,6 +113,9 @@ func (r *Reconciler) forget(i *v1alpha1.ClusterInstance) {
 // cleanUp destroys the children of a failed instance at once; an ended run
 // stays readable for a while, what was gathered as long as the instance.
 func (r *Reconciler) cleanUp(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
+	if i.IsKept() {
+		return r.keepGuest(ctx, i)
+	}
 	if meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionDeleting) {
 		return r.dropRun(ctx, i)
 	}

@@ -132,5 +132,6 @@ func (r *Reconciler) recordProvisioning(ctx context.Context, i *v1alpha1.Cluster
 
 func (r *Reconciler) markFailed(i *v1alpha1.ClusterInstance, reason v1alpha1.Reason, failure v1alpha1.FailureStatus) {
 	failure.Reason, failure.Time = string(reason), metav1.NewTime(r.clock.Now())
+	r.considerKeeping(i, &failure)
 	i.MarkFailed(failure)
 }

@@ -52,6 +52,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		Access:     access.FromContext(ctx),
 		Catalog:    catalog.FromContext(ctx),
 		Clock:      clocks.From(ctx),
+		pools:      pools.Lister(),
 		hosts:      hostclient.From(ctx),
 		dynamic:    dynamicclient.Get(ctx),
 		exposure:   expose.SettingsFrom(ctx),

@@ -75,6 +75,8 @@ func (r *Reconciler) instances(pool *v1alpha1.ClusterPool, hash string) ([]plan.
 		facts.Stale = facts.Stale && !r.awaited(pool, i, hash)
 		facts.Rejected = facts.Stale && facts.Ready && !facts.Claimed && r.rejected(pool, i, hash)
 		facts.Blocked = plan.InstanceBlockage(i, named)
+		facts.Kept = i.IsKept()
+		facts.BlocksLease = facts.Kept && r.blocksLease(i)
 		found = append(found, facts)
 	}
 	return found, nil

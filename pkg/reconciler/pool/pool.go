@@ -57,6 +57,7 @@ type Reconciler struct {
 	// EnqueueAfter looks at a pool again when time alone changes its plan.
 	EnqueueAfter func(obj any, after time.Duration)
 
+	pools    listers.ClusterPoolLister
 	unseen   index.Unseen
 	hosts    *hostclient.Client
 	dynamic  dynamic.Interface
