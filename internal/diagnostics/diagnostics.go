@@ -66,6 +66,11 @@ func Collect(ctx context.Context, kubeconfig []byte, dir string, limits Limits, 
 	for _, option := range options {
 		option(c)
 	}
+	return c.run(ctx, dir, c.collect)
+}
+
+// run lets collect fill a directory within the time limit.
+func (c *collector) run(ctx context.Context, dir string, collect func(context.Context)) (Summary, error) {
 	ctx, cancel := context.WithTimeoutCause(ctx, c.limits.Timeout, fmt.Errorf("reached the time limit of %s", c.limits.Timeout))
 	defer cancel()
 
@@ -74,7 +79,7 @@ func Collect(ctx context.Context, kubeconfig []byte, dir string, limits Limits, 
 	done := make(chan error, 1)
 	go func() {
 		var err error
-		summary, err = c.collect(ctx, dir)
+		summary, err = c.fill(ctx, dir, collect)
 		done <- err
 	}()
 	select {
@@ -105,6 +110,10 @@ func newCollector(kubeconfig []byte, limits Limits) (*collector, error) {
 	if err != nil {
 		return nil, err
 	}
+	return collectorFor(config, limits)
+}
+
+func collectorFor(config *rest.Config, limits Limits) (_ *collector, err error) {
 	c := &collector{config: config, limits: Limits{Timeout: cmp.Or(limits.Timeout, DefaultTimeout), MaxBytes: cmp.Or(limits.MaxBytes, DefaultMaxBytes)}}
 	// One request that hangs must leave time for the others.
 	config.Timeout = c.limits.Timeout / 6
@@ -118,11 +127,16 @@ func newCollector(kubeconfig []byte, limits Limits) (*collector, error) {
 	return c, nil
 }
 
-func (c *collector) collect(ctx context.Context, dir string) (Summary, error) {
+func (c *collector) fill(ctx context.Context, dir string, collect func(context.Context)) (Summary, error) {
 	var err error
 	if c.out, err = openOutput(dir, c.limits.MaxBytes); err != nil {
 		return Summary{}, fmt.Errorf("create the directory for diagnostics: %w", err)
 	}
+	collect(ctx)
+	return c.out.close()
+}
+
+func (c *collector) collect(ctx context.Context) {
 	for _, r := range clusterResources {
 		c.lists.Go(func() { c.out.report(r.name, c.saveList(ctx, r)) })
 	}
@@ -132,7 +146,6 @@ func (c *collector) collect(ctx context.Context, dir string) (Summary, error) {
 	}
 	c.out.report("logs", c.saveLogs(ctx))
 	c.lists.Wait()
-	return c.out.close()
 }
 
 type statusError struct {

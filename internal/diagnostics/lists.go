@@ -10,6 +10,7 @@ import (
 	"io"
 	"net/http"
 	"net/url"
+	"path"
 	"slices"
 	"strings"
 	"text/tabwriter"
@@ -32,6 +33,8 @@ const cellPadding = 3
 // resource is a list that is saved as a table and as YAML.
 type resource struct {
 	group, name string
+	// dir is the folder of its files, if they are not at the top.
+	dir string
 	// optional resources are not served by every cluster.
 	optional bool
 	decode   func([]byte) (item, error)
@@ -78,7 +81,8 @@ func (c *collector) saveList(ctx context.Context, r resource) error {
 		return nil
 	}
 	text := l.table()
-	return cmp.Or(err, c.out.write(r.name+".txt", text), c.out.write(r.name+".yaml", l.documents), l.truncated)
+	file := path.Join(r.dir, r.name)
+	return cmp.Or(err, c.out.write(file+".txt", text), c.out.write(file+".yaml", l.documents), l.truncated)
 }
 
 func (c *collector) readPages(ctx context.Context, r resource, l *listing) error {

@@ -36,6 +36,11 @@ func (f *DiagnosticsFlags) AddLimits(command *cobra.Command, prefix string) {
 	command.Flags().Var(&f.maxSize, prefix+"max-size", "Size limit of the diagnostics")
 }
 
+// Limits returns those that the flags set.
+func (f DiagnosticsFlags) Limits() diagnostics.Limits {
+	return diagnostics.Limits{Timeout: f.timeout.Duration, MaxBytes: int64(f.maxSize)}
+}
+
 // sizeFlag is a positive number of bytes.
 type sizeFlag int64
 
@@ -65,8 +70,7 @@ func (s *Session) Collect(ctx context.Context, lease *v1alpha1.ClusterLease, f D
 	}
 	kubeconfig, stop := s.ForwardUntilStopped(ctx, lease, access.Kubeconfig)
 	defer stop()
-	limits := diagnostics.Limits{Timeout: f.timeout.Duration, MaxBytes: int64(f.maxSize)}
-	return diagnostics.Collect(ctx, kubeconfig, f.Dir, limits, diagnostics.WithNodeLogs(lease, s.inNodePod(lease)))
+	return diagnostics.Collect(ctx, kubeconfig, f.Dir, f.Limits(), diagnostics.WithNodeLogs(lease, s.inNodePod(lease)))
 }
 
 // inNodePod reaches a node of type pod whose kubelet is down. It needs permissions in the pool's namespace.

@@ -1,0 +1,145 @@
+package cli
+
+import (
+	"encoding/base64"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/cli-runtime/pkg/genericiooptions"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const (
+	ours      = "/apis/guestcluster.opdev.io/v1alpha1/namespaces/"
+	inPools   = "/api/v1/namespaces/clusters/"
+	forbidden = "forbidden"
+	// No pattern of pkg/redact recognizes this word.
+	credential = "open-sesame"
+)
+
+// brokenPool has a failed instance of type hcp, whose own Secrets are deleted. Its keys are paths.
+func brokenPool() map[string]string {
+	i := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: "clusters", Name: "p-0", UID: "i0"}}
+	step := func(name, secret, env string) string {
+		return fmt.Sprintf(`{"metadata":{"namespace":"clusters","name":%q},"status":{"containerStatuses":[{"name":"step"}]},
+			"spec":{"volumes":[{"secret":{"secretName":%q}}],"containers":[{"name":"step","env":[%s]}]}}`, name, secret, env)
+	}
+	secret := `{"data":{"key":"` + base64.StdEncoding.EncodeToString([]byte(credential)) + `"}}`
+	table := func(cell string) string {
+		return `{"columnDefinitions":[{"name":"Status"}],"rows":[{"cells":["` + cell + `"],"object":{}}]}`
+	}
+	const failed = `"conditions":[{"type":"Succeeded","status":"False"}]`
+	const system, tekton = "/api/v1/namespaces/guestcluster-system/", "/apis/tekton.dev/v1/namespaces/clusters/"
+	controlPlane := "/api/v1/namespaces/" + i.ControlPlaneNamespace()
+	return map[string]string{
+		"/version": `{"gitVersion":"v1.36.3"}`,
+		ours + "clusters/clusterpools/p": `{"kind":"ClusterPool","apiVersion":"guestcluster.opdev.io/v1alpha1",
+			"metadata":{"namespace":"clusters","name":"p","uid":"p"},
+			"spec":{"type":"hcp","template":{"setup":{"params":{"login":"` + credential + `"}}}}}`,
+		ours + "clusters/clusterinstances": `{"items":[{"metadata":{"namespace":"clusters","name":"p-0","uid":"i0"},
+			"spec":{"poolRef":{"uid":"p"}},"status":{"hyperShift":{},"run":{"name":"up"},"failure":{"logTail":"the kept end"}}}]}`,
+		tekton + "pipelineruns/up": `{"metadata":{"namespace":"clusters","name":"up","uid":"r0"},"status":{` + failed + `}}`,
+		tekton + "taskruns": `{"items":[{"metadata":{"namespace":"clusters","ownerReferences":[{"uid":"r0","controller":true}]},
+			"status":{` + failed + `,"podName":"shy","steps":[{"name":"step"}]}}]}`,
+		inPools + "pods": `{"items":[` + strings.Join([]string{
+			step("ours", i.IdentitySecretName(), ""), step("locked", "locked", ""), step("orphan", "deleted", ""),
+			step("shy", "pull-secret", `{"name":"GUESTCLUSTER_KEEP_LOG","value":"false"}`),
+		}, ",") + `]}`,
+		inPools + "secrets/pull-secret":          secret,
+		inPools + "secrets/locked":               forbidden,
+		inPools + "pods/ours/log":                "the first line\n" + strings.Repeat("more\n", 5000) + "login " + credential + "\n",
+		inPools + "pods/locked/log":              "private",
+		inPools + "pods/orphan/log":              "private",
+		inPools + "pods/shy/log":                 "private",
+		inPools + "configmaps/" + i.GatherName(): `{"data":{"nodepool.json":"no machine"}}`,
+		controlPlane + "/pods":                   table("CrashLoopBackOff"),
+		controlPlane + "/events":                 forbidden,
+		system + "pods":                          `{"items":[{"metadata":{"namespace":"guestcluster-system","name":"c"}}]}`,
+		system + "pods/c/log": `{"object":"clusters/p-0","msg":"of this pool"}
+{"object":"clusters/p-other-0","msg":"private"}
+{"object":"other-clusters/p","msg":"private"}
+`,
+	}
+}
+
+// diagnoseOn runs the command against a server with these responses, and returns the files and the error.
+func diagnoseOn(t *testing.T, responses map[string]string, arg string) (map[string]string, error) {
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch body := responses[r.URL.Path]; body {
+		case "":
+			http.NotFound(w, r)
+		case forbidden:
+			w.WriteHeader(http.StatusForbidden)
+		default:
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, body)
+		}
+	}))
+	defer server.Close()
+	dir := t.TempDir()
+	t.Setenv("KUBECONFIG", filepath.Join(dir, "none"))
+	command := NewCommand(genericiooptions.NewTestIOStreamsDiscard())
+	command.SetArgs([]string{"diagnostics", arg, "-n", "clusters", "--server", server.URL, "--dir", dir})
+	err := command.ExecuteContext(t.Context())
+	files := map[string]string{}
+	_ = fs.WalkDir(os.DirFS(dir), ".", func(name string, _ fs.DirEntry, _ error) error {
+		text, _ := os.ReadFile(filepath.Join(dir, name)) // a directory has no text
+		files[name] = string(text)
+		return nil
+	})
+	return files, err
+}
+
+func TestThePoolsReportHasTheEvidenceAndNoCredential(t *testing.T) {
+	files, err := diagnoseOn(t, brokenPool(), "pool/p")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for file, wanted := range map[string][]string{
+		"versions.txt":                         {"Plugin: ", "Kubernetes: v1.36.3"},
+		"check.txt":                            {"Guestcluster API"},
+		"describe.txt":                         {"ClusterInstance p-0"},
+		"pool.yaml":                            {"type: hcp"},
+		"controller/c.log":                     {"of this pool"},
+		"instances/p-0/logs/ours/step.log":     {"the first line", "login [redacted]"},
+		"instances/p-0/gathered/nodepool.json": {"no machine"},
+		"instances/p-0/control-plane/pods.txt": {"CrashLoopBackOff"},
+		"summary.txt": {
+			"locked: omitted: read Secret locked", "orphan: omitted: the values of Secret deleted",
+			"shy/step.log: omitted, because its step sets GUESTCLUSTER_KEEP_LOG=false", "events of namespace clusters-gc-p-0",
+		},
+	} {
+		for _, text := range wanted {
+			if !strings.Contains(files[file], text) {
+				t.Errorf("%s lacks %q:\n%.2000s", file, text, files[file])
+			}
+		}
+	}
+	for file, text := range files {
+		if strings.Contains(text, credential) || strings.Contains(text, "private") {
+			t.Errorf("%s has what it must not:\n%.2000s", file, text)
+		}
+	}
+}
+
+func TestALeaseInANamespaceCalledPoolKeepsItsMeaning(t *testing.T) {
+	responses := brokenPool()
+	responses[ours+"pool/clusterleases/p"] = `{"kind":"ClusterLease","apiVersion":"guestcluster.opdev.io/v1alpha1",
+		"metadata":{"namespace":"pool","name":"p"}}`
+	for arg, want := range map[string]string{
+		"pool/p": "lease pool/p has no cluster yet", "pool/typo": "pool clusters/typo not found", "p": "lease clusters/p not found",
+	} {
+		_, err := diagnoseOn(t, responses, arg)
+		if err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: got %v, want %q", arg, err, want)
+		}
+	}
+}

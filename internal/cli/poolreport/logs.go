@@ -1,0 +1,140 @@
+package poolreport
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+	"k8s.io/utils/ptr"
+
+	"opdev.io/guestcluster/internal/base/podlog"
+	"opdev.io/guestcluster/internal/cli/describe"
+	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/optin"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+const (
+	runLabel           = "tekton.dev/pipelineRun"
+	controllerSelector = "app.kubernetes.io/name=" + optin.Controller
+	maxLine            = 1 << 20
+)
+
+var errOptedOut = errors.New("omitted, because its step sets " + podlog.OptOut.Name + "=" + podlog.OptOut.Value)
+
+// instanceLogs saves the logs of all runs of an instance. Its own Secrets are deleted when it fails. Their generated
+// credentials are then void, and the copied ones are hidden by reading the Secrets that they came from.
+func (r *reporter) instanceLogs(ctx context.Context, dir string, i *v1alpha1.ClusterInstance) {
+	own := []string{i.IdentitySecretName(), i.KubeconfigSecretName(), i.ServingSecretName(), i.StateSecretName()}
+	selector := fmt.Sprintf("%s,%s=%s", runLabel, guestcluster.InstanceUIDLabel, i.UID)
+	r.stepLogs(ctx, dir, i.Namespace, selector, append(own, sourceSecrets(&i.Spec.Template)...))
+}
+
+// sourceSecrets names the Secrets from which the controller copies values into an instance's identity.
+func sourceSecrets(t *v1alpha1.ClusterTemplate) []string {
+	refs := []*v1alpha1.LocalReference{t.BundleSSHKeyRef, t.HCPWorkerSSHKeyRef}
+	if t.Pod != nil {
+		files := slices.Clone(ptr.Deref(t.Pod.Files, nil))
+		for _, node := range ptr.Deref(t.Pod.Nodes, nil) {
+			files = append(files, node.Files...)
+		}
+		for _, file := range files {
+			refs = append(refs, file.SecretRef)
+		}
+	}
+	names := []string{t.PullSecretName()}
+	for _, ref := range refs {
+		if ref != nil {
+			names = append(names, ref.Name)
+		}
+	}
+	return names
+}
+
+// otherRuns saves the logs of the runs that prepare the pool's bundle, or check and reset its hosts.
+func (r *reporter) otherRuns(ctx context.Context, parent *describe.Node) {
+	for _, n := range parent.Children {
+		if n.Kind == "PipelineRun" && parent.Kind != "ClusterInstance" {
+			r.stepLogs(ctx, "runs", n.Namespace, runLabel+"="+n.Name, nil)
+		}
+		r.otherRuns(ctx, n)
+	}
+}
+
+// stepLogs saves the logs of the selected pods. It hides the values of their Secrets, and of some that may be missing.
+func (r *reporter) stepLogs(ctx context.Context, dir, namespace, selector string, optional []string) {
+	pods, err := kubeapi.List[*corev1.Pod](ctx, r.api, kubeapi.Pods, namespace, selector)
+	r.Missing(path.Join(dir, "logs"), err)
+	for _, pod := range pods.Items {
+		podDir := path.Join(dir, "logs", pod.Name)
+		values, missing, err := podlog.Values(ctx, r.Core.Secrets(namespace), append(podlog.SecretsOf(pod), optional...))
+		missing = slices.DeleteFunc(missing, func(name string) bool { return slices.Contains(optional, name) })
+		if len(missing) > 0 {
+			err = fmt.Errorf("the values of Secret %s cannot be hidden, because it does not exist", missing[0])
+		}
+		if err != nil {
+			r.Missing(podDir, fmt.Errorf("omitted: %w", err))
+			continue
+		}
+		for _, status := range pod.Status.ContainerStatuses {
+			r.stepLog(ctx, path.Join(podDir, status.Name+".log"), pod, status, values)
+		}
+	}
+}
+
+func (r *reporter) stepLog(ctx context.Context, file string, pod *corev1.Pod, status corev1.ContainerStatus, secrets []string) {
+	if status.State.Waiting != nil {
+		return
+	}
+	if !podlog.AllowsKeeping(pod, status.Name) {
+		r.Missing(file, errOptedOut)
+		return
+	}
+	log, err := r.Core.Pods(pod.Namespace).GetLogs(pod.Name, &corev1.PodLogOptions{Container: status.Name}).Stream(ctx)
+	if err != nil {
+		r.Missing(file, err)
+		return
+	}
+	defer log.Close()
+	r.Log(file, log, secrets)
+}
+
+// controllerLog saves the lines of every replica that name the pool or one of its instances.
+func (r *reporter) controllerLog(ctx context.Context) {
+	pods, err := kubeapi.List[*corev1.Pod](ctx, r.api, kubeapi.Pods, guestcluster.SystemNamespace, controllerSelector)
+	r.Missing("controller", err)
+	for _, pod := range pods.Items {
+		r.poolLines(ctx, path.Join("controller", pod.Name+".log"), pod, false)
+		if slices.ContainsFunc(pod.Status.ContainerStatuses, func(s corev1.ContainerStatus) bool { return s.RestartCount > 0 }) {
+			r.poolLines(ctx, path.Join("controller", pod.Name+".previous.log"), pod, true)
+		}
+	}
+}
+
+func (r *reporter) poolLines(ctx context.Context, file string, pod *corev1.Pod, previous bool) {
+	options := &corev1.PodLogOptions{Container: "controller", Previous: previous}
+	log, err := r.Core.Pods(pod.Namespace).GetLogs(pod.Name, options).Stream(ctx)
+	if err != nil {
+		r.Missing(file, err)
+		return
+	}
+	defer log.Close()
+	namesPool := regexp.MustCompile(`[^\w-]` + regexp.QuoteMeta(r.pool.Namespace+"/"+r.pool.Name) + `(-\d+)?[^\w.-]`)
+	var kept strings.Builder
+	lines := bufio.NewScanner(log)
+	lines.Buffer(nil, maxLine)
+	for lines.Scan() {
+		if namesPool.Match(lines.Bytes()) {
+			kept.WriteString(lines.Text() + "\n")
+		}
+	}
+	r.Missing(file, lines.Err())
+	r.Log(file, strings.NewReader(kept.String()), nil)
+}
