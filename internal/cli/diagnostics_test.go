@@ -130,6 +130,23 @@ func TestThePoolsReportHasTheEvidenceAndNoCredential(t *testing.T) {
 	}
 }
 
+func TestALogIsOmittedIfADeletedSecretMayStillBeValid(t *testing.T) {
+	const instances = ours + "clusters/clusterinstances"
+	i := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: "clusters", Name: "p-0", UID: "i0"}}
+	for secret, spec := range map[string]string{
+		i.KubeconfigSecretName(): `"type":"custom"`,
+		"source":                 `"type":"crc","template":{"pullSecretRef":{"name":"source"}}`,
+	} {
+		responses := brokenPool()
+		responses[instances] = strings.Replace(responses[instances], `"spec":{`, `"spec":{`+spec+",", 1)
+		responses[inPools+"pods"] = strings.Replace(responses[inPools+"pods"], i.IdentitySecretName(), i.KubeconfigSecretName(), 1)
+		files, err := diagnoseOn(t, responses, "pool/p")
+		if err != nil || !strings.Contains(files["summary.txt"], "ours: omitted: the values of Secret "+secret) {
+			t.Errorf("%s: %v\n%s", spec, err, files["summary.txt"])
+		}
+	}
+}
+
 func TestALeaseInANamespaceCalledPoolKeepsItsMeaning(t *testing.T) {
 	responses := brokenPool()
 	responses[ours+"pool/clusterleases/p"] = `{"kind":"ClusterLease","apiVersion":"guestcluster.opdev.io/v1alpha1",

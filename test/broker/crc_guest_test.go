@@ -172,7 +172,10 @@ func TestLostMachines(t *testing.T) {
 		})
 		runInMemory(t, "spare, "+name, func(t *testing.T) {
 			w := runningCRC(t, nil)
-			w.pool(func(s *v1alpha1.ClusterPoolSpec) { crcPool(1)(s); s.Provisioning.RetryLimit = 3 })
+			w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+				crcPool(1)(s)
+				s.Provisioning.RetryLimit, s.Provisioning.KeepFailed = 3, twoHours
+			})
 			w.available(1)
 			i := w.slot(0)
 			w.remove(gvr, i.DerivedName())

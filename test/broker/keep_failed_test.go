@@ -8,6 +8,7 @@ import (
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
@@ -15,9 +16,11 @@ import (
 
 var failsAlways = byAttempt(map[string]broker.Act{"0": {Fail: true, ExitCode: 11}})
 
+var twoHours = &v1alpha1.Duration{Duration: metav1.Duration{Duration: 2 * time.Hour}}
+
 // keepFailed lets a pool keep a failed guest for two hours.
 func keepFailed(s *v1alpha1.ClusterPoolSpec) {
-	s.Provisioning = &v1alpha1.Provisioning{KeepFailed: &v1alpha1.Duration{Duration: metav1.Duration{Duration: 2 * time.Hour}}}
+	s.Provisioning = &v1alpha1.Provisioning{KeepFailed: twoHours}
 }
 
 func (w podWorld) keepingPool(maxSize int32) {
@@ -159,4 +162,24 @@ var keptStory = story[podWorld]{
 		return lacks + w.hasPermissions(ctx) +
 			conditionLacks(w.slot(0).Status.Conditions, v1alpha1.ConditionKept, v1alpha1.ReasonKeepFailed, nil)
 	},
+}
+
+func TestKeptGuestsYieldTogetherToALeaseThatNeedsTheHostsOfBoth(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, failsAlways)
+		w.inventory("192.0.2.1", "192.0.2.2")
+		for _, name := range []string{"a", "b"} {
+			keeping := &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: name}, Spec: broker.HostPool(1, 1)}
+			keeping.Spec.WarmSpares = 1
+			keepFailed(&keeping.Spec)
+			w.wrote(w.pools.Create(t.Context(), keeping, metav1.CreateOptions{}))
+			w.instanceCondition(name+"-0", v1alpha1.ConditionKept, v1alpha1.ReasonKeepFailed)
+			w.wrote(w.pools.Patch(t.Context(), name, types.MergePatchType, []byte(`{"spec":{"warmSpares":0}}`), metav1.PatchOptions{}))
+		}
+		w.tekton.Script(nil)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) { *s = broker.HostPool(1, 2) })
+		w.lease(job, nil)
+		time.Sleep(2 * time.Minute)
+		w.bound(job)
+	})
 }

@@ -96,7 +96,7 @@ func TestFailureOfAnOpenBreakerIsShownOnce(t *testing.T) {
 func TestAKeptGuestIsShownWithAWayIn(t *testing.T) {
 	for kind, want := range map[string]string{
 		"pod":  `kubectl exec -it -n clusters gc-p-0-\w+-node-0 -- bash`,
-		"crc":  `kubectl port-forward -n clusters .*=i0 -o name\) 2222:22`,
+		"crc":  `kubectl port-forward -n clusters .*=i0 --field-selector=status.phase=Running -o name\) 2222:22`,
 		"hcp":  `kubectl get secret -n clusters gc-p-0-\w+-admin-kubeconfig`,
 		"host": `use ssh`,
 	} {

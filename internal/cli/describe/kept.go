@@ -34,7 +34,8 @@ func waysIn(i *v1alpha1.ClusterInstance) []Detail {
 	}
 	switch i.Spec.Type {
 	case v1alpha1.TypeCRC:
-		launcher := fmt.Sprintf("$(kubectl get pod -n %s -l %s=%s -o name)", i.Namespace, guestcluster.EndpointLabel, i.UID)
+		launcher := fmt.Sprintf("$(kubectl get pod -n %s -l %s=%s --field-selector=status.phase=Running -o name)",
+			i.Namespace, guestcluster.EndpointLabel, i.UID)
 		return []Detail{
 			{"Console", fmt.Sprintf("virtctl console -n %s %s", i.Namespace, i.DerivedName())},
 			{"SSH key", save(i.IdentitySecretName(), guestcluster.SSHPrivateKeyKey, "guest.key")},

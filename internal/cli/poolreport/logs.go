@@ -29,17 +29,38 @@ const (
 
 var errOptedOut = errors.New("omitted, because its step sets " + podlog.OptOut.Name + "=" + podlog.OptOut.Value)
 
+// hiddenSecrets are the Secrets whose values a log must not show, besides those of its pod.
+type hiddenSecrets struct {
+	// required must exist.
+	required []string
+	// optional must exist only if the pod uses them.
+	optional []string
+	// void may be missing even then, because their credentials end with the guest.
+	void []string
+}
+
 // instanceLogs saves the logs of all runs of an instance. Its own Secrets are deleted when it fails. Their generated
 // credentials are then void, and the copied ones are hidden by reading the Secrets that they came from.
+// But a custom Pipeline may have stored credentials that outlive the cluster.
 func (r *reporter) instanceLogs(ctx context.Context, dir string, i *v1alpha1.ClusterInstance) {
-	own := []string{i.IdentitySecretName(), i.KubeconfigSecretName(), i.ServingSecretName(), i.StateSecretName()}
+	hidden := hiddenSecrets{
+		required: sourceSecrets(&i.Spec.Template),
+		optional: []string{i.Spec.Template.PullSecretName(), i.KubeconfigSecretName(), i.StateSecretName()},
+		void:     []string{i.IdentitySecretName(), i.ServingSecretName()},
+	}
+	if i.Spec.Type != v1alpha1.TypeCustom {
+		hidden.void = append(hidden.void, i.KubeconfigSecretName())
+	}
+	if i.Spec.Type == v1alpha1.TypeCRC || i.Spec.Type == v1alpha1.TypeHCP {
+		hidden.required = append(hidden.required, i.Spec.Template.PullSecretName())
+	}
 	selector := fmt.Sprintf("%s,%s=%s", runLabel, guestcluster.InstanceUIDLabel, i.UID)
-	r.stepLogs(ctx, dir, i.Namespace, selector, append(own, sourceSecrets(&i.Spec.Template)...))
+	r.stepLogs(ctx, dir, i.Namespace, selector, hidden)
 }
 
 // sourceSecrets names the Secrets from which the controller copies values into an instance's identity.
-func sourceSecrets(t *v1alpha1.ClusterTemplate) []string {
-	refs := []*v1alpha1.LocalReference{t.BundleSSHKeyRef, t.HCPWorkerSSHKeyRef}
+func sourceSecrets(t *v1alpha1.ClusterTemplate) (names []string) {
+	refs := []*v1alpha1.LocalReference{t.PullSecretRef, t.BundleSSHKeyRef, t.HCPWorkerSSHKeyRef}
 	if t.Pod != nil {
 		files := slices.Clone(ptr.Deref(t.Pod.Files, nil))
 		for _, node := range ptr.Deref(t.Pod.Nodes, nil) {
@@ -49,7 +70,6 @@ func sourceSecrets(t *v1alpha1.ClusterTemplate) []string {
 			refs = append(refs, file.SecretRef)
 		}
 	}
-	names := []string{t.PullSecretName()}
 	for _, ref := range refs {
 		if ref != nil {
 			names = append(names, ref.Name)
@@ -62,20 +82,23 @@ func sourceSecrets(t *v1alpha1.ClusterTemplate) []string {
 func (r *reporter) otherRuns(ctx context.Context, parent *describe.Node) {
 	for _, n := range parent.Children {
 		if n.Kind == "PipelineRun" && parent.Kind != "ClusterInstance" {
-			r.stepLogs(ctx, "runs", n.Namespace, runLabel+"="+n.Name, nil)
+			r.stepLogs(ctx, "runs", n.Namespace, runLabel+"="+n.Name, hiddenSecrets{})
 		}
 		r.otherRuns(ctx, n)
 	}
 }
 
-// stepLogs saves the logs of the selected pods. It hides the values of their Secrets, and of some that may be missing.
-func (r *reporter) stepLogs(ctx context.Context, dir, namespace, selector string, optional []string) {
+// stepLogs saves the logs of the selected pods. It omits those of a pod if it cannot hide what that may have printed.
+func (r *reporter) stepLogs(ctx context.Context, dir, namespace, selector string, hidden hiddenSecrets) {
 	pods, err := kubeapi.List[*corev1.Pod](ctx, r.api, kubeapi.Pods, namespace, selector)
 	r.Missing(path.Join(dir, "logs"), err)
 	for _, pod := range pods.Items {
 		podDir := path.Join(dir, "logs", pod.Name)
-		values, missing, err := podlog.Values(ctx, r.Core.Secrets(namespace), append(podlog.SecretsOf(pod), optional...))
-		missing = slices.DeleteFunc(missing, func(name string) bool { return slices.Contains(optional, name) })
+		required := append(podlog.SecretsOf(pod), hidden.required...)
+		values, missing, err := podlog.Values(ctx, r.Core.Secrets(namespace), slices.Concat(required, hidden.optional, hidden.void))
+		missing = slices.DeleteFunc(missing, func(name string) bool {
+			return !slices.Contains(required, name) || slices.Contains(hidden.void, name)
+		})
 		if len(missing) > 0 {
 			err = fmt.Errorf("the values of Secret %s cannot be hidden, because it does not exist", missing[0])
 		}

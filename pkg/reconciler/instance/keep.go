@@ -18,12 +18,15 @@ import (
 // maxKeptFailure leaves room in a condition's message for what is said about keeping the guest.
 const maxKeptFailure = 900
 
+// nothingToInspect are the failures of a guest that was deleted, or that works.
+var nothingToInspect = []v1alpha1.Reason{v1alpha1.ReasonGuestLost, v1alpha1.ReasonCredentialsChanged}
+
 // considerKeeping decides whether the guest of an instance that fails now is kept, and says so in the failure.
 // Both are stored in one write, so the pool never sees a kept instance as an ordinary failed one. The pool ends
 // the keeping by deleting the instance, also if two that failed at once were both marked.
 func (r *Reconciler) considerKeeping(i *v1alpha1.ClusterInstance, failure *v1alpha1.FailureStatus) {
 	hasGuest := i.Status.Run != nil && i.Status.Run.UID != "" && !i.IsFailed()
-	ownFault := hasGuest && !failure.Disrupted
+	ownFault := hasGuest && !failure.Disrupted && !slices.Contains(nothingToInspect, v1alpha1.Reason(failure.Reason))
 	keepable := !topology.Of(i.Spec.Type).Unkeepable && provider.IsSpare(i)
 	if !ownFault || !keepable {
 		return

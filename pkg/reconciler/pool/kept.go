@@ -18,14 +18,23 @@ const hostWait = 30 * time.Second
 // blocksLease reports whether a lease of any pool in the namespace waits for hosts that a kept instance has.
 func (r *Reconciler) blocksLease(kept *v1alpha1.ClusterInstance) bool {
 	pools, _ := r.pools.ClusterPools(kept.Namespace).List(labels.Everything()) // listing a cache does not fail
+	const withoutHosts = "none"
+	yielding := []types.UID{withoutHosts}
+	for _, pool := range pools {
+		instances, _ := index.InstancesInSlots(r.Instances, pool.Namespace+"/"+pool.Name) // the index exists
+		for _, i := range instances {
+			if i.IsKept() {
+				yielding = append(yielding, i.UID)
+			}
+		}
+	}
 	return slices.ContainsFunc(pools, func(pool *v1alpha1.ClusterPool) bool {
 		if !r.leaseAwaitsHosts(pool) {
 			return false
 		}
 		// Replaceable returns every instance if unused hosts are enough, and otherwise those that have the missing ones.
-		const withoutHosts = "none"
-		needed := r.providers()[pool.Spec.Type].Replaceable(pool, []types.UID{kept.UID, withoutHosts})
-		return slices.Equal(needed, []types.UID{kept.UID})
+		needed := r.providers()[pool.Spec.Type].Replaceable(pool, yielding)
+		return slices.Contains(needed, kept.UID) && !slices.Contains(needed, withoutHosts)
 	})
 }
 

@@ -101,10 +101,21 @@ func TestWhatEndsTheWait(t *testing.T) {
 			[]frame{says(`ReconciliationSucceeded=False X: no matches for kind "Infrastructure"`), later(5 * time.Minute)},
 			step.ExitInfra, "see the log of Deployment operator in namespace hypershift",
 		},
+		"an early error in a namespace whose name has the word release": {
+			[]frame{says(`ReconciliationSucceeded=False X: namespace "release-ci" is forbidden`), later(5 * time.Minute)},
+			step.ExitInfra, "see the log of Deployment operator in namespace hypershift",
+		},
+		"a slow registry that fails otherwise once": {
+			[]frame{
+				says("ValidReleaseImage=False X: context deadline exceeded"), later(3 * time.Minute),
+				says("ValidReleaseImage=False X: unexpected EOF"), later(7 * time.Minute),
+			},
+			step.ExitUser, "(waited 10 min;",
+		},
 		"catalogs that do not start": {
 			[]frame{says("Available=False X: Waiting for components to be available: redhat-operators-catalog"), later(30 * time.Minute)},
 			step.ExitUser, "pull is slow, or the site cannot pull from registry.redhat.io: then set template.hcp.catalogs to None " +
-				"(waited 30 min; a longer provisioning.timeout waits longer)",
+				"(waited 30 min; each added hour of provisioning.timeout waits longer)",
 		},
 		"a load balancer in the guest's own network": {[]frame{{Cluster: "status: {controlPlaneEndpoint: {host: 172.31.9.9, port: 6443}}"}, available},
 			step.ExitUser, "template.hcp.serviceCIDR 172.31.0.0/16 overlaps 172.31.9.9/32, the address of the API's load balancer"},

@@ -33,8 +33,8 @@ func TestAPhaseThatRunsOutOfTimeNamesTheSetting(t *testing.T) {
 		timeout, after time.Duration
 		text           string
 	}{
-		"wait for SSH":           {time.Hour, 10 * time.Minute, "slow or stuck: " + hintSSH + " (waited 10 min; a longer provisioning.timeout"},
-		"set the pull secret":    {3 * time.Hour, time.Hour, "(waited 60 min; a longer provisioning.timeout"},
+		"wait for SSH":           {time.Hour, 10 * time.Minute, "slow or stuck: " + hintSSH + " (waited 10 min; each added hour of provisioning.timeout"},
+		"set the pull secret":    {3 * time.Hour, time.Hour, "(waited 60 min; each added hour of provisioning.timeout"},
 		"wait for the operators": {time.Hour, time.Hour, "only slow, raise provisioning.timeout"},
 	} {
 		synctest.Test(t, func(t *testing.T) {

@@ -85,7 +85,7 @@ func (g *Gatherer) Run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	data := g.collect(ctx, parts)
+	data := g.collect(ctx, parts, store)
 	// A run that was cancelled in the middle keeps what there is.
 	saving, cancel := context.WithTimeout(context.WithoutCancel(ctx), writeTimeout)
 	defer cancel()
@@ -96,13 +96,17 @@ func (g *Gatherer) Run(ctx context.Context) error {
 	return step.WriteResults(step.Result{Path: g.ConfigMapPath, Value: g.ConfigMap})
 }
 
-// collect runs the parts one after the other until the time is up.
-func (g *Gatherer) collect(ctx context.Context, parts []part) map[string]string {
+// collect runs the parts one after the other until the time is up. It saves what it has before each further one,
+// because some versions of Tekton end a run at its timeout for tasks, and the step then loses its permissions.
+func (g *Gatherer) collect(ctx context.Context, parts []part, store *store) map[string]string {
 	ctx, cancel := context.WithTimeout(ctx, max(g.Timeout-writeTimeout, g.Timeout/2))
 	defer cancel()
 	data, left := map[string]string{}, maxTotal
 	for _, p := range parts {
 		timed, cancel := context.WithTimeout(ctx, g.Part)
+		if len(data) > 0 {
+			_ = store.save(timed, data) // the last write reports a lasting error
+		}
 		text, err := p.read(timed)
 		cancel()
 		if err != nil {

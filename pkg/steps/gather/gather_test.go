@@ -135,6 +135,17 @@ func TestAGuestThatIsSilentLeavesTheVM(t *testing.T) {
 	}
 }
 
+func TestWhatWasGatheredIsSavedBeforeTheGuestIsAsked(t *testing.T) {
+	b := newBench(t)
+	var early corev1.ConfigMap
+	b.step.Dial = func(context.Context, string, string) (net.Conn, error) {
+		b.api.Get(mapPath, &early)
+		return nil, errors.New("no route")
+	}
+	b.gathered()
+	b.holds(early.Data, "datavolume.json", "Succeeded")
+}
+
 func TestNothingAtAllIsWrittenDownToo(t *testing.T) {
 	b := newBench(t)
 	for _, path := range []string{"kubevirt.io/v1/namespaces/clusters/virtualmachines", "kubevirt.io/v1/namespaces/clusters/virtualmachineinstances", "cdi.kubevirt.io/v1beta1/namespaces/clusters/datavolumes"} {

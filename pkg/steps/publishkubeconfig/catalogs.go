@@ -69,13 +69,13 @@ func (p *Publisher) waitForCatalogs(ctx context.Context, id *identity) (warning 
 	if err == nil {
 		return "", nil
 	}
-	field := "template.crc.catalogs"
+	cure := "disable it (type crc: set template.crc.catalogs to None)" // a custom Pipeline may use this step too
 	if p.HostedCluster != "" {
-		field = "template.hcp.catalogs"
+		cure = "set template.hcp.catalogs to None"
 	}
 	warning = fmt.Sprintf("OLM resolves no Subscription while a catalog is not ready, and when provisioning ended, %s; "+
-		"for a slow pull, raise %s; if the cluster cannot pull it, set %s to None",
-		printable.Brief(problem.Error(), maxCatalogProblems), limit.TimeoutSetting, field)
+		"for a slow pull, %s waits longer; if the cluster cannot pull it, %s",
+		printable.Brief(problem.Error(), maxCatalogProblems), limit.MoreTime, cure)
 	fmt.Fprintln(p.Progress, "warning: "+warning)
 	return warning, nil
 }

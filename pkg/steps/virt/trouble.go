@@ -34,17 +34,20 @@ type Patience struct {
 
 	kind  string
 	since time.Time
+	// timedOut is set once a text of this kind has reported a timeout.
+	timedOut bool
 }
 
 // Bear returns an error when the trouble has lasted longer than its grace.
 // Trouble that went away, or became another, starts its grace anew.
 func (p *Patience) Bear(t Trouble) error {
 	if t.Kind != p.kind {
-		p.kind, p.since = t.Kind, p.Now()
+		p.kind, p.since, p.timedOut = t.Kind, p.Now(), false
 	}
+	p.timedOut = p.timedOut || limit.TimedOut(t.Text)
 	grace, setting := t.Grace, t.Setting
 	if setting == "" {
-		grace, setting = limit.ForFault(t.Grace, t.Text, p.Timeout), limit.TimeoutSetting
+		grace, setting = limit.ForFault(t.Grace, p.timedOut, p.Timeout), limit.TimeoutSetting
 	}
 	if t.Kind == "" || p.Now().Sub(p.since) < grace {
 		return nil

@@ -29,9 +29,12 @@ func Scale(limit, timeout time.Duration) time.Duration {
 	return time.Duration(float64(limit) * timeout.Hours())
 }
 
-// ForFault is Scale for a fault with a message. A request that timed out is no proof of a fault, so it gets longer.
-func ForFault(limit time.Duration, message string, timeout time.Duration) time.Duration {
-	if limit > 0 && timedOut.MatchString(message) {
+// TimedOut reports whether a message is about a request that may only have been slow.
+func TimedOut(message string) bool { return timedOut.MatchString(message) }
+
+// ForFault is Scale for a fault. If one of its messages has TimedOut, that is no proof of a fault, so it gets longer.
+func ForFault(limit time.Duration, hasTimedOut bool, timeout time.Duration) time.Duration {
+	if limit > 0 && hasTimedOut {
 		limit = max(limit, Upstream)
 	}
 	return Scale(limit, timeout)
@@ -50,13 +53,19 @@ func (e *Error) Unwrap() error { return e.Err }
 // TimeoutSetting is the field of a pool that lengthens every limit of Scale.
 const TimeoutSetting = "provisioning.timeout"
 
+// MoreTime is the least change that always lengthens a limit of Scale, however late in its run a step starts.
+const MoreTime = "each added hour of " + TimeoutSetting
+
 // Reached adds to an error how long the step has waited, and which setting lengthens that.
 func Reached(err error, waited time.Duration, setting string) error {
 	if waited == 0 {
 		return err
 	}
-	minutes := math.Ceil(waited.Minutes())
-	return &Error{err, fmt.Sprintf(" (waited %.0f min; a longer %s waits longer)", minutes, setting)}
+	more := "a longer " + setting
+	if setting == TimeoutSetting {
+		more = MoreTime
+	}
+	return &Error{err, fmt.Sprintf(" (waited %.0f min; %s waits longer)", math.Ceil(waited.Minutes()), more)}
 }
 
 // AtDeadline adds the setting to the error of a step whose deadline has passed.

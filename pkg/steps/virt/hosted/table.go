@@ -22,7 +22,7 @@ const (
 	// unauthorized matches a registry's refusal of a login.
 	unauthorized = `(?i:unauthorized|authentication required|invalid username/password)`
 	// aboutRelease matches the errors of HyperShift's operator while it reads a release.
-	aboutRelease = `(?i:controlPlaneOperatorImage|release)`
+	aboutRelease = `(?i:controlPlaneOperatorImage|release (image|metadata|payload))`
 
 	adviceRelease = "set template.releaseImage to a release that the HyperShift operator supports " +
 		"and the pull secret can pull"
