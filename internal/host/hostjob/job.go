@@ -16,7 +16,7 @@ const (
 	ProvisionKey = "host-job.json"
 	// ReportKey holds a Report as JSON, in a host's state ConfigMap.
 	ReportKey = "report"
-	// BaselineKey holds the baseline in a host's state ConfigMap. Only steps read it.
+	// BaselineKey holds the baseline in a host's state ConfigMap. The controller reads only its AbsentDirectories.
 	BaselineKey = "baseline"
 	// RebootKey holds, in a host's state ConfigMap, the last reset that rebooted the host. Only steps read it.
 	RebootKey = "reboot"
@@ -126,6 +126,8 @@ type Reset struct {
 	Policy v1alpha1.HostResetPolicy `json:"policy,omitzero"`
 	// AcceptedDifferences lets verification pass with exactly the differences of this ID.
 	AcceptedDifferences string `json:"acceptedDifferences,omitempty"`
+	// LeaveEtcd makes the reset remove the host's etcd member from its cluster before it stops that member.
+	LeaveEtcd bool `json:"leaveEtcd,omitempty"`
 }
 
 // Provision is the job of the step provision-host.

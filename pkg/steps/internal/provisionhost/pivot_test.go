@@ -19,6 +19,7 @@ import (
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/fakeapi"
+	"opdev.io/guestcluster/pkg/steps/internal/etcd"
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
 	"opdev.io/guestcluster/pkg/steps/internal/sshhost"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -27,7 +28,7 @@ import (
 // lab simulates the bootstrap host h1 and the control planes h2 to h4. Host hN has the etcd member N.
 type lab struct {
 	mu    sync.Mutex
-	state etcdReply
+	state etcd.Reply
 	// changes lists each change once, in order.
 	changes []string
 	// after can replace the result of a command that has taken effect.
@@ -40,7 +41,7 @@ type labShell struct {
 }
 
 func newLab(t *testing.T, p *provisioner) *lab {
-	l := &lab{state: etcdReply{Leader: 1}, after: func(uint64, string) error { return nil }}
+	l := &lab{state: etcd.Reply{Leader: 1}, after: func(uint64, string) error { return nil }}
 	p.job.Template = v1alpha1.HostTemplate{
 		ControlPlane: &v1alpha1.HostGroup{Replicas: new(int32(3))}, ControlPlaneEndpoint: "api.example.com:443",
 		Bootstrap: &v1alpha1.HostBootstrap{Mode: v1alpha1.HostBootstrapTemporary},
@@ -51,7 +52,7 @@ func newLab(t *testing.T, p *provisioner) *lab {
 	}
 	for i := range 4 {
 		id, address := uint64(i+1), fmt.Sprint("192.0.2.", i+1)
-		l.state.Members = append(l.state.Members, etcdMember{ID: id, PeerURLs: []string{"https://" + address + ":2380"}})
+		l.state.Members = append(l.state.Members, etcd.Member{ID: id, PeerURLs: []string{"https://" + address + ":2380"}})
 		p.nodes = append(p.nodes, &node{Target: hostjob.Target{Name: fmt.Sprint("h", id)}, index: i, role: p.roleAt(i),
 			shell: labShell{l, id}, facts: &sshhost.Facts{Prefix: netip.MustParsePrefix(address + "/24")}})
 	}
@@ -85,7 +86,7 @@ func (s labShell) Run(ctx context.Context, c sshconn.Command) (out string, err e
 	switch {
 	case ctx.Err() != nil:
 		return "", ctx.Err()
-	case c.Script == etcdScript:
+	case c.Name == "call etcd":
 		out = s.etcd(c.Vars["method"], c.Vars["request"])
 	case strings.HasPrefix(c.Name, "stop "):
 		s.record(fmt.Sprintf("%s on %d", c.Name, s.id))
@@ -102,7 +103,7 @@ func (s labShell) etcd(method, body string) string {
 	case err != nil:
 		return err.Error()
 	case method == "cluster/member/remove":
-		s.state.Members = slices.DeleteFunc(s.state.Members, func(m etcdMember) bool { return m.ID == request.ID })
+		s.state.Members = slices.DeleteFunc(s.state.Members, func(m etcd.Member) bool { return m.ID == request.ID })
 		s.record(fmt.Sprint("remove ", request.ID))
 	case method == "maintenance/transfer-leadership":
 		if s.state.Leader != s.id {

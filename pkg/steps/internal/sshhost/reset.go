@@ -112,6 +112,12 @@ func (r *reset) observe(ctx context.Context, command sshconn.Command) (sections,
 
 // restore cleans the host, and once more after a reboot if that is due.
 func (r *reset) restore(ctx context.Context, before *baseline) error {
+	if r.job.LeaveEtcd {
+		err := r.cleaner(before).leaveEtcd(ctx)
+		if err != nil {
+			return err
+		}
+	}
 	err := r.clean(ctx, before)
 	if ctx.Err() != nil || r.rebooted || r.accepted || !wantsReboot(r.job.Policy.Reboot, err) {
 		return err

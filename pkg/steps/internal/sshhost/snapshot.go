@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+
+	"opdev.io/guestcluster/internal/host/hostjob"
 )
 
 // kind is a class of things that verification compares. It is part of stored baselines.
@@ -40,7 +42,7 @@ const (
 	kindOtherRoute kind = "other route"
 	kindIPsec      kind = "IPsec policy"
 	kindFileOwner  kind = "file owner"
-	kindAbsent     kind = "absent directory"
+	kindAbsent     kind = hostjob.AbsentKind
 	// kindListenerUnit is the unit file of the service whose main process holds a listener.
 	kindListenerUnit kind = "listener unit"
 )
