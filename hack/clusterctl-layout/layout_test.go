@@ -1,12 +1,17 @@
 package main
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	corev1 "k8s.io/api/core/v1"
+	"sigs.k8s.io/yaml"
 )
 
 const (
@@ -76,4 +81,29 @@ func read(t *testing.T, path ...string) string {
 		t.Fatal(err)
 	}
 	return string(text)
+}
+
+func TestTheFlavorKubeVIPHasItsPodAndAHealthCheck(t *testing.T) {
+	flavor, err := layout{source: source}.kubeVIPFlavor(read(t, source, "cluster-template.yaml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var kinds []string
+	var pod corev1.Pod
+	for document := range strings.SplitSeq(regexp.MustCompile(`\$\{[^}]*\}`).ReplaceAllString(flavor, "x"), "\n---\n") {
+		var object struct {
+			Kind string
+			Spec struct {
+				KubeadmConfigSpec struct{ Files []struct{ Content string } }
+			}
+		}
+		err = errors.Join(err, yaml.Unmarshal([]byte(document), &object))
+		kinds = append(kinds, object.Kind)
+		for _, file := range object.Spec.KubeadmConfigSpec.Files {
+			err = errors.Join(err, yaml.UnmarshalStrict([]byte(file.Content), &pod))
+		}
+	}
+	if err != nil || pod.Name != "kube-vip" || !slices.Contains(kinds, "MachineHealthCheck") {
+		t.Errorf("the flavor has %v and the pod %q: %v", kinds, pod.Name, err)
+	}
 }

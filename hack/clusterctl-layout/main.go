@@ -10,16 +10,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"k8s.io/apimachinery/pkg/util/version"
 	"sigs.k8s.io/yaml"
 )
-
-// endpointFlavor derives a second template, because clusterctl's variables cannot omit a field.
-var endpointFlavor = strings.NewReplacer("# The endpoint is a Route. Without Routes, add exposure: {type: NodePort} or LoadBalancer.", `controlPlaneEndpoint:
-    host: "${CONTROL_PLANE_ENDPOINT_HOST}"
-    port: ${CONTROL_PLANE_ENDPOINT_PORT:=6443}`)
 
 type layout struct{ source, out, version string }
 
@@ -52,9 +46,14 @@ func (l layout) write(manifests io.Reader) error {
 	if err != nil {
 		return err
 	}
+	kubeVIP, err := l.kubeVIPFlavor(string(template))
+	if err != nil {
+		return err
+	}
 	// kubectl applies crc-components.yaml as it is. For a mirror, clusterctl generate yaml renders this.
 	bundlesTemplate, _ := withVariable(escaper.Replace(bundles))
 	return errors.Join(
+		os.WriteFile(filepath.Join(l.dir(), "cluster-template-kube-vip.yaml"), []byte(kubeVIP), 0o644),
 		os.WriteFile(filepath.Join(l.dir(), "cluster-template-endpoint.yaml"), []byte(endpointFlavor.Replace(string(template))), 0o644),
 		os.WriteFile(filepath.Join(l.dir(), "infrastructure-components.yaml"), []byte(components), 0o644),
 		os.WriteFile(filepath.Join(l.dir(), "crc-template.yaml"), []byte(bundlesTemplate), 0o644),
