@@ -246,8 +246,9 @@ spec:
                     description: CRC holds the settings of the guest (crc).
                     properties:
                       catalogs:
-                        description: Catalogs is None to disable the default operator
-                          catalogs; default Guest, where provisioning waits for them.
+                        description: |-
+                          Catalogs is None to disable the default operator catalogs; default Guest, where provisioning waits for them.
+                          Management is not allowed.
                         enum:
                         - Management
                         - Guest

@@ -399,7 +399,7 @@ spec:
                 x-kubernetes-list-type: map
               lastCheck:
                 description: LastCheck is the result of the last check, or of a reset
-                  that passed or found another claim.
+                  that passed, found another claim or could not reach the host.
                 properties:
                   failures:
                     description: Failures counts consecutive failed checks, for the
@@ -476,6 +476,37 @@ spec:
                 - id
                 - inputs
                 - time
+                type: object
+              lastMachine:
+                description: LastMachine describes the last SSHMachine that released
+                  the host.
+                properties:
+                  failedBootstraps:
+                    description: FailedBootstraps counts the consecutive machines
+                      that got no Node on this host. Hosts with fewer are allocated
+                      first.
+                    format: int32
+                    type: integer
+                  leaveEtcd:
+                    description: LeaveEtcd is true if the machine may have an etcd
+                      member that Cluster API does not know. The reset removes it
+                      first.
+                    type: boolean
+                  owner:
+                    description: Owner is the control plane or MachineDeployment whose
+                      next machine gets the host first, for three minutes after ResetTime.
+                    maxLength: 128
+                    type: string
+                  resetTime:
+                    description: ResetTime is when the reset after this machine passed.
+                    format: date-time
+                    type: string
+                  uid:
+                    description: UID of the SSHMachine.
+                    maxLength: 64
+                    type: string
+                required:
+                - uid
                 type: object
               nodeInfo:
                 description: NodeInfo holds the facts that were last read from the

@@ -172,7 +172,8 @@ spec:
             description: SSHClusterStatus is the observed cluster infrastructure.
             properties:
               conditions:
-                description: Conditions are Ready and Paused.
+                description: Conditions are Ready and Paused, and the warnings ExposureValid
+                  and EndpointIndependent.
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

@@ -150,8 +150,9 @@ spec:
                         - name
                         type: object
                       providerID:
-                        description: ProviderID is that of the Node, by default guestcluster://
-                          and the machine-id as a UUID. The controller sets it.
+                        description: |-
+                          ProviderID is that of the Node, by default guestcluster:// and the machine-id as a UUID. The controller sets it,
+                          for a control plane also if its bootstrap has not succeeded.
                         maxLength: 512
                         minLength: 1
                         type: string

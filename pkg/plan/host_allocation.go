@@ -62,9 +62,18 @@ func (d HostDemand) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1
 	}
 	// Hosts take turns, so one that passes checks but fails provisioning does not fail every instance.
 	slices.SortFunc(free, func(a, b *v1alpha1.Host) int {
-		return cmp.Or(hostReady(a).LastTransitionTime.Compare(hostReady(b).LastTransitionTime.Time), byHostName(a, b))
+		return cmp.Or(
+			cmp.Compare(lastMachine(a).FailedBootstraps, lastMachine(b).FailedBootstraps),
+			hostReady(a).LastTransitionTime.Compare(hostReady(b).LastTransitionTime.Time), byHostName(a, b),
+		)
 	})
-	supply := newHostSupply(free)
+	byOwner := map[string][]*v1alpha1.Host{}
+	for _, h := range free {
+		owner := awaitedOwner(h, now)
+		byOwner[owner] = append(byOwner[owner], h)
+	}
+	supply := newHostSupply(byOwner[""])
+	delete(byOwner, "")
 
 	var next HostAllocation
 	var waiting []*hostRequest
@@ -84,7 +93,9 @@ func (d HostDemand) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1
 		slices.SortFunc(next.RollBack, byHostName)
 		return next
 	}
+	d.preferControlPlanes(waiting, hosts, machines)
 	d.sortRequests(waiting, instances)
+	waiting = next.reuse(waiting, byOwner)
 	for len(waiting) > 0 && waiting[0].inOrder {
 		served := next.reserve(waiting[0], waiting[0].needs, supply)
 		if !served {
@@ -95,12 +106,15 @@ func (d HostDemand) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1
 	starved, kept := starvedRequest(waiting, supply.remaining(), hosts, newHostReleases(instances, d.Bound, machines, now))
 	if starved != nil && !next.reserve(starved, starved.needs, supply) {
 		supply.withhold(kept)
-		next.Withheld = withheldMessage(kept, starved.consumer)
+		next.Withheld = cmp.Or(next.Withheld, withheldMessage(kept, starved.consumer))
 	}
 	for _, r := range waiting {
 		if r != starved {
 			next.reserve(r, r.needs, supply)
 		}
+	}
+	if len(byOwner) > 0 {
+		next.Withheld = cmp.Or(next.Withheld, reuseMessage(next.unserved(waiting), free, byOwner))
 	}
 	return next
 }
@@ -122,11 +136,27 @@ func (a *HostAllocation) complete(r *hostRequest, assigned []*v1alpha1.Host, sup
 }
 
 func (a *HostAllocation) reserve(r *hostRequest, needs []hostNeed, supply *hostSupply) bool {
-	found := supply.take(needs)
+	var found []HostReservation
+	if len(r.leaves) == 0 {
+		found = supply.take(needs)
+	} else {
+		found = supply.takeLeaving(needs, r.leaves)
+		if found == nil && slices.ContainsFunc(supply.remaining(), r.matches) {
+			a.Withheld = "Available hosts are withheld for the failure domains of the control plane of Cluster " + r.cluster
+		}
+	}
 	if found != nil {
 		a.Grants = append(a.Grants, HostGrant{Consumer: r.consumer, Reserve: found})
 	}
 	return found != nil
+}
+
+func (a *HostAllocation) unserved(requests []*hostRequest) []*hostRequest {
+	served := map[types.UID]bool{}
+	for _, g := range a.Grants {
+		served[g.Consumer.UID] = true
+	}
+	return slices.DeleteFunc(slices.Clone(requests), func(r *hostRequest) bool { return served[r.consumer.UID] })
 }
 
 func unclaimedHosts(hosts []*v1alpha1.Host) []*v1alpha1.Host {

@@ -19,11 +19,12 @@ type hostWorld struct {
 	hosts     []*v1alpha1.Host
 	instances []*v1alpha1.ClusterInstance
 	machines  []*infrav1.SSHMachine
+	demand    HostDemand
 }
 
 func newHostWorld(hosts int, instances ...*v1alpha1.ClusterInstance) *hostWorld {
 	v := testInventory(hosts)
-	return &hostWorld{v, availableHosts(v), instances, nil}
+	return &hostWorld{inventory: v, hosts: availableHosts(v), instances: instances}
 }
 
 // step plans from a snapshot and applies up to budget writes as compare-and-swap. It returns how many were planned.
@@ -38,7 +39,7 @@ func (w *hostWorld) step(snapshot []*v1alpha1.Host, budget int) (planned int) {
 		change(w.hosts[n])
 		return true
 	}
-	next := AllocateHosts(w.inventory, snapshot, w.instances, hostNow, w.machines...)
+	next := w.demand.AllocateHosts(w.inventory, snapshot, w.instances, hostNow, w.machines...)
 	for _, h := range next.RollBack {
 		write(h, func(h *v1alpha1.Host) { h.Spec.ConsumerRef = nil })
 	}

@@ -168,6 +168,9 @@ func (f HostFacts) EndReset(report *hostjob.Report, cause string, timedOut bool,
 	switch reset := h.Spec.Reset; {
 	case report != nil && report.Problem == nil:
 		h = f.Record(*report, now)
+		if h.Spec.Claim != nil && lastMachine(h).UID == h.Spec.Claim.ConsumerUID {
+			lastMachine(h).ResetTime = new(metav1.NewTime(now))
+		}
 		h.Spec.Claim, h.Spec.Reset = nil, nil
 		if want := h.Spec.NodeAddress; want != "" && report.NodeInfo != nil && report.NodeInfo.InternalIP != want {
 			h.Status.LastCheck = nil // the entry changed during the reset, or the host lacks the address; a check tells which
@@ -176,6 +179,14 @@ func (f HostFacts) EndReset(report *hostjob.Report, cause string, timedOut bool,
 		h = f.postponeReset(report.Problem, now)
 	case metAnotherClaim(reset, reset.Failure) && (report == nil || report.Problem.Reason == v1alpha1.ReasonHostUnreachable):
 		h = f.postponeReset(reset.Failure, now) // its other user may be rebooting it
+	case report == nil && f.awaitsConnection():
+		h = f.postponeReset(reset.Failure, now)
+	case report != nil && wasUnreachable(reset, report.Problem):
+		if report.NodeInfo == nil {
+			return f.postponeReset(report.Problem, now)
+		}
+		h = f.Record(hostjob.Report{ID: disconnectedID(reset), Problem: report.Problem}, now)
+		h.Spec.Reset.Failure = bounded(report.Problem)
 	case report != nil:
 		reset.Failure = bounded(report.Problem)
 	case timedOut || reset.Attempt+1 >= maxResetAttempts:

@@ -8,14 +8,17 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// HostDemand is what leases mean for the allocation of an inventory's hosts.
+// HostDemand is what leases and Clusters mean for the allocation of an inventory's hosts.
 type HostDemand struct {
 	Bound BindTimes
 	// Waiting has, by the name of the pool, the leases that wait for a cluster on these hosts.
 	Waiting map[string][]WaitingLease
+	// Clusters are those of Cluster API in the inventory's namespace.
+	Clusters []*clusterapi.Cluster
 }
 
 // sortRequests puts the requests that have no hosts into the order in which they get them.

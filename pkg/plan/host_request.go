@@ -27,6 +27,10 @@ type hostRequest struct {
 	lease WaitingLease
 	// inOrder is set if the order of the queue alone has decided its place.
 	inOrder bool
+	// cluster and owner are those of an SSHMachine.
+	cluster, owner string
+	// leaves are the hosts that a worker must leave to the control planes of its Cluster.
+	leaves []hostNeed
 }
 
 // hostNeed is a number of hosts for one role.

@@ -43,14 +43,22 @@ func (f HostFacts) explain(p *v1alpha1.HostProblem) string {
 	if claimant := f.claimant(p.Claim); claimant != "" {
 		return "the claim on the machine belongs to " + claimant + ": wait for its release, or remove the entry from the inventory"
 	}
+	if f.awaitsConnection() {
+		return p.Message + ". The reset is repeated until the host answers. To try now: " + recoverCommand(f.Host)
+	}
 	return f.withRemedy(p)
 }
 
-// NextReset says how long it is until a reset that found another claim is repeated, zero or less
+// NextReset says how long it is until a reset that found another claim or never connected is repeated, zero or less
 // if it is due. It returns false for any other Host. A forced reset is never repeated unattended.
 func (f HostFacts) NextReset(now time.Time) (time.Duration, bool) {
 	h := f.Host
-	if h.Spec.Reset == nil || !metAnotherClaim(h.Spec.Reset, h.Spec.Reset.Failure) || f.State().Reason != v1alpha1.ReasonHostOccupied || f.Inventory == nil || f.paused() {
+	reset := h.Spec.Reset
+	if reset == nil || f.Inventory == nil {
+		return 0, false
+	}
+	repeated := metAnotherClaim(reset, reset.Failure) || f.awaitsConnection()
+	if !repeated || f.State().Reason != reset.Failure.Reason || f.paused() {
 		return 0, false
 	}
 	check := cmp.Or(h.Status.LastCheck, &v1alpha1.HostCheck{})
@@ -59,6 +67,24 @@ func (f HostFacts) NextReset(now time.Time) (time.Duration, bool) {
 
 func metAnotherClaim(reset *v1alpha1.HostReset, p *v1alpha1.HostProblem) bool {
 	return reset.Mode == v1alpha1.HostResetNormal && p != nil && p.Reason == v1alpha1.ReasonHostOccupied && p.Claim != nil
+}
+
+// wasUnreachable reports whether the reset that a release requests has failed to reach the host.
+func wasUnreachable(reset *v1alpha1.HostReset, p *v1alpha1.HostProblem) bool {
+	ordinary := reset.Mode == v1alpha1.HostResetNormal && reset.AcceptedDifferences == ""
+	return ordinary && p != nil && p.Reason == v1alpha1.ReasonHostUnreachable
+}
+
+// awaitsConnection is false for a reset that lost its connection, because it may have caused that.
+func (f HostFacts) awaitsConnection() bool {
+	reset, check := f.Host.Spec.Reset, cmp.Or(f.Host.Status.LastCheck, &v1alpha1.HostCheck{})
+	return reset != nil && wasUnreachable(reset, reset.Failure) && check.ID != disconnectedID(reset)
+}
+
+// disconnectedID is the ID of the last check after a reset has lost its connection. If that record is missing,
+// the reset counts as due, and its finished run is read again.
+func disconnectedID(reset *v1alpha1.HostReset) string {
+	return fmt.Sprint("disconnected-", reset.Generation)
 }
 
 // postponeReset keeps the host's own claim, because only a verified reset may remove it (invariant 15).

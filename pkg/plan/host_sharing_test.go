@@ -112,3 +112,38 @@ func TestAResetThatFindsAnotherClaimIsRepeated(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyANormalResetThatNeverConnectedIsRepeated(t *testing.T) {
+	ends := func(report *hostjob.Report) hostChange {
+		return func(f *HostFacts) { f.Host = f.EndReset(report, "", false, hostNow) }
+	}
+	problem := func(reason v1alpha1.Reason) *v1alpha1.HostProblem { return &v1alpha1.HostProblem{Reason: reason} }
+	down := ends(&hostjob.Report{Problem: problem(v1alpha1.ReasonHostUnreachable)})
+	cut := ends(&hostjob.Report{Problem: problem(v1alpha1.ReasonHostUnreachable), NodeInfo: &v1alpha1.HostNodeInfo{}})
+	request := func(mode v1alpha1.HostResetMode) hostChange { return func(f *HostFacts) { f.Host.RequestReset(mode) } }
+	for name, tt := range map[string]struct {
+		changes []hostChange
+		after   time.Duration
+	}{
+		"once":                     {[]hostChange{down}, 15 * time.Second},
+		"twice":                    {[]hostChange{down, down}, 30 * time.Second},
+		"then a run is lost":       {[]hostChange{down, ends(nil)}, 30 * time.Second},
+		"it lost its connection":   {[]hostChange{cut}, 0},
+		"then it loses one":        {[]hostChange{down, cut}, 0},
+		"then a rejected password": {[]hostChange{down, ends(&hostjob.Report{Problem: problem(v1alpha1.ReasonAuthenticationFailed)})}, 0},
+		"then a changed key":       {[]hostChange{down, ends(&hostjob.Report{Problem: problem(v1alpha1.ReasonHostKeyChanged)})}, 0},
+		"forced":                   {[]hostChange{request(v1alpha1.HostResetForce), down}, 0},
+		"accepting":                {[]hostChange{request(v1alpha1.HostResetAcceptState), down}, 0},
+		"restored":                 {[]hostChange{down, hostRestored}, 0},
+	} {
+		facts := hostAfter(append([]hostChange{hostReleased}, tt.changes...)...)
+		after, repeated := facts.NextReset(hostNow)
+		state := facts.State()
+		if state.Phase != v1alpha1.HostQuarantined || after != tt.after {
+			t.Errorf("%s: %s, repeated after %s", name, state.Phase, after)
+		}
+		if repeated != (tt.after > 0) || strings.Contains(state.Message, "is repeated") != repeated {
+			t.Errorf("%s: repeated is %t, with the message %q", name, repeated, state.Message)
+		}
+	}
+}

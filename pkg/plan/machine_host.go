@@ -55,6 +55,7 @@ func (f MachineFacts) HostRequest(inventory *v1alpha1.HostInventory) (*infrav1.H
 
 func machineRequest(m *infrav1.SSHMachine, want *infrav1.HostRequest) (*hostRequest, error) {
 	r := &hostRequest{consumer: v1alpha1.HostConsumer{Kind: infrav1.MachineKind, Name: m.Name, UID: m.UID}, since: m.CreationTimestamp.Time}
+	r.cluster, r.owner = m.Labels[clusterapi.ClusterNameLabel], machineOwner(m)
 	err := r.add(want.Role, &v1alpha1.HostGroup{HostSelector: m.Spec.HostSelector}, string(want.KubernetesVersion))
 	if err == nil && want.Requirements != nil {
 		r.needs[0].require(hostfit.Needs{HostRequirements: *want.Requirements})

@@ -203,7 +203,7 @@ func TestClusterAPIRouteSourceRanges(t *testing.T) {
 
 		// A mistyped range changes no allowlist and stops no failover.
 		w.patch("SSHCluster", workload, "spec: {allowedSourceRanges: [office]}")
-		w.clusterIs(infrav1.ReasonInvalidExposure, `spec.allowedSourceRanges: "office"`)
+		w.clusterWarns(infrav1.ConditionExposureValid, infrav1.ReasonInvalidExposure, `spec.allowedSourceRanges: "office"`)
 		w.machine("cp", cloudConfig)
 		w.routed(hostA)
 		w.allowlistIs(c, "10.0.0.0/8")

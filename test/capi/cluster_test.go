@@ -78,11 +78,43 @@ func (w world) cutPower() {
 		w.Fatalf("%s is Quarantined, want %s", address, host.IPv4())
 	}
 
-	// The old kubelet registers its Node again.
 	noError(w, host.Up(w.Context()))
-	_, err := w.c.Pool.Kubectl(w.Context(), w.c.Kubeconfig, "", "wait", "node/"+host.Name(), "--for=create", timeout)
+	w.kubectl("wait", "chost/"+quarantined.Name, "--for=jsonpath={.status.phase}=Available", timeout)
+}
+
+// failSecondControlPlane lets a rollout's machine fail after its etcd member has joined, and deletes it as its message advises.
+func (w world) failSecondControlPlane(change, undo string) {
+	const controlPlane = "kubeadmcontrolplane/" + capi.Name + "-control-plane"
+	first, err := w.c.WaitReady(w.Context(), 2)
 	noError(w, err)
-	w.recoverHost(quarantined, "retry-reset")
+	w.patch(controlPlane, `{"kubeadmConfigSpec":`+change+`}`)
+	w.kubectl("wait", "machines", "--selector=cluster.x-k8s.io/control-plane", "--for=condition=UpToDate=false", timeout)
+	var failed capi.Machine
+	noError(w, rigtest.Wait(w.Context(), "a failed bootstrap", capi.Timeout, func(ctx context.Context) (bool, string, error) {
+		all, err := w.c.Machines(ctx)
+		for _, failed = range all {
+			if failed.Infrastructure().Reason == string(v1alpha1.ReasonRunFailed) {
+				return true, "", nil
+			}
+		}
+		return false, fmt.Sprint(all), err
+	}))
+	w.patch(controlPlane, `{"kubeadmConfigSpec":`+undo+`}`)
+	w.kubectl("delete", "machine/"+failed.Name, timeout)
+	_, err = w.c.Pool.Kubectl(w.Context(), w.c.Kubeconfig, "", "create", "configmap", failed.Name)
+	noError(w, err)
+	w.kubectl("wait", controlPlane, "--for=condition=EtcdClusterHealthy", timeout)
+	w.kubectl("wait", "machine/"+first[0].Name, "--for=condition=Ready", timeout)
+}
+
+func (w world) failWithANode() {
+	w.failSecondControlPlane(`{"postKubeadmCommands":["rm /run/cluster-api/bootstrap-success.complete"]}`, `{"postKubeadmCommands":null}`)
+}
+
+// failWithoutANode gives the kubelet a flag that keeps it from registering. It still runs etcd.
+func (w world) failWithoutANode() {
+	const kubelet = `{"joinConfiguration":{"nodeRegistration":{"kubeletExtraArgs":%s}}}`
+	w.failSecondControlPlane(fmt.Sprintf(kubelet, `[{"name":"register-node","value":"false"}]`), fmt.Sprintf(kubelet, "null"))
 }
 
 // replaceControlPlane uses the host of the power cut, whose stale Node must not stop the join.

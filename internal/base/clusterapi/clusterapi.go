@@ -20,6 +20,8 @@ var GroupVersion = schema.GroupVersion{Group: "cluster.x-k8s.io", Version: "v1be
 const (
 	ClusterNameLabel        = "cluster.x-k8s.io/cluster-name"
 	ControlPlaneLabel       = "cluster.x-k8s.io/control-plane"
+	ControlPlaneNameLabel   = "cluster.x-k8s.io/control-plane-name"
+	DeploymentNameLabel     = "cluster.x-k8s.io/deployment-name"
 	PausedAnnotation        = "cluster.x-k8s.io/paused"
 	ManagedByAnnotation     = "cluster.x-k8s.io/managed-by"
 	BlockMoveAnnotation     = "clusterctl.cluster.x-k8s.io/block-move"
@@ -54,6 +56,10 @@ type Cluster struct {
 			InfrastructureProvisioned bool `json:"infrastructureProvisioned"`
 			ControlPlaneInitialized   bool `json:"controlPlaneInitialized"`
 		} `json:"initialization"`
+		ControlPlane struct {
+			DesiredReplicas int `json:"desiredReplicas"`
+		} `json:"controlPlane"`
+		FailureDomains []infrav1.FailureDomain `json:"failureDomains"`
 	} `json:"status"`
 }
 

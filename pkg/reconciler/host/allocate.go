@@ -41,7 +41,7 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	hosts := slices.DeleteFunc(r.Hosts.HostsOf(namespace, name), func(h *v1alpha1.Host) bool {
 		return r.Hosts.Facts(inventory, h).Duplicate() != nil
 	})
-	demand := plan.HostDemand{Bound: r.bindTimes(instances), Waiting: r.waitingLeases(instances)}
+	demand := plan.HostDemand{Bound: r.bindTimes(instances), Waiting: r.waitingLeases(instances), Clusters: r.CAPI.Clusters.In(namespace)}
 	next := demand.AllocateHosts(inventory, hosts, instances, r.Clock.Now(), r.CAPI.SSHMachines.In(namespace)...)
 	var errs []error
 	for _, h := range next.RollBack {

@@ -62,6 +62,10 @@ func (r *dependencies) buildReset(ctx context.Context, facts plan.HostFacts) (*p
 		ID: resetRunName(h), Host: hostjob.NewTarget(facts.Inventory, h),
 		Mode: h.Spec.Reset.Mode, Generation: h.Spec.Reset.Generation, AcceptedDifferences: h.Spec.Reset.AcceptedDifferences,
 	}
+	last := h.Status.LastMachine
+	if last != nil && last.UID == h.Spec.Claim.ConsumerUID {
+		job.LeaveEtcd = last.LeaveEtcd && job.Mode == v1alpha1.HostResetNormal
+	}
 	if policy := facts.Inventory.Spec.Reset; policy != nil {
 		job.Policy = *policy
 	}

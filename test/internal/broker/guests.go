@@ -18,6 +18,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
+	"regexp"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -42,7 +43,7 @@ const (
 type Guests struct {
 	// OperatorsDown leaves only the API servers running.
 	OperatorsDown atomic.Bool
-	// Nodes serves the Node API if it is set.
+	// Nodes serves the APIs that the controller of SSHMachines uses, if it is set.
 	Nodes atomic.Pointer[httputil.ReverseProxy]
 
 	server *httptest.Server
@@ -121,6 +122,8 @@ func (g *Guests) silenced(host string) bool {
 	return false
 }
 
+var usedByMachines = regexp.MustCompile(`^/api/v1/(nodes|persistentvolumes|namespaces/[^/]+/(events|persistentvolumeclaims))`)
+
 func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
 	if rest, ok := strings.CutPrefix(r.URL.Path, externalPath); ok {
 		r.Host, r.URL.Path = r.Host+externalPath, rest // the token is valid only below the path
@@ -135,7 +138,7 @@ func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
 	case isSet:
 		w.WriteHeader(set.(response).status)
 		fmt.Fprint(w, set.(response).body)
-	case strings.HasPrefix(r.URL.Path, "/api/v1/nodes") && g.Nodes.Load() != nil:
+	case usedByMachines.MatchString(r.URL.Path) && g.Nodes.Load() != nil:
 		g.Nodes.Load().ServeHTTP(w, r)
 	case r.URL.Path == "/version":
 		fmt.Fprint(w, `{"gitVersion": "v1.32.5"}`)

@@ -18,8 +18,10 @@ import (
 
 // Machine is the state of a simulated SSH host.
 type Machine struct {
-	Info v1alpha1.HostNodeInfo
-	Key  string
+	// LeftEtcd is set if the last reset was told to remove the etcd member.
+	LeftEtcd bool
+	Info     v1alpha1.HostNodeInfo
+	Key      string
 	// Claim is the claim file.
 	Claim *v1alpha1.HostClaim
 	// Shared is set if several namespaces list the machine. A provisioning run may then meet another claim, and changes nothing.
@@ -134,7 +136,7 @@ func (m *Machine) reset(job hostjob.Reset, hasBaseline bool) hostjob.Report {
 		report.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonVerificationFailed, Message: "the host differs from its baseline: " + m.Leftover, DifferencesID: id}
 		report.Differences = differences
 	default:
-		m.Claim, m.Leftover = nil, ""
+		m.Claim, m.Leftover, m.LeftEtcd = nil, "", job.LeaveEtcd
 	}
 	return report
 }

@@ -26,7 +26,7 @@ type kind struct {
 }
 
 var builtIn = func() Kinds {
-	withStatus := []string{"Node", "Service", "Pod", "PersistentVolumeClaim", "ResourceQuota"}
+	withStatus := []string{"Node", "Service", "Pod", "PersistentVolume", "PersistentVolumeClaim", "ResourceQuota"}
 	kinds := Kinds{}
 	for version, names := range map[string]string{
 		"v1":                           "Namespace Secret ConfigMap ServiceAccount Event LimitRange " + strings.Join(withStatus, " "),

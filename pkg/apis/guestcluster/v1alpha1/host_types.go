@@ -215,15 +215,39 @@ type HostStatus struct {
 	// NodeInfo holds the facts that were last read from the host.
 	// +optional
 	NodeInfo *HostNodeInfo `json:"nodeInfo,omitempty"`
-	// LastCheck is the result of the last check, or of a reset that passed or found another claim.
+	// LastCheck is the result of the last check, or of a reset that passed, found another claim or could not reach the host.
 	// +optional
 	LastCheck *HostCheck `json:"lastCheck,omitempty"`
+	// LastMachine describes the last SSHMachine that released the host.
+	// +optional
+	LastMachine *HostLastMachine `json:"lastMachine,omitempty"`
 	// Conditions are Ready, Suitable, HostnameUnique, MachineUnique and Deleting.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
 	// +kubebuilder:validation:MaxItems=16
 	Conditions []metav1.Condition `json:"conditions,omitempty"`
+}
+
+// HostLastMachine is what a host's reset and its next allocation need to know of a deleted SSHMachine.
+type HostLastMachine struct {
+	// UID of the SSHMachine.
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	UID types.UID `json:"uid"`
+	// Owner is the control plane or MachineDeployment whose next machine gets the host first, for three minutes after ResetTime.
+	// +optional
+	// +kubebuilder:validation:MaxLength=128
+	Owner string `json:"owner,omitempty"`
+	// ResetTime is when the reset after this machine passed.
+	// +optional
+	ResetTime *metav1.Time `json:"resetTime,omitempty"`
+	// FailedBootstraps counts the consecutive machines that got no Node on this host. Hosts with fewer are allocated first.
+	// +optional
+	FailedBootstraps int32 `json:"failedBootstraps,omitempty"`
+	// LeaveEtcd is true if the machine may have an etcd member that Cluster API does not know. The reset removes it first.
+	// +optional
+	LeaveEtcd bool `json:"leaveEtcd,omitempty"`
 }
 
 // HostCheck is the result of checking a host.

@@ -13,6 +13,10 @@ const (
 	ConditionPaused = "Paused"
 	// ConditionBootstrapped is set when the last run has ended, and is final.
 	ConditionBootstrapped = "Bootstrapped"
+	// ConditionExposureValid is False while the spec of a running SSHCluster has a setting that cannot be applied.
+	ConditionExposureValid = "ExposureValid"
+	// ConditionEndpointIndependent is False while the endpoint of an SSHCluster is the address of a Host.
+	ConditionEndpointIndependent = "EndpointIndependent"
 )
 
 // Reason is shared with the kinds of guestcluster.opdev.io, whose reasons are used too.
@@ -26,6 +30,7 @@ const (
 	ReasonWaitingForBootstrapData         Reason = "WaitingForBootstrapData"
 	ReasonUnsupportedBootstrapData        Reason = "UnsupportedBootstrapData"
 	ReasonInvalidExposure                 Reason = "InvalidExposure"
+	ReasonEndpointOnHost                  Reason = "EndpointOnHost"
 	ReasonInvalidMachine                  Reason = "InvalidMachine"
 	ReasonWaitingForNodeRemoval           Reason = "WaitingForNodeRemoval"
 	ReasonWaitingForNode                  Reason = "WaitingForNode"

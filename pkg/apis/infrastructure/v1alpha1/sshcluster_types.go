@@ -104,7 +104,7 @@ type SSHClusterStatus struct {
 	// +listMapKey=name
 	// +kubebuilder:validation:MaxItems=100
 	FailureDomains []FailureDomain `json:"failureDomains,omitempty"`
-	// Conditions are Ready and Paused.
+	// Conditions are Ready and Paused, and the warnings ExposureValid and EndpointIndependent.
 	// +optional
 	// +listType=map
 	// +listMapKey=type

@@ -31,7 +31,8 @@ type SSHMachine struct {
 
 // SSHMachineSpec selects a host.
 type SSHMachineSpec struct {
-	// ProviderID is that of the Node, by default guestcluster:// and the machine-id as a UUID. The controller sets it.
+	// ProviderID is that of the Node, by default guestcluster:// and the machine-id as a UUID. The controller sets it,
+	// for a control plane also if its bootstrap has not succeeded.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
 	// +kubebuilder:validation:MaxLength=512

@@ -3,10 +3,12 @@ package capi
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
@@ -14,6 +16,7 @@ import (
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
+	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 )
 
@@ -38,6 +41,8 @@ func (r *clusterAPI) reconcileCluster(ctx context.Context, namespace, name strin
 		return 0, err
 	}
 	recordTransition(ctx, read, read.Status.Conditions, c.Status.Conditions)
+	event.Change(ctx, read, infrav1.ConditionExposureValid, read.Status.Conditions, c.Status.Conditions)
+	event.Change(ctx, read, infrav1.ConditionEndpointIndependent, read.Status.Conditions, c.Status.Conditions)
 	return cmp.Or(retry, after), nil
 }
 
@@ -69,12 +74,32 @@ func (r *clusterAPI) advanceCluster(ctx context.Context, c *infrav1.SSHCluster) 
 		return time.Second, nil // an empty cache would empty the EndpointSlice
 	}
 	c.Status.FailureDomains = c.Spec.FailureDomains
-	if err := r.publishEndpoint(ctx, c, cluster); err != nil {
+	err = r.publishEndpoint(ctx, c, cluster)
+	// Cluster API stops the health checks of all Machines while this is not Ready, and the endpoint still works.
+	invalid := ""
+	waiting, waits := errors.AsType[*kit.WaitError](err)
+	if waits && waiting.Reason == infrav1.ReasonInvalidExposure && c.Status.Initialization.Provisioned {
+		invalid, err = waiting.Message, nil
+	}
+	setWarning(c, infrav1.ConditionExposureValid, infrav1.ReasonInvalidExposure, invalid)
+	setWarning(c, infrav1.ConditionEndpointIndependent, infrav1.ReasonEndpointOnHost, endpointWarning(c, r.candidateHosts(c, cluster)))
+	if err != nil {
 		return 0, err
 	}
 	c.Status.Initialization.Provisioned = true
 	c.MarkReady(v1alpha1.ReasonProvisioned, "")
 	return repairInterval, nil
+}
+
+// setWarning makes a condition False, or removes it if the message is empty.
+func setWarning(c *infrav1.SSHCluster, condition string, reason v1alpha1.Reason, message string) {
+	if message == "" {
+		meta.RemoveStatusCondition(&c.Status.Conditions, condition)
+		return
+	}
+	meta.SetStatusCondition(&c.Status.Conditions, metav1.Condition{
+		Type: condition, Status: metav1.ConditionFalse, Reason: string(reason), Message: message, ObservedGeneration: c.Generation,
+	})
 }
 
 // awaitMachines keeps the endpoint, through which nodes are drained, until a live list shows no machine.

@@ -80,6 +80,7 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 		if next.Reason != "" {
 			m.MarkReady(next.Reason, next.Message)
 		}
+		return r.identifyControlPlane(ctx, f), nil
 	case plan.MachineAddFinalizer:
 		m.Finalizers = append(m.Finalizers, infrav1.MachineFinalizer)
 		metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.BlockMoveAnnotation, "Hosts cannot move to another management cluster")
@@ -91,7 +92,9 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 	case plan.MachineDeleteStaleNodes:
 		return plan.NodePollInterval(m, r.Clock.Now()), r.prepareNode(ctx, f)
 	case plan.MachineStartRun, plan.MachineFollowRun:
-		return r.bootstrap(ctx, f)
+		poll := r.identifyControlPlane(ctx, f)
+		after, err := r.bootstrap(ctx, f)
+		return cmp.Or(poll, after), err
 	case plan.MachineLinkNode:
 		return plan.NodePollInterval(m, r.Clock.Now()), r.linkNode(ctx, f)
 	case plan.MachineRelease:
@@ -135,11 +138,19 @@ func (r *clusterAPI) requestHost(ctx context.Context, f plan.MachineFacts) (time
 	if _, _, err := r.Catalog.Lookup(runs.BootstrapMachine); err != nil {
 		return 0, err
 	}
+	if request.Role == v1alpha1.HostRoleControlPlane {
+		err = endpointRefusal(f.Cluster, r.CAPI.MachinesOf(m.Namespace, f.Cluster.Name))
+		if err != nil {
+			return 0, err
+		}
+	}
 	if m.Status.HostRequest == nil { // so the data was read above
 		request.Requirements = config.HostRequirements()
 	}
 	m.Status.HostRequest = request
-	message, after := r.Hosts.Waiting(inventory, m.UID, m.Status.Conditions, func(hosts []*v1alpha1.Host) string { return plan.MachineWaiting(m, inventory, hosts) })
+	message, after := r.Hosts.Waiting(inventory, m.UID, m.Status.Conditions, func(hosts []*v1alpha1.Host) string {
+		return plan.MachineWaiting(m, inventory, hosts) + surgeAdvice(m, f.Cluster, r.CAPI.MachinesOf(m.Namespace, f.Cluster.Name))
+	})
 	m.MarkReady(v1alpha1.ReasonWaitingForHosts, message)
 	return after, nil
 }
@@ -194,6 +205,14 @@ func (r *clusterAPI) releaseMachine(ctx context.Context, f plan.MachineFacts) er
 	m := f.Machine
 	if err := r.deleteBootstrapRuns(ctx, m); err != nil {
 		return err
+	}
+	if f.Host != nil {
+		recorded := f.Host.DeepCopy()
+		recorded.Status.LastMachine = f.LastMachine()
+		err := r.Hosts.Save(ctx, f.Host, recorded)
+		if err != nil {
+			return err
+		}
 	}
 	if err := r.Hosts.Release(ctx, m.Namespace, m.UID); err != nil {
 		return err

@@ -48,22 +48,22 @@ func (t boundedTransport) RoundTrip(request *http.Request) (*http.Response, erro
 }
 
 // withNodes calls use with the Nodes of the workload cluster that have a host's machine-id.
-func (r *clusterAPI) withNodes(ctx context.Context, f plan.MachineFacts, h *v1alpha1.Host, use func(typedcorev1.NodeInterface, []corev1.Node) error) error {
+func (r *clusterAPI) withNodes(ctx context.Context, f plan.MachineFacts, h *v1alpha1.Host, use func(typedcorev1.CoreV1Interface, []corev1.Node) error) error {
 	name, address := f.Cluster.Name+"-kubeconfig", f.Cluster.Spec.ControlPlaneEndpoint
 	secret, err := index.FindSecret(ctx, r.Kube, f.Cluster.Namespace, name)
 	if err != nil {
 		return err
 	}
 	endpoint := "https://" + net.JoinHostPort(address.Host, fmt.Sprint(address.Port))
-	nodes, err := r.nodeClient(cmp.Or(secret, &corev1.Secret{}).Data[clusterapi.KubeconfigKey], endpoint)
+	client, err := r.nodeClient(cmp.Or(secret, &corev1.Secret{}).Data[clusterapi.KubeconfigKey], endpoint)
 	if err != nil {
 		return kit.Waitf(v1alpha1.ReasonGuestAPIUnreachable, "Secret %s, which the control plane provider writes, is missing or unusable: %v", name, err)
 	}
-	list, err := nodes.List(ctx, metav1.ListOptions{})
+	list, err := client.Nodes().List(ctx, metav1.ListOptions{})
 	if err != nil {
 		return workloadProblem(f, "list the Nodes", err)
 	}
-	return use(nodes, slices.DeleteFunc(list.Items, func(n corev1.Node) bool {
+	return use(client, slices.DeleteFunc(list.Items, func(n corev1.Node) bool {
 		return h.Spec.MachineID == "" || n.Status.NodeInfo.MachineID != h.Spec.MachineID
 	}))
 }
@@ -74,7 +74,7 @@ func workloadProblem(f plan.MachineFacts, action string, err error) error {
 }
 
 // nodeClient takes only credentials from the kubeconfig, and keeps no connection open.
-func (r *clusterAPI) nodeClient(kubeconfig []byte, endpoint string) (typedcorev1.NodeInterface, error) {
+func (r *clusterAPI) nodeClient(kubeconfig []byte, endpoint string) (typedcorev1.CoreV1Interface, error) {
 	credentials, err := probe.Parse(kubeconfig, endpoint)
 	if err != nil {
 		return nil, err
@@ -92,11 +92,7 @@ func (r *clusterAPI) nodeClient(kubeconfig []byte, endpoint string) (typedcorev1
 		return nil, err
 	}
 	httpClient.CheckRedirect = func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }
-	client, err := typedcorev1.NewForConfigAndClient(config, httpClient)
-	if err != nil {
-		return nil, err
-	}
-	return client.Nodes(), nil
+	return typedcorev1.NewForConfigAndClient(config, httpClient)
 }
 
 // prepareNode removes what an earlier use of the host left in the cluster: kubeadm
@@ -121,12 +117,12 @@ func (r *clusterAPI) deleteNodes(ctx context.Context, f plan.MachineFacts, h *v1
 	if !f.Cluster.Status.Initialization.ControlPlaneInitialized {
 		return nil
 	}
-	return r.withNodes(ctx, f, h, func(nodes typedcorev1.NodeInterface, stale []corev1.Node) error {
+	return r.withNodes(ctx, f, h, func(client typedcorev1.CoreV1Interface, stale []corev1.Node) error {
 		for _, node := range stale {
 			if err := stillStale(); err != nil {
 				return err
 			}
-			if err := nodes.Delete(ctx, node.Name, claim.OnlyThis(node.UID)); err != nil && !apierrors.IsNotFound(err) {
+			if err := client.Nodes().Delete(ctx, node.Name, claim.OnlyThis(node.UID)); err != nil && !apierrors.IsNotFound(err) {
 				return workloadProblem(f, "delete stale Node "+node.Name, err)
 			}
 			decision.Log(ctx, f.Machine, "StaleNodeDeleted", "deleted Node "+node.Name+" of Host "+h.Name)
@@ -150,24 +146,38 @@ func (r *clusterAPI) deleteUnlinkedNode(ctx context.Context, f plan.MachineFacts
 // linkNode gives the machine the providerID of its Node, which Cluster API matches them by.
 // It does not wait for the Node to be Ready: that needs a pod network, which is installed later.
 func (r *clusterAPI) linkNode(ctx context.Context, f plan.MachineFacts) error {
-	m, id := f.Machine, f.Host.Spec.MachineID
-	return r.withNodes(ctx, f, f.Host, func(nodes typedcorev1.NodeInterface, found []corev1.Node) error {
-		switch {
-		case len(found) == 0:
-			return kit.Waitf(infrav1.ReasonWaitingForNode, "no Node has the machine-id %s yet; if this lasts, read the kubelet's log on Host %s", id, f.Host.Name)
-		case len(found) > 1:
-			return kit.Waitf(infrav1.ReasonWaitingForNode, "Nodes %s and %s both have the machine-id %s: delete the stale one", found[0].Name, found[1].Name, id)
+	return r.withNodes(ctx, f, f.Host, func(client typedcorev1.CoreV1Interface, found []corev1.Node) error {
+		err := copyProviderID(ctx, f, client, found)
+		if err == nil {
+			err = r.warnOfEmptiedVolumes(ctx, f, client, &found[0])
 		}
-		node := found[0]
-		providerID := cmp.Or(node.Spec.ProviderID, hostjob.ProviderID(id))
-		if node.Spec.ProviderID == "" {
-			patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"providerID":%q}}`, node.UID, providerID)
-			if _, err := nodes.Patch(ctx, node.Name, types.MergePatchType, patch, metav1.PatchOptions{}); err != nil {
-				return workloadProblem(f, "set providerID of Node "+node.Name, err)
-			}
+		if err != nil {
+			return err
 		}
-		m.Spec.ProviderID, m.Status.Initialization.Provisioned = providerID, true
-		m.MarkReady(v1alpha1.ReasonProvisioned, "")
+		f.Machine.Status.Initialization.Provisioned = true
+		f.Machine.MarkReady(v1alpha1.ReasonProvisioned, "")
 		return nil
 	})
+}
+
+// copyProviderID copies the providerID of the host's only Node to the machine. A Node without one gets the default.
+func copyProviderID(ctx context.Context, f plan.MachineFacts, client typedcorev1.CoreV1Interface, found []corev1.Node) error {
+	id := f.Host.Spec.MachineID
+	switch {
+	case len(found) == 0:
+		return kit.Waitf(infrav1.ReasonWaitingForNode, "no Node has the machine-id %s yet; if this lasts, read the kubelet's log on Host %s", id, f.Host.Name)
+	case len(found) > 1:
+		return kit.Waitf(infrav1.ReasonWaitingForNode, "Nodes %s and %s both have the machine-id %s: delete the stale one", found[0].Name, found[1].Name, id)
+	}
+	node := found[0]
+	providerID := cmp.Or(node.Spec.ProviderID, hostjob.ProviderID(id))
+	if node.Spec.ProviderID == "" {
+		patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"providerID":%q}}`, node.UID, providerID)
+		_, err := client.Nodes().Patch(ctx, node.Name, types.MergePatchType, patch, metav1.PatchOptions{})
+		if err != nil {
+			return workloadProblem(f, "set providerID of Node "+node.Name, err)
+		}
+	}
+	f.Machine.Spec.ProviderID = providerID
+	return nil
 }
