@@ -1,0 +1,29 @@
+# Clusters of one node with OLM. For trusted jobs only.
+# Apply examples/pod/namespace.yaml and install-olm.yaml first.
+apiVersion: guestcluster.opdev.io/v1alpha1
+kind: ClusterPool
+metadata:
+  name: operator-pool
+  namespace: pod-clusters
+spec:
+  type: pod
+  warmSpares: 1
+  maxSize: 2
+  allowedNamespaces:
+    matchLabels:
+      kubernetes.io/metadata.name: ci
+  lease:
+    defaultTTL: 1h
+    maxTTL: 4h
+    maxPerNamespace: 2
+  template:
+    pod:
+      image: docker.io/kindest/node:v1.36.4
+    memory: 4Gi
+    cores: 2
+    setup:
+      pipeline: install-olm
+      timeout: 15m
+      params:
+        release: https://github.com/operator-framework/operator-lifecycle-manager/releases/download/v0.46.0
+        image: ghcr.io/fluxcd/flux-cli:v2.7.2
