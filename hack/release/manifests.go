@@ -41,7 +41,7 @@ var topLevelCopies = []string{
 }
 
 // exampleFile excludes Go sources and READMEs, which need a checkout, and keys or pull secrets saved beside an example.
-var exampleFile = regexp.MustCompile(`(\.ya?ml|/Dockerfile|/Jenkinsfile)$`)
+var exampleFile = regexp.MustCompile(`(\.ya?ml|/Dockerfile|/Jenkinsfile|/prove-pool\.sh)$`)
 
 var koReference = regexp.MustCompile(`ko://[\w./-]+`)
 

@@ -133,7 +133,8 @@ func TestCredentialsBesideExamplesAreNotReleased(t *testing.T) {
 		must(t, os.Symlink(target, filepath.Join(checkout.out, name)))
 	}
 	must(t, os.Rename(filepath.Join(r.out, "examples"), filepath.Join(checkout.out, "examples")))
-	released := map[string]bool{"crc/pull-secret.json": false, "host/id_ed25519": false, "ci/Jenkinsfile": true, "ci/gitlab-ci.yml": true}
+	released := map[string]bool{"crc/pull-secret.json": false, "host/id_ed25519": false, "ci/Jenkinsfile": true, "ci/gitlab-ci.yml": true,
+		"prove-pool.sh": true}
 	for name := range released {
 		must(t, checkout.write("examples/"+name, nil))
 	}
