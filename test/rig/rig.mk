@@ -32,6 +32,10 @@ rig-pods: rig-up ## prepare the rig for pools of type pod: build and serve the n
 rig-remote: rig-pods kubectl-guestcluster
 	@$(RIG) tekton /dev/null
 
+.PHONY: rig-operator
+rig-operator: rig-pods kubectl-guestcluster
+	@$(RIG) olm publish
+
 .PHONY: rig-capi-prepare rig-capi rig-capi-down
 rig-capi-prepare: rig-hosts
 	@$(RIG) capi prepare

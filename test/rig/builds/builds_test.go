@@ -11,6 +11,7 @@ func TestVersionsAreTheModules(t *testing.T) {
 	for module, version := range map[string]string{
 		"kube/go.mod k8s.io/kubernetes": KubeVersion, "kubevirt/go.mod kubevirt.io/kubevirt": KubeVirtVersion,
 		"clusterapi/go.mod " + ClusterAPIModule: ClusterAPIVersion, "olm/go.mod " + registryModule: OPMVersion,
+		"operatorsdk/go.mod " + operatorSDKModule: OperatorSDKVersion,
 	} {
 		file, name, _ := strings.Cut(module, " ")
 		text, err := os.ReadFile("../third_party/" + file)

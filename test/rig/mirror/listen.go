@@ -21,7 +21,7 @@ const Interface = "node0"
 
 // Serve gives this network namespace the address and serves http and https on
 // it until the context ends. The certificate must be for Hosts.
-func Serve(ctx context.Context, s *Server, certificate, key string) error {
+func Serve(ctx context.Context, s http.Handler, certificate, key string) error {
 	if err := run(ctx, "ip", "address", "replace", Address+"/32", "dev", Interface); err != nil {
 		return err
 	}

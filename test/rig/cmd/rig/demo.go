@@ -19,12 +19,12 @@ func (r *rig) partsFor(demo string) (parts, error) {
 	switch demo {
 	case "", "crc":
 		return parts{bundle: true}, nil
-	case "pod", "remote":
+	case "pod", "remote", "operator":
 		return parts{nodes: func(ctx context.Context) error { return r.pods(ctx, []string{"prepare"}) }}, nil
 	case "host", "host-ha", "capi":
 		return parts{nodes: r.prepareHosts}, nil
 	case "hcp", "custom":
 		return parts{}, nil
 	}
-	return parts{}, fmt.Errorf("no demo is named %q: use pod, crc, hcp, host, host-ha, capi, custom or remote", demo)
+	return parts{}, fmt.Errorf("no demo is named %q: use pod, crc, hcp, host, host-ha, capi, custom, remote or operator", demo)
 }

@@ -50,6 +50,7 @@ const usage = `usage: rig COMMAND
   docker exec -- COMMAND...   run a command in Docker's network, with docker, kind, kubectl and ko
   capi prepare|up|down        build Cluster API and clusterctl, also install it, remove it
   olm prepare|up|down         build the Operator Lifecycle Manager and opm, also install it, remove it with all operators
+  olm publish                 serve what examples/operator downloads: OLM's release, operator-sdk and the bundle
   node                        instead of up: only containerd and a kubelet with one pod; test hosts can boot
   controlplane up|down --dir D  an API server alone, on loopback`
 

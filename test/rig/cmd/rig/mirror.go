@@ -30,7 +30,7 @@ func serveMirror(ctx context.Context, state confine.State) error {
 	}
 	server := &mirror.Server{Published: state.Path("mirror"), Made: made, Keys: state.Path("bundle")}
 	identity := state.Path("pki", mirrorCertificate)
-	return mirror.Serve(ctx, server, identity+".crt", identity+".key")
+	return mirror.Serve(ctx, withOperatorExample(state, server), identity+".crt", identity+".key")
 }
 
 func (r *rig) startMirror(context.Context, *compiling) error {

@@ -23,6 +23,8 @@ const (
 	olmNamespace = "operator-lifecycle-manager"
 	olmImage     = registryAddress + "/operator-framework/olm:latest"
 	opmImage     = registryAddress + "/operator-framework/opm:" + builds.OPMVersion
+	// latestOPMImage is the default of operator-sdk and of OLM's chart.
+	latestOPMImage = registryAddress + "/operator-framework/opm:latest"
 )
 
 // olmTemplates are the chart without the package server and the catalog of OperatorHub.io.
@@ -34,9 +36,11 @@ var olmTemplates = []string{
 var olmOpenShiftKinds = []string{"0000_03_config-operator_01_proxies.crd.yaml", "0000_10_config-operator_01_apiservers-Default.crd.yaml"}
 
 func (r *rig) olm(ctx context.Context, args []string) error {
-	action, ok := map[string]func(context.Context) error{"prepare": r.prepareOLM, "up": r.installOLM, "down": r.removeOLM}[strings.Join(args, " ")]
+	action, ok := map[string]func(context.Context) error{
+		"prepare": r.prepareOLM, "publish": r.publishOperatorExample, "up": r.installOLM, "down": r.removeOLM,
+	}[strings.Join(args, " ")]
 	if !ok {
-		return errors.New("usage: rig olm prepare | up | down")
+		return errors.New("usage: rig olm prepare | publish | up | down")
 	}
 	if _, running := r.state.Pid(); !running {
 		return confine.ErrDown
@@ -46,9 +50,13 @@ func (r *rig) olm(ctx context.Context, args []string) error {
 
 // prepareOLM pushes images with the paths and the user of upstream's Dockerfiles.
 func (r *rig) prepareOLM(ctx context.Context) error {
+	opm := map[string]builds.Program{"/bin/opm": builds.OPM, "/bin/grpc_health_probe": builds.HealthProbe}
 	for reference, programs := range map[string]map[string]builds.Program{
-		olmImage: {"/bin/olm": builds.OLM, "/bin/catalog": builds.CatalogOperator, "/bin/cpb": builds.CopyBundle},
-		opmImage: {"/bin/opm": builds.OPM, "/bin/grpc_health_probe": builds.HealthProbe},
+		olmImage: {
+			"/bin/olm": builds.OLM, "/bin/catalog": builds.CatalogOperator, "/bin/cpb": builds.CopyBundle,
+			"/bin/package-server": builds.PackageServer,
+		},
+		opmImage: opm, latestOPMImage: opm,
 	} {
 		spec := images.Spec{BusyBox: true, Config: v1.Config{User: "1001"}, Files: map[string]string{}}
 		for path, program := range programs {
@@ -73,8 +81,7 @@ func (r *rig) prepareOLM(ctx context.Context) error {
 func (r *rig) olmManifests(ctx context.Context) (kinds, objects []byte, err error) {
 	module, moduleErr := r.builder.ModuleFiles(ctx, builds.OLM, builds.OLMModule)
 	openshift, openshiftErr := builds.ModuleDir(ctx, r.builder.Root, openshiftAPI)
-	helm, helmErr := r.builder.Ensure(ctx, builds.Helm)
-	if err := errors.Join(moduleErr, openshiftErr, helmErr); err != nil {
+	if err := errors.Join(moduleErr, openshiftErr); err != nil {
 		return nil, nil, err
 	}
 	chart := filepath.Join(module, "deploy", "chart")
@@ -97,13 +104,24 @@ func (r *rig) olmManifests(ctx context.Context) (kinds, objects []byte, err erro
 	for _, name := range olmTemplates {
 		args = append(args, "--show-only=templates/0000_50_olm_"+name+".yaml")
 	}
-	var failure bytes.Buffer
-	render := exec.CommandContext(ctx, filepath.Join(helm, builds.Helm.Name), args...)
-	render.Stderr = &failure
-	if objects, err = render.Output(); err != nil {
-		return nil, nil, fmt.Errorf("render OLM's chart: %w: %s", err, &failure)
+	objects, err = r.helm(ctx, args...)
+	return kinds, objects, err
+}
+
+// helm runs Helm and returns its standard output.
+func (r *rig) helm(ctx context.Context, args ...string) ([]byte, error) {
+	dir, err := r.builder.Ensure(ctx, builds.Helm)
+	if err != nil {
+		return nil, err
 	}
-	return kinds, objects, nil
+	var failure bytes.Buffer
+	render := exec.CommandContext(ctx, filepath.Join(dir, builds.Helm.Name), args...)
+	render.Stderr = &failure
+	out, err := render.Output()
+	if err != nil {
+		return nil, fmt.Errorf("render OLM's chart: %w: %s", err, &failure)
+	}
+	return out, nil
 }
 
 // step is one kubectl command and its input.
