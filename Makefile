@@ -11,7 +11,7 @@ include test/rig/rig.mk
 # What installs: the current cluster by default, the rig with ON="$(RIG) exec --".
 ON ?=
 KO ?= ko
-# What make demo shows: pod (its default), crc, hcp, host, host-ha, capi, custom or remote. make conformance takes host (its default) or pod.
+# What make demo shows: pod (its default), crc, hcp, host, host-ha, capi, custom, remote or operator. make conformance takes host (its default) or pod.
 TOPOLOGY ?=
 # With TOPOLOGY=crc: openshift, or okd, which needs no pull secret.
 PRESET ?=
@@ -62,7 +62,7 @@ vulncheck: ## report known vulnerabilities that the shipped programs can reach; 
 
 # STAGES="unit faults" runs only those stages of test, test-e2e or test-all. These need the rig, as does upgrade in test-all.
 STAGES ?=
-RIG_STAGES := rig guests network hosts vm conformance capi e2e versions remote plain install kind drain olm
+RIG_STAGES := rig guests network hosts vm conformance capi e2e versions remote plain install kind drain operator olm
 E2E_STAGES := $(or $(STAGES),hosts e2e plain)
 # rig_for is the target that starts the rig, if a stage of its argument needs it.
 rig_for = $(if $(filter $(RIG_STAGES),$(1)),rig-hosts)
@@ -189,7 +189,7 @@ test-qcow2: ## compare disk conversion with qemu-img for all image variants
 	@hack/need.sh qemu-img:qemu-utils
 	QCOW2=all go test -count=1 $(INTEGRATION) -timeout 60m -run Qemu ./pkg/steps/bundle/qcow2
 
-demo: ## run a pipeline on a leased cluster; TOPOLOGY=pod (the default), crc, hcp, host, host-ha, capi, custom or remote
+demo: ## run a pipeline on a leased cluster; TOPOLOGY=pod (the default), crc, hcp, host, host-ha, capi, custom, remote or operator
 	@hack/demo.sh "$(TOPOLOGY)" $(PRESET)
 
 .PHONY: bench-demo

@@ -8,8 +8,8 @@ source hack/choose-kubernetes.sh
 topology=${1:-pod} started=$(date +%s)
 hack/preflight.sh
 case $topology in
-pod | crc | hcp | host | host-ha | capi | custom | remote) ;;
-*) echo "demo: unknown TOPOLOGY '$topology': use pod, crc, hcp, host, host-ha, capi, custom or remote" >&2; exit 2 ;;
+pod | crc | hcp | host | host-ha | capi | custom | remote | operator) ;;
+*) echo "demo: unknown TOPOLOGY '$topology': use pod, crc, hcp, host, host-ha, capi, custom, remote or operator" >&2; exit 2 ;;
 esac
 preset=${2:-}
 case $topology:$preset in
@@ -43,6 +43,7 @@ stage "compile Guestcluster" hack/compile.sh go list -export -v ./cmd/controller
 stage "start Kubernetes and Tekton, with what the $topology demo needs" make -s rig-up RIG_DEMO="$topology"
 [ "$topology" != capi ] || stage "compile Cluster API and clusterctl" make -s -o rig-hosts rig-capi-prepare
 [ "$topology" != remote ] || stage "compile Tekton's resolvers and the plugin" make -s -o rig-pods rig-remote
+[ "$topology" != operator ] || stage "compile OLM, operator-sdk and the plugin" make -s -o rig-pods rig-operator
 stage "install Guestcluster" hack/rig-deploy.sh
 stop_download
 exec go run ./test/demo -started "$started" -topology "$topology" -preset "$preset"

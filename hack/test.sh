@@ -11,7 +11,7 @@ source hack/test-env.sh
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults upgrade) ;;
-all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi e2e versions remote plain install kind drain olm upgrade) ;;
+all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi e2e versions remote plain install kind drain operator olm upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -52,6 +52,8 @@ slow_faults=('TestRealController*')
 [ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() slow_broker=() slow_cli=() slow_faults=()
 # Stage olm has these tests of test/install, whose helpers it needs.
 olm_tests=(TestOLM)
+# Stage operator has these tests of test/demo, which compile operator-sdk.
+operator_tests=(TestOperatorDemo)
 
 # Stages that need no rig.
 
@@ -130,7 +132,7 @@ prepare_rig() { hack/need.sh qemu-img:qemu-utils zstd xz:xz-utils; }
 stage_rig() {
   local packages
   mapfile -t packages < <(declared_tests | cut -d' ' -f1 | grep ^test/rig/ | grep -vx test/rig/hosts | sort -u) # stage hosts has that one
-  go_test -count=1 -tags integration,e2e "${packages[@]/#/./}" ./test/stages ./test/demo
+  except operator_tests -count=1 -tags integration,e2e "${packages[@]/#/./}" ./test/stages ./test/demo
 }
 reads_rig() { tested && rig && shipped 'hack/[^/]*\.sh' 'hack/tekton-bundle/.*' 'examples/remote/.*' 'tasks/lessee/.*'; }
 
@@ -200,6 +202,10 @@ reads_kind() { tested && deployed && files README.md docs/start/quickstart.md; }
 prepare_drain() { go list -export ./cmd/controller ./cmd/steps >/dev/null; } # ko runs in the rig, which cannot download modules
 stage_drain() { go_test -count=1 -tags integration,e2e ./test/drain; }
 reads_drain() { tested && deployed && files README.md docs/operate/drain.md; }
+
+prepare_operator() { make -s -o rig-up rig-operator && hack/rig-deploy.sh; }
+stage_operator() { only operator_tests -count=1 -tags integration,e2e ./test/demo; }
+reads_operator() { tested && deployed; }
 
 prepare_olm() { make -s -o rig-up rig-olm-prepare; }
 stage_olm() { only olm_tests -count=1 -tags integration,e2e ./test/install; }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -102,8 +103,10 @@ func (d *demo) runPipeline(ctx context.Context) error {
 // startRun applies the scene's Pipeline and creates its run.
 func (d *demo) startRun(ctx context.Context) error {
 	pipeline, pipelineErr := os.ReadFile(filepath.Join(d.Root, d.scene.file))
-	text, runErr := os.ReadFile(filepath.Join(d.Root, "examples", "runs", filepath.Base(d.scene.file)))
-	site := strings.NewReplacer("value: "+examplePool, "value: "+d.scene.pool, rigtest.ExampleApp, rigtest.RigApp)
+	runFile := cmp.Or(d.scene.run, filepath.Join("examples", "runs", filepath.Base(d.scene.file)))
+	text, runErr := os.ReadFile(filepath.Join(d.Root, runFile))
+	site := strings.NewReplacer("value: "+examplePool, "value: "+d.scene.pool, rigtest.ExampleApp, rigtest.RigApp,
+		exampleRepositories, rigRepositories)
 	run := &pipelinev1.PipelineRun{}
 	if err := errors.Join(pipelineErr, runErr, yaml.UnmarshalStrict([]byte(site.Replace(string(text))), run)); err != nil {
 		return err

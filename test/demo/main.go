@@ -20,7 +20,7 @@ func main() {
 	defer stop()
 	began := time.Now()
 	started := flag.Int64("started", began.Unix(), "when the whole demo began, setting up included (Unix time)")
-	topology := flag.String("topology", "pod", "pod, crc, hcp, host, host-ha, capi, custom or remote")
+	topology := flag.String("topology", "pod", "pod, crc, hcp, host, host-ha, capi, custom, remote or operator")
 	preset := flag.String("preset", "", "okd for an OKD pool (crc)")
 	flag.Parse()
 	total := func() int64 { return time.Now().Unix() - *started }
@@ -34,15 +34,15 @@ func main() {
 	}
 	fmt.Printf("demo: main job %.0f s, setting up before it %d s\n", time.Since(began).Seconds(), began.Unix()-*started)
 	fmt.Printf("demo: passed in %d s; make rig-shell opens a shell in the cluster, make rig-down stops it\n", total())
-	if *topology == "remote" {
-		fmt.Println("remote: ok")
+	if *topology == "remote" || *topology == "operator" {
+		fmt.Println(*topology + ": ok")
 	}
 }
 
 func run(ctx context.Context, began time.Time, topology, preset string) (err error) {
 	scene, ok := scenes[topology]
 	if !ok {
-		return fmt.Errorf("no topology is named %q: set TOPOLOGY=pod, crc, hcp, host, host-ha, capi, custom or remote", topology)
+		return fmt.Errorf("no topology is named %q: set TOPOLOGY=pod, crc, hcp, host, host-ha, capi, custom, remote or operator", topology)
 	}
 	if topology == "crc" && preset == "okd" {
 		scene = okdScene

@@ -13,6 +13,8 @@ import (
 type scene struct {
 	// file has the Pipeline. Its run has the same name in examples/runs.
 	file string
+	// run is the file of the run, if it is not in examples/runs.
+	run  string
 	pool string
 	// namespace is the pool's, if it is not poolNamespace.
 	namespace string
@@ -40,6 +42,8 @@ var scenes = map[string]scene{
 	"host-ha": {test: hostHAStages},
 	"capi":    {test: capiStages},
 	"remote":  {test: remoteStages},
+
+	"operator": operatorScene,
 }
 
 func setUpCustom(ctx context.Context, d *demo) error {
