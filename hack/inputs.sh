@@ -90,7 +90,7 @@ manifests() { shipped config tasks pipelines examples; }
 # control_plane is what etcd and kube-apiserver are compiled from, and the CRDs of other projects.
 control_plane() { files 'test/rig/third_party/(etcd|kube)' hack/compile.sh test/rig/standins/crds; }
 
-rig() { built ./test/rig/... && shipped test/rig Makefile 'hack/(compile|preflight).sh' .ko.yaml internal/host/podnode/scripts/confine.sh; }
+rig() { built ./test/rig/... && shipped test/rig examples/operator/bundle Makefile 'hack/(compile|preflight).sh' .ko.yaml internal/host/podnode/scripts/confine.sh; }
 
 # deployed is the rig with Guestcluster on it, and the programs and scripts that a user runs against it.
 deployed() { rig && manifests && built ./cmd/... ./examples/... ./hack/clusterctl-layout ./hack/tekton-bundle && shipped cmd 'hack/[^/]*\.sh' hack/release; }
