@@ -95,6 +95,14 @@ crds:
     reason: It holds for every object without poolSelector, which the release does not have.
   - change: "ClusterLease v1alpha1: .status: CEL rule added: !has(oldSelf.poolRef) || !has(oldSelf.instanceRef) || !has(self.instanceRef) || (has(self.poolRef) && self.poolRef == oldSelf.poolRef)"
     reason: It holds for every object without status.poolRef, which the release does not have.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: has(self.slot) || !has(self.provisioning) || !has(self.provisioning.keepFailed)"
+    reason: It holds for every object without keepFailed, which no release has.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'crc' || !has(self.template.crc)"
+    reason: It holds for every object without template.crc, which no release has.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type != 'custom' || !has(self.provisioning) || !has(self.provisioning.keepFailed)"
+    reason: It holds for every object without keepFailed, which no release has.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type == 'crc' || !has(self.template.crc)"
+    reason: It holds for every object without template.crc, which no release has.
 go:
   - change: "opdev.io/guestcluster/pkg/steps/bundle/bundletest: Dir: value changed from \"/pub/openshift-v4/clients/crc/bundles/openshift/4.19.3/\" to \"/pub/cgw/crc/bundles/openshift/4.22.7/\""
     reason: It describes the bundle that this test package serves, which must be one that the steps accept, at the real path.
@@ -133,3 +141,21 @@ exports:
     reason: The released interface Prober returns this struct. The field's type is internal.
   - change: "opdev.io/guestcluster/pkg/reconciler/probe: Target.Inspect: added"
     reason: The released interface Prober takes this struct.
+  - change: "opdev.io/guestcluster/pkg/plan: HostDemand.Clusters: added"
+    reason: The released allocator takes this struct. The field's type is internal.
+  - change: "opdev.io/guestcluster/pkg/plan: MachineFacts.LastMachine: added"
+    reason: The controller of SSHMachines writes this record, and it shares its rules with the released allocator.
+  - change: "opdev.io/guestcluster/pkg/plan: PoolInstance.BlocksLease: added"
+    reason: The released planner of pools takes this struct.
+  - change: "opdev.io/guestcluster/pkg/plan: PoolInstance.Kept: added"
+    reason: The released planner of pools takes this struct.
+  - change: "opdev.io/guestcluster/pkg/steps/gather: Gatherer.Type: added"
+    reason: It is the field of the embedded Options.
+  - change: "opdev.io/guestcluster/pkg/steps/gather: Options.Type: added"
+    reason: The released Options have a field for each flag of the step.
+  - change: "opdev.io/guestcluster/pkg/steps/virt/hosted: State.Setting: added"
+    reason: It is the field of the embedded Trouble.
+  - change: "opdev.io/guestcluster/pkg/steps/virt: Patience.Timeout: added"
+    reason: Steps in other packages fill this released struct.
+  - change: "opdev.io/guestcluster/pkg/steps/virt: Trouble.Setting: added"
+    reason: Steps in other packages fill this released struct.
