@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -150,7 +149,7 @@ func missingControlPlanes(c *clusterapi.Cluster, hosts []*v1alpha1.Host, machine
 		return nil
 	}
 	domains := slices.DeleteFunc(slices.Clone(c.Status.FailureDomains), func(d infrav1.FailureDomain) bool {
-		return !ptr.Deref(d.ControlPlane, false)
+		return d.ControlPlane == nil || !*d.ControlPlane
 	})
 	for _, domain := range domains {
 		share := (c.Status.ControlPlane.DesiredReplicas + len(domains) - 1) / len(domains)

@@ -21,7 +21,8 @@ func TestExamplesPassStrictValidation(t *testing.T) {
 	namespace := shared.Namespace(t, nil)
 	kinds := map[string]bool{}
 	err := fs.WalkDir(os.DirFS(server.Root()), "examples", func(file string, _ fs.DirEntry, err error) error {
-		if err != nil || filepath.Ext(file) != ".yaml" {
+		isObject := filepath.Ext(file) == ".yaml" && file != "examples/operator/bundle/metadata/annotations.yaml"
+		if err != nil || !isObject {
 			return err
 		}
 		objects, err := server.ReadFile(filepath.Join(server.Root(), file))

@@ -2,6 +2,7 @@
 //
 // Whoever writes a message, in the plugin or in the controller, writes a command for the management cluster
 // as "kubectl VERB", "kubectl -n NAMESPACE VERB" or "kubectl guestcluster COMMAND", without connection flags.
+// The same holds for "virtctl console -n NAMESPACE".
 // A command for a leased cluster starts with "kubectl --kubeconfig FILE", and is left as it is.
 package suggest
 
@@ -21,8 +22,9 @@ const verbs = "annotate|api-resources|api-versions|apply|attach|auth|autoscale|c
 	"describe|diff|drain|edit|events|exec|explain|expose|get|label|logs|patch|port-forward|proxy|replace|rollout|run|scale|set|taint|top|uncordon|wait"
 
 var (
-	// commandStart has a group for the plugin's command, and one for what follows the word kubectl otherwise.
-	commandStart = regexp.MustCompile(`(?:^|[^\w/.-])kubectl(?: guestcluster ([a-z][a-z-]*)|( (?:-n \S+ )?(?:` + verbs + `))\b)`)
+	// commandStart has a group for the plugin's command, one for what follows the word kubectl otherwise, and one for virtctl.
+	commandStart = regexp.MustCompile(`(?:^|[^\w/.-])(?:kubectl(?: guestcluster ([a-z][a-z-]*)|( (?:-n \S+ )?(?:` + verbs + `))\b)` +
+		`|virtctl( console -n)\b)`)
 	// notForACluster follows the start of a sentence about a command, or of a request for help.
 	notForACluster = regexp.MustCompile(`^ (and|or|--help)\b`)
 	namesNamespace = regexp.MustCompile(`^[^';]* (-n|-A|--namespace|--all-namespaces)\b`)
@@ -112,7 +114,7 @@ func (t Target) rewriteLine(line string) string {
 		case match[2] >= 0:
 			flags = t.forPlugin(line[match[2]:match[3]], arguments)
 		default:
-			at = match[4]
+			at = max(match[4], match[6])
 			flags = t.forKubectl(line[at:])
 		}
 		line, done = line[:match[0]], line[match[0]:at]+flags+line[at:]+done
