@@ -22,7 +22,8 @@ func TestAFailedPodClusterKeepsItsEvidence(t *testing.T) {
 	spec := &pool.Pool.Spec
 	spec.WarmSpares, spec.MaxSize = 1, 1
 	spec.Provisioning = &v1alpha1.Provisioning{KeepFailed: &v1alpha1.Duration{Duration: metav1.Duration{Duration: time.Hour}}}
-	spec.Template.Pod.KubeadmPatches = "kind: InitConfiguration\nnodeRegistration: {kubeletExtraArgs: {no-such-flag: x}}"
+	spec.Template.Pod.KubeadmPatches = "kind: InitConfiguration\nnodeRegistration: {kubeletExtraArgs: {no-such-flag: x}}\n" +
+		"timeouts: {kubeletHealthCheck: 15s, kubernetesAPICall: 15s}"
 	noError(t, pool.CreatePool(t.Context()))
 	instances := rig.Guest.GuestclusterV1alpha1().ClusterInstances(pool.Namespace)
 	noError(t, rigtest.Wait(t.Context(), "a kept guest", 4*time.Minute, func(ctx context.Context) (bool, string, error) {
