@@ -179,8 +179,6 @@ func (f HostFacts) EndReset(report *hostjob.Report, cause string, timedOut bool,
 		h = f.postponeReset(report.Problem, now)
 	case metAnotherClaim(reset, reset.Failure) && (report == nil || report.Problem.Reason == v1alpha1.ReasonHostUnreachable):
 		h = f.postponeReset(reset.Failure, now) // its other user may be rebooting it
-	case report == nil && f.awaitsConnection():
-		h = f.postponeReset(reset.Failure, now)
 	case report != nil && wasUnreachable(reset, report.Problem):
 		if report.NodeInfo == nil {
 			return f.postponeReset(report.Problem, now)

@@ -127,7 +127,8 @@ func TestOnlyANormalResetThatNeverConnectedIsRepeated(t *testing.T) {
 	}{
 		"once":                     {[]hostChange{down}, 15 * time.Second},
 		"twice":                    {[]hostChange{down, down}, 30 * time.Second},
-		"then a run is lost":       {[]hostChange{down, ends(nil)}, 30 * time.Second},
+		"then a run is lost":       {[]hostChange{down, ends(nil)}, 15 * time.Second},
+		"then three are lost":      {[]hostChange{down, ends(nil), ends(nil), ends(nil)}, 0},
 		"it lost its connection":   {[]hostChange{cut}, 0},
 		"then it loses one":        {[]hostChange{down, cut}, 0},
 		"then a rejected password": {[]hostChange{down, ends(&hostjob.Report{Problem: problem(v1alpha1.ReasonAuthenticationFailed)})}, 0},

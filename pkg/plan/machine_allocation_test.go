@@ -146,3 +146,16 @@ func TestWhatAHostRecordsOfItsLastMachine(t *testing.T) {
 		}
 	}
 }
+
+func TestAFailedMachineIsAPredecessorByTheNameOfItsNode(t *testing.T) {
+	f := MachineFacts{Host: availableFacts().Host, Owner: &clusterapi.Machine{}, Cluster: &clusterapi.Cluster{}}
+	f.Host.Status.NodeInfo.Hostname = "Lab1.example.com"
+	for node, want := range map[string]string{"lab1": "failed", "lab2": "", "": ""} {
+		other := &clusterapi.Machine{ObjectMeta: metav1.ObjectMeta{Name: "failed", UID: "failed"}}
+		other.Status.NodeRef.Name = node
+		got := f.Predecessor([]*clusterapi.Machine{other})
+		if got != want {
+			t.Errorf("with Node %q, the predecessor is %q", node, got)
+		}
+	}
+}

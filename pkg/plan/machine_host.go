@@ -111,8 +111,13 @@ func WithHost(status infrav1.SSHMachineStatus, h *v1alpha1.Host) infrav1.SSHMach
 // deletes a Machine's Node last and by name, so it would delete the Node of this machine.
 func (f MachineFacts) Predecessor(machines []*clusterapi.Machine) (name string) {
 	id := f.Host.Spec.MachineID
+	hostname := strings.ToLower(cmp.Or(f.Host.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).Hostname)
+	short, _, _ := strings.Cut(hostname, ".")
 	for _, other := range machines {
-		sameHost := other.Status.NodeInfo.MachineID == id || other.Spec.ProviderID == hostjob.ProviderID(id)
+		// A Machine that was never provisioned has only the name of its Node, from the start of its deletion.
+		node := other.Status.NodeRef.Name
+		sameName := node != "" && other.Spec.ProviderID == "" && slices.Contains([]string{hostname, short, f.Host.Name}, node)
+		sameHost := sameName || other.Status.NodeInfo.MachineID == id || other.Spec.ProviderID == hostjob.ProviderID(id)
 		if sameHost && other.UID != f.Owner.UID && other.Spec.ClusterName == f.Cluster.Name {
 			name = max(name, other.Name)
 		}

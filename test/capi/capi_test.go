@@ -21,10 +21,10 @@ func TestClusterAPI(t *testing.T) {
 	t.Cleanup(func() { noError(t, cluster.Stop(t.Context())) })
 	runInOrder(t, cluster, []testCase{
 		{"create a cluster with Cluster API installed after the controller started", world.create},
+		{"a second control plane that fails without a Node costs no quorum", world.failWithoutANode},
+		{"a second control plane that fails with a Node costs no quorum", world.failWithANode},
 		{"scale and share the inventory with a pool", world.shareInventory},
 		{"deletion during bootstrap resets the host", world.deleteDuringBootstrap},
-		{"a second control plane that fails with a Node costs no quorum", world.failWithANode},
-		{"a second control plane that fails without a Node costs no quorum", world.failWithoutANode},
 		{"a MachineHealthCheck replaces a worker after a power cut", world.cutPower},
 		{"the control plane rolls to another host", world.replaceControlPlane},
 		{"clusterctl move is blocked", world.blockedMove},

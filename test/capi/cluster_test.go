@@ -82,13 +82,16 @@ func (w world) cutPower() {
 	w.kubectl("wait", "chost/"+quarantined.Name, "--for=jsonpath={.status.phase}=Available", timeout)
 }
 
+const listMembers = `cd /etc/kubernetes/pki/etcd && curl -sS --cacert ca.crt --cert ./healthcheck-client.crt \
+	--key healthcheck-client.key --data {} https://127.0.0.1:2379/v3/cluster/member/list`
+
 // failSecondControlPlane lets a rollout's machine fail after its etcd member has joined, and deletes it as its message advises.
 func (w world) failSecondControlPlane(change, undo string) {
 	const controlPlane = "kubeadmcontrolplane/" + capi.Name + "-control-plane"
 	first, err := w.c.WaitReady(w.Context(), 2)
 	noError(w, err)
+	w.patch("sshmachinetemplate/"+capi.Name+"-control-plane", `{"template":{"spec":{"hostSelector":null}}}`)
 	w.patch(controlPlane, `{"kubeadmConfigSpec":`+change+`}`)
-	w.kubectl("wait", "machines", "--selector=cluster.x-k8s.io/control-plane", "--for=condition=UpToDate=false", timeout)
 	var failed capi.Machine
 	noError(w, rigtest.Wait(w.Context(), "a failed bootstrap", capi.Timeout, func(ctx context.Context) (bool, string, error) {
 		all, err := w.c.Machines(ctx)
@@ -99,6 +102,10 @@ func (w world) failSecondControlPlane(change, undo string) {
 		}
 		return false, fmt.Sprint(all), err
 	}))
+	members := w.on(w.testHost(first[0]), listMembers)
+	if strings.Count(members, "peerURLs") != 2 || strings.Contains(members, "isLearner") {
+		w.Fatalf("the bootstrap failed before etcd had two voters: %s\n%s", failed, members)
+	}
 	w.patch(controlPlane, `{"kubeadmConfigSpec":`+undo+`}`)
 	w.kubectl("delete", "machine/"+failed.Name, timeout)
 	_, err = w.c.Pool.Kubectl(w.Context(), w.c.Kubeconfig, "", "create", "configmap", failed.Name)
@@ -112,9 +119,11 @@ func (w world) failWithANode() {
 }
 
 // failWithoutANode gives the kubelet a flag that keeps it from registering. It still runs etcd.
+// The command starts the rollout, because the first control plane does not use the configuration for joining.
 func (w world) failWithoutANode() {
-	const kubelet = `{"joinConfiguration":{"nodeRegistration":{"kubeletExtraArgs":%s}}}`
-	w.failSecondControlPlane(fmt.Sprintf(kubelet, `[{"name":"register-node","value":"false"}]`), fmt.Sprintf(kubelet, "null"))
+	const kubelet = `{"postKubeadmCommands":%s,"joinConfiguration":{"timeouts":%s,"nodeRegistration":{"kubeletExtraArgs":%s}}}`
+	change := fmt.Sprintf(kubelet, `["true"]`, `{"kubernetesAPICallSeconds":30}`, `[{"name":"register-node","value":"false"}]`)
+	w.failSecondControlPlane(change, fmt.Sprintf(kubelet, "null", "null", "null"))
 }
 
 // replaceControlPlane uses the host of the power cut, whose stale Node must not stop the join.

@@ -83,6 +83,9 @@ type Machine struct {
 		} `json:"bootstrap"`
 	} `json:"spec"`
 	Status struct {
+		NodeRef struct {
+			Name string `json:"name"`
+		} `json:"nodeRef"`
 		NodeInfo struct {
 			MachineID string `json:"machineID"`
 		} `json:"nodeInfo"`

@@ -16,15 +16,16 @@ const (
 	// etcd refuses a change of its members for five seconds after one has connected, and during an election.
 	leaveAttempts = 20
 	leavePause    = 2 * time.Second
+
+	stopBootstrapScript = `claim_is '*' || exit "$exit_fenced"; systemctl stop -- 'guestcluster-*.service' || true`
 )
 
 // leaveEtcd removes the host's etcd member while that still runs, because one of two members cannot remove the other.
-// It first stops kubeadm, which could still add the member, and the kubelet, which would restart a removed one.
+// It first stops kubeadm, which could still add the member. It leaves the kubelet alone, so that a member that
+// cannot leave keeps running, also after a reboot.
 func (c cleaner) leaveEtcd(ctx context.Context) error {
 	c.log("leaving etcd")
-	_, err := c.run(ctx, c.fenced(sshconn.Command{
-		Name: "stop the bootstrap", Script: "systemctl stop -- 'guestcluster-*.service'; systemctl stop kubelet.service || true\n",
-	}))
+	_, err := c.run(ctx, sshconn.Command{Name: "stop the bootstrap", Script: stopBootstrapScript})
 	if err != nil {
 		return err
 	}
