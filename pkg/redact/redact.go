@@ -44,6 +44,8 @@ var (
 	checksum = regexp.MustCompile(`^[0-9a-f]{64}$`)
 	// Only its line tells a checksum from a key of the same form.
 	aboutChecksums = regexp.MustCompile(`(?i)sha-?256|checksum|digest`)
+	// The reasons of OpenShift's operators begin with the name of a controller.
+	controllerName = regexp.MustCompile(`^([A-Z]{1,4}[a-z]{2,})+Controller$`)
 	pathSegment    = regexp.MustCompile(`^[A-Z]?([a-z]{0,39}|[a-z0-9]{1,15})$`)
 )
 
@@ -100,13 +102,16 @@ func remove(pattern *regexp.Regexp, text string) string {
 	return out.String() + text[copied:]
 }
 
-// removeLong removes long runs of base64 characters, except paths and checksums.
+// removeLong removes long runs of base64 characters, except paths, checksums and the names of controllers.
 func removeLong(line string) string {
 	if !hasBase64Run(line, longRun) {
 		return line
 	}
 	sums := aboutChecksums.MatchString(line)
 	return long.ReplaceAllStringFunc(line, func(word string) string {
+		if controllerName.MatchString(word) {
+			return word
+		}
 		for segment := range strings.SplitSeq(word, "/") {
 			if !pathSegment.MatchString(segment) && (!sums || !checksum.MatchString(segment)) {
 				return Mark

@@ -84,6 +84,7 @@ func TestCausesAndPathsStay(t *testing.T) {
 	for _, text := range []string{
 		"get token: connection refused",
 		"read password: EOF",
+		"authentication Available=False OAuthServerRouteEndpointAccessibleController_SyncError",
 		"auth: permission denied",
 		`create token: Post "https://192.0.2.1:6443/api": context deadline exceeded`,
 		"the registry requires basic authentication",

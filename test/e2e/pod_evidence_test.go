@@ -22,8 +22,8 @@ func TestAFailedPodClusterKeepsItsEvidence(t *testing.T) {
 	spec := &pool.Pool.Spec
 	spec.WarmSpares, spec.MaxSize = 1, 1
 	spec.Provisioning = &v1alpha1.Provisioning{KeepFailed: &v1alpha1.Duration{Duration: metav1.Duration{Duration: time.Hour}}}
-	spec.Template.Pod.KubeadmPatches = "kind: InitConfiguration\nnodeRegistration: {kubeletExtraArgs: {no-such-flag: x}}\n" +
-		"timeouts: {kubeletHealthCheck: 15s, kubernetesAPICall: 15s}"
+	spec.Template.Pod.KubeadmPatches = "kind: ClusterConfiguration\napiServer: {extraArgs: {no-such-flag: x}}\n---\n" +
+		"kind: InitConfiguration\ntimeouts: {kubernetesAPICall: 40s}"
 	noError(t, pool.CreatePool(t.Context()))
 	instances := rig.Guest.GuestclusterV1alpha1().ClusterInstances(pool.Namespace)
 	noError(t, rigtest.Wait(t.Context(), "a kept guest", 4*time.Minute, func(ctx context.Context) (bool, string, error) {
@@ -38,10 +38,11 @@ func TestAFailedPodClusterKeepsItsEvidence(t *testing.T) {
 		"summary.txt":      "complete",
 		"describe.txt":     "provisioning.keepFailed keeps this guest",
 		"controller/*.log": "RunFailed",
-		"instances/*/logs/*/step-provision-pod.log":      "all nodes have booted",
-		"instances/*/gathered/control-plane-journal.txt": "unknown flag: --no-such-flag",
-		"instances/*/gathered/control-plane-console.txt": "Multi-User System",
-		"instances/*/gathered/events.txt":                "Started",
+		"instances/*/logs/*/step-provision-pod.log":         "all nodes have booted",
+		"instances/*/gathered/control-plane-journal.txt":    "CrashLoopBackOff",
+		"instances/*/gathered/control-plane-containers.txt": "unknown flag: --no-such-flag",
+		"instances/*/gathered/control-plane-console.txt":    "Multi-User System",
+		"instances/*/gathered/events.txt":                   "Started",
 	} {
 		files, _ := filepath.Glob(filepath.Join(dir, pattern)) // the patterns are valid
 		for _, file := range files {

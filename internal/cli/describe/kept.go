@@ -45,9 +45,10 @@ func waysIn(i *v1alpha1.ClusterInstance) []Detail {
 		}
 	case v1alpha1.TypeHCP:
 		return []Detail{
-			{"Control plane", "kubectl get pods,virtualmachines -n " + i.ControlPlaneNamespace()},
-			{"Console", "virtctl console -n " + i.ControlPlaneNamespace() + " VM"},
-			{"Kubeconfig", save(i.HostedClusterName()+"-admin-kubeconfig", "kubeconfig", "guest.kubeconfig")},
+			{"HostedCluster", fmt.Sprintf("kubectl describe hostedcluster -n %s %s", i.Namespace, i.HostedClusterName())},
+			{"Control plane, if it was created", "kubectl get pods,virtualmachines -n " + i.ControlPlaneNamespace()},
+			{"Console, if that lists a VM", "virtctl console -n " + i.ControlPlaneNamespace() + " VM"},
+			{"Kubeconfig, if the API has started", save(i.HostedClusterName()+"-admin-kubeconfig", "kubeconfig", "guest.kubeconfig")},
 		}
 	case v1alpha1.TypePod:
 		return []Detail{{"Shell", fmt.Sprintf("kubectl exec -it -n %s %s -- bash", i.Namespace, i.NodePodNames()[0])}}

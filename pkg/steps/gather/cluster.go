@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -50,6 +51,9 @@ func (c *cluster) hostedParts() []part {
 	}
 }
 
+// kubeadminReference only names a Secret. Redaction would take it for a password, and remove what follows it too.
+var kubeadminReference = regexp.MustCompile(`"kubeadminPassword":\{[^}]*\},?`)
+
 func (c *cluster) status(resource schema.GroupVersionResource) func(context.Context) (string, error) {
 	return func(ctx context.Context) (string, error) {
 		client, err := kube.NewObjects[status](c.config, resource, c.namespace)
@@ -60,7 +64,7 @@ func (c *cluster) status(resource schema.GroupVersionResource) func(context.Cont
 		if err != nil {
 			return "", err
 		}
-		return string(object.Status) + "\n", nil
+		return kubeadminReference.ReplaceAllString(string(object.Status), "") + "\n", nil
 	}
 }
 

@@ -21,10 +21,13 @@ import (
 const (
 	journalScript = `systemctl --no-pager --failed --plain --no-legend
 journalctl --no-pager --boot --lines=150 --unit=kubelet --unit=containerd`
-	containersScript = `timeout 5 crictl ps --all
-for id in $(timeout 2 crictl ps --quiet --state exited --last 3); do
-  echo "log of $id:" && timeout 2 crictl logs --tail 20 "$id"
-done`
+	// The kubelet names each log after its container's restart count, and keeps the last two.
+	containersScript = `shopt -s nullglob
+for container in /var/log/pods/*/*/; do
+  restarts=("$container"[1-9]*.log)
+  ((${#restarts[@]} == 0)) || tail --verbose --lines=10 "$container"*.log | cut --characters=-400
+done
+! type -P crictl >/dev/null || timeout 5 crictl ps --all`
 	clusterScript = `export KUBECONFIG=/etc/kubernetes/admin.conf
 timeout 5 kubectl get nodes,pods --all-namespaces --output wide
 timeout 5 kubectl events --all-namespaces --types Warning | tail -n 40`

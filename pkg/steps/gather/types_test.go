@@ -38,6 +38,14 @@ func TestAHostedClusterIsGatheredFromThePoolsNamespace(t *testing.T) {
 	}
 }
 
+func TestTheReferenceToAPasswordCutsNoStatusShort(t *testing.T) {
+	b := newBench(t)
+	b.step.Type = v1alpha1.TypeHCP
+	b.api.Put("/apis/hypershift.openshift.io/v1beta1/namespaces/clusters/hostedclusters/gc-demo",
+		map[string]json.RawMessage{"status": []byte(`{"kubeadminPassword":{"name":"a"},"payloadArch":"AMD64"}`)})
+	b.holds(b.gathered(), "hostedcluster.json", `{"payloadArch":"AMD64"}`)
+}
+
 // A test on the rig runs the commands in real node pods.
 func TestNodePodsAreGatheredWithoutTheirSecretFiles(t *testing.T) {
 	b := newBench(t)
