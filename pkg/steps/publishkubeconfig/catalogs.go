@@ -89,9 +89,10 @@ func (g *guest) checkCatalogs(ctx context.Context) error {
 	}
 	var pods corev1.PodList
 	var hub struct{ Status struct{ Sources []hubSource } }
-	err = cmp.Or(err, g.get(ctx, catalogPodsPath, &pods), g.get(ctx, operatorHubPath, &hub))
-	if err != nil && !errors.Is(err, errNotServed) {
-		return fmt.Errorf("the CatalogSources could not be read: %w", err)
+	for _, err := range []error{err, g.get(ctx, catalogPodsPath, &pods), g.get(ctx, operatorHubPath, &hub)} {
+		if err != nil && !errors.Is(err, errNotServed) {
+			return fmt.Errorf("the CatalogSources could not be read: %w", err)
+		}
 	}
 	problems := catalogProblems(sources.Items, pods.Items, hub.Status.Sources)
 	if len(problems) > 0 {

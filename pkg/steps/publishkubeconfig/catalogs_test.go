@@ -65,6 +65,7 @@ func TestACatalogThatIsNotReadyOnlyWarns(t *testing.T) {
 		"unreachable":           {marketplace{"catalogsources": catalogIn("TRANSIENT_FAILURE", "")}, "redhat was TRANSIENT_FAILURE"},
 		"ready before the boot": {marketplace{"catalogsources": catalogIn("READY", "index"), "pods": none}, "no ready pod"},
 		"not created yet":       {marketplace{"catalogsources": none, "cluster": hub(false)}, "redhat did not exist"},
+		"an unreadable hub":     {marketplace{"catalogsources": none, "cluster": ""}, "503"},
 		"unreadable":            {marketplace{"catalogsources": ""}, "503"},
 	} {
 		t.Run(name, func(t *testing.T) {
