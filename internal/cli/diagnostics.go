@@ -58,14 +58,14 @@ the steps' Secrets to hide their values, and omits a log if it cannot.`,
 }
 
 func diagnose(ctx context.Context, o *cmdutil.Options, arg string, flags session.DiagnosticsFlags) (diagnostics.Summary, error) {
-	s, err := session.New(o)
-	if err != nil {
-		return diagnostics.Summary{}, err
-	}
-	kind, name, _ := strings.Cut(arg, "/")
 	if namesPool(arg) {
+		s, err := session.New(o)
+		if err != nil {
+			return diagnostics.Summary{}, err
+		}
 		// An argument also means NAMESPACE/LEASE, and a namespace may be called pool.
-		_, err := s.Guest.ClusterLeases(kind).Get(ctx, name, metav1.GetOptions{})
+		kind, name, _ := strings.Cut(arg, "/")
+		_, err = s.Guest.ClusterLeases(kind).Get(ctx, name, metav1.GetOptions{})
 		if err != nil {
 			return diagnosePool(ctx, s, name, flags)
 		}

@@ -93,7 +93,7 @@ func (d HostDemand) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1
 		slices.SortFunc(next.RollBack, byHostName)
 		return next
 	}
-	d.preferControlPlanes(waiting, hosts, machines)
+	d.preferControlPlanes(waiting, inventory.Name, hosts, machines)
 	d.sortRequests(waiting, instances)
 	waiting = next.reuse(waiting, byOwner)
 	for len(waiting) > 0 && waiting[0].inOrder {

@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/validation"
 
+	"opdev.io/guestcluster/internal/base/backoff"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -93,7 +94,7 @@ func (f HostFacts) nextCheck(now time.Time) (time.Duration, bool) {
 }
 
 func checkBackoff(failures int32) time.Duration {
-	return min(firstCheckBackoff<<min(max(failures-1, 0), 10), checkInterval)
+	return backoff.Doubled(firstCheckBackoff, checkInterval, failures-1)
 }
 
 // CheckTarget describes the host for a check run. Its Revision changes with the

@@ -9,6 +9,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/backoff"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -92,7 +93,7 @@ func Deprovision(f DeprovisionFacts, now time.Time) DeprovisionPlan {
 	default:
 		if failure := f.failure(s.Run, now); failure != nil {
 			attempt := s.Run.Attempt + 1
-			s.NextAttemptTime = ptrTime(now.Add(min(minDeprovisionBackoff<<min(s.Run.Attempt, 10), maxDeprovisionBackoff)))
+			s.NextAttemptTime = ptrTime(now.Add(backoff.Doubled(minDeprovisionBackoff, maxDeprovisionBackoff, s.Run.Attempt)))
 			s.LastFailure, s.Run = failure, &v1alpha1.RunStatus{Name: i.DeprovisionRunName(attempt), Attempt: attempt}
 		}
 	}

@@ -99,25 +99,31 @@ func reuseMessage(waiting []*hostRequest, free []*v1alpha1.Host, byOwner map[str
 
 // preferControlPlanes moves the requests of each Cluster's control planes ahead of those of its workers, and tells
 // the workers which hosts to leave. A worker is often created first, because control planes join one after another.
-func (d HostDemand) preferControlPlanes(waiting []*hostRequest, hosts []*v1alpha1.Host, machines []*infrav1.SSHMachine) {
+func (d HostDemand) preferControlPlanes(waiting []*hostRequest, inventory string, hosts []*v1alpha1.Host,
+	machines []*infrav1.SSHMachine) {
 	oldestWorker, missing := map[string]time.Time{}, map[string][]hostNeed{}
-	for _, c := range d.Clusters {
-		missing[c.Name] = missingControlPlanes(c, hosts, machines)
-	}
 	for _, r := range waiting {
 		if r.cluster == "" || r.needs[0].role != v1alpha1.HostRoleWorker {
 			continue
 		}
-		r.leaves = missing[r.cluster]
 		oldest, known := oldestWorker[r.cluster]
 		if !known || r.since.Before(oldest) {
 			oldestWorker[r.cluster] = r.since
 		}
 	}
+	for _, c := range d.Clusters {
+		_, workerWaits := oldestWorker[c.Name]
+		if workerWaits {
+			missing[c.Name] = missingControlPlanes(c, inventory, hosts, machines)
+		}
+	}
 	for _, r := range waiting {
 		oldest, known := oldestWorker[r.cluster]
-		overtakes := known && r.needs[0].role == v1alpha1.HostRoleControlPlane
-		if overtakes && !r.since.Before(oldest) {
+		switch {
+		case !known:
+		case r.needs[0].role == v1alpha1.HostRoleWorker:
+			r.leaves = missing[r.cluster]
+		case !r.since.Before(oldest):
 			r.since = oldest.Add(-time.Nanosecond)
 		}
 	}
@@ -125,7 +131,8 @@ func (d HostDemand) preferControlPlanes(waiting []*hostRequest, hosts []*v1alpha
 
 // missingControlPlanes returns the hosts that a Cluster's control plane may still ask for, by failure domain.
 // Cluster API fills the domains evenly, but in no known order. So with five replicas in three, each needs two.
-func missingControlPlanes(c *clusterapi.Cluster, hosts []*v1alpha1.Host, machines []*infrav1.SSHMachine) (needs []hostNeed) {
+func missingControlPlanes(c *clusterapi.Cluster, inventory string, hosts []*v1alpha1.Host,
+	machines []*infrav1.SSHMachine) (needs []hostNeed) {
 	var newest *infrav1.SSHMachine
 	missing, placed := c.Status.ControlPlane.DesiredReplicas, map[string]int{}
 	for _, m := range machines {
@@ -145,7 +152,7 @@ func missingControlPlanes(c *clusterapi.Cluster, hosts []*v1alpha1.Host, machine
 		return nil
 	}
 	request, err := machineRequest(newest, newest.Status.HostRequest)
-	if err != nil || !inInventory(hosts, MachineInventory(newest)) {
+	if err != nil || MachineInventory(newest) != inventory {
 		return nil
 	}
 	domains := slices.DeleteFunc(slices.Clone(c.Status.FailureDomains), func(d infrav1.FailureDomain) bool {
@@ -160,10 +167,6 @@ func missingControlPlanes(c *clusterapi.Cluster, hosts []*v1alpha1.Host, machine
 		}
 	}
 	return needs
-}
-
-func inInventory(hosts []*v1alpha1.Host, inventory string) bool {
-	return len(hosts) > 0 && hosts[0].Spec.InventoryRef.Name == inventory
 }
 
 // takeLeaving is take for a worker, which must leave as many hosts to control planes as they could get without it.

@@ -111,8 +111,7 @@ func WithHost(status infrav1.SSHMachineStatus, h *v1alpha1.Host) infrav1.SSHMach
 // deletes a Machine's Node last and by name, so it would delete the Node of this machine.
 func (f MachineFacts) Predecessor(machines []*clusterapi.Machine) (name string) {
 	id := f.Host.Spec.MachineID
-	hostname := strings.ToLower(cmp.Or(f.Host.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).Hostname)
-	short, _, _ := strings.Cut(hostname, ".")
+	hostname, short := nodeNames(f.Host)
 	for _, other := range machines {
 		// A Machine that was never provisioned has only the name of its Node, from the start of its deletion.
 		node := other.Status.NodeRef.Name
@@ -125,15 +124,21 @@ func (f MachineFacts) Predecessor(machines []*clusterapi.Machine) (name string) 
 	return name
 }
 
-// SharesNodeName says whether another Host could get the same Node name from its hostname.
+// nodeNames returns the names that a host's Node can get from its hostname.
 // Node names are in lower case, and the variable local_hostname ends at the first dot.
+func nodeNames(h *v1alpha1.Host) (full, short string) {
+	full = strings.ToLower(cmp.Or(h.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).Hostname)
+	short, _, _ = strings.Cut(full, ".")
+	return full, short
+}
+
+// SharesNodeName says whether another Host could get the same Node name from its hostname.
 func SharesNodeName(h *v1alpha1.Host, hosts []*v1alpha1.Host) bool {
-	short := func(h *v1alpha1.Host) string {
-		label, _, _ := strings.Cut(cmp.Or(h.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).Hostname, ".")
-		return strings.ToLower(label)
-	}
-	name := short(h)
-	return name != "" && slices.ContainsFunc(hosts, func(other *v1alpha1.Host) bool { return other.UID != h.UID && short(other) == name })
+	_, name := nodeNames(h)
+	return name != "" && slices.ContainsFunc(hosts, func(other *v1alpha1.Host) bool {
+		_, short := nodeNames(other)
+		return other.UID != h.UID && short == name
+	})
 }
 
 // LeavesNode says whether a Node of the released host is this machine's to delete. Cluster API
