@@ -45,7 +45,8 @@ lint: ## run gofmt, go vet (also for macOS) and staticcheck
 	@# Our test doubles are deprecated only for other modules. Any other finding is printed, and fails the target.
 	set -o pipefail; $(TOOL) staticcheck -fail all,-SA1019 $(ALL_TAGS) $$(go list $(ALL_TAGS) ./... | grep -v /pkg/client/) | \
 		{ ! grep -v "is deprecated: This is a test double of Guestcluster's own tests"; }
-	staticcheck=$$($(TOOL) -n staticcheck) && cd hack/release && go vet $(ALL_TAGS) ./... && "$$staticcheck" $(ALL_TAGS) ./...
+	staticcheck=$$($(TOOL) -n staticcheck) && for module in hack/release test/capispecs/suite; do \
+		(cd $$module && go vet $(ALL_TAGS) ./... && "$$staticcheck" $(ALL_TAGS) ./...) || exit; done
 
 .PHONY: cross-build
 cross-build: ## compile the released programs for each platform of a release; the first run takes minutes for each
@@ -62,7 +63,7 @@ vulncheck: ## report known vulnerabilities that the shipped programs can reach; 
 
 # STAGES="unit faults" runs only those stages of test, test-e2e or test-all. These need the rig, as does upgrade in test-all.
 STAGES ?=
-RIG_STAGES := rig guests network hosts vm conformance capi e2e versions remote plain install kind drain operator olm
+RIG_STAGES := rig guests network hosts vm conformance capi capispecs e2e versions remote plain install kind drain operator olm
 E2E_STAGES := $(or $(STAGES),hosts e2e plain)
 # rig_for is the target that starts the rig, if a stage of its argument needs it.
 rig_for = $(if $(filter $(RIG_STAGES),$(1)),rig-hosts)

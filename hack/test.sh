@@ -11,7 +11,7 @@ source hack/test-env.sh
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults upgrade) ;;
-all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi e2e versions remote plain install kind drain operator olm upgrade) ;;
+all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi capispecs e2e versions remote plain install kind drain operator olm upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 
@@ -167,6 +167,11 @@ reads_conformance() { tested && deployed; }
 prepare_capi() { hack/rig-deploy.sh; }
 stage_capi() { go_test -count=1 -tags integration,e2e ./test/capi; }
 reads_capi() { tested && deployed; }
+
+# The specs are a module of their own, which the test compiles.
+prepare_capispecs() { hack/rig-deploy.sh; }
+stage_capispecs() { go_test -count=1 -tags integration,e2e ./test/capispecs; }
+reads_capispecs() { tested && deployed && files test/capispecs/suite test/broker/testdata/metrics.txt; }
 
 prepare_e2e() { { [ "$tier" = default ] || hack/need.sh ipset; } && make -s -o rig-up rig-pods && hack/rig-deploy.sh; }
 stage_e2e() {

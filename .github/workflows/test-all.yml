@@ -16,7 +16,7 @@ jobs:
         with:
           fetch-depth: 0 # the stages compat and upgrade need the commits of the releases
           persist-credentials: false
-      # The stage versions gets its Kubernetes from conda-forge.
+      # The stages versions and capispecs get their Kubernetes from conda-forge.
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none

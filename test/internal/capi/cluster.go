@@ -2,13 +2,9 @@ package capi
 
 import (
 	"context"
-	_ "embed"
 	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
-	"strconv"
-	"strings"
+	"slices"
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -24,13 +20,6 @@ const Name = "demo"
 
 // Timeout bounds each wait on a busy machine.
 const Timeout = 10 * time.Minute
-
-var (
-	//go:embed kustomization.yaml
-	kustomization string
-	//go:embed podnetwork.yaml
-	podNetwork string
-)
 
 // Cluster is cluster-template.yaml on the inventory of Pool, whose ClusterPool is not created.
 type Cluster struct {
@@ -73,35 +62,22 @@ func (c *Cluster) Stop(ctx context.Context) error {
 // Create applies the output of clusterctl generate cluster: one control plane and
 // one worker, unless variables (NAME=VALUE) say otherwise.
 func (c *Cluster) Create(ctx context.Context, variables ...string) error {
-	command := append([]string{"env", "HOST_INVENTORY=" + c.Pool.Inventory.Name, "IMAGE_REPOSITORY=" + hosts.ImageRepository,
-		"POD_CIDR=" + hosts.PodCIDR, "SERVICE_CIDR=" + hosts.ServiceCIDR,
-		"CONTROL_PLANE_HOST_SELECTOR={matchLabels: {role: control-plane}}", "WORKER_MACHINE_COUNT=1"}, variables...)
+	defaults := []string{"env", "CONTROL_PLANE_HOST_SELECTOR={matchLabels: {role: control-plane}}", "WORKER_MACHINE_COUNT=1"}
+	command := slices.Concat(defaults, Variables(c.Pool), variables)
 	generated, err := c.Rig.Exec(ctx, "", append(command, "clusterctl", "generate", "cluster", Name, "--flavor="+c.Flavor,
 		"--target-namespace="+c.Pool.Namespace, "--kubernetes-version="+hosts.KubernetesVersion)...)
 	if err != nil {
 		return err
 	}
-	dir, err := os.MkdirTemp(string(c.Pool.Lab.State), "cluster")
+	patches := ""
+	if c.Exposure != "" {
+		patches = fmt.Sprintf("- target: {kind: SSHCluster}\n  patch: |\n    - {op: add, path: /spec/exposure, value: {type: %s}}\n", c.Exposure)
+	}
+	manifests, err := ForTestHosts(ctx, c.Rig, generated, patches)
 	if err != nil {
 		return err
 	}
-	defer os.RemoveAll(dir)
-	components := ""
-	for _, patch := range hosts.KubeadmPatches {
-		if !strings.Contains(patch, "kubeadm.k8s.io") {
-			components += "\n---\n" + patch
-		}
-	}
-	overlay := strings.ReplaceAll(kustomization, "COMPONENTS", strconv.Quote(components))
-	if c.Exposure != "" {
-		overlay += fmt.Sprintf("- target: {kind: SSHCluster}\n  patch: |\n    - {op: add, path: /spec/exposure, value: {type: %s}}\n", c.Exposure)
-	}
-	if err := errors.Join(os.WriteFile(filepath.Join(dir, "cluster.yaml"), []byte(generated), 0o600),
-		os.WriteFile(filepath.Join(dir, "kustomization.yaml"), []byte(overlay), 0o600)); err != nil {
-		return err
-	}
-	_, err = c.Run(ctx, "kubectl", "apply", "--kustomize", dir)
-	return err
+	return c.Rig.ApplyText(ctx, c.Pool.Namespace, manifests)
 }
 
 // Connect waits for the first control plane, reads the kubeconfig and installs the pod network.
@@ -114,7 +90,7 @@ func (c *Cluster) Connect(ctx context.Context) error {
 		return err
 	}
 	c.Kubeconfig = []byte(kubeconfig)
-	_, err = c.Pool.Kubectl(ctx, c.Kubeconfig, podNetwork, "apply", "--filename=-")
+	_, err = c.Pool.Kubectl(ctx, c.Kubeconfig, PodNetwork, "apply", "--filename=-")
 	return err
 }
 

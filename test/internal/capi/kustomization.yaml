@@ -5,8 +5,8 @@ patches:
   patch: |
     - {op: add, path: /spec/kubeadmConfigSpec/initConfiguration/nodeRegistration/ignorePreflightErrors, value: [SystemVerification]}
     - {op: add, path: /spec/kubeadmConfigSpec/joinConfiguration/nodeRegistration/ignorePreflightErrors, value: [SystemVerification]}
-    - {op: add, path: /spec/kubeadmConfigSpec/files, value: [{path: /run/kubeadm/components.yaml, content: COMPONENTS}]}
-    - {op: add, path: /spec/kubeadmConfigSpec/preKubeadmCommands, value: ["cat /run/kubeadm/components.yaml >>/run/kubeadm/kubeadm.yaml"]}
+    - {op: add, path: /spec/kubeadmConfigSpec/files/-, value: {path: /run/kubeadm/components.yaml, content: COMPONENTS}}
+    - {op: add, path: /spec/kubeadmConfigSpec/preKubeadmCommands/-, value: "cat /run/kubeadm/components.yaml >>/run/kubeadm/kubeadm.yaml"}
 - target: {kind: KubeadmConfigTemplate}
   patch: |
     - {op: add, path: /spec/template/spec/joinConfiguration/nodeRegistration/ignorePreflightErrors, value: [SystemVerification]}

@@ -1,6 +1,7 @@
 # Every source is a local file, so clusterctl downloads nothing.
 CLUSTERCTL_DISABLE_VERSIONCHECK: "true"
 CLUSTER_TOPOLOGY: "true"
+EXP_MACHINE_TAINT_PROPAGATION: "true"
 cert-manager: {url: REPOSITORY/cert-manager/latest/not-provided.yaml}
 providers:
 - {name: cluster-api, type: CoreProvider, url: REPOSITORY/cluster-api/latest/components.yaml}
