@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -48,7 +49,7 @@ func Judge(lease *v1alpha1.ClusterLease, waited string) Verdict {
 	case lease.Spec.Release:
 		return Verdict{Problem: &Problem{User, v1alpha1.ReasonReleased,
 			fmt.Sprintf("already released: lease %s/%s has spec.release set", lease.Namespace, lease.Name)}}
-	case reason == v1alpha1.ReasonPoolNotFound, reason == v1alpha1.ReasonNoMatchingPool, reason == v1alpha1.ReasonNamespaceNotAllowed:
+	case leasereason.Hopeless.Includes(reason):
 		return Verdict{Problem: &Problem{User, reason, why}, Remove: true}
 	}
 	return Verdict{}

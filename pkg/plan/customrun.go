@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
@@ -224,7 +225,7 @@ func (f CustomRunFacts) Refused(err error) CustomRunPlan {
 // while the run has its other clusters.
 func (f CustomRunFacts) fail(problem *lessee.Problem) CustomRunPlan {
 	p := outcome(problem.Reason, problem.Text)
-	mayPass := problem.Class != lessee.User && problem.Reason != v1alpha1.ReasonDeadlock
+	mayPass := problem.Class != lessee.User && !leasereason.Fatal.Includes(problem.Reason)
 	if mayPass && f.RetriesLeft > 0 {
 		p.Step = CustomRunRetry
 	}

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -228,8 +229,8 @@ func endOf(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) (v1alpha1.Reason
 		return v1alpha1.ReasonHolderDone, fmt.Sprintf("PipelineRun %s failed before the lease was bound: there is no cluster to hold", l.Spec.HolderRef.Name)
 	case reportedFailure(f):
 		return v1alpha1.ReasonHolderFailed, "spec.holderFailed was set, and only a bound lease with holdOnFailure is held"
-	case l.Status.BoundReason() == v1alpha1.ReasonDeadlock:
-		return v1alpha1.ReasonDeadlock, l.Status.BoundMessage()
+	case leasereason.Fatal.Describes(l):
+		return l.Status.BoundReason(), l.Status.BoundMessage()
 	case f.HeartbeatLost:
 		return v1alpha1.ReasonHeartbeatLost, fmt.Sprintf("no heartbeat for %s: the client was killed or cannot reach the API server", l.Spec.HeartbeatTimeout.Duration.Duration)
 	case l.Status.BoundTime == nil && f.ExtensionRefusal != "":

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -17,11 +18,11 @@ const (
 // WaitsWithoutPool reports whether NoPoolLimit applies: the lease is outside every
 // queue for a reason that only a user can remove, and has no limit of its own.
 func WaitsWithoutPool(l *v1alpha1.ClusterLease, policy *v1alpha1.LeasePolicy) bool {
-	switch l.Status.BoundReason() {
-	case v1alpha1.ReasonPoolNotFound, v1alpha1.ReasonNoMatchingPool, v1alpha1.ReasonNamespaceNotAllowed, v1alpha1.ReasonAccessMissing:
-		return l.Status.Phase == v1alpha1.LeasePending && l.Status.InstanceRef == nil && l.Status.QueuePosition == 0 && PendingLimit(l, policy) == 0
+	if !leasereason.NoPool.Describes(l) {
+		return false
 	}
-	return false
+	outsideQueue := l.Status.Phase == v1alpha1.LeasePending && l.Status.InstanceRef == nil && l.Status.QueuePosition == 0
+	return outsideQueue && PendingLimit(l, policy) == 0
 }
 
 // LeaseTooLarge says why a lease with this many bytes of metadata is refused. It is empty

@@ -2,11 +2,11 @@ package plan
 
 import (
 	"cmp"
-	"slices"
 	"strings"
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -15,13 +15,12 @@ func Waits(l *v1alpha1.ClusterLease) bool { return goesOn(l) && l.Status.Instanc
 
 // Queued reports whether a lease waits, and the binding controller has found nothing that keeps it out of the queue.
 func Queued(l *v1alpha1.ClusterLease) bool {
-	refusals := []v1alpha1.Reason{"", v1alpha1.ReasonAccessMissing, v1alpha1.ReasonRequestRefused}
-	return Waits(l) && !slices.Contains(refusals, l.Status.BoundReason())
+	return Waits(l) && !leasereason.Unqueued.Describes(l)
 }
 
 // goesOn is false for a lease that has ended, or that the lease controller is about to end.
 func goesOn(l *v1alpha1.ClusterLease) bool {
-	failed := l.Spec.HolderFailed || l.Status.BoundReason() == v1alpha1.ReasonDeadlock
+	failed := l.Spec.HolderFailed || leasereason.Fatal.Describes(l)
 	return l.Wanted() && !failed
 }
 

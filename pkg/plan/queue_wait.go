@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -44,8 +45,7 @@ func (p QueuePlan) Rank(w WaitingLease) WaitingLease {
 // WaitFor is the function of that name, and tells a lease that waits for the budget what is ahead of it.
 func (p QueuePlan) WaitFor(pool *v1alpha1.ClusterPool, l *v1alpha1.ClusterLease, position, queued int) Wait {
 	w, result := WaitFor(pool, position, queued), p.outcomes[l.UID]
-	ordinary := slices.Contains([]v1alpha1.Reason{v1alpha1.ReasonWaitingForCapacity, v1alpha1.ReasonWaitingForBudget, v1alpha1.ReasonAtCapacity}, w.Reason)
-	if ordinary && result.shortage != "" {
+	if leasereason.Capacity.Includes(w.Reason) && result.shortage != "" {
 		// What is ahead follows the numbers, so that its changes are written as rarely as theirs.
 		w.Reason, w.Message = v1alpha1.ReasonWaitingForBudget, joinClauses(result.shortage, queueNumbers(pool, position, queued), result.ahead)
 	}

@@ -24,6 +24,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/base/foreign"
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -439,12 +440,10 @@ func (r *Reconciler) markLimits(l *v1alpha1.ClusterLease) {
 
 // eventType warns of what a person must act on; waiting for capacity is normal.
 func eventType(reason v1alpha1.Reason) string {
-	switch reason {
-	case v1alpha1.ReasonWaitingForCapacity, v1alpha1.ReasonWaitingForHosts, v1alpha1.ReasonWaitingForBudget, v1alpha1.ReasonAtCapacity, v1alpha1.ReasonPoolPaused, v1alpha1.ReasonNamespaceAtLimit:
+	if leasereason.Normal.Includes(reason) {
 		return corev1.EventTypeNormal
-	default:
-		return corev1.EventTypeWarning
 	}
+	return corev1.EventTypeWarning
 }
 
 // dropLeaseConflict requeues the pool if the other write may have been a renewal, which enqueues nothing.

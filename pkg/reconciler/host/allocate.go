@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -103,9 +104,8 @@ func (r *dependencies) waitingLeases(instances []*v1alpha1.ClusterInstance) map[
 
 func (r *dependencies) queueOf(poolKey string) (queue []plan.WaitingLease) {
 	leases, _ := index.LeasesOfPool(r.leaseIndex, poolKey) // the constructor has added the indexes
-	unservable := []v1alpha1.Reason{v1alpha1.ReasonNamespaceAtLimit, v1alpha1.ReasonNamespaceNotAllowed}
 	for _, l := range leases {
-		if !plan.Queued(l) || slices.Contains(unservable, l.Status.BoundReason()) {
+		if !plan.Waits(l) || leasereason.NoDemand.Describes(l) {
 			continue
 		}
 		w := plan.WaitingLease{Lease: l, Priority: ptr.Deref(l.Status.EffectivePriority, 0)}

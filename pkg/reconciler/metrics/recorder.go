@@ -8,6 +8,7 @@ import (
 	"go.opentelemetry.io/otel/metric"
 	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -128,11 +129,7 @@ func (r *Recorder) OrphansDeleted(ctx context.Context, kind string, n int64) {
 }
 
 // Reasons are how leases end.
-var Reasons = []string{string(v1alpha1.ReasonAccessMissing), string(v1alpha1.ReasonAccessSecretConflict), string(v1alpha1.ReasonRequestRefused),
-	string(v1alpha1.ReasonReleased), string(v1alpha1.ReasonExpired), string(v1alpha1.ReasonHolderDone), string(v1alpha1.ReasonHolderGone),
-	string(v1alpha1.ReasonInstanceLost), string(v1alpha1.ReasonAcquireTimeout), ReasonDeleted,
-	string(v1alpha1.ReasonHoldExpired), string(v1alpha1.ReasonHoldRefused), string(v1alpha1.ReasonHolderFailed), string(v1alpha1.ReasonHeartbeatLost),
-	string(v1alpha1.ReasonNamespaceNotAllowed), string(v1alpha1.ReasonInvalidRequest), string(v1alpha1.ReasonDeadlock)}
+var Reasons = append(leasereason.Ending.Reasons(), ReasonDeleted)
 
 // begin gives a pool's counters their zeros: Prometheus does not see the first
 // event of a series that begins with it.

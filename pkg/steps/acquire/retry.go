@@ -10,6 +10,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
@@ -81,7 +82,7 @@ func (o *Options) ofThisTask(lease *v1alpha1.ClusterLease) bool {
 // failedForGood reports whether a new lease would only repeat the wait of an earlier attempt.
 func (o *Options) failedForGood(lease *v1alpha1.ClusterLease) bool {
 	reason := lease.Status.BoundReason()
-	return o.ofThisTask(lease) && (reason == v1alpha1.ReasonAcquireTimeout || reason == v1alpha1.ReasonDeadlock)
+	return o.ofThisTask(lease) && (reason == v1alpha1.ReasonAcquireTimeout || leasereason.Fatal.Includes(reason))
 }
 
 // waitingSince returns when an earlier attempt created a lease that still waits, or the zero time.

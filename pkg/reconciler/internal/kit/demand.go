@@ -6,6 +6,7 @@ import (
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/tools/cache"
 
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/index"
@@ -43,11 +44,11 @@ func (d Demand) Of(pool *v1alpha1.ClusterPool) ([]*v1alpha1.ClusterLease, error)
 
 // Counts reports whether a further instance could serve a lease.
 func (d Demand) Counts(pool *v1alpha1.ClusterPool, l *v1alpha1.ClusterLease) bool {
-	switch l.Status.BoundReason() {
-	case v1alpha1.ReasonAccessMissing, v1alpha1.ReasonNamespaceNotAllowed, v1alpha1.ReasonNamespaceAtLimit, v1alpha1.ReasonDeadlock, "":
-		return false // not yet, or an instance more would not serve it
-	case v1alpha1.ReasonRequestRefused:
+	if l.Status.BoundReason() == v1alpha1.ReasonRequestRefused {
 		return l.Status.InstanceRef != nil // without one, its finalizer was refused
+	}
+	if leasereason.NoDemand.Describes(l) {
+		return false
 	}
 	if l.Namespace == pool.Namespace {
 		return true
