@@ -89,6 +89,14 @@ spec:
                 - message: must be a positive duration such as 90m or 48h
                   rule: self.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$')
                     && duration(self) > duration('0s')
+              groupSize:
+                description: |-
+                  GroupSize is how many leases the PipelineRun needs at once from this namespace of pools, each with this value.
+                  None is served before all exist, and such groups never wait for each other in a circle. Immutable.
+                format: int32
+                maximum: 256
+                minimum: 2
+                type: integer
               heartbeatTimeout:
                 description: HeartbeatTimeout ends the lease when renewTime has not
                   changed for this long. A held lease needs no heartbeat.
@@ -287,6 +295,13 @@ spec:
             - message: holderFailed cannot be unset
               rule: '!has(oldSelf.holderFailed) || !oldSelf.holderFailed || (has(self.holderFailed)
                 && self.holderFailed)'
+            - message: 'groupSize is immutable: create another lease; a client that
+                does not know the field must patch the lease, not update it'
+              rule: has(self.groupSize) == has(oldSelf.groupSize) && (!has(self.groupSize)
+                || self.groupSize == oldSelf.groupSize)
+            - message: 'a lease with groupSize must name its pool: use poolRef instead
+                of poolSelector'
+              rule: '!has(self.groupSize) || !has(self.poolSelector)'
           status:
             description: ClusterLeaseStatus is the observed lease.
             properties:
@@ -308,6 +323,7 @@ spec:
                   Conditions: Bound, and Ready which mirrors it; GuestAPIReachable once the instance has been unreachable.
                   Extendable is False while the pool does not allow the namespace of a bound lease.
                   CatalogsReady is False if the cluster had an operator catalog that was not ready.
+                  GroupAdmitted is True while a lease with a groupSize may get a cluster.
                   Holdable is False after another lease of the same run has failed with the reason Deadlock.
                 items:
                   description: Condition contains details for one aspect of the current

@@ -5,7 +5,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -32,10 +32,9 @@ type Holder struct {
 	Finally bool
 	// TestFailed says that the run releases the cluster of a failed test.
 	TestFailed bool
+	// Cancelled says that a user has cancelled or stopped a remote run, which then gets no hold.
+	Cancelled bool
 }
-
-// remoteRunAnnotation on a lease is the UID of the PipelineRun in another cluster that holds it.
-const remoteRunAnnotation = guestcluster.GroupName + "/remote-run-uid"
 
 // slotPattern keeps run-<UID>-<slot> a DNS label.
 var slotPattern = regexp.MustCompile(`^[a-z0-9]([-a-z0-9]{0,18}[a-z0-9])?$`)
@@ -86,7 +85,7 @@ func (h *Holder) Ref() *v1alpha1.HolderReference {
 func (h *Holder) Holds(lease *v1alpha1.ClusterLease) bool {
 	ref := lease.Spec.HolderRef
 	if h.Remote {
-		return ref == nil && lease.Annotations[remoteRunAnnotation] == h.PipelineRunUID
+		return ref == nil && lease.Annotations[leasegroup.RemoteRunAnnotation] == h.PipelineRunUID
 	}
 	if h.Bare() || ref == nil {
 		return h.Bare() && ref == nil

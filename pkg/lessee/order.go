@@ -9,6 +9,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -27,6 +28,7 @@ const (
 	ParamLabels         = "labels"
 	ParamAnnotations    = "annotations"
 	ParamHoldOnFailure  = "hold-on-failure"
+	ParamGroupSize      = "group-size"
 	ParamAll            = "all"
 	ParamTestResult     = "test-result"
 )
@@ -37,6 +39,7 @@ func AcquireParams() map[string]string {
 	return map[string]string{
 		ParamPool: "", ParamSelector: "", ParamPoolNamespace: "", ParamTTL: "", ParamAcquireTimeout: "50m",
 		ParamPriority: "0", ParamRequestedBy: "", ParamSlot: "", ParamLabels: "", ParamAnnotations: "", ParamHoldOnFailure: "",
+		ParamGroupSize: "",
 	}
 }
 
@@ -65,6 +68,9 @@ type Order struct {
 	Labels, Annotations string
 	// HoldOnFailure is how long to keep the cluster after the PipelineRun has failed; empty for no hold.
 	HoldOnFailure string
+
+	// groupSize is zero for a lease that declares no group.
+	groupSize int32
 }
 
 // NewOrder reads an order from params, all of AcquireParams.
@@ -75,7 +81,8 @@ func NewOrder(holder Holder, params map[string]string) (Order, *Problem) {
 		TTL: params[ParamTTL], RequestedBy: params[ParamRequestedBy],
 		Labels: params[ParamLabels], Annotations: params[ParamAnnotations], HoldOnFailure: params[ParamHoldOnFailure],
 	}
-	problem := cmp.Or(o.SetAcquireTimeout(params[ParamAcquireTimeout]), o.SetPriority(params[ParamPriority]))
+	problem := cmp.Or(o.SetAcquireTimeout(params[ParamAcquireTimeout]), o.SetPriority(params[ParamPriority]),
+		o.SetGroupSize(params[ParamGroupSize]))
 	return o, cmp.Or(problem, o.Validate())
 }
 
@@ -96,6 +103,20 @@ func (o *Order) SetPriority(value string) *Problem {
 		return Invalid("priority %q must be a whole number from 0 to 1000", value)
 	}
 	o.Priority = int(priority)
+	return nil
+}
+
+// SetGroupSize parses the param group-size. An empty value or 1 declares no group.
+func (o *Order) SetGroupSize(value string) *Problem {
+	size, err := strconv.Atoi(cmp.Or(strings.TrimSpace(value), "1"))
+	inRange := size >= 1 && size <= leasegroup.MaxSize
+	if err != nil || !inRange {
+		return Invalid("group-size %.80q must be a whole number from 1 to %d", value, leasegroup.MaxSize)
+	}
+	o.groupSize = 0
+	if size > 1 {
+		o.groupSize = int32(size)
+	}
 	return nil
 }
 
@@ -125,6 +146,10 @@ func (o *Order) Validate() *Problem {
 		return Invalid("params pool and selector are both set: remove one")
 	case o.Selector != "" && selectorErr != nil:
 		return Invalid("selector %v", selectorErr)
+	case o.Selector != "" && o.groupSize > 0:
+		return Invalid("params selector and group-size are both set: the members of a group must name their pools")
+	case o.Holder.Bare() && o.groupSize > 0:
+		return Invalid("this run belongs to no PipelineRun that could have further leases: remove group-size")
 	case o.AcquireTimeout <= 0:
 		return Invalid("acquire-timeout must be a positive duration such as 1h")
 	case o.Holder.Bare() && ttl == nil:
@@ -166,6 +191,7 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 			AcquireTimeout: duration(o.AcquireTimeout),
 			HolderRef:      o.Holder.Ref(),
 			HoldOnFailure:  hold,
+			GroupSize:      o.groupSize,
 		},
 	}
 	if selector, err := poolselector.Parse(o.Selector); err == nil {
@@ -174,7 +200,7 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 		lease.Spec.PoolRef = v1alpha1.PoolReference{Name: o.Pool, Namespace: o.PoolNamespace}
 	}
 	if o.Holder.Remote && !o.Holder.Bare() {
-		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, remoteRunAnnotation, o.Holder.PipelineRunUID)
+		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, leasegroup.RemoteRunAnnotation, o.Holder.PipelineRunUID)
 	}
 	if o.Holder.PipelineTask != "" {
 		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, guestcluster.PipelineTaskAnnotation, o.Holder.PipelineTask)

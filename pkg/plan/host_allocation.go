@@ -96,6 +96,7 @@ func (d HostDemand) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1
 	d.preferControlPlanes(waiting, inventory.Name, hosts, machines)
 	d.sortRequests(waiting, instances)
 	waiting = next.reuse(waiting, byOwner)
+	supply.groups = d.admittedShare(inventory, hosts, instances)
 	for len(waiting) > 0 && waiting[0].inOrder {
 		served := next.reserve(waiting[0], waiting[0].needs, supply)
 		if !served {
@@ -137,9 +138,15 @@ func (a *HostAllocation) complete(r *hostRequest, assigned []*v1alpha1.Host, sup
 
 func (a *HostAllocation) reserve(r *hostRequest, needs []hostNeed, supply *hostSupply) bool {
 	var found []HostReservation
-	if len(r.leaves) == 0 {
+	switch {
+	case supply.groups.restricts(r):
+		found = supply.groups.take(r, supply)
+		if found == nil && canServe(supply.remaining(), needs) {
+			a.Withheld = "Available hosts are withheld for the other members of an admitted group of leases"
+		}
+	case len(r.leaves) == 0:
 		found = supply.take(needs)
-	} else {
+	default:
 		found = supply.takeLeaving(needs, r.leaves)
 		if found == nil && slices.ContainsFunc(supply.remaining(), r.matches) {
 			a.Withheld = "Available hosts are withheld for the failure domains of the control plane of Cluster " + r.cluster
@@ -179,6 +186,7 @@ func hostRequests(inventory *v1alpha1.HostInventory, instances []*v1alpha1.Clust
 		if err == nil {
 			byTemplate[string(template)] = r
 			r.consumer, r.since = v1alpha1.HostConsumer{Kind: "ClusterInstance", Name: i.Name, UID: i.UID}, i.CreationTimestamp.Time
+			r.pool = cmp.Or(i.Spec.PoolRef, &v1alpha1.OwnerPool{}).Name
 			requests = append(requests, &r)
 		}
 	}

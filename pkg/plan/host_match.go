@@ -13,6 +13,8 @@ type hostSupply struct {
 	taken      []bool
 	candidates map[string][]int
 	zones      map[string][][]int
+	// groups is what the admitted groups of leases still need. It may be nil.
+	groups *hostShare
 }
 
 func newHostSupply(hosts []*v1alpha1.Host) *hostSupply {

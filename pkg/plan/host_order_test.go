@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -40,6 +41,7 @@ func TestTheLastHostGoesToTheFirstLease(t *testing.T) {
 		"a priority beats a next lease":        {{pool: "a", age: young, next: true}, {pool: "first", age: young, priority: 10}},
 		"a priority beats an age":              {{pool: "a", age: 2 * old}, {pool: "first", age: old, priority: 10}},
 		"a lease beats a spare":                {{pool: "a", age: 2 * old, spare: true}, {pool: "first", age: old}},
+		"a young lease beats an old spare":     {{pool: "a", age: old, spare: true}, {pool: "first", age: young}},
 		"an unreachable spare serves no lease": {{pool: "a", age: 2 * young}, {pool: "first", age: young, next: true}},
 	} {
 		w, demand := newHostWorld(2), HostDemand{Waiting: map[string][]WaitingLease{}}
@@ -73,5 +75,42 @@ func TestAHostThatNeverAnsweredHidesNoDeadlock(t *testing.T) {
 	w.hosts[1].Status.LastCheck = nil
 	if f.lackOfHosts(template, w.instances) != nil {
 		t.Error("a host before its first check is not waited for")
+	}
+}
+
+func TestRunsWaitTenMinutesForAHostIfOneCouldFinishWithoutIt(t *testing.T) {
+	const long, short = hostReturnLimit, hostReturnLimit - time.Second
+	for name, tt := range map[string]struct {
+		runs           int
+		waited, absent time.Duration
+		failing        string
+	}{
+		"both have lasted":       {2, long, long, "spoke1"},
+		"the runs are new":       {2, short, long, ""},
+		"the host has just left": {2, long, short, ""},
+		"a failure helps nobody": {1, long, long, ""},
+	} {
+		w := newHostWorld(tt.runs + 1)
+		broken := w.hosts[tt.runs]
+		broken.Status.Phase, broken.Status.Conditions[0].LastTransitionTime = v1alpha1.HostQuarantined, *hostTime(tt.absent)
+		leases := coreBudget(1).pool("p", 0)
+		pool := leases.Pools[0].Pool
+		pool.Spec.Template = hostInstance("", 0).Spec.Template
+		for n := range tt.runs {
+			run := fmt.Sprint(n)
+			waited := func(l *v1alpha1.ClusterLease) { l.CreationTimestamp = *hostTime(tt.waited) }
+			leases.keeps("hub"+run, 0, inRun(run)).asks("spoke"+run, 0, inRun(run), waited)
+			claimFor(w.hosts[n], "of-hub"+run)
+		}
+		f := leases.circleFacts()
+		f.Inventories, f.Hosts = map[string]*v1alpha1.HostInventory{"": w.inventory}, map[string][]*v1alpha1.Host{"": w.hosts}
+		f.Now = hostNow
+		failing, circle := "", FindCircle(f)
+		if circle != nil {
+			failing = circle.Failing.Name
+		}
+		if failing != tt.failing {
+			t.Errorf("%s: lease %q fails, want %q", name, failing, tt.failing)
+		}
 	}
 }

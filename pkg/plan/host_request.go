@@ -23,6 +23,8 @@ type hostRequest struct {
 	since    time.Time
 	priority int
 	needs    []hostNeed
+	// pool is empty for a standalone instance and for an SSHMachine.
+	pool string
 	// lease is the one that the request would serve, and empty for a spare.
 	lease WaitingLease
 	// inOrder is set if the order of the queue alone has decided its place.

@@ -78,8 +78,14 @@ func (r hostReleases) expected(h *v1alpha1.Host, waited time.Duration) bool {
 // starvedRequest returns the first request past starvationAge that the free and the expected hosts can satisfy, and
 // the free hosts among those that it would get. A run's next lease, and the requests ahead of it, need not be old.
 func starvedRequest(waiting []*hostRequest, free, hosts []*v1alpha1.Host, releases hostReleases) (*hostRequest, []*v1alpha1.Host) {
+	// A spare never gives its hosts back, so it is not starved while a lease could use a free host.
+	leaseWaits := slices.ContainsFunc(waiting, func(r *hostRequest) bool {
+		forLease := r.lease.Lease != nil && r.pool != ""
+		return forLease && slices.ContainsFunc(free, r.matches)
+	})
 	old := slices.DeleteFunc(slices.Clone(waiting), func(r *hostRequest) bool {
-		return releases.now.Sub(r.since) < starvationAge && !r.inOrder
+		young := releases.now.Sub(r.since) < starvationAge && !r.inOrder
+		return young || (leaseWaits && r.lease.Lease == nil)
 	})
 	slices.SortStableFunc(old, func(a, b *hostRequest) int {
 		if a.inOrder || b.inOrder {
@@ -94,10 +100,7 @@ func starvedRequest(waiting []*hostRequest, free, hosts []*v1alpha1.Host, releas
 				candidates = append(candidates, h)
 			}
 		}
-		needs := slices.Clone(r.needs)
-		for n := range needs {
-			needs[n].spread = false // prefer a free host to one in another zone
-		}
+		needs := unspread(r.needs) // prefer a free host to one in another zone
 		if found := newHostSupply(candidates).take(needs); found != nil {
 			return r, slices.DeleteFunc(slices.Clone(free), func(h *v1alpha1.Host) bool {
 				return !slices.ContainsFunc(found, func(r HostReservation) bool { return r.Host == h })

@@ -238,7 +238,7 @@ func endOf(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) (v1alpha1.Reason
 	case WaitsWithoutPool(l, f.Policy) && f.WithoutPool >= NoPoolLimit:
 		return v1alpha1.ReasonAcquireTimeout, fmt.Sprintf("no usable pool for %s, the limit without spec.acquireTimeout; it waited because: %s", NoPoolLimit, waited(f))
 	}
-	if problem := cmp.Or(LeaseTooLarge(l, f.MetadataSize), selectorProblem(l)); problem != "" {
+	if problem := cmp.Or(LeaseTooLarge(l, f.MetadataSize), selectorProblem(l), groupProblem(l)); problem != "" {
 		return v1alpha1.ReasonInvalidRequest, problem
 	}
 	if l.Status.BoundTime == nil && WaitedTooLong(l, f.Policy, now) {

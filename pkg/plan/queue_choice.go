@@ -135,7 +135,9 @@ func (s *scheduler) option(e *entry, q *poolQueue) option {
 			return option{pool: q, prospect: isTooLate, request: o.request}
 		}
 	}
-	// A lease that comes from elsewhere leaves the members what they have caused, if it can. Only a spare goes by order alone.
+	// A lease with a selector that waits for another pool does not count on the instances that this pool's own leases
+	// have asked for. If two of those leases are behind it and two instances are provisioning, it needs a third.
+	// A Ready spare, however, goes to the first lease in the queue.
 	later := 0
 	if !member {
 		later = q.undecided()

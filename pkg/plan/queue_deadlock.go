@@ -3,11 +3,14 @@ package plan
 import (
 	"cmp"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -23,7 +26,12 @@ type CircleFacts struct {
 	// Inventories and Hosts are by the name of the inventory.
 	Inventories map[string]*v1alpha1.HostInventory
 	Hosts       map[string][]*v1alpha1.Host
+	// Now may be zero. Runs then wait for a host that is out of service without a limit.
+	Now time.Time
 }
+
+// hostReturnLimit is how long runs wait for a host that is out of service, if another run could finish without it.
+const hostReturnLimit = 10 * time.Minute
 
 // Circle is a set of runs that wait for each other's clusters.
 type Circle struct {
@@ -51,17 +59,45 @@ type obstacle struct {
 	uses func(*v1alpha1.ClusterInstance) bool
 }
 
-// The rules by which runs avoid a deadlock, as the manual numbers them.
-const (
-	ruleOnePerPool  = "rule 1: take at most one cluster from each pool, and the next from another"
-	ruleOneOrder    = "rule 2: acquire one cluster after the other, in the same order of pools in every Pipeline"
-	ruleRoomForEach = "rule 3: choose the limits and each maxSize so that a pool has room while the others are full"
-)
+const groupAdvice = "to prevent this, run the acquire tasks of each Pipeline in parallel, with the param group-size"
 
 // FindCircle returns nil if every run can go on once others have released their clusters. No TTL counts, because a run that loses a cluster fails.
 // The run that is last in the queue fails, so the first one finishes however many clusters it needs.
 // If a run has lost a lease in that way, its others go first, so that a circle costs one run.
 func FindCircle(f CircleFacts) *Circle {
+	circle := f.findCircle(func(*blockedRun, []*blockedRun) bool { return true })
+	if circle != nil || len(f.Hosts) == 0 {
+		return circle
+	}
+	f = f.withoutAbsentHosts()
+	return f.findCircle(f.isWorthFailing)
+}
+
+// withoutAbsentHosts drops the hosts that have been out of service for hostReturnLimit.
+func (f CircleFacts) withoutAbsentHosts() CircleFacts {
+	f.Hosts = maps.Clone(f.Hosts)
+	for name, hosts := range f.Hosts {
+		f.Hosts[name] = slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool {
+			ready := hostReady(h)
+			recent := ready != nil && f.Now.Sub(ready.LastTransitionTime.Time) < hostReturnLimit
+			return !inService(h) && !recent
+		})
+	}
+	return f
+}
+
+// isWorthFailing reports whether a run has waited for hostReturnLimit, and another of its circle could finish alone.
+func (f CircleFacts) isWorthFailing(run *blockedRun, runs []*blockedRun) bool {
+	canFinish := func(other *blockedRun) bool {
+		alone := *other // isStuck overwrites the obstacles.
+		return other != run && !f.isStuck(&alone, alone.clusters)
+	}
+	waited := f.Now.Sub(run.youngest().CreationTimestamp.Time)
+	return waited >= hostReturnLimit && slices.ContainsFunc(run.awaits(runs), canFinish)
+}
+
+// findCircle returns nil unless mayFail accepts the run that would fail, among all that are stuck.
+func (f CircleFacts) findCircle(mayFail func(loser *blockedRun, stuck []*blockedRun) bool) *Circle {
 	runs := f.blockedRuns()
 	for before := -1; len(runs) != before; {
 		before = len(runs)
@@ -79,7 +115,10 @@ func FindCircle(f CircleFacts) *Circle {
 	loser := slices.MaxFunc(members, func(a, b *blockedRun) int {
 		return cmp.Or(compareBool(a.hasLost(), b.hasLost()), compareLeases(a.place, b.place))
 	})
-	circle := &Circle{Failing: loser.youngest(), Unholdable: loser.bound, Message: loser.explain(runs, f.brokenRule(loser, runs))}
+	if !mayFail(loser, runs) {
+		return nil
+	}
+	circle := &Circle{Failing: loser.youngest(), Unholdable: loser.bound, Message: loser.explain(runs)}
 	for _, run := range runs {
 		circle.Leases = slices.Concat(circle.Leases, run.bound, run.waiting)
 	}
@@ -120,31 +159,6 @@ func (f CircleFacts) blockedRuns() (runs []*blockedRun) {
 		}
 	}
 	return runs
-}
-
-// brokenRule returns the first of the manual's rules that a run or those that it waits for have broken.
-func (f CircleFacts) brokenRule(loser *blockedRun, runs []*blockedRun) string {
-	members := loser.awaits(runs)
-	var kept []*v1alpha1.ClusterInstance
-	for _, run := range runs {
-		kept = append(kept, run.clusters...)
-	}
-	rule := ruleOneOrder
-	for _, run := range members {
-		for _, l := range run.waiting {
-			for _, pool := range f.poolsFor(l) {
-				ofPool := func(i *v1alpha1.ClusterInstance) bool { return belongsTo(i, pool) }
-				if slices.ContainsFunc(run.clusters, ofPool) {
-					return ruleOnePerPool
-				}
-				ofOtherPools := slices.DeleteFunc(slices.Clone(kept), ofPool)
-				if f.obstacle(l, pool, ofOtherPools) != nil {
-					rule = ruleRoomForEach
-				}
-			}
-		}
-	}
-	return rule
 }
 
 // isStuck reports whether some clusters keep all of a run's leases from all of their pools, and notes the obstacles.
@@ -200,14 +214,13 @@ func (f CircleFacts) obstacle(l *v1alpha1.ClusterLease, pool *v1alpha1.ClusterPo
 		return ofPool(i) && i.Spec.ClaimRef.LeaseNamespace == l.Namespace
 	}
 	limit := cmp.Or(pool.Spec.Lease, &v1alpha1.LeasePolicy{}).MaxPerNamespace
-	name := pool.Namespace + "/" + pool.Name
 	switch {
 	case limit > 0 && exhausts(ofNamespace, limit):
-		return &obstacle{fmt.Sprintf("pool %s has a lease.maxPerNamespace of %d", name, limit), ofNamespace}
+		return &obstacle{namespaceLimitText(pool), ofNamespace}
 	case f.hasUnclaimed(pool):
 		return nil
 	case exhausts(ofPool, pool.Spec.MaxSize):
-		return &obstacle{fmt.Sprintf("pool %s has a maxSize of %d", name, pool.Spec.MaxSize), ofPool}
+		return &obstacle{maxSizeText(pool), ofPool}
 	case pool.Spec.Template.Host != nil:
 		return f.lackOfHosts(pool.Spec.Template.Host, kept)
 	}
@@ -217,10 +230,8 @@ func (f CircleFacts) obstacle(l *v1alpha1.ClusterLease, pool *v1alpha1.ClusterPo
 func (f CircleFacts) lackOfBudget(pool *v1alpha1.ClusterPool, kept []*v1alpha1.ClusterInstance) *obstacle {
 	taken := usedAmount(kept)
 	for _, i := range f.Instances {
-		ofPaused := slices.ContainsFunc(f.Pools, func(p *v1alpha1.ClusterPool) bool { return p.Spec.Paused && belongsTo(i, p) })
-		permanent := i.Standalone() || ofPaused
 		unclaimed := isLive(i) && i.Spec.ClaimRef == nil
-		if permanent && unclaimed {
+		if i.Standalone() && unclaimed {
 			taken = taken.plus(usedBy(i))
 		}
 	}
@@ -229,8 +240,7 @@ func (f CircleFacts) lackOfBudget(pool *v1alpha1.ClusterPool, kept []*v1alpha1.C
 	if n < 0 {
 		return nil
 	}
-	text := fmt.Sprintf("ResourceQuota %s allows %s of %s", f.Budget.quotas[n], amountText(f.Budget.limits, n), budgetKeys[n])
-	return &obstacle{text, func(i *v1alpha1.ClusterInstance) bool { return instanceAmount(i)[n] > 0 }}
+	return &obstacle{f.Budget.limitText(n), func(i *v1alpha1.ClusterInstance) bool { return instanceAmount(i)[n] > 0 }}
 }
 
 // lackOfHosts counts a host that is drained, paused, unreachable or quarantined, because it may come back.
@@ -249,20 +259,45 @@ func (f CircleFacts) lackOfHosts(t *v1alpha1.HostTemplate, kept []*v1alpha1.Clus
 	standalone := slices.DeleteFunc(slices.Clone(f.Instances), func(i *v1alpha1.ClusterInstance) bool { return !i.Standalone() || !isLive(i) })
 	staying := slices.Concat(kept, standalone)
 	left := slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool {
-		ofMachine := h.Spec.ConsumerRef != nil && h.Spec.ConsumerRef.Kind != "ClusterInstance" && h.Spec.Reset == nil
-		taken := ofMachine || slices.ContainsFunc(staying, func(i *v1alpha1.ClusterInstance) bool { return has(i, h) })
-		// A host that has failed every check, for example because its address is wrong, cannot come back.
-		neverAnswered := h.Status.NodeInfo == nil && h.Status.LastCheck != nil
-		gone := neverAnswered || h.DeletionTimestamp != nil
-		return taken || gone
+		taken := servesMachine(h) || slices.ContainsFunc(staying, func(i *v1alpha1.ClusterInstance) bool { return has(i, h) })
+		return taken || cannotReturn(h)
 	})
-	unchecked := slices.ContainsFunc(left, func(h *v1alpha1.Host) bool { return h.Status.NodeInfo == nil })
-	if unchecked || newHostSupply(left).take(request.needs) != nil {
+	if slices.ContainsFunc(left, isUnchecked) || newHostSupply(left).take(request.needs) != nil {
 		return nil
 	}
-	return &obstacle{"HostInventory " + inventory.Name + " has too few matching hosts", func(i *v1alpha1.ClusterInstance) bool {
+	return &obstacle{tooFewHosts(inventory.Name), func(i *v1alpha1.ClusterInstance) bool {
 		return slices.ContainsFunc(hosts, func(h *v1alpha1.Host) bool { return has(i, h) && request.matches(h) })
 	}}
+}
+
+func servesMachine(h *v1alpha1.Host) bool {
+	ref := h.Spec.ConsumerRef
+	ofMachine := ref != nil && ref.Kind != "ClusterInstance"
+	return ofMachine && h.Spec.Reset == nil
+}
+
+// cannotReturn is true for a deleted host, and for one that has failed every check, as with a wrong address.
+func cannotReturn(h *v1alpha1.Host) bool {
+	neverAnswered := isUnchecked(h) && h.Status.LastCheck != nil
+	return neverAnswered || h.DeletionTimestamp != nil
+}
+
+func isUnchecked(h *v1alpha1.Host) bool { return h.Status.NodeInfo == nil }
+
+func tooFewHosts(inventory string) string {
+	return "HostInventory " + inventory + " has too few matching hosts"
+}
+
+func maxSizeText(pool *v1alpha1.ClusterPool) string {
+	return fmt.Sprintf("pool %s/%s has a maxSize of %d", pool.Namespace, pool.Name, pool.Spec.MaxSize)
+}
+
+func namespaceLimitText(pool *v1alpha1.ClusterPool) string {
+	return fmt.Sprintf("pool %s/%s has a lease.maxPerNamespace of %d", pool.Namespace, pool.Name, pool.Spec.Lease.MaxPerNamespace)
+}
+
+func (b Budget) limitText(resource int) string {
+	return fmt.Sprintf("ResourceQuota %s allows %s of %s", b.quotas[resource], amountText(b.limits, resource), budgetKeys[resource])
 }
 
 func (r *blockedRun) youngest() *v1alpha1.ClusterLease { return r.waiting[len(r.waiting)-1] }
@@ -288,7 +323,7 @@ func (r *blockedRun) awaits(runs []*blockedRun) (awaited []*blockedRun) {
 const maxLimitsText = 300
 
 // explain names other runs only if they are in the same namespace.
-func (r *blockedRun) explain(runs []*blockedRun, rule string) string {
+func (r *blockedRun) explain(runs []*blockedRun) string {
 	l := r.youngest()
 	var others, limits []string
 	for _, other := range r.awaits(runs) {
@@ -305,9 +340,12 @@ func (r *blockedRun) explain(runs []*blockedRun, rule string) string {
 		limits = append(limits, o.text)
 	}
 	cause := v1alpha1.Truncate(strings.Join(slices.Compact(slices.Sorted(slices.Values(limits))), "; "), maxLimitsText)
-	advice := "raise that limit, or follow " + rule
 	if len(others) == 0 {
-		return fmt.Sprintf("PipelineRun %s needs more clusters at once than it can get: %s; %s", l.Spec.HolderRef.Name, cause, advice)
+		return fmt.Sprintf("PipelineRun %s needs more clusters at once than it can get: %s; raise that limit", l.Spec.HolderRef.Name, cause)
+	}
+	advice := groupAdvice
+	if leasegroup.IsMember(l) {
+		advice = "another run has declared no group-size, or the pools have lost room since this group was admitted"
 	}
 	return fmt.Sprintf("PipelineRun %s/%s and %s have clusters and wait for each other's, so this lease fails and the others go on: %s; %s",
 		l.Namespace, l.Spec.HolderRef.Name, nameSome(others), cause, advice)

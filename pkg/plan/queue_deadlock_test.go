@@ -10,12 +10,14 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-func (w *budgetWorld) circle() *Circle {
+func (w *budgetWorld) circle() *Circle { return FindCircle(w.circleFacts()) }
+
+func (w *budgetWorld) circleFacts() CircleFacts {
 	f := CircleFacts{Budget: w.Budget, Instances: w.Instances}
 	for _, p := range w.Pools {
 		f.Pools, f.Leases = append(f.Pools, p.Pool), append(f.Leases, p.Leases...)
 	}
-	return FindCircle(f)
+	return f
 }
 
 // end removes a lease, the others of its run, and their clusters.
@@ -61,10 +63,12 @@ func TestFindCircle(t *testing.T) {
 		"a standalone instance stays":               {coreBudget(8).standalone("s", 1, asSpare).pool("a", 4).keeps("1", 0, one).asks("a", 0, one), "a", "ResourceQuota"},
 		"a selector has a paused pool": {coreBudget(9).pool("b", 1).with(func(p *worldPool) { p.Pool.Spec.Paused = true }).
 			pool("a", 1).with(slots(1)).keeps("1", 0, one).asks("a", 0, one, anyPool), "", ""},
+		"a paused pool's spare does not": {coreBudget(12).pool("b", 4, asSpare).with(func(p *worldPool) { p.Pool.Spec.Paused = true }).
+			pool("hub", 4).keeps("1", 0, one).pool("large", 8).asks("a", 0, one), "", ""},
 		"no release would help":       {coreBudget(6).pool("a", 4).keeps("1", 0, one).pool("huge", 7).asks("a", 0, one), "", ""},
 		"a selector has another pool": {coreBudget(5).pool("b", 1).pool("a", 4).keeps("1", 0, one).asks("a", 0, one, anyPool), "", ""},
 		"pools in opposite orders": {coreBudget(9).pool("a", 1).with(slots(1)).keeps("1", 0, one).asks("b", old, two).
-			pool("b", 1).with(slots(1)).keeps("2", 0, two).asks("a", 0, one), "b", "pool ns/a has a maxSize of 1; raise that limit, or follow rule 2"},
+			pool("b", 1).with(slots(1)).keeps("2", 0, two).asks("a", 0, one), "b", "pool ns/a has a maxSize of 1; " + groupAdvice},
 		"a run that only waits for the circle": {coreBudget(9).pool("a", 1).with(slots(1)).keeps("1", 0, one).asks("a", old, one).asks("c", 0, three).
 			pool("b", 1).keeps("3", 0, three), "a", "PipelineRun one needs"},
 		"a namespace's limit": {coreBudget(9).pool("a", 1).with(func(p *worldPool) { p.Pool.Spec.Lease.MaxPerNamespace = 1 }).keeps("1", 0, one).asks("a", 0, one),

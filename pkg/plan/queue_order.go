@@ -4,8 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/types"
-
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -26,7 +25,7 @@ func goesOn(l *v1alpha1.ClusterLease) bool {
 
 // InRun returns the lease at its place in the queue, given the other leases of its run. It ignores any others.
 func (w WaitingLease) InRun(leases []*v1alpha1.ClusterLease) WaitingLease {
-	if w.Lease.Spec.HolderRef == nil {
+	if !hasRun(w.Lease) {
 		return w
 	}
 	for _, l := range leases {
@@ -69,13 +68,15 @@ func compareLeaseAges(a, b *v1alpha1.ClusterLease) int {
 // runID identifies a PipelineRun. It has the namespace, because the author of a lease chooses its holderRef.
 type runID struct {
 	namespace string
-	uid       types.UID
+	uid       string
 }
 
-// runOf is zero for a lease without a holder.
+func hasRun(l *v1alpha1.ClusterLease) bool { return leasegroup.Run(l) != "" }
+
+// runOf is zero for a lease without a run.
 func runOf(l *v1alpha1.ClusterLease) runID {
-	if l.Spec.HolderRef == nil {
+	if !hasRun(l) {
 		return runID{}
 	}
-	return runID{l.Namespace, l.Spec.HolderRef.UID}
+	return runID{l.Namespace, leasegroup.Run(l)}
 }

@@ -107,10 +107,10 @@ func forSeeds(t *testing.T, test func(t *testing.T, random *rand.Rand)) {
 func TestHalfOfTheRunsThatNeedTwoEqualClustersFinish(t *testing.T) {
 	forSeeds(t, func(t *testing.T, random *rand.Rand) {
 		room := 2 + random.Int32N(3)
-		b, pools, rule := &burst{budget: 1000}, []int{0, 0}, "rule 1"
+		b, pools := &burst{budget: 1000}, []int{0, 0}
 		switch random.IntN(3) {
 		case 0:
-			b.budget, b.pools, pools, rule = int(4*room), []burstPool{{4, 9, 0}, {4, 9, 0}}, []int{0, 1}, "rule 3"
+			b.budget, b.pools, pools = int(4*room), []burstPool{{4, 9, 0}, {4, 9, 0}}, []int{0, 1}
 		case 1:
 			b.pools = []burstPool{{4, room, 0}}
 		case 2:
@@ -122,8 +122,8 @@ func TestHalfOfTheRunsThatNeedTwoEqualClustersFinish(t *testing.T) {
 			t.Errorf("%d of %d runs have finished", finished, runs)
 		}
 		for _, message := range failures {
-			if !strings.Contains(message, rule) {
-				t.Errorf("want %s in: %s", rule, message)
+			if !strings.Contains(message, "group-size") {
+				t.Errorf("want group-size in: %s", message)
 			}
 		}
 	})

@@ -118,7 +118,7 @@ func (r *room) countLeased(i *v1alpha1.ClusterInstance, l *v1alpha1.ClusterLease
 	r.book(usedBy(i), 0, 0, end)
 	r.ends = append(r.ends, leaseAt{l, end})
 	r.countRun(l, expiry)
-	if l.Spec.HolderRef != nil && expiry == never {
+	if hasRun(l) && expiry == never {
 		r.runSizes[runOf(l)] = r.runSizes[runOf(l)].plus(usedBy(i))
 	}
 }
@@ -126,7 +126,7 @@ func (r *room) countLeased(i *v1alpha1.ClusterInstance, l *v1alpha1.ClusterLease
 func (r *room) countRun(l *v1alpha1.ClusterLease, expiry time.Duration) {
 	first, known := r.runEnds[runOf(l)]
 	isFirst := !known || expiry < first
-	if l.Spec.HolderRef != nil && isFirst {
+	if hasRun(l) && isFirst {
 		r.runEnds[runOf(l)] = expiry
 	}
 }
@@ -223,7 +223,9 @@ func (r *room) canReserve(req request) bool {
 	return len(r.reservations) < maxReservations && r.isPossible(req.size)
 }
 
-// hopedSize is what a request needs in the timeline hopeful. Its own run's clusters have ended there, but cannot.
+// hopedSize is what a request needs in the timeline hopeful. That timeline assumes that all leases without a TTL
+// end at once, but those of the request's own run do not end before it is served. So a request for 4 cores whose run
+// has 8 without a TTL needs 12.
 func (r *room) hopedSize(req request) amount { return req.size.plus(r.runSizes[runOf(req.lease)]) }
 
 // estimate returns when a request can start at the latest, and when it could if unknown ends came at once.

@@ -71,7 +71,7 @@ func nameFor(reader, l *v1alpha1.ClusterLease) string {
 func (r *room) awaitedEnd(reader *v1alpha1.ClusterLease, start time.Duration) string {
 	var last *v1alpha1.ClusterLease
 	for _, end := range r.ends {
-		own := reader.Spec.HolderRef != nil && runOf(end.lease) == runOf(reader)
+		own := hasRun(reader) && runOf(end.lease) == runOf(reader)
 		if end.at != start || own {
 			continue
 		}

@@ -41,6 +41,11 @@ spec:
     - name: slot
       description: Distinguishes the leases of one run; pass the same value to release-cluster. At most 20 lower case letters, digits and dashes.
       default: ""
+    - name: group-size
+      description: >-
+        How many clusters the run needs at once from pool-namespace. Pass it to all of their acquire tasks, and run those
+        in parallel. Such runs never wait for each other in a circle. It cannot be combined with selector.
+      default: ""
     - name: labels
       description: Labels of the lease and its Secret, as key=value, separated by commas or lines.
       default: ""
@@ -100,6 +105,7 @@ spec:
         - --priority=$(params.priority)
         - --requested-by=$(params.requested-by)
         - --slot=$(params.slot)
+        - --group-size=$(params.group-size)
         - --labels=$(params.labels)
         - --annotations=$(params.annotations)
         - --hold-on-failure=$(params.hold-on-failure)

@@ -23,6 +23,7 @@ func scenarios() []scenario {
 	return slices.Concat(
 		inPlainWorld(leaseStories...),
 		inPlainWorld(deadlockOfOneRun),
+		inPlainWorld(admissionOfAGroup),
 		scenariosIn(func(t *testing.T) *world { return newWorld(t, nil) }, func(w *world) { w.atMostStarted(w.recorder, 1); w.giveBack() }, budgetEviction),
 		scenariosIn(newHolderWorld, func(w holderWorld) { w.removeHolder(w.owner.Name); w.giveBack() }, customRunStories...),
 		scenariosIn(func(t *testing.T) *bundleWorld { return newBundleWorld(t, nil) }, (*bundleWorld).giveBack, bundleStories...),

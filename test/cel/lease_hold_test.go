@@ -11,6 +11,7 @@ func TestLeaseHoldAndHeartbeat(t *testing.T) {
 		{name: "hold lowered", with: "spec: {holdOnFailure: 1h}", update: "spec: {holdOnFailure: 1m}", refused: "never lowered or removed"},
 		{name: "hold removed", with: "spec: {holdOnFailure: 1h}", update: "spec: {holdOnFailure: null}", refused: "never lowered or removed"},
 		{name: "failure unset", with: "spec: {holderFailed: true}", update: "spec: {holderFailed: false}", refused: "holderFailed cannot be unset"},
+		{name: "group added", update: "spec: {groupSize: 2}", refused: "groupSize is immutable"},
 		{name: "heartbeat added", update: "spec: {heartbeatTimeout: 5m}", refused: "heartbeatTimeout is immutable"},
 		{name: "renewed", update: "spec: {renewTime: '2030-01-01T00:00:00.123Z'}"},
 	}

@@ -15,6 +15,7 @@ func TestLeaseSelector(t *testing.T) {
 	run(t, selectorLeases, []row{
 		{name: "the base is accepted"},
 		{name: "all pools of a namespace", with: "spec: {poolSelector: {matchLabels: null, namespace: clusters}}"},
+		{name: "in a group", with: "spec: {groupSize: 2}", refused: "a lease with groupSize must name its pool"},
 		{name: "with a pool", with: "spec: {poolRef: {name: p}}", refused: "set either poolRef or poolSelector"},
 		{name: "In without values", with: "spec: {poolSelector: {matchExpressions: [{key: a, operator: In}]}}", refused: "In and NotIn need values"},
 		{name: "a namespace that cannot exist", with: "spec: {poolSelector: {namespace: a.b}}", refused: "spec.poolSelector.namespace"},

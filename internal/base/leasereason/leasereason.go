@@ -41,6 +41,7 @@ var traits = map[v1alpha1.Reason]Trait{
 	v1alpha1.ReasonWaitingForHosts:     Normal,
 	v1alpha1.ReasonPoolPaused:          Normal,
 	v1alpha1.ReasonNamespaceAtLimit:    Normal | NoDemand,
+	v1alpha1.ReasonWaitingForGroup:     Normal | NoDemand | Unqueued,
 	v1alpha1.ReasonPoolNotProvisioning: 0,
 	v1alpha1.ReasonProvisioningFailing: 0,
 	v1alpha1.ReasonInstanceBlocked:     0,
@@ -57,6 +58,7 @@ var traits = map[v1alpha1.Reason]Trait{
 	v1alpha1.ReasonHeldOnFailure:        0,
 
 	v1alpha1.ReasonDeadlock:       Ending | Fatal | NoDemand,
+	v1alpha1.ReasonGroupFailed:    Ending | Fatal | NoDemand,
 	v1alpha1.ReasonAcquireTimeout: Ending,
 	v1alpha1.ReasonInvalidRequest: Ending,
 	v1alpha1.ReasonReleased:       Ending,

@@ -24,6 +24,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/internal/base/foreign"
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/internal/hostclient"
@@ -218,9 +219,12 @@ func (r *Reconciler) withinLimit(pool *v1alpha1.ClusterPool, waiting []plan.Wait
 	return within, over, nil
 }
 
-// mayServe reports whether a lease waits, and the binding controller may write to it.
+// mayServe reports whether the pass of a pool may give a lease an instance.
+func mayServe(l *v1alpha1.ClusterLease) bool { return mayTell(l) && !leasegroup.AwaitsAdmission(l) }
+
+// mayTell reports whether a lease waits, and the binding controller may write to it.
 // It belongs to the lease controller until that has added its finalizer.
-func mayServe(l *v1alpha1.ClusterLease) bool {
+func mayTell(l *v1alpha1.ClusterLease) bool {
 	accepted := slices.Contains(l.Finalizers, guestcluster.LeaseFinalizer)
 	if !accepted || !plan.Waits(l) {
 		return false
@@ -451,7 +455,7 @@ func (r *Reconciler) dropLeaseConflict(l *v1alpha1.ClusterLease, err error) erro
 	if apierrors.IsConflict(err) && l.Spec.HeartbeatTimeout != nil {
 		delay := r.retryDelay(l)
 		r.EnqueueAfter(types.NamespacedName{Namespace: l.PoolNamespace(), Name: l.PoolName()}, delay)
-		if l.Spec.PoolSelector != nil {
+		if l.Spec.PoolSelector != nil || leasegroup.IsMember(l) {
 			r.EnqueueAfter(placementKey(l.PoolNamespace()), delay)
 		}
 	}

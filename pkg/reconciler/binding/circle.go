@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -25,23 +26,28 @@ const circlePause = 15 * time.Second
 
 // leasesOfRun returns the leases that have the same holder and namespace of pools, l included.
 func (r *Reconciler) leasesOfRun(l *v1alpha1.ClusterLease) []*v1alpha1.ClusterLease {
-	if l.Spec.HolderRef == nil {
+	if leasegroup.Run(l) == "" {
 		return nil
 	}
-	leases, _ := index.LeasesOfHolder(r.Leases, string(l.Spec.HolderRef.UID)) // NewController has added the index
+	leases, _ := index.LeasesOfHolder(r.Leases, leasegroup.Run(l)) // NewController has added the index
 	return slices.DeleteFunc(leases, func(other *v1alpha1.ClusterLease) bool {
 		return other.Namespace != l.Namespace || other.PoolNamespace() != l.PoolNamespace()
 	})
 }
 
+// hasSiblings reports whether the run of a lease has or will have another.
+func (r *Reconciler) hasSiblings(l *v1alpha1.ClusterLease) bool {
+	return leasegroup.IsMember(l) || len(r.leasesOfRun(l)) > 1
+}
+
 // runsWithSeveral returns the leases of each run that has a waiting lease and another.
-func (r *Reconciler) runsWithSeveral(placements []plan.Placement) (runs [][]*v1alpha1.ClusterLease) {
+func (r *Reconciler) runsWithSeveral(waiting []*v1alpha1.ClusterLease) (runs [][]*v1alpha1.ClusterLease) {
 	seen := map[types.UID]bool{}
-	for _, p := range placements {
-		if seen[p.Lease.UID] {
+	for _, lease := range waiting {
+		if seen[lease.UID] {
 			continue
 		}
-		if leases := r.leasesOfRun(p.Lease); len(leases) > 1 {
+		if leases := r.leasesOfRun(lease); len(leases) > 1 {
 			runs = append(runs, leases)
 			for _, l := range leases {
 				seen[l.UID] = true
@@ -53,20 +59,21 @@ func (r *Reconciler) runsWithSeveral(placements []plan.Placement) (runs [][]*v1a
 
 // breakCircle fails one lease if the caches show runs that wait for each other, and the API server confirms that.
 func (r *Reconciler) breakCircle(ctx context.Context, namespace string, queue plan.QueueFacts, runs [][]*v1alpha1.ClusterLease) error {
-	runs = slices.DeleteFunc(runs, func(leases []*v1alpha1.ClusterLease) bool { return !slices.ContainsFunc(leases, plan.Holds) })
+	runs = slices.DeleteFunc(runs, func(leases []*v1alpha1.ClusterLease) bool {
+		isRemote := func(l *v1alpha1.ClusterLease) bool { return l.Spec.HolderRef == nil }
+		return slices.ContainsFunc(leases, isRemote) || !slices.ContainsFunc(leases, plan.Holds)
+	})
 	if len(runs) == 0 {
 		return nil
 	}
 	r.EnqueueAfter(placementKey(namespace), circlePause)
-	facts := plan.CircleFacts{Budget: queue.Budget, NamespaceLabels: queue.NamespaceLabels}
+	facts := r.cachedFacts(namespace)
+	facts.NamespaceLabels = queue.NamespaceLabels
 	for _, leases := range runs {
 		if !r.Holders.Works(leases[0], onlyWaiting(leases)) {
 			facts.Leases = append(facts.Leases, leases...)
 		}
 	}
-	facts.Pools, _ = r.Pools.ClusterPools(namespace).List(labels.Everything()) // reading a cache does not fail
-	facts.Instances, _ = listers.NewClusterInstanceLister(r.Instances).ClusterInstances(namespace).List(labels.Everything())
-	r.observeInventories(&facts)
 	suspected := plan.FindCircle(facts)
 	if suspected == nil {
 		r.refuted.Remove(r.Clock, namespace)
@@ -87,7 +94,16 @@ func (r *Reconciler) breakCircle(ctx context.Context, namespace string, queue pl
 }
 
 func onlyWaiting(leases []*v1alpha1.ClusterLease) []*v1alpha1.ClusterLease {
-	return slices.DeleteFunc(slices.Clone(leases), func(l *v1alpha1.ClusterLease) bool { return !mayServe(l) })
+	return slices.DeleteFunc(slices.Clone(leases), func(l *v1alpha1.ClusterLease) bool { return !mayTell(l) })
+}
+
+// cachedFacts describes a namespace of pools, without its leases.
+func (r *Reconciler) cachedFacts(namespace string) plan.CircleFacts {
+	facts := plan.CircleFacts{Budget: r.budget.Limits(namespace), Now: r.Clock.Now()}
+	facts.Pools, _ = r.Pools.ClusterPools(namespace).List(labels.Everything()) // reading a cache does not fail
+	facts.Instances, _ = listers.NewClusterInstanceLister(r.Instances).ClusterInstances(namespace).List(labels.Everything())
+	r.observeInventories(&facts)
+	return facts
 }
 
 func (r *Reconciler) observeInventories(facts *plan.CircleFacts) {

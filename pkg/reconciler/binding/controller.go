@@ -56,7 +56,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		ofLease := index.EnqueuePoolOfLease(func(key types.NamespacedName) { keys = append(keys, key) })
 		for _, lease := range r.Leases.List() { // its pool may not exist
 			ofLease(lease)
-			if l := lease.(*v1alpha1.ClusterLease); mayServe(l) {
+			if l := lease.(*v1alpha1.ClusterLease); mayTell(l) {
 				keys = append(keys, placementKey(l.PoolNamespace()))
 			}
 		}

@@ -41,7 +41,7 @@ func (r *Reconciler) lastPlan(namespace string) (decided plan.QueuePlan, active 
 	return decided, active
 }
 
-// placeSoon follows a change in a namespace of pools. Without a budget, it does nothing unless a selector or a run with several leases waits there.
+// placeSoon follows a change in a namespace of pools. Without a budget, it does nothing unless a selector, a group or a run with several leases waits there.
 func (r *Reconciler) placeSoon(namespace string) {
 	if decided, active := r.lastPlan(namespace); active || r.budget.Limits(namespace).Exists() {
 		r.EnqueueAfter(placementKey(namespace), max(placementDelay, time.Duration(len(decided.Placements))*gatherEach))
@@ -67,7 +67,7 @@ func (r *Reconciler) placeLease(l *v1alpha1.ClusterLease) {
 	switch {
 	case l.Spec.PoolSelector != nil && mayServe(l):
 		r.EnqueueAfter(placementKey(l.PoolNamespace()), time.Duration(len(decided.Placements))*gatherEach)
-	case !active && l.Wanted() && len(r.leasesOfRun(l)) > 1:
+	case !active && l.Wanted() && r.hasSiblings(l):
 		r.EnqueueAfter(placementKey(l.PoolNamespace()), placementDelay)
 	default:
 		r.placeSoon(l.PoolNamespace())
@@ -98,10 +98,16 @@ func (r *Reconciler) decide(ctx context.Context, namespace string) (plan.QueueFa
 // It binds nothing: it enqueues the pools, whose passes follow the decision.
 func (r *Reconciler) place(ctx context.Context, namespace string) error {
 	r.plans.LoadOrStore(namespace, plan.QueuePlan{}) // before the caches are read, so that no later event is missed
+	waiting, groupErr := r.admitGroups(ctx, namespace)
+	hasGroups := len(waiting) > 0
 	facts, decided, err := r.decide(ctx, namespace)
-	runs := r.runsWithSeveral(decided.Placements)
+	for _, p := range decided.Placements {
+		waiting = append(waiting, p.Lease)
+	}
+	runs := r.runsWithSeveral(waiting)
 	r.plans.Store(namespace, decided)
-	if needed := facts.Budget.Exists() || len(facts.Selecting)+len(runs) > 0; !needed && err == nil {
+	needed := hasGroups || facts.Budget.Exists() || len(facts.Selecting)+len(runs) > 0
+	if !needed && err == nil {
 		r.plans.Delete(namespace)
 		return nil
 	}
@@ -130,7 +136,7 @@ func (r *Reconciler) place(ctx context.Context, namespace string) error {
 	for pool := range passes {
 		r.EnqueueAfter(types.NamespacedName{Namespace: namespace, Name: pool}, 0)
 	}
-	return errors.Join(err, group.Wait(), r.tellUnmatched(ctx, facts, unmatched), r.breakCircle(ctx, namespace, facts, runs))
+	return errors.Join(err, groupErr, group.Wait(), r.tellUnmatched(ctx, facts, unmatched), r.breakCircle(ctx, namespace, facts, runs))
 }
 
 // justTold reports whether a lease was told its position less than minimumStay ago.

@@ -14,6 +14,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -43,6 +44,8 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 		return r.Hosts.Facts(inventory, h).Duplicate() != nil
 	})
 	demand := plan.HostDemand{Bound: r.bindTimes(instances), Waiting: r.waitingLeases(instances), Clusters: r.CAPI.Clusters.In(namespace)}
+	demand.Members, _ = index.LeasesInGroups(r.leaseIndex, namespace) // The constructor has added the index.
+	demand.Pools, _ = r.pools.ClusterPools(namespace).List(labels.Everything())
 	next := demand.AllocateHosts(inventory, hosts, instances, r.Clock.Now(), r.CAPI.SSHMachines.In(namespace)...)
 	var errs []error
 	for _, h := range next.RollBack {
@@ -75,10 +78,10 @@ func (r *dependencies) withoutWaitingRuns(instances []*v1alpha1.ClusterInstance)
 			return false
 		}
 		lease, err := r.leases.ClusterLeases(ref.LeaseNamespace).Get(ref.LeaseName)
-		if err != nil || lease.Spec.HolderRef == nil {
+		if err != nil || leasegroup.Run(lease) == "" {
 			return false
 		}
-		ofRun, _ := index.LeasesOfHolder(r.leaseIndex, string(lease.Spec.HolderRef.UID)) // the constructor has added the index
+		ofRun, _ := index.LeasesOfHolder(r.leaseIndex, leasegroup.Run(lease)) // the constructor has added the index
 		return slices.ContainsFunc(ofRun, func(l *v1alpha1.ClusterLease) bool {
 			waitsForHosts := plan.Waits(l) && wanting[l.PoolKey()]
 			return waitsForHosts && l.Namespace == lease.Namespace
@@ -109,8 +112,8 @@ func (r *dependencies) queueOf(poolKey string) (queue []plan.WaitingLease) {
 			continue
 		}
 		w := plan.WaitingLease{Lease: l, Priority: ptr.Deref(l.Status.EffectivePriority, 0)}
-		if l.Spec.HolderRef != nil {
-			ofRun, _ := index.LeasesOfHolder(r.leaseIndex, string(l.Spec.HolderRef.UID))
+		if leasegroup.Run(l) != "" {
+			ofRun, _ := index.LeasesOfHolder(r.leaseIndex, leasegroup.Run(l))
 			w = w.InRun(ofRun)
 		}
 		queue = append(queue, w)

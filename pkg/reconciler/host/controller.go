@@ -14,6 +14,7 @@ import (
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	leaseinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterlease"
+	poolinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterpool"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/index"
@@ -89,6 +90,7 @@ func NewMachineTemplateController(ctx context.Context, _ configmap.Watcher) *con
 type dependencies struct {
 	hostrun.Runner
 	instances  listers.ClusterInstanceLister
+	pools      listers.ClusterPoolLister
 	leases     listers.ClusterLeaseLister
 	leaseIndex cache.Indexer
 	repairs    *kit.Repairs
@@ -99,7 +101,7 @@ func newDependencies(ctx context.Context) *dependencies {
 	kit.Must(ctx, index.Leases(leases.Informer()))
 	runner := hostrun.New(ctx)
 	return &dependencies{
-		Runner: runner, instances: instanceinformer.Get(ctx).Lister(),
+		Runner: runner, instances: instanceinformer.Get(ctx).Lister(), pools: poolinformer.Get(ctx).Lister(),
 		leases: leases.Lister(), leaseIndex: leases.Informer().GetIndexer(), repairs: kit.NewRepairs(runner.Clock),
 	}
 }

@@ -10,6 +10,7 @@ import (
 
 	"k8s.io/client-go/tools/cache"
 
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -18,6 +19,7 @@ const (
 	leasesByHolder   = "guestcluster/leases-by-holder"
 	leasesByInstance = "guestcluster/leases-by-instance"
 	leasesSelecting  = "guestcluster/leases-selecting"
+	leasesInGroups   = "guestcluster/leases-in-groups"
 	instancesByPool  = "guestcluster/instances-by-pool"
 	instancesBySlots = "guestcluster/instances-by-slots"
 )
@@ -27,7 +29,8 @@ const (
 func Leases(informer cache.SharedIndexInformer) error {
 	return ensure(informer, cache.Indexers{
 		leasesByPool:     leaseKeys(func(l *v1alpha1.ClusterLease) string { return l.PoolKey() }),
-		leasesByHolder:   leaseKeys(holderUID),
+		leasesByHolder:   leaseKeys(leasegroup.Run),
+		leasesInGroups:   leaseKeys(groupNamespace),
 		leasesByInstance: leaseKeys(instanceUID),
 		leasesSelecting:  leaseKeys(selectedNamespace),
 	})
@@ -75,7 +78,12 @@ func LeasesSelecting(indexer cache.Indexer, namespace string) ([]*v1alpha1.Clust
 	return byIndex[*v1alpha1.ClusterLease](indexer, leasesSelecting, namespace)
 }
 
-// LeasesOfHolder are the leases held by the PipelineRun of a UID.
+// LeasesInGroups are the leases that have a groupSize and name a pool of a namespace, also after their end.
+func LeasesInGroups(indexer cache.Indexer, namespace string) ([]*v1alpha1.ClusterLease, error) {
+	return byIndex[*v1alpha1.ClusterLease](indexer, leasesInGroups, namespace)
+}
+
+// LeasesOfHolder are the leases held by the PipelineRun of a UID, or by any run that leasegroup.Run identifies.
 func LeasesOfHolder(indexer cache.Indexer, uid string) ([]*v1alpha1.ClusterLease, error) {
 	return byIndex[*v1alpha1.ClusterLease](indexer, leasesByHolder, uid)
 }
@@ -116,11 +124,11 @@ func selectedNamespace(l *v1alpha1.ClusterLease) string {
 	return l.PoolNamespace()
 }
 
-func holderUID(l *v1alpha1.ClusterLease) string {
-	if l.Spec.HolderRef == nil {
+func groupNamespace(l *v1alpha1.ClusterLease) string {
+	if !leasegroup.IsMember(l) {
 		return ""
 	}
-	return string(l.Spec.HolderRef.UID)
+	return l.PoolNamespace()
 }
 
 func instanceUID(l *v1alpha1.ClusterLease) string {

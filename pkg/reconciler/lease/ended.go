@@ -7,6 +7,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"knative.dev/pkg/controller"
 
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
@@ -18,12 +19,13 @@ const (
 	maxCause = 640
 )
 
-// endMessage adds advice to a lease that its user may apply again: one without a holder or a generated name.
+// endMessage adds advice to a lease that its user may apply again: one without a run or a generated name.
 func endMessage(lease *v1alpha1.ClusterLease, cause string) string {
 	if lease.Status.InstanceRef != nil {
 		cause = v1alpha1.Truncate(cause, maxCause)
 	}
-	if lease.Spec.HolderRef != nil || lease.GenerateName != "" {
+	ofRun := lease.Spec.HolderRef != nil || lease.Annotations[leasegroup.RemoteRunAnnotation] != ""
+	if ofRun || lease.GenerateName != "" {
 		return cause
 	}
 	return cause + "; " + reuseAdvice

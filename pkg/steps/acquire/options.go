@@ -47,6 +47,10 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	step.OptionalFunc(flags, "task-run", "name of the pod's TaskRun", func(value string) error { o.Holder.RunName = value; return nil })
 	step.OptionalFunc(flags, "pod", "name of the pod", func(value string) error { o.pod = value; return nil })
 	o.bindParam(flags, lessee.ParamPriority, "leases with a higher priority are bound first", o.SetPriority)
+	step.OptionalFunc(flags, lessee.ParamGroupSize, "how many clusters the run needs at once", func(value string) error {
+		o.invalidParam = cmp.Or(o.invalidParam, o.SetGroupSize(value))
+		return nil
+	})
 	step.OptionalFunc(flags, "management-secret", "kubeconfig of another management cluster", func(value string) error {
 		o.managementSecret = strings.TrimSpace(value)
 		o.Holder.Remote = o.managementSecret != ""

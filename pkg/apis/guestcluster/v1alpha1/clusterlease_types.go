@@ -47,6 +47,8 @@ type ClusterLease struct {
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.holdOnFailure) || (has(self.holdOnFailure) && (!self.holdOnFailure.matches('^([0-9]+([.][0-9]+)?(ns|us|µs|ms|s|m|h))+$') || duration(self.holdOnFailure) >= duration(oldSelf.holdOnFailure)))",message="holdOnFailure may be added or raised, never lowered or removed"
 // +kubebuilder:validation:XValidation:rule="has(self.heartbeatTimeout) == has(oldSelf.heartbeatTimeout) && (!has(self.heartbeatTimeout) || self.heartbeatTimeout == oldSelf.heartbeatTimeout)",message="heartbeatTimeout is immutable"
 // +kubebuilder:validation:XValidation:rule="!has(oldSelf.holderFailed) || !oldSelf.holderFailed || (has(self.holderFailed) && self.holderFailed)",message="holderFailed cannot be unset"
+// +kubebuilder:validation:XValidation:rule="has(self.groupSize) == has(oldSelf.groupSize) && (!has(self.groupSize) || self.groupSize == oldSelf.groupSize)",message="groupSize is immutable: create another lease; a client that does not know the field must patch the lease, not update it"
+// +kubebuilder:validation:XValidation:rule="!has(self.groupSize) || !has(self.poolSelector)",message="a lease with groupSize must name its pool: use poolRef instead of poolSelector"
 type ClusterLeaseSpec struct {
 	// PoolRef names the pool. Set either this or poolSelector. Immutable.
 	// +optional
@@ -74,6 +76,12 @@ type ClusterLeaseSpec struct {
 	// HolderRef is the PipelineRun the lease serves; the lease ends with it.
 	// +optional
 	HolderRef *HolderReference `json:"holderRef,omitempty"`
+	// GroupSize is how many leases the PipelineRun needs at once from this namespace of pools, each with this value.
+	// None is served before all exist, and such groups never wait for each other in a circle. Immutable.
+	// +optional
+	// +kubebuilder:validation:Minimum=2
+	// +kubebuilder:validation:Maximum=256
+	GroupSize int32 `json:"groupSize,omitempty"`
 	// Release ends the lease and deletes its cluster. It cannot be unset.
 	// +optional
 	Release bool `json:"release,omitempty"`
@@ -208,6 +216,7 @@ type ClusterLeaseStatus struct {
 	// Conditions: Bound, and Ready which mirrors it; GuestAPIReachable once the instance has been unreachable.
 	// Extendable is False while the pool does not allow the namespace of a bound lease.
 	// CatalogsReady is False if the cluster had an operator catalog that was not ready.
+	// GroupAdmitted is True while a lease with a groupSize may get a cluster.
 	// Holdable is False after another lease of the same run has failed with the reason Deadlock.
 	// +optional
 	// +listType=map
