@@ -86,13 +86,31 @@ func (c *client) play(ctx context.Context) error {
 	if err := c.start(ctx); err != nil {
 		return err
 	}
-	for n, wanted := range c.Job.Requests {
-		if n > 0 {
-			time.Sleep(c.Setup)
+	type outcome struct {
+		lease *v1alpha1.ClusterLease
+		err   error
+	}
+	outcomes := make([]chan outcome, len(c.Job.Requests))
+	acquire := func(n int, delay time.Duration) {
+		time.Sleep(delay)
+		l, err := c.acquire(ctx, c.lease(fmt.Sprint(c.name, "-", n), c.Job.Requests[n]))
+		outcomes[n] <- outcome{l, err}
+	}
+	for n := range outcomes {
+		outcomes[n] = make(chan outcome, 1)
+		if c.Job.Group {
+			// The pods of a run's tasks do not start in the same second.
+			go acquire(n, time.Duration(n)*c.Setup/20)
 		}
-		l, err := c.acquire(ctx, c.lease(fmt.Sprint(c.name, "-", n), wanted))
-		if err != nil {
-			return err
+	}
+	for n := range outcomes {
+		if !c.Job.Group {
+			acquire(n, time.Duration(min(n, 1))*c.Setup)
+		}
+		got := <-outcomes[n]
+		l := got.lease
+		if got.err != nil {
+			return got.err
 		}
 		if c.observer.record(c.Job, n, l).failed {
 			return c.finish(ctx, true)
@@ -119,6 +137,9 @@ func (c *client) lease(name string, wanted request) *v1alpha1.ClusterLease {
 	}
 	if c.holder != nil {
 		spec.HolderRef = &v1alpha1.HolderReference{APIVersion: "tekton.dev/v1", Kind: "PipelineRun", Name: c.holder.Name, UID: c.holder.UID}
+	}
+	if c.Job.Group {
+		spec.GroupSize = int32(len(c.Job.Requests))
 	}
 	if wanted.Pool != "" {
 		spec.PoolRef = v1alpha1.PoolReference{Namespace: poolNamespace, Name: wanted.Pool}

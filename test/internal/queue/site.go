@@ -110,6 +110,8 @@ type job struct {
 	TTL, Hold time.Duration
 	// Interactive is set for a user's lease, which has no holderRef.
 	Interactive bool
+	// Group is set if the run declares its requests as a group, and acquires them in parallel.
+	Group bool `json:",omitempty"`
 	// Timeout replaces acquireTimeout.
 	Timeout time.Duration `json:",omitempty"`
 }

@@ -52,6 +52,14 @@ func needing(name string, pools ...string) job {
 // burst is six runs that start in the same second, and take clusters of these pools in order.
 func burst(pools ...string) []run { return every(needing("burst", pools...), 4*time.Minute, 0, 0, 6) }
 
+// declared turns the requests of each run into a group.
+func declared(runs []run) []run {
+	for n := range runs {
+		runs[n].Job.Group = true
+	}
+	return runs
+}
+
 func (t trial) day(budget int, runs ...[]run) day {
 	d := day{Trial: &t, Class: class{Name: t.Name, Budget: budget}, Runs: slices.Concat(runs...), Attempts: map[string][]attempt{}}
 	slices.SortStableFunc(d.Runs, func(a, b run) int { return cmp.Compare(a.Arrival, b.Arrival) })
@@ -82,6 +90,17 @@ func trials() []day {
 		trial{Name: "three under maxSize", Pools: []pool{trialPool("any", 4, 3)}, MustFinish: 2}.day(noBudget, burst("any", "any", "any")),
 		trial{Name: "three on hosts", Pools: onHosts, Hosts: 3, MustFinish: 2}.day(3, burst("hub", "spoke", "spoke")),
 		trial{Name: "two by the manual's rules", Pools: byTheRules, MustFinish: 6}.day(12, burst("hub", "spoke")),
+		trial{Name: "groups under a budget", Pools: hubAndSpoke, MustFinish: 6}.day(8, declared(burst("hub", "spoke"))),
+		trial{Name: "groups under maxSize", Pools: []pool{trialPool("any", 4, 3)}, MustFinish: 6}.day(noBudget,
+			declared(burst("any", "any", "any"))),
+		trial{Name: "groups under maxPerNamespace", Pools: perNamespace, MustFinish: 6}.day(noBudget, declared(burst("any", "any"))),
+		trial{Name: "groups on hosts", Pools: onHosts, Hosts: 2, MustFinish: 6}.day(2, declared(burst("hub", "spoke"))),
+		trial{Name: "groups among small", Pools: sizes, MustFinish: 86}.day(16,
+			every(needing("small", "small"), 12*minute, 0, 6*minute, 80),
+			declared(every(needing("pair", "half", "half"), 5*minute, 30*minute, 85*minute, 6))),
+		trial{Name: "large among groups", Pools: sizes, MustFinish: 46}.day(16,
+			declared(every(needing("pair", "small", "small"), 12*minute, 0, 12*minute, 40)),
+			every(needing("whole", "whole"), 5*minute, 30*minute, 85*minute, 6)),
 		trial{Name: "a drained host", Pools: onHosts, Hosts: 2, Drained: 25 * minute, MustFinish: 1}.day(2, burst("hub", "spoke")[:1]),
 		trial{Name: "small beside large that cannot start", Pools: sizes}.day(16,
 			every(developer, 5*hour, 0, 0, 1),
