@@ -43,6 +43,11 @@ spec:
     - name: slot
       description: Distinguishes the leases of one run; pass the same value to release-cluster. At most 20 lower case letters, digits and dashes.
       default: ""
+    - name: group-size
+      description: >-
+        How many clusters the run needs at once from pool-namespace. Pass it to all of their acquire tasks, and run those
+        in parallel. Such runs never wait for each other in a circle. It cannot be combined with selector.
+      default: ""
     - name: labels
       description: Labels of the lease and its Secret, as key=value, separated by commas or lines.
       default: ""
@@ -102,6 +107,7 @@ spec:
         - --priority=$(params.priority)
         - --requested-by=$(params.requested-by)
         - --slot=$(params.slot)
+        - --group-size=$(params.group-size)
         - --labels=$(params.labels)
         - --annotations=$(params.annotations)
         - --hold-on-failure=$(params.hold-on-failure)
@@ -273,7 +279,8 @@ spec:
     - name: test-result
       description: >-
         Failed, FAILURE or ERROR asks for the lease's hold-on-failure, even if the run succeeds
-        or is in another cluster. Pass Tekton's variable tasks.status, or Konflux's TEST_OUTPUT.
+        or is in another cluster. Pass Tekton's variable tasks.status. In Konflux, pass the word
+        TEST_OUTPUT: the Task then reads the status of the run's tasks and their results of that name.
       default: ""
     - name: management-secret
       description: The Secret that was passed to acquire-cluster.
@@ -315,11 +322,14 @@ spec:
         - --member-of=$(MEMBER_OF)
         - --task-run=$(TASK_RUN)
         - --task-run-uid=$(TASK_RUN_UID)
+        - --pod=$(POD_NAME)
       env:
         - name: GOMEMLIMIT
           value: 80MiB
         - name: POD_NAMESPACE
           valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+        - name: POD_NAME
+          valueFrom: {fieldRef: {fieldPath: metadata.name}}
         - name: PIPELINE_RUN
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
         - name: PIPELINE_RUN_UID

@@ -27,9 +27,14 @@ If the run fails, the cluster is held for %[3]s, within the pool's limits. To se
 }
 
 // failedText explains what follows when a release reports a failed test.
-func failedText(lease *v1alpha1.ClusterLease) string {
-	return fmt.Sprintf(`the test failed, so the cluster of lease %[1]s/%[2]s is held for %[3]s, within the pool's limits.
+// In finally, the controller decides, because Tekton reports a cancelled task as failed too.
+func failedText(lease *v1alpha1.ClusterLease, inFinally bool) string {
+	exception := ""
+	if inFinally {
+		exception = "\nIf the run was cancelled, the cluster is released instead."
+	}
+	return fmt.Sprintf(`the test failed, so the cluster of lease %[1]s/%[2]s is held for %[3]s, within the pool's limits.%[5]s
 To see whether and until when, run this on the management cluster:
   kubectl get clusterlease -n %[1]s %[2]s
-%[4]s`, lease.Namespace, lease.Name, lease.Spec.HoldOnFailure.Duration.Duration, HoldInstructions(lease))
+%[4]s`, lease.Namespace, lease.Name, lease.Spec.HoldOnFailure.Duration.Duration, HoldInstructions(lease), exception)
 }

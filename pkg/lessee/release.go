@@ -91,6 +91,7 @@ func (h *Holder) Release(lease *v1alpha1.ClusterLease) Return {
 	}
 	bound, refusal := lease.Status.Phase == v1alpha1.LeaseBound, lease.Status.HoldRefusal()
 	mayHold := bound && lease.Spec.HoldOnFailure != nil && refusal == ""
+	failed := h.TestFailed && !h.Cancelled
 	deferred := bound && h.Finally && !h.Remote
 	r := Return{Release: !deferred, Text: fmt.Sprintf("released lease %s/%s", lease.Namespace, lease.Name)}
 	if deferred {
@@ -98,10 +99,12 @@ func (h *Holder) Release(lease *v1alpha1.ClusterLease) Return {
 		r.Text += " (its cluster stays until the run ends, if a finally task may use it)"
 	}
 	switch {
-	case mayHold && (h.TestFailed || lease.Spec.HolderFailed):
-		return Return{failed: true, releasedBy: r.releasedBy, Text: failedText(lease)}
+	case mayHold && (failed || lease.Spec.HolderFailed):
+		return Return{failed: true, releasedBy: r.releasedBy, Text: failedText(lease, deferred)}
 	case mayHold && !h.Remote:
 		return Return{Text: deferredText(lease)}
+	case mayHold && h.Cancelled:
+		r.Text += " without a hold: the run was cancelled"
 	case mayHold:
 		r.Text += " without a hold: the param test-result reports no failure"
 	case refusal != "":

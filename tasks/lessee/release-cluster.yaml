@@ -26,7 +26,8 @@ spec:
     - name: test-result
       description: >-
         Failed, FAILURE or ERROR asks for the lease's hold-on-failure, even if the run succeeds
-        or is in another cluster. Pass Tekton's variable tasks.status, or Konflux's TEST_OUTPUT.
+        or is in another cluster. Pass Tekton's variable tasks.status. In Konflux, pass the word
+        TEST_OUTPUT: the Task then reads the status of the run's tasks and their results of that name.
       default: ""
     - name: management-secret
       description: The Secret that was passed to acquire-cluster.
@@ -68,11 +69,14 @@ spec:
         - --member-of=$(MEMBER_OF)
         - --task-run=$(TASK_RUN)
         - --task-run-uid=$(TASK_RUN_UID)
+        - --pod=$(POD_NAME)
       env:
         - name: GOMEMLIMIT
           value: 80MiB
         - name: POD_NAMESPACE
           valueFrom: {fieldRef: {fieldPath: metadata.namespace}}
+        - name: POD_NAME
+          valueFrom: {fieldRef: {fieldPath: metadata.name}}
         - name: PIPELINE_RUN
           valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
         - name: PIPELINE_RUN_UID

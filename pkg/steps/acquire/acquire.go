@@ -50,7 +50,6 @@ type Acquirer struct {
 	// Pause is the back-off after API errors.
 	Pause wait.Backoff
 
-	taskRuns *kube.Objects[taskRun]
 	// local is the cluster of the pod, and remote is the management cluster if that is another one.
 	local  taskrun.Client
 	remote *management.Cluster
@@ -76,11 +75,8 @@ func Command() step.Command {
 	}
 }
 
-func (a *Acquirer) connect(config *rest.Config) (err error) {
+func (a *Acquirer) connect(config *rest.Config) error {
 	a.local = taskrun.Client{Config: config, Namespace: a.Holder.Namespace}
-	if a.taskRuns, err = kube.NewObjects[taskRun](config, taskRunResource, a.Holder.Namespace); err != nil {
-		return err
-	}
 	return a.connectLeases(config)
 }
 

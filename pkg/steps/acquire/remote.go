@@ -18,6 +18,7 @@ import (
 	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/lessee"
 	"opdev.io/guestcluster/pkg/steps/internal/management"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -39,6 +40,8 @@ func (a *Acquirer) connectRemote(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	ttl, _ := lessee.ParseDuration(a.TTL) // validate has seen it.
+	a.remote.WarnOfExpiry(a.AcquireTimeout+ttl, a.Progress)
 	a.Holder.Namespace = a.remote.Namespace
 	// Nothing else tells the pool's owner whose lease it is.
 	a.RequestedBy = cmp.Or(a.RequestedBy, a.local.Namespace+"/"+a.owner().Name)

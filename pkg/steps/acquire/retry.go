@@ -3,48 +3,13 @@ package acquire
 import (
 	"context"
 	"errors"
-	"slices"
 	"time"
-
-	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/runtime/schema"
 
 	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
 )
-
-var taskRunResource = schema.GroupVersionResource{Group: "tekton.dev", Version: "v1", Resource: "taskruns"}
-
-// taskRun has the fields from which Tekton decides on a retry.
-type taskRun struct {
-	Metadata metav1.ObjectMeta `json:"metadata"`
-	Spec     struct {
-		Retries int    `json:"retries"`
-		Status  string `json:"status"`
-	} `json:"spec"`
-	Status struct {
-		CompletionTime *metav1.Time  `json:"completionTime"`
-		RetriesStatus  []pastAttempt `json:"retriesStatus"`
-	} `json:"status"`
-}
-
-type pastAttempt struct {
-	PodName string `json:"podName"`
-}
-
-// retriesAfter reports whether another pod follows one that fails.
-func (r *taskRun) retriesAfter(pod string) bool {
-	cancelled := r.Spec.Status == "TaskRunCancelled" || r.Metadata.DeletionTimestamp != nil
-	if cancelled || r.Status.CompletionTime != nil {
-		return false
-	}
-	// After a timeout, Tekton may count the attempt before its pod gets the signal.
-	counted := slices.Contains(r.Status.RetriesStatus, pastAttempt{pod})
-	return counted || len(r.Status.RetriesStatus) < r.Spec.Retries
-}
 
 // stop deletes a waiting lease, unless a signal ended ctx and a retry will wait in its place.
 func (a *Acquirer) stop(ctx context.Context) {
@@ -57,20 +22,17 @@ func (a *Acquirer) stop(ctx context.Context) {
 
 // expectsRetry reads the TaskRun. If it cannot, it is true for a lease that has a holder, which ends with its run.
 func (a *Acquirer) expectsRetry() bool {
-	if a.Holder.RunName == "" || a.taskRuns == nil {
+	if a.Holder.RunName == "" || a.local.Config == nil {
 		return a.Holder.Ref() != nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), abandonTimeout)
 	defer cancel()
-	run, err := a.taskRuns.Get(ctx, a.Holder.RunName)
-	switch {
-	case apierrors.IsNotFound(err):
-		return false
-	case err != nil:
+	follows, err := a.local.RetryFollows(ctx, a.Holder.RunName, a.pod)
+	if err != nil {
 		a.say("cannot tell whether a retry follows: %v", err)
 		return a.Holder.Ref() != nil
 	}
-	return run.retriesAfter(a.pod)
+	return follows
 }
 
 // ofThisTask reports whether an attempt of this task created a lease of the holder.

@@ -3,6 +3,7 @@ package release
 import (
 	"cmp"
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -55,6 +56,8 @@ type Releaser struct {
 
 	// testResult and managementSecret are the values of the params.
 	testResult, managementSecret string
+	// pod is the name of the step's pod.
+	pod string
 	// local is the cluster of the pod, and remote is the management cluster if that is another one.
 	local  taskrun.Client
 	remote *management.Cluster
@@ -81,6 +84,7 @@ func (r *Releaser) bind(flags *flag.FlagSet) {
 	optional(flags, &r.testResult, lessee.ParamTestResult, "result of the test, which decides on a hold")
 	optional(flags, &r.managementSecret, "management-secret", "kubeconfig of another management cluster")
 	optional(flags, &r.Holder.RunName, "task-run", "name of the pod's TaskRun")
+	optional(flags, &r.pod, "pod", "name of the pod")
 	optional(flags, &r.Holder.PipelineTask, "pipeline-task", "name of the pod's pipeline task")
 	step.OptionalFunc(flags, "member-of", "section of the Pipeline that has the task", func(value string) error {
 		r.Holder.Finally = value == "finally"
@@ -117,10 +121,16 @@ func (r *Releaser) Run(ctx context.Context) error {
 	if problem != nil {
 		return step.OfProblem(problem)
 	}
-	// A mistake in this param must not prevent the release.
-	if problem := r.Holder.SetTestResult(r.testResult); problem != nil {
-		fmt.Fprintf(r.Progress, "warning: %v; it counts as a success\n", problem)
+	err := r.run(ctx, all)
+	interrupted := err != nil && errors.Is(ctx.Err(), context.Canceled)
+	if interrupted && r.managementSecret != "" {
+		return r.releaseAfterSignal(ctx, all, err)
 	}
+	return err
+}
+
+func (r *Releaser) run(ctx context.Context, all bool) error {
+	r.readTestResult(ctx)
 	if err := r.connectRemote(ctx); err != nil {
 		return err
 	}

@@ -33,6 +33,7 @@ func Classify(remote *Cluster, namespace, role, doing string, err error) error {
 	// A prepared namespace already has a RoleBinding with the role's name.
 	return kube.Classify(doing, err, fmt.Sprintf("an administrator can run: "+
 		"kubectl create rolebinding %[1]s.%[4]s -n %[2]s --clusterrole=%[1]s --serviceaccount=%[3]s:%[4]s; "+
-		"or use a ServiceAccount that has this role (taskRunTemplate.serviceAccountName)",
+		"or use a ServiceAccount that has this role (taskRunTemplate.serviceAccountName); "+
+		"if the pools are in another cluster, pass the param management-secret instead",
 		role, namespace, accountNamespace, account))
 }

@@ -132,6 +132,21 @@ func (c *Cluster) classify(doing string, err error) error {
 	return kube.Classify(doing, err, "on the management cluster, run: kubectl guestcluster init --ci "+c.Namespace)
 }
 
+// WarnOfExpiry prints a warning if the token expires within a week, or before a lease that lasts so long can be released.
+func (c *Cluster) WarnOfExpiry(lasting time.Duration, progress io.Writer) {
+	expiry := tokenExpiry(c.Config.BearerToken)
+	left := expiry.Sub(c.clock.Now())
+	if expiry.IsZero() || left > max(lasting, 7*24*time.Hour) {
+		return
+	}
+	consequence := "after which no run gets a cluster"
+	if left <= lasting {
+		consequence = "so this run may be unable to release its cluster"
+	}
+	fmt.Fprintf(progress, "warning: the token in Secret %s expires at %s, %s; %s\n",
+		c.secret, expiry.UTC().Format(time.RFC3339), consequence, c.renewal())
+}
+
 func (c *Cluster) renewal() string {
 	return "replace it with the file that this writes on the management cluster: kubectl guestcluster ci-kubeconfig -n " + c.Namespace
 }

@@ -15,6 +15,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/wait"
+	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/pkg/steps/fakeapi"
@@ -92,6 +93,34 @@ func TestTheSuggestedRoleBindingHasAFreeName(t *testing.T) {
 	err := Classify(nil, "ci", LesseeRole, "read lease", refusal)
 	if !strings.Contains(err.Error(), want) {
 		t.Errorf("got %v, want %q", err, want)
+	}
+}
+
+func TestARefusalWithoutAManagementSecretNamesThatParam(t *testing.T) {
+	refusal := apierrors.NewForbidden(schema.GroupResource{Resource: "clusterleases"}, "", errors.New("no"))
+	err := Classify(nil, "ci", LesseeRole, "read lease", refusal)
+	if !strings.Contains(err.Error(), "management-secret") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestWarnOfExpiry(t *testing.T) {
+	const day = 24 * time.Hour
+	for _, tt := range []struct {
+		left, lasting time.Duration
+		want          string
+	}{
+		{8 * day, time.Hour, `^$`},
+		{6 * day, time.Hour, "no run gets a cluster.*ci-kubeconfig"},
+		{time.Hour, 2 * time.Hour, "unable to release"},
+		{8 * day, 9 * day, "unable to release"},
+	} {
+		c := &Cluster{Config: &rest.Config{BearerToken: tokenUntil(time.Now().Add(tt.left).Unix())}, clock: clock.RealClock{}}
+		var got strings.Builder
+		c.WarnOfExpiry(tt.lasting, &got)
+		if !regexp.MustCompile(tt.want).MatchString(got.String()) {
+			t.Errorf("%+v: got %q", tt, got.String())
+		}
 	}
 }
 

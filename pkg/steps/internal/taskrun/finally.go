@@ -2,6 +2,7 @@ package taskrun
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -35,6 +36,8 @@ type childReference struct {
 type Finally struct {
 	// Unfinished names the tasks that may still use a cluster.
 	Unfinished []string
+	// Unreadable says for each task that this step may not read why that is so.
+	Unreadable []error
 	// Cancelled says that a user has cancelled or stopped the run.
 	Cancelled bool
 }
@@ -57,10 +60,12 @@ func (c Client) Finally(ctx context.Context, name, own string) (Finally, error) 
 			continue
 		}
 		unfinished, err := c.mayUseCluster(ctx, run, task.Name)
-		if err != nil {
+		switch {
+		case apierrors.IsForbidden(err):
+			state.Unreadable = append(state.Unreadable, fmt.Errorf("finally task %s: %w", task.Name, err))
+		case err != nil:
 			return state, err
-		}
-		if unfinished {
+		case unfinished:
 			state.Unfinished = append(state.Unfinished, task.Name)
 		}
 	}
@@ -76,27 +81,31 @@ func (c Client) mayUseCluster(ctx context.Context, run *pipelineRun, task string
 			continue
 		}
 		started = true
-		resource := ref.GroupVersionKind().GroupVersion().WithResource(strings.ToLower(ref.Kind) + "s")
-		found, err := get[child](ctx, c, resource, ref.Name)
+		found, err := c.child(ctx, ref)
 		switch {
 		case apierrors.IsNotFound(err): // Tekton creates it again.
 			return true, nil
 		case err != nil:
 			return false, err
-		case !found.done() && !found.releases():
+		case found.succeeded() == metav1.ConditionUnknown && !found.releases():
 			return true, nil
 		}
 	}
 	return !started, nil
 }
 
-func (c *child) done() bool {
+func (c Client) child(ctx context.Context, ref childReference) (*child, error) {
+	resource := ref.GroupVersionKind().GroupVersion().WithResource(strings.ToLower(ref.Kind) + "s")
+	return get[child](ctx, c, resource, ref.Name)
+}
+
+func (c *child) succeeded() metav1.ConditionStatus {
 	for _, condition := range c.Status.Conditions {
 		if condition.Type == "Succeeded" {
-			return condition.Status != metav1.ConditionUnknown
+			return condition.Status
 		}
 	}
-	return false
+	return metav1.ConditionUnknown
 }
 
 // releases is also true for a Task with further steps. Two of those would otherwise wait for each other.

@@ -4,6 +4,7 @@ package taskrun
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"slices"
@@ -36,6 +37,10 @@ type child struct {
 			Type   string                 `json:"type"`
 			Status metav1.ConditionStatus `json:"status"`
 		} `json:"conditions"`
+		Results []struct {
+			Name  string          `json:"name"`
+			Value json.RawMessage `json:"value"`
+		} `json:"results"`
 		// TaskSpec is the resolved Task.
 		TaskSpec struct {
 			Params []named `json:"params"`
@@ -53,7 +58,7 @@ type Client struct {
 	Namespace string
 }
 
-func get[T child | pipelineRun](ctx context.Context, c Client, resource schema.GroupVersionResource, name string) (*T, error) {
+func get[T child | pipelineRun | attempts](ctx context.Context, c Client, resource schema.GroupVersionResource, name string) (*T, error) {
 	objects, err := kube.NewObjects[T](c.Config, resource, c.Namespace)
 	if err != nil {
 		return nil, err

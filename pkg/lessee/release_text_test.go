@@ -1,0 +1,19 @@
+package lessee
+
+import (
+	"strings"
+	"testing"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// Tekton's variable tasks.status is Failed for a cancelled run too, which the controller gives no hold.
+func TestAReleaseInFinallyPromisesNoHoldToACancelledRun(t *testing.T) {
+	holder := Holder{Namespace: "ci", PipelineRun: "run", PipelineRunUID: "uid", Finally: true, TestFailed: true}
+	lease := (&Order{Holder: holder, Pool: "pool", HoldOnFailure: "1h"}).Lease()
+	lease.Status.Phase = v1alpha1.LeaseBound
+	text := holder.Release(lease).Text
+	if !strings.Contains(text, "If the run was cancelled") {
+		t.Errorf("got %q", text)
+	}
+}
