@@ -1,8 +1,6 @@
 package kubeconfig
 
 import (
-	"net/http"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -27,7 +25,9 @@ func TestAnEndedKubeconfigFailsWithItsMessage(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Go sends no query for a name with a label of more than 63 characters.
-	config.Proxy = func(*http.Request) (*url.URL, error) { return nil, nil }
+	if config.Proxy == nil {
+		t.Fatal("a proxy from the environment would answer, and hide the message")
+	}
 	_, err = discovery.NewDiscoveryClientForConfigOrDie(config).ServerVersion()
 	const want = "lookup lease-ci-run-0123456789-has-ended-InstanceLost-step-boot-exit-code-1.invalid: no such host"
 	if err == nil || !strings.Contains(err.Error(), want) {
