@@ -22,6 +22,7 @@ import (
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/optin"
 	"opdev.io/guestcluster/internal/cli/session"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	guestclient "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 )
 
@@ -39,13 +40,14 @@ func newCIKubeconfigCommand(o *cmdutil.Options) *cobra.Command {
 		Long: `Write a kubeconfig for the ServiceAccount guestcluster-ci, which init --ci creates,
 and print when its token expires. The API server may shorten the duration.
 
-The account can manage leases and read every Secret in its namespace, and nothing else.
-So the command refuses a namespace with pools, whose Secrets open all their clusters.
+The account can manage every lease, and get every Secret and TaskRun, in its namespace.
+So give each tenant a namespace of its own. The command refuses a namespace that has
+pools or is enabled for them, because its Secrets open all their clusters.
 
 The file has the address and the CA of your own connection. If CI needs others,
 pass --server and --certificate-authority.`,
-		Example: `  kubectl guestcluster init --ci ci --allow-pool clusters/crc-pool
-  kubectl guestcluster ci-kubeconfig -n ci --duration 90d`,
+		Example: `  kubectl guestcluster init --ci team-a --allow-pool clusters/crc-pool
+  kubectl guestcluster ci-kubeconfig -n team-a --duration 90d`,
 		Args:              cmdutil.NoArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE:              func(command *cobra.Command, _ []string) error { return s.run(command.Context()) },
@@ -95,6 +97,15 @@ func refusePools(ctx context.Context, c *cmdutil.Clients) error {
 			return fmt.Errorf("namespace %s has %s, whose Secrets the kubeconfig could read; "+
 				"prepare another: kubectl guestcluster init --ci OTHER_NAMESPACE", c.Namespace, resource.Resource)
 		}
+	}
+	namespace, err := c.Core.Namespaces().Get(ctx, c.Namespace, metav1.GetOptions{})
+	switch {
+	case apierrors.IsNotFound(err): // ciToken names the command that creates it.
+	case err != nil:
+		return fmt.Errorf("%w; ask an administrator of the namespace to run this command", err)
+	case namespace.Labels[guestcluster.EnabledLabel] == "true":
+		return fmt.Errorf("namespace %s is enabled for pools, whose Secrets the kubeconfig could read; "+
+			"prepare another: kubectl guestcluster init --ci OTHER_NAMESPACE", c.Namespace)
 	}
 	return nil
 }

@@ -72,6 +72,7 @@ func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interfa
 	c.ifReadable(func() { c.openGrants(ctx, use.forPools) })
 	if use.forPools {
 		c.poolNamespace(ctx, use)
+		c.externalAccount(ctx)
 	}
 	if use.forCI {
 		c.ciNamespace(ctx, use)

@@ -10,6 +10,7 @@ import (
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/optin"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -50,6 +51,18 @@ func (c *checker) ciNamespace(ctx context.Context, use usage) {
 	if use.nodePods {
 		c.add(Warn, "CI apart from node pods", optin.SharedNodePods+"; lease from another namespace", ciElsewhere)
 	}
+}
+
+// externalAccount warns of the account of ci-kubeconfig in a namespace that is enabled for pools.
+// No API lists its tokens, so the account itself is all that can be seen.
+func (c *checker) externalAccount(ctx context.Context) {
+	enabled := c.namespace.Labels[guestcluster.EnabledLabel] == "true"
+	if !enabled || c.exists(ctx, kubeapi.ServiceAccounts, c.Namespace, optin.ExternalAccount) != nil {
+		return
+	}
+	c.add(Warn, "External CI apart from pools", "any kubeconfig that ci-kubeconfig has written for this namespace can read "+
+		"the Secrets of its pools and clusters; revoke those files, and give external CI another namespace",
+		"kubectl delete serviceaccount "+optin.ExternalAccount+" -n "+c.Namespace)
 }
 
 // findRunAccount looks for a ServiceAccount whose PipelineRuns can lease. Without one, it reports the one that init creates.

@@ -103,6 +103,9 @@ func (in Installer) changes(ctx context.Context, request Request) (changes []cha
 		changes = append(changes, change{kubeapi.Namespaces, "Namespace", "", request.CI, keep})
 	}
 	changes = append(changes, ciChanges(request.CI)...)
+	if request.CI == request.Pools { // ci-kubeconfig refuses such a namespace, and check warns of its account there.
+		changes = slices.DeleteFunc(changes, func(c change) bool { return c.name == ExternalAccount })
+	}
 	for _, pool := range request.Allow {
 		changes = append(changes, in.allowPool(ctx, pool, request.CI))
 	}
