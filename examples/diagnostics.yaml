@@ -46,14 +46,12 @@ spec:
       taskRef:
         name: acquire-cluster
       retries: 2
-      timeout: 25m0s
+      timeout: 55m0s
       params:
         - name: pool
           value: $(params.pool)
         - name: pool-namespace
           value: $(params.pool-namespace)
-        - name: acquire-timeout
-          value: 20m
         - name: ttl
           value: 1h
     - name: test

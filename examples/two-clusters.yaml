@@ -1,10 +1,8 @@
 # Two clusters in one run, distinguished by slot. Each acquire has a release
 # with the same slot.
 #
-# A run holds its hub while it waits for its spoke. Concurrent runs cannot
-# deadlock because the two pools differ and every run acquires in this order.
-# If the pools share a budget or hosts, the hubs must leave room for a spoke:
-# limit the maxSize of their pool. Otherwise a run can fail with Deadlock.
+# Both acquire tasks run in parallel and declare a group of two. Concurrent
+# runs therefore never hold one cluster each and wait for each other.
 #
 # Apply this file, then start a run: kubectl create -f examples/runs/two-clusters.yaml
 apiVersion: tekton.dev/v1
@@ -18,7 +16,7 @@ spec:
     - name: pool
       description: Name of the hub's ClusterPool.
     - name: spoke-pool
-      description: Name of the spoke's ClusterPool. Use another than the hub's, or hubs can take all of its clusters.
+      description: Name of the spoke's ClusterPool. It may be the hub's.
     - name: pool-namespace
       description: Namespace of both pools.
     - name: image
@@ -28,35 +26,34 @@ spec:
       taskRef:
         name: acquire-cluster
       retries: 2
-      timeout: 25m0s
+      timeout: 55m0s
       params:
         - name: pool
           value: $(params.pool)
         - name: pool-namespace
           value: $(params.pool-namespace)
-        - name: acquire-timeout
-          value: 20m
         - name: ttl
           value: 1h
         - name: slot
           value: hub
+        - name: group-size
+          value: "2"
     - name: acquire-spoke
-      runAfter: [acquire-hub]
       taskRef:
         name: acquire-cluster
       retries: 2
-      timeout: 25m0s
+      timeout: 55m0s
       params:
         - name: pool
           value: $(params.spoke-pool)
         - name: pool-namespace
           value: $(params.pool-namespace)
-        - name: acquire-timeout
-          value: 20m
         - name: ttl
           value: 1h
         - name: slot
           value: spoke
+        - name: group-size
+          value: "2"
     - name: test
       runAfter: [acquire-hub, acquire-spoke]
       timeout: 20m0s

@@ -1,8 +1,7 @@
 # Runs one test on a cluster of each pool, in parallel.
 #
-# The clusters are acquired one after the other, the oldest version first. With
-# a matrix over the pools, two runs could each hold what the other waits for.
-# If the pools share a budget or hosts, the old one must leave room for the new.
+# Both acquire tasks run in parallel and declare a group of two. Concurrent
+# runs therefore never hold one cluster each and wait for each other.
 #
 # Apply this file, then start a run: kubectl create -f examples/runs/version-matrix.yaml
 apiVersion: tekton.dev/v1
@@ -26,37 +25,36 @@ spec:
       taskRef:
         name: acquire-cluster
       retries: 2
-      timeout: 25m0s
+      timeout: 55m0s
       params:
         - name: pool
           value: $(params.old-pool)
         - name: pool-namespace
           value: $(params.pool-namespace)
-        - name: acquire-timeout
-          value: 20m
         - name: ttl
           value: 1h
         - name: slot
           value: old
+        - name: group-size
+          value: "2"
     - name: acquire-new
-      runAfter: [acquire-old]
       taskRef:
         name: acquire-cluster
       retries: 2
-      timeout: 25m0s
+      timeout: 55m0s
       params:
         - name: pool
           value: $(params.new-pool)
         - name: pool-namespace
           value: $(params.pool-namespace)
-        - name: acquire-timeout
-          value: 20m
         - name: ttl
           value: 1h
         - name: slot
           value: new
+        - name: group-size
+          value: "2"
     - name: test
-      runAfter: [acquire-new]
+      runAfter: [acquire-old, acquire-new]
       timeout: 20m0s
       matrix:
         params:

@@ -21,14 +21,12 @@ spec:
       taskRef:
         apiVersion: guestcluster.opdev.io/v1alpha1
         kind: ClusterLease
-      timeout: 25m0s
+      timeout: 55m0s
       params:
         - name: pool
           value: $(params.pool)
         - name: pool-namespace
           value: $(params.pool-namespace)
-        - name: acquire-timeout
-          value: 20m
         - name: ttl
           value: 1h
     - name: test

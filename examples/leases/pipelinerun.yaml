@@ -2,18 +2,17 @@ apiVersion: tekton.dev/v1
 kind: PipelineRun
 metadata: {generateName: first-test-, namespace: ci}
 spec:
-  timeouts: {pipeline: 1h0m0s, tasks: 50m0s, finally: 10m0s}
+  timeouts: {pipeline: 1h30m0s, tasks: 1h20m0s, finally: 10m0s}
   taskRunTemplate: {serviceAccountName: pipeline}
   pipelineSpec:
     tasks:
       - name: acquire
         taskRef: {name: acquire-cluster}
         retries: 2
-        timeout: 25m0s
+        timeout: 55m0s
         params:
           - {name: pool, value: crc-pool}
           - {name: pool-namespace, value: clusters}
-          - {name: acquire-timeout, value: 20m}
           - {name: ttl, value: 1h}
       - name: test
         timeout: 20m0s

@@ -3,26 +3,35 @@ kind: PipelineRun
 metadata: {generateName: first-test-, namespace: guestcluster-pods}
 spec:
   taskRunTemplate: {serviceAccountName: quickstart}
-  workspaces:
-    - {name: cluster, secret: {secretName: $(tasks.acquire.results.kubeconfig-secret)}}
   pipelineSpec:
-    workspaces: [{name: cluster}]
     tasks:
       - name: acquire
         taskRef: {name: acquire-cluster}
         retries: 2
         params: [{name: pool, value: quickstart}]
       - name: test
-        runAfter: [acquire]
-        workspaces: [{name: cluster}]
+        params: [{name: secret, value: $(tasks.acquire.results.kubeconfig-secret)}]
         taskSpec:
-          workspaces: [{name: cluster}]
+          params: [{name: secret}]
+          volumes: [{name: cluster, secret: {secretName: $(params.secret)}}]
           steps:
             - name: test
               image: registry.k8s.io/kubectl:v1.36.3
-              env: [{name: KUBECONFIG, value: $(workspaces.cluster.path)/kubeconfig}]
+              env: [{name: KUBECONFIG, value: /cluster/kubeconfig}]
+              volumeMounts: [{name: cluster, mountPath: /cluster}]
               command: [kubectl, get, namespaces]
     finally:
+      - name: collect
+        params: [{name: secret, value: $(tasks.acquire.results.kubeconfig-secret)}]
+        taskSpec:
+          params: [{name: secret}]
+          volumes: [{name: cluster, secret: {secretName: $(params.secret)}}]
+          steps:
+            - name: collect
+              image: registry.k8s.io/kubectl:v1.36.3
+              env: [{name: KUBECONFIG, value: /cluster/kubeconfig}]
+              volumeMounts: [{name: cluster, mountPath: /cluster}]
+              command: [kubectl, get, events, --all-namespaces]
       - name: release
         taskRef: {name: release-cluster}
         retries: 2

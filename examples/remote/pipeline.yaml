@@ -28,12 +28,11 @@ spec:
           - {name: kind, value: task}
           - {name: name, value: acquire-cluster}
       retries: 2
-      timeout: 25m0s
+      timeout: 55m0s
       params:
         - {name: management-secret, value: guestcluster-management}
         - {name: pool, value: $(params.pool)}
         - {name: pool-namespace, value: $(params.pool-namespace)}
-        - {name: acquire-timeout, value: 20m}
         - {name: ttl, value: $(params.ttl)}
         - {name: hold-on-failure, value: $(params.hold-on-failure)}
     - name: test
@@ -77,4 +76,6 @@ spec:
       timeout: 10m0s
       params:
         - {name: management-secret, value: guestcluster-management}
-        - {name: test-result, value: $(tasks.status)}
+        # This word makes the Task read each task's status and its result TEST_OUTPUT. Do not refer to that
+        # result here: Tekton would skip the release if the test crashed before it wrote the result.
+        - {name: test-result, value: TEST_OUTPUT}

@@ -14,8 +14,8 @@ rules:
   - apiGroups: [""]
     resources: [secrets]
     verbs: [create]
-  # To see whether a retry follows, and when the other finally tasks have finished.
-  # Add customruns if a finally task is a custom task. A tenant of Konflux cannot grant that.
+  # To see whether a retry follows, whether a test has failed, and when the other finally tasks have finished.
+  # Add customruns for the release to wait for custom tasks too. A tenant of Konflux cannot grant that.
   - apiGroups: [tekton.dev]
     resources: [pipelineruns, taskruns]
     verbs: [get]

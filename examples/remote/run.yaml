@@ -5,7 +5,7 @@ metadata:
   generateName: test-from-another-cluster-
 spec:
   pipelineRef: {name: test-from-another-cluster}
-  timeouts: {pipeline: 1h0m0s, tasks: 50m0s, finally: 10m0s}
+  timeouts: {pipeline: 1h30m0s, tasks: 1h20m0s, finally: 10m0s}
   taskRunTemplate: {serviceAccountName: konflux-integration-runner}
   params:
     - {name: tasks, value: registry.example.com/guestcluster/tasks:v0.1.0}

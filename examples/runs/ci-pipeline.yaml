@@ -10,8 +10,8 @@ spec:
   # Set all three, so that finally also runs after a timeout. Otherwise the
   # cluster is released only when the controller sees that the run has ended.
   timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
+    pipeline: 1h30m0s
+    tasks: 1h20m0s
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline

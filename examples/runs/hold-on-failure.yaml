@@ -8,8 +8,8 @@ spec:
   pipelineRef:
     name: hold-on-failure
   timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
+    pipeline: 1h30m0s
+    tasks: 1h20m0s
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline

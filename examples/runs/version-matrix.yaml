@@ -8,8 +8,8 @@ spec:
   pipelineRef:
     name: version-matrix
   timeouts:
-    pipeline: 1h20m0s
-    tasks: 1h10m0s
+    pipeline: 1h30m0s
+    tasks: 1h20m0s
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline

@@ -9,8 +9,8 @@ spec:
     name: test-a-workload
   # Set all three, so that finally also runs after a timeout.
   timeouts:
-    pipeline: 1h0m0s
-    tasks: 50m0s
+    pipeline: 1h30m0s
+    tasks: 1h20m0s
     finally: 10m0s
   taskRunTemplate:
     serviceAccountName: pipeline

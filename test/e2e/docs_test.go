@@ -23,6 +23,10 @@ import (
 func leaseDocs(t *testing.T, heading, language, ns string) string {
 	t.Helper()
 	text := strings.Join(manual.Blocks(t, filepath.Join(rig.Root, "docs", "use", "tekton.md"), heading, language), "")
+	return forQuickstart(text, ns)
+}
+
+func forQuickstart(text, ns string) string {
 	quickstart := strings.NewReplacer("guestcluster-pods", ns, "Name: quickstart", "Name: pipeline",
 		"value: quickstart}", "value: "+poolName+"}, {name: pool-namespace, value: clusters}",
 		"registry.k8s.io/kubectl:v1.36.3", rig.GuestImage)

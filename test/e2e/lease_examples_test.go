@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"context"
+	"fmt"
 	"strings"
 	"testing"
 
@@ -24,7 +25,7 @@ func TestVersionMatrixExample(t *testing.T) {
 	})
 	pools := strings.NewReplacer("crc-4-21", poolName, "crc-4-22", second)
 	const matrix = "../test/e2e/testdata/matrix-acquire.yaml"
-	t.Run("in order", func(t *testing.T) { testsOnTwoPools(t, "version-matrix.yaml", pools) })
+	t.Run("as a group", func(t *testing.T) { testsOnTwoPools(t, "version-matrix.yaml", pools) })
 	t.Run("with a matrix over selectors", func(t *testing.T) {
 		for _, pool := range []string{poolName, second} {
 			_, err := api.ClusterPools(poolNamespace).Patch(t.Context(), pool, types.MergePatchType, []byte(`{"metadata":{"labels":{"id":"`+pool+`"}}}`), metav1.PatchOptions{})
@@ -82,4 +83,27 @@ func TestHoldOnFailureExample(t *testing.T) {
 		}
 		checkReason(t, waitLease(t, ns, "an ended lease", (*v1alpha1.ClusterLease).Ended), []v1alpha1.Reason{v1alpha1.ReasonHolderDone})
 	})
+}
+
+func TestSixDeclaredRunsShareTwoClusters(t *testing.T) {
+	const pool = "e2e-pairs"
+	small := strings.NewReplacer("name: "+poolName, "name: "+pool, "warmSpares: 1", "warmSpares: 0", "maxSize: 4", "maxSize: 2")
+	noError(t, rig.ApplyText(t.Context(), "", small.Replace(poolYAML)))
+	t.Cleanup(func() {
+		pools := rig.Guest.GuestclusterV1alpha1().ClusterPools(poolNamespace)
+		noError(t, pools.Delete(context.Background(), pool, metav1.DeleteOptions{}))
+	})
+	ns := ciNamespace(t)
+	manifests := strings.NewReplacer("value: hcp-pool", "value: "+pool, "value: "+poolName, "value: "+pool).
+		Replace(example(t, "two-clusters.yaml", ns))
+	var names []string
+	for n := range 6 {
+		names = append(names, runPipeline(t, ns, fmt.Sprint("pair-", n), manifests).Name)
+	}
+	for _, name := range names {
+		run := waitRun(t, ns, name)
+		if !run.IsSuccessful() {
+			t.Errorf("run %s has failed: %v; leases: %s", name, run.Status.Conditions, leaseTexts(t.Context(), ns))
+		}
+	}
 }

@@ -16,6 +16,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/test/internal/manual"
 	"opdev.io/guestcluster/test/internal/remote"
 	"opdev.io/guestcluster/test/rigtest"
 )
@@ -45,6 +46,12 @@ func TestRemote(t *testing.T) {
 	})
 	t.Run("an evicted acquire and a cancelled wait", func(t *testing.T) { tenant{t, site}.evictAndCancel() })
 	t.Run("a run that is cancelled with its cluster", func(t *testing.T) { tenant{t, site}.cancelBound() })
+	for _, mishap := range manual.Mishaps() {
+		if mishap.Status != pipelinev1.PipelineRunSpecStatusCancelled { // cancelBound has that case.
+			t.Run("the example after "+mishap.Name, func(t *testing.T) { tenant{t, site}.survives(mishap, nil) })
+		}
+	}
+	t.Run("a collector outlasts the time for finally", func(t *testing.T) { tenant{t, site}.slowCollector() })
 	t.Run("a test that fails only in its result", func(t *testing.T) { tenant{t, site}.holdByResult() })
 
 	leases, err := site.Rig.Guest.GuestclusterV1alpha1().ClusterLeases(remote.Leases).List(t.Context(), metav1.ListOptions{})
@@ -81,8 +88,12 @@ func (t tenant) startExample(ttl string) *pipelinev1.PipelineRun {
 }
 
 func (t tenant) cancel(run *pipelinev1.PipelineRun) {
+	t.setStatus(run, pipelinev1.PipelineRunSpecStatusCancelled)
+}
+
+func (t tenant) setStatus(run *pipelinev1.PipelineRun, status pipelinev1.PipelineRunSpecStatus) {
 	_, err := t.Tekton.TektonV1().PipelineRuns(remote.Tenant).Patch(t.Context(), run.Name, types.MergePatchType,
-		[]byte(`{"spec":{"status":"Cancelled"}}`), metav1.PatchOptions{})
+		fmt.Appendf(nil, `{"spec":{"status":%q}}`, status), metav1.PatchOptions{})
 	noError(t.T, err)
 }
 
@@ -193,7 +204,7 @@ spec:
         params:
           - {name: management-secret, value: guestcluster-management}
           - {name: all, value: "true"}
-          - {name: test-result, value: $(tasks.test.results.TEST_OUTPUT)}
+          - {name: test-result, value: TEST_OUTPUT}
       - name: release-spoke
         taskRef: {name: release-cluster}
         params: [{name: management-secret, value: guestcluster-management}, {name: slot, value: spoke}]

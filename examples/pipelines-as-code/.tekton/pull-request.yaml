@@ -14,7 +14,7 @@ metadata:
     pipelinesascode.tekton.dev/max-keep-runs: "5"
 spec:
   # Set all three, so that finally also runs after a timeout.
-  timeouts: {pipeline: 1h0m0s, tasks: 50m0s, finally: 10m0s}
+  timeouts: {pipeline: 1h30m0s, tasks: 1h20m0s, finally: 10m0s}
   taskRunTemplate: {serviceAccountName: pipeline}
   params:
     - name: revision
@@ -30,11 +30,10 @@ spec:
             - {name: name, value: acquire-cluster}
             - {name: namespace, value: "{{ target_namespace }}"}
         retries: 2
-        timeout: 25m0s
+        timeout: 55m0s
         params:
           - {name: pool, value: crc-pool}
           - {name: pool-namespace, value: clusters}
-          - {name: acquire-timeout, value: 20m}
           - {name: ttl, value: 1h}
       - name: test
         timeout: 20m0s
