@@ -187,7 +187,7 @@ spec:
     - name: test-result
       description: >-
         Failed, FAILURE or ERROR asks for the lease's hold-on-failure, even if the run succeeds
-        or is in another cluster. Pass Tekton's variable tasks.status. In Konflux, pass the word
+        or is in another cluster. Pass Tekton's variable tasks.status. From another cluster, pass the word
         TEST_OUTPUT: the Task then reads the status of the run's tasks and their results of that name.
       default: ""
     - name: management-secret

@@ -59,9 +59,6 @@ func failed(reason v1alpha1.Reason, why, waited string) *Problem {
 	if reason == v1alpha1.ReasonDeadlock {
 		why += "; run the Pipeline again: a retry of this task would meet the same deadlock"
 	}
-	if reason == v1alpha1.ReasonGroupFailed {
-		return &Problem{User, reason, why}
-	}
 	if reason != v1alpha1.ReasonAcquireTimeout {
 		return &Problem{Infra, reason, why}
 	}

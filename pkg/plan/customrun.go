@@ -6,6 +6,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/leasegroup"
 	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -226,7 +227,9 @@ func (f CustomRunFacts) Refused(err error) CustomRunPlan {
 func (f CustomRunFacts) fail(problem *lessee.Problem) CustomRunPlan {
 	p := outcome(problem.Reason, problem.Text)
 	mayPass := problem.Class != lessee.User && !leasereason.Fatal.Includes(problem.Reason)
-	if mayPass && f.RetriesLeft > 0 {
+	// The other members of a group fail with a member, and its room goes to other groups.
+	endsGroup := f.Lease != nil && leasegroup.IsMember(f.Lease) && f.Lease.Ending()
+	if mayPass && !endsGroup && f.RetriesLeft > 0 {
 		p.Step = CustomRunRetry
 	}
 	return p

@@ -12,8 +12,9 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// AdmitGroups decides which groups of leases may be in the queue of a namespace of pools. f.Leases must be all
-// leases there that have a groupSize, including those that have ended. It returns a placement without a pool for each
+// AdmitGroups decides which groups of leases may be in the queue of a namespace of pools. f.Leases must have all
+// leases there with a groupSize, including those that have ended, and all leases of its pools of type host.
+// It returns a placement without a pool for each
 // member that is to be admitted, which has an empty Wait, and for each member that is to wait or to fail.
 //
 // The admitted groups that still lack a cluster always fit all limits together, beside the clusters that other
@@ -54,11 +55,19 @@ type leaseGroup struct {
 	// bound have reserved an instance. failed is a member that has failed without ever having had a cluster, or nil.
 	bound, waiting []*v1alpha1.ClusterLease
 	failed         *v1alpha1.ClusterLease
+	// released counts the members that have ended otherwise.
+	released int
 	// place is its position among the groups and the single leases.
 	place WaitingLease
 }
 
 func (g *leaseGroup) members() []*v1alpha1.ClusterLease { return slices.Concat(g.bound, g.waiting) }
+
+func (g *leaseGroup) wasAdmitted() bool {
+	return slices.ContainsFunc(g.members(), func(l *v1alpha1.ClusterLease) bool {
+		return meta.FindStatusCondition(l.Status.Conditions, v1alpha1.ConditionGroupAdmitted) != nil
+	})
+}
 
 // incompleteGroups returns the groups in which a member is not Bound yet.
 func incompleteGroups(leases []*v1alpha1.ClusterLease) (groups []*leaseGroup) {
@@ -80,6 +89,8 @@ func incompleteGroups(leases []*v1alpha1.ClusterLease) (groups []*leaseGroup) {
 			g.bound = append(g.bound, l)
 		case neverBound, leasereason.Fatal.Describes(l):
 			g.failed = cmp.Or(g.failed, l)
+		case l.DeletionTimestamp == nil:
+			g.released++
 		}
 	}
 	isUnbound := func(l *v1alpha1.ClusterLease) bool { return l.Status.BoundTime == nil }
@@ -106,10 +117,14 @@ func (g *gate) decide(group *leaseGroup) Wait {
 	if cause != "" {
 		return Wait{Reason: v1alpha1.ReasonGroupFailed, Message: quote(cause)}
 	}
-	cause = cmp.Or(missingMembers(group), g.stall(group))
+	reason := v1alpha1.ReasonAccessMissing
+	cause = g.limits.AccessMissing[group.waiting[0].Namespace]
+	if cause == "" {
+		reason, cause = v1alpha1.ReasonWaitingForGroup, cmp.Or(missingMembers(group), g.stall(group))
+	}
 	if cause != "" {
 		g.stalled = append(g.stalled, group.bound...)
-		return Wait{Reason: v1alpha1.ReasonWaitingForGroup, Message: cause}
+		return Wait{Reason: reason, Message: cause}
 	}
 	cause = cmp.Or(g.limits.exceededNow(g.promised, group.waiting), g.delay(group))
 	if cause != "" {
@@ -135,6 +150,8 @@ func (g *gate) failure(group *leaseGroup) string {
 			failed.Name, failed.Status.BoundReason(), failed.Status.BoundMessage())
 	case slices.ContainsFunc(members, differs):
 		return "the leases of its run have different group sizes: give all of their acquire tasks the same group-size"
+	case group.wasAdmitted() && len(members)+group.released < int(size):
+		return "another lease of its group was deleted"
 	case len(members) > int(size):
 		return fmt.Sprintf("its run has %d leases with a group size of %d: set group-size to their number", len(members), size)
 	}
@@ -154,11 +171,8 @@ func (g *gate) failure(group *leaseGroup) string {
 // missingMembers is empty for a group that was admitted before, because its run may have released a member since.
 func missingMembers(group *leaseGroup) string {
 	members := group.members()
-	wasAdmitted := slices.ContainsFunc(members, func(l *v1alpha1.ClusterLease) bool {
-		return meta.FindStatusCondition(l.Status.Conditions, v1alpha1.ConditionGroupAdmitted) != nil
-	})
 	size := int(members[0].Spec.GroupSize)
-	if wasAdmitted || len(members) == size {
+	if group.wasAdmitted() || len(members) == size {
 		return ""
 	}
 	return fmt.Sprintf("its run has %d of the %d leases of its group for the pools of namespace %s, and none is served "+

@@ -7,6 +7,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/base/leasegroup"
+	"opdev.io/guestcluster/internal/base/leasereason"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -36,26 +37,34 @@ func newHostShare(inventory *v1alpha1.HostInventory, pools []*v1alpha1.ClusterPo
 	return s
 }
 
-// observe drops the needs that an instance covers already, and finds the hosts for the rest.
-// The hosts of a Ready spare are not among them, because no spare is deleted for its hosts.
-func (s *hostShare) observe(leases []*v1alpha1.ClusterLease, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance) {
-	s.open = countWaiting(leases)
-	staying, hasHosts := reservedInstances(leases), map[types.UID]bool{}
+// observe drops the needs of some members that an instance covers already, and finds the hosts for the rest.
+// The hosts of an instance that no lease waits for are not among them, because no spare is deleted for its hosts.
+func (s *hostShare) observe(members []*v1alpha1.ClusterLease, hosts []*v1alpha1.Host, f CircleFacts) {
+	s.open = countWaiting(members)
+	singles := countWaiting(slices.DeleteFunc(slices.Clone(f.Leases), func(l *v1alpha1.ClusterLease) bool {
+		wantsInstance := Waits(l) && !leasereason.NoDemand.Describes(l)
+		return leasegroup.IsMember(l) || !wantsInstance
+	}))
+	staying, reserved, hasHosts := reservedInstances(members), reservedInstances(f.Leases), map[types.UID]bool{}
 	for _, h := range hosts {
 		if h.Spec.ConsumerRef != nil {
 			hasHosts[h.Spec.ConsumerRef.UID] = true
 		}
 	}
-	for _, i := range slices.SortedFunc(slices.Values(instances), compareAges) {
-		unclaimed := isLive(i) && i.Spec.ClaimRef == nil && !staying[i.UID]
-		if !unclaimed || !hasHosts[i.UID] {
-			continue
-		}
-		serves := !i.Standalone() && s.open[i.Spec.PoolRef.Name] > 0
-		if serves {
+	for _, i := range slices.SortedFunc(slices.Values(f.Instances), compareAges) {
+		unclaimed := isLive(i) && i.Spec.ClaimRef == nil && !reserved[i.UID]
+		switch {
+		case outlastsReleases(i, f.Now):
+			staying[i.UID] = true
+		case !unclaimed, i.Standalone(), !hasHosts[i.UID]:
+		case s.open[i.Spec.PoolRef.Name] > 0:
 			s.open[i.Spec.PoolRef.Name]--
+			staying[i.UID] = true
+		case singles[i.Spec.PoolRef.Name] > 0:
+			singles[i.Spec.PoolRef.Name]--
+		default:
+			staying[i.UID] = true
 		}
-		staying[i.UID] = serves || i.Standalone() || i.IsReady()
 	}
 	for _, h := range hosts {
 		taken := servesMachine(h) || (h.Spec.ConsumerRef != nil && staying[h.Spec.ConsumerRef.UID])
@@ -82,21 +91,21 @@ func (s *hostShare) needs(except string) (all []hostNeed) {
 
 // admittedShare returns what the admitted groups still need of an inventory. It is nil if they
 // need nothing, or if they cannot all be served, in which case AdmitGroups takes some out of the queue.
-func (d HostDemand) admittedShare(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance) *hostShare {
+func (f CircleFacts) admittedShare(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) *hostShare {
 	isAdmitted := func(l *v1alpha1.ClusterLease) bool { return !leasegroup.AwaitsAdmission(l) }
 	var promised []*v1alpha1.ClusterLease
-	for _, group := range incompleteGroups(d.Members) {
+	for _, group := range incompleteGroups(f.Leases) {
 		promised = append(promised, group.bound...)
 		// An admission is one write for each member, so the cache may show only a part of it.
 		if slices.ContainsFunc(group.waiting, isAdmitted) {
 			promised = append(promised, group.waiting...)
 		}
 	}
-	s := newHostShare(inventory, d.Pools, promised)
+	s := newHostShare(inventory, f.Pools, promised)
 	if len(s.byPool) == 0 {
 		return nil
 	}
-	s.observe(promised, hosts, instances)
+	s.observe(promised, hosts, f)
 	if !canServe(s.hosts, s.needs("")) {
 		return nil
 	}

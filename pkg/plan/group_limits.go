@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 
@@ -19,14 +20,15 @@ type groupLimits struct {
 	sizes map[types.UID]amount
 	// spares has the unclaimed instances of each paused pool, which nothing deletes for room.
 	spares map[string][]*v1alpha1.ClusterInstance
-	// permanent is what those and the standalone instances use of the budget.
+	// permanent is what those and the instances that no release ends use of the budget. stuck counts the latter by pool.
 	permanent amount
+	stuck     map[string]int32
 }
 
 func newGroupLimits(f CircleFacts) groupLimits {
 	g := groupLimits{
 		CircleFacts: f, pools: map[string]*v1alpha1.ClusterPool{}, sizes: map[types.UID]amount{},
-		spares: map[string][]*v1alpha1.ClusterInstance{},
+		spares: map[string][]*v1alpha1.ClusterInstance{}, stuck: map[string]int32{},
 	}
 	for _, pool := range f.Pools {
 		if pool.DeletionTimestamp == nil {
@@ -38,15 +40,22 @@ func newGroupLimits(f CircleFacts) groupLimits {
 		g.sizes[i.UID] = instanceAmount(i)
 		unclaimed := isLive(i) && i.Spec.ClaimRef == nil && !reserved[i.UID]
 		switch {
-		case !unclaimed:
-		case i.Standalone():
+		case outlastsReleases(i, f.Now):
 			g.permanent = g.permanent.plus(usedBy(i))
+			g.stuck[cmp.Or(i.Spec.PoolRef, &v1alpha1.OwnerPool{}).Name]++
+		case !unclaimed, i.Standalone():
 		case g.isPaused(i.Spec.PoolRef.Name):
 			g.permanent = g.permanent.plus(usedBy(i))
 			g.spares[i.Spec.PoolRef.Name] = append(g.spares[i.Spec.PoolRef.Name], i)
 		}
 	}
 	return g
+}
+
+// outlastsReleases is true for a standalone instance, and for one whose deletion is stuck.
+func outlastsReleases(i *v1alpha1.ClusterInstance, now time.Time) bool {
+	ofNoPool := i.Standalone() || i.DeletionTimestamp != nil
+	return ofNoPool && !isLeaving(i, now)
 }
 
 func reservedInstances(leases []*v1alpha1.ClusterLease) map[types.UID]bool {
@@ -92,12 +101,12 @@ func (g groupLimits) poolProblem(l *v1alpha1.ClusterLease) string {
 // exceededAlways returns a limit under which the wanted leases do not fit beside the others, even in an
 // otherwise empty namespace with all hosts in service. It is empty if they fit, or may yet turn out to.
 func (g groupLimits) exceededAlways(others, wanted []*v1alpha1.ClusterLease) string {
-	g.permanent, g.spares = amount{}, nil
+	g.permanent, g.spares, g.stuck = amount{}, nil, nil
 	all := slices.Concat(others, wanted)
 	limit := cmp.Or(g.poolLimit(all, wanted), g.budgetLimit(all, wanted))
 	for _, name := range g.inventoriesOf(wanted) {
-		inventory, hosts := g.Inventories[name], slices.DeleteFunc(slices.Clone(g.Hosts[name]), cannotReturn)
-		known := inventory != nil && len(g.Hosts[name]) >= len(inventory.Spec.Hosts)
+		inventory, hosts := g.Inventories[name], g.Hosts[name]
+		known := inventory != nil && len(hosts) >= len(inventory.Spec.Hosts)
 		if !known || slices.ContainsFunc(hosts, isUnchecked) {
 			continue
 		}
@@ -121,7 +130,7 @@ func (g groupLimits) exceededNow(others, wanted []*v1alpha1.ClusterLease) string
 			return "HostInventory " + name + " is paused or does not exist"
 		}
 		share := newHostShare(inventory, g.Pools, all)
-		share.observe(all, g.Hosts[name], g.Instances)
+		share.observe(all, g.Hosts[name], g.CircleFacts)
 		if !canServe(share.hosts, share.needs("")) {
 			return tooFewHosts(name) + " in service"
 		}
@@ -147,7 +156,7 @@ func (g groupLimits) poolLimit(all, wanted []*v1alpha1.ClusterLease) string {
 		if limit > 0 && ofNamespace > limit {
 			return namespaceLimitText(pool)
 		}
-		if ofPool > pool.Spec.MaxSize {
+		if ofPool+g.stuck[pool.Name] > pool.Spec.MaxSize {
 			return maxSizeText(pool)
 		}
 	}

@@ -92,7 +92,7 @@ func (s *groupSite) moves(placements []Placement) (moves []func()) {
 	for _, pool := range s.pools {
 		moves = append(moves, s.movesOf(pool)...)
 	}
-	s.demand = HostDemand{Members: s.leases, Pools: s.pools}
+	s.demand = HostDemand{Leases: s.leases, Pools: s.pools}
 	if s.pools[0].Spec.Template.Host != nil && s.step(s.hosts, 0) > 0 {
 		moves = append(moves, func() { s.step(s.hosts, 1000) })
 	}
@@ -224,17 +224,40 @@ func (s *groupSite) play() string {
 	return ""
 }
 
-func TestAGroupThatWaitsForAQuarantinedHostBlocksNoOther(t *testing.T) {
-	s := newGroupSite(rand.New(rand.NewPCG(0, 0)), "hosts")
-	s.hostWorld = newHostWorld(3)
-	s.pools[0].Spec.Template = hostInstance("", 0).Spec.Template
-	s.pools[0].Spec.Template.Host.InventoryRef.Name = s.inventory.Name
-	s.hosts[0].Status.Phase = v1alpha1.HostQuarantined
+func TestGroupsOnFourHosts(t *testing.T) {
 	inLab := func(l *v1alpha1.ClusterLease) { l.Namespace = "lab" }
-	s.leases = coreBudget(1).pool("p", 0).group("a", 3, inLab).group("b", 2, inLab).group("c", 4, inLab).Pools[0].Leases
-
-	got, messages := describe(AdmitGroups(s.facts()))
-	if got != "!c1 !c2 !c3 !c4 +b1 +b2 -a1 -a2 -a3" || !strings.Contains(messages, "too few matching hosts in service") {
-		t.Errorf("got %s:\n%s", got, messages)
+	provisioning := func(s *groupSite) {
+		s.create(s.pools[1])
+		claimFor(s.hosts[0], s.instances[0].Name)
+	}
+	const oneFits = "+b1 +b2 -a1 -a2 -a3 -a4 -c1 -c2"
+	const firstFits = "+a1 +a2 +a3 +a4 -b1 -b2 -c1 -c2"
+	for name, tt := range map[string]struct {
+		change func(*groupSite)
+		want   string
+	}{
+		"all are free":       {func(*groupSite) {}, firstFits},
+		"one is quarantined": {func(s *groupSite) { s.hosts[0].Status.Phase = v1alpha1.HostQuarantined }, oneFits},
+		"one has failed its first check": {func(s *groupSite) {
+			s.hosts[0].Status.Phase, s.hosts[0].Status.NodeInfo = v1alpha1.HostUnavailable, nil
+		}, oneFits},
+		"one provisions a spare": {provisioning, oneFits},
+		"one provisions for a single lease": {func(s *groupSite) {
+			provisioning(s)
+			waiting := func(l *v1alpha1.ClusterLease) { l.MarkWaiting(v1alpha1.ReasonWaitingForCapacity, "", 1, metav1.Time{}) }
+			s.leases = append(s.leases, coreBudget(1).pool("q", 0).asks("single", 0, inLab, waiting).Pools[0].Leases...)
+		}, firstFits},
+		"the inventory has only three": {func(s *groupSite) { s.hostWorld = newHostWorld(3) }, "!a1 !a2 !a3 !a4 +b1 +b2 -c1 -c2"},
+	} {
+		s := newGroupSite(rand.New(rand.NewPCG(0, 0)), "hosts")
+		s.hostWorld = newHostWorld(4)
+		s.pools[0].Spec.Template = hostInstance("", 0).Spec.Template
+		s.pools[0].Spec.Template.Host.InventoryRef.Name = s.inventory.Name
+		s.leases = coreBudget(1).pool("p", 0).group("a", 4, inLab).group("b", 2, inLab).group("c", 2, inLab).Pools[0].Leases
+		tt.change(s)
+		got, messages := describe(AdmitGroups(s.facts()))
+		if got != tt.want {
+			t.Errorf("%s: got %s, want %s:\n%s", name, got, tt.want, messages)
+		}
 	}
 }

@@ -31,11 +31,11 @@ func (w *budgetWorld) started(run string) *budgetWorld {
 	return w.keeps(run+"1", 0, inGroup(run, 2), wasAdmitted).asks(run+"2", 0, inGroup(run, 2), wasAdmitted)
 }
 
-// describe has each lease's name, after + if it is admitted, ! if it fails, and - if it waits.
+// describe has each lease's name, after + if it is admitted, ! if it fails, - if it waits, and ? if it lacks access.
 func describe(placements []Placement) (steps, messages string) {
 	var all []string
 	for _, p := range placements {
-		mark := map[v1alpha1.Reason]string{"": "+", v1alpha1.ReasonGroupFailed: "!", v1alpha1.ReasonWaitingForGroup: "-"}
+		mark := map[v1alpha1.Reason]string{"": "+", v1alpha1.ReasonGroupFailed: "!", v1alpha1.ReasonWaitingForGroup: "-", v1alpha1.ReasonAccessMissing: "?"}
 		all, messages = append(all, mark[p.Wait.Reason]+p.Lease.Name), messages+p.Wait.Message+"\n"
 	}
 	slices.Sort(all)
@@ -48,6 +48,7 @@ func TestAdmitGroups(t *testing.T) {
 	twoEach := func(p *worldPool) { p.Pool.Spec.Lease.MaxPerNamespace = 2 }
 	urgent := func(l *v1alpha1.ClusterLease) { l.Spec.Priority = 5 }
 	bound := func(l *v1alpha1.ClusterLease) { l.Status.BoundTime = ptrTime(noon) }
+	released := func(l *v1alpha1.ClusterLease) { l.Spec.Release = true }
 	timedOut := func(l *v1alpha1.ClusterLease) {
 		l.MarkEnded(v1alpha1.ReasonAcquireTimeout, "late", metav1.NewTime(noon))
 	}
@@ -69,13 +70,17 @@ func TestAdmitGroups(t *testing.T) {
 		"a reservation may be lost": {cores(2).keeps("a1", 0, inGroup("a", 2), bound).keeps("a2", 0, inGroup("a", 2)).group("b", 2), "-b1 -b2", ""},
 		"half an admission":         {cores(2).asks("a1", 0, inGroup("a", 2), wasAdmitted).asks("a2", 0, inGroup("a", 2)), "+a2", ""},
 
-		"a chained member blocks nobody": {cores(2).asks("a1", time.Hour, inGroup("a", 2)).group("b", 2), "+b1 +b2 -a1", "not with runAfter"},
-		"a member was released":          {cores(2).asks("a2", 0, inGroup("a", 2), wasAdmitted), "", ""},
-		"too large":                      {cores(2).group("a", 3).group("b", 2), "!a1 !a2 !a3 +b1 +b2", "can never have all clusters at once: ResourceQuota"},
-		"too large before it is whole":   {cores(9).with(slots(1)).asks("a1", 0, inGroup("a", 3)).asks("a2", 0, inGroup("a", 3)), "!a1 !a2", "maxSize of 1"},
-		"sizes differ":                   {cores(9).asks("a1", 0, inGroup("a", 2)).asks("a2", 0, inGroup("a", 3)), "!a1 !a2", "different group sizes"},
-		"too many members":               {cores(9).group("a", 2).asks("a3", 0, inGroup("a", 2)), "!a1 !a2 !a3", "3 leases with a group size of 2"},
-		"a member has failed":            {cores(2).asks("a1", 0, inGroup("a", 2), timedOut).asks("a2", 0, inGroup("a", 2)).group("b", 2), "!a2 +b1 +b2", "lease a1 of its group has failed"},
+		"a chained member blocks nobody":       {cores(2).asks("a1", time.Hour, inGroup("a", 2)).group("b", 2), "+b1 +b2 -a1", "not with runAfter"},
+		"a member was released":                {cores(2).keeps("a1", 0, inGroup("a", 2), released).asks("a2", 0, inGroup("a", 2), wasAdmitted), "", ""},
+		"a member was deleted":                 {cores(2).asks("a2", 0, inGroup("a", 2), wasAdmitted), "!a2", "was deleted"},
+		"a stuck deletion keeps its room":      {coreBudget(4).pool("s", 1, asStuck).pool("p", 1).group("a", 2).group("b", 2), "+a1 +a2 -b1 -b2", ""},
+		"and its slot":                         {coreBudget(9).pool("p", 1, asStuck).with(slots(4)).group("a", 2).group("b", 2), "+a1 +a2 -b1 -b2", ""},
+		"so does a failed standalone instance": {coreBudget(4).standalone("s", 1, asAbandoned).pool("p", 1).group("a", 2).group("b", 2), "+a1 +a2 -b1 -b2", ""},
+		"too large":                            {cores(2).group("a", 3).group("b", 2), "!a1 !a2 !a3 +b1 +b2", "can never have all clusters at once: ResourceQuota"},
+		"too large before it is whole":         {cores(9).with(slots(1)).asks("a1", 0, inGroup("a", 3)).asks("a2", 0, inGroup("a", 3)), "!a1 !a2", "maxSize of 1"},
+		"sizes differ":                         {cores(9).asks("a1", 0, inGroup("a", 2)).asks("a2", 0, inGroup("a", 3)), "!a1 !a2", "different group sizes"},
+		"too many members":                     {cores(9).group("a", 2).asks("a3", 0, inGroup("a", 2)), "!a1 !a2 !a3", "3 leases with a group size of 2"},
+		"a member has failed":                  {cores(2).asks("a1", 0, inGroup("a", 2), timedOut).asks("a2", 0, inGroup("a", 2)).group("b", 2), "!a2 +b1 +b2", "lease a1 of its group has failed"},
 		"a pool is missing": {cores(9).group("a", 2).with(func(p *worldPool) { p.Leases[1].Spec.PoolRef.Name = "typo" }),
 			"!a1 !a2", "ClusterPool ns/typo"},
 		"a pool is not allowed": {cores(9).group("a", 2, inNamespace("other")).with(func(p *worldPool) { p.Pool.Spec.AllowedNamespaces = nil }),
@@ -99,6 +104,26 @@ func TestAdmitGroups(t *testing.T) {
 		got, messages := describe(AdmitGroups(tt.world.circleFacts()))
 		if got != tt.want || !strings.Contains(messages, tt.message) {
 			t.Errorf("%s: got %q, want %q with %q in:\n%s", name, got, tt.want, tt.message, messages)
+		}
+	}
+}
+
+func TestAGroupWithoutAccessBlocksNoOther(t *testing.T) {
+	facts := coreBudget(2).pool("p", 1).group("a", 2, inNamespace("other")).group("b", 2).circleFacts()
+	facts.AccessMissing = map[string]string{"other": "no RoleBinding"}
+	got, _ := describe(AdmitGroups(facts))
+	if got != "+b1 +b2 ?a1 ?a2" {
+		t.Errorf("got %s", got)
+	}
+}
+
+func TestACustomTaskRepeatsNoFailedMember(t *testing.T) {
+	for size, want := range map[int32]CustomRunStep{0: CustomRunRetry, 2: CustomRunFail} {
+		l := &v1alpha1.ClusterLease{Spec: v1alpha1.ClusterLeaseSpec{GroupSize: size}}
+		l.MarkEnded(v1alpha1.ReasonAcquireTimeout, "late", metav1.NewTime(noon))
+		got := CustomRunFacts{Lease: l, RetriesLeft: 1}.judge()
+		if got.Step != want {
+			t.Errorf("with a group size of %d: got %+v", size, got)
 		}
 	}
 }

@@ -96,7 +96,7 @@ func (d HostDemand) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1
 	d.preferControlPlanes(waiting, inventory.Name, hosts, machines)
 	d.sortRequests(waiting, instances)
 	waiting = next.reuse(waiting, byOwner)
-	supply.groups = d.admittedShare(inventory, hosts, instances)
+	supply.groups = CircleFacts{Pools: d.Pools, Leases: d.Leases, Instances: instances, Now: now}.admittedShare(inventory, hosts)
 	for len(waiting) > 0 && waiting[0].inOrder {
 		served := next.reserve(waiting[0], waiting[0].needs, supply)
 		if !served {

@@ -19,9 +19,9 @@ type HostDemand struct {
 	Waiting map[string][]WaitingLease
 	// Clusters are those of Cluster API in the inventory's namespace.
 	Clusters []*clusterapi.Cluster
-	// Members are the leases with a groupSize for the namespace's Pools.
-	Members []*v1alpha1.ClusterLease
-	Pools   []*v1alpha1.ClusterPool
+	// Leases and Pools are those that AdmitGroups takes.
+	Leases []*v1alpha1.ClusterLease
+	Pools  []*v1alpha1.ClusterPool
 }
 
 // sortRequests puts the requests that have no hosts into the order in which they get them.

@@ -26,6 +26,8 @@ type CircleFacts struct {
 	// Inventories and Hosts are by the name of the inventory.
 	Inventories map[string]*v1alpha1.HostInventory
 	Hosts       map[string][]*v1alpha1.Host
+	// AccessMissing is as in QueueFacts. Only AdmitGroups reads it.
+	AccessMissing map[string]string
 	// Now may be zero. Runs then wait for a host that is out of service without a limit.
 	Now time.Time
 }

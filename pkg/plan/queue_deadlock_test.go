@@ -13,7 +13,7 @@ import (
 func (w *budgetWorld) circle() *Circle { return FindCircle(w.circleFacts()) }
 
 func (w *budgetWorld) circleFacts() CircleFacts {
-	f := CircleFacts{Budget: w.Budget, Instances: w.Instances}
+	f := CircleFacts{Budget: w.Budget, Instances: w.Instances, Now: noon}
 	for _, p := range w.Pools {
 		f.Pools, f.Leases = append(f.Pools, p.Pool), append(f.Leases, p.Leases...)
 	}

@@ -14,10 +14,11 @@ import (
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/index"
+	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 )
 
 // admitGroups lets groups of leases into the queue of a namespace of pools, and returns all members that wait.
-// It admits or fails a group only if live reads confirm that, because the cache may lack the last admission or a pool.
+// It admits, evicts or fails a group only if live reads confirm that, because the cache may lack the last admission or a pool.
 func (r *Reconciler) admitGroups(ctx context.Context, namespace string) ([]*v1alpha1.ClusterLease, error) {
 	members, _ := index.LeasesInGroups(r.Leases, namespace) // NewController has added the index.
 	waiting := slices.DeleteFunc(slices.Clone(members), func(l *v1alpha1.ClusterLease) bool { return !mayTell(l) })
@@ -26,17 +27,16 @@ func (r *Reconciler) admitGroups(ctx context.Context, namespace string) ([]*v1al
 	}
 	r.EnqueueAfter(placementKey(namespace), circlePause) // A change of a host enqueues nothing.
 	facts := r.cachedFacts(namespace)
-	facts.NamespaceLabels = map[string]map[string]string{}
+	facts.NamespaceLabels, facts.AccessMissing = map[string]map[string]string{}, map[string]string{}
 	for _, l := range waiting {
-		own, err := r.Namespaces.Get(l.Namespace)
+		err := r.observeNamespace(ctx, l.Namespace, facts)
 		if err != nil {
-			return waiting, fmt.Errorf("get namespace of lease: %w", err)
+			return waiting, err
 		}
-		facts.NamespaceLabels[l.Namespace] = own.Labels
 	}
-	facts.Leases = acceptedMembers(members, facts)
+	facts.Leases = r.leasesForGate(members, facts)
 	placements := plan.AdmitGroups(facts)
-	if slices.ContainsFunc(placements, func(p plan.Placement) bool { return p.Wait.Reason != v1alpha1.ReasonWaitingForGroup }) {
+	if slices.ContainsFunc(placements, needsConfirmation) {
 		err := r.readMembers(ctx, namespace, members, &facts)
 		if err != nil {
 			return waiting, fmt.Errorf("confirm the admission of a group: %w", err)
@@ -50,12 +50,36 @@ func (r *Reconciler) admitGroups(ctx context.Context, namespace string) ([]*v1al
 	return waiting, errors.Join(errs...)
 }
 
-// acceptedMembers omits the waiting leases that this controller may not write to yet, or whose namespace it has not read.
-func acceptedMembers(members []*v1alpha1.ClusterLease, facts plan.CircleFacts) []*v1alpha1.ClusterLease {
-	return slices.DeleteFunc(slices.Clone(members), func(l *v1alpha1.ClusterLease) bool {
+func needsConfirmation(p plan.Placement) bool {
+	final := p.Wait.Reason == "" || p.Wait.Reason == v1alpha1.ReasonGroupFailed
+	return final || !leasegroup.AwaitsAdmission(p.Lease)
+}
+
+// observeNamespace adds a namespace of leases to the maps of the facts.
+func (r *Reconciler) observeNamespace(ctx context.Context, name string, facts plan.CircleFacts) error {
+	_, known := facts.NamespaceLabels[name]
+	if known {
+		return nil
+	}
+	namespace, err := r.Namespaces.Get(name)
+	if err != nil {
+		return fmt.Errorf("get namespace of lease: %w", err)
+	}
+	facts.NamespaceLabels[name] = namespace.Labels
+	command, allowed, err := r.Access.Leases(ctx, name)
+	if err == nil && !allowed {
+		facts.AccessMissing[name] = plan.AccessMissing(name, command)
+	}
+	return err
+}
+
+// leasesForGate omits the waiting members that this controller may not write to yet, or whose namespace it has not read.
+func (r *Reconciler) leasesForGate(members []*v1alpha1.ClusterLease, facts plan.CircleFacts) []*v1alpha1.ClusterLease {
+	accepted := slices.DeleteFunc(slices.Clone(members), func(l *v1alpha1.ClusterLease) bool {
 		_, known := facts.NamespaceLabels[l.Namespace]
 		return plan.Waits(l) && !(known && mayTell(l))
 	})
+	return append(accepted, kit.SinglesOnHosts(r.Leases, facts.Pools)...)
 }
 
 // readMembers replaces the facts with what the API server has.
@@ -79,7 +103,7 @@ func (r *Reconciler) readMembers(ctx context.Context, namespace string, cached [
 		}
 	}
 	err := r.readLive(ctx, namespace, facts, nil)
-	facts.Leases = acceptedMembers(members, *facts)
+	facts.Leases = r.leasesForGate(members, *facts)
 	return err
 }
 

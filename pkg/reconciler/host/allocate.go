@@ -22,6 +22,7 @@ import (
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/index"
+	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 )
 
 // allocate reserves, claims and rolls back the hosts of one inventory. Each write
@@ -44,8 +45,11 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 		return r.Hosts.Facts(inventory, h).Duplicate() != nil
 	})
 	demand := plan.HostDemand{Bound: r.bindTimes(instances), Waiting: r.waitingLeases(instances), Clusters: r.CAPI.Clusters.In(namespace)}
-	demand.Members, _ = index.LeasesInGroups(r.leaseIndex, namespace) // The constructor has added the index.
-	demand.Pools, _ = r.pools.ClusterPools(namespace).List(labels.Everything())
+	members, _ := index.LeasesInGroups(r.leaseIndex, namespace) // The constructor has added the index.
+	if len(members) > 0 {
+		demand.Pools, _ = r.pools.ClusterPools(namespace).List(labels.Everything())
+		demand.Leases = append(members, kit.SinglesOnHosts(r.leaseIndex, demand.Pools)...)
+	}
 	next := demand.AllocateHosts(inventory, hosts, instances, r.Clock.Now(), r.CAPI.SSHMachines.In(namespace)...)
 	var errs []error
 	for _, h := range next.RollBack {

@@ -83,13 +83,13 @@ func (r *Releaser) releaseAfterSignal(ctx context.Context, all bool, interruptio
 	reading, cancelReading := context.WithTimeout(ctx, signalTimeout/3)
 	defer cancelReading()
 	retry, _ := r.local.RetryFollows(reading, r.Holder.RunName, r.pod) // A TaskRun that cannot be read promises no retry.
-	if retry {
+	finally, _ := r.readFinally(reading)                               // A run that cannot be read does not count as cancelled.
+	if retry && !finally.TimesOut {
 		return fmt.Errorf("%w; a retry of this task releases the lease", interruption)
 	}
 	if r.testResult == konfluxResult {
 		r.readTestResult(reading)
 	}
-	_, _ = r.readFinally(reading) // A run that cannot be read does not count as cancelled.
 	err := r.connectRemote(ctx)
 	if err == nil {
 		err = step.Retry(ctx, r.Pause, r.Progress, func(ctx context.Context) error { return r.releaseEach(ctx, all) })

@@ -155,6 +155,7 @@ func TestAStoppedRemoteReleaseEndsTheLeaseUnlessARetryWill(t *testing.T) {
 	for name, tt := range map[string]struct{ testResult, runStatus, taskRun, stoppedAt, want, text string }{
 		"finally times out":         {"Succeeded", "", cancelled, collectorPath, "released", ""},
 		"after a failed test":       {"Failed", "", cancelled, collectorPath, "held", ""},
+		"it times out with finally": {"Succeeded", "", retried, collectorPath, "released", ""},
 		"the run is cancelled":      {"Failed", "Cancelled", cancelled, collectorPath, "released", "the run was cancelled"},
 		"before it has connected":   {"Succeeded", "", cancelled, managementtest.SecretPath, "released", ""},
 		"its last pod is evicted":   {"Succeeded", "", `{"spec": {}}`, collectorPath, "released", ""},
@@ -163,6 +164,10 @@ func TestAStoppedRemoteReleaseEndsTheLeaseUnlessARetryWill(t *testing.T) {
 		r := newRemoteRelease(t, tt.testResult, tt.runStatus)
 		r.local.Put(collectorPath, withStatus("Unknown"))
 		r.local.Put(runsPath+"taskruns/release", json.RawMessage(tt.taskRun))
+		if name == "it times out with finally" {
+			r.local.Merge(runsPath+"pipelineruns/build", fmt.Sprintf(
+				`{"spec": {"timeouts": {"finally": "30s"}}, "status": {"finallyStartTime": %q}}`, time.Now().Format(time.RFC3339)))
+		}
 		ctx, signal := context.WithCancel(t.Context())
 		r.local.Before(func(_ http.ResponseWriter, request *http.Request) bool {
 			if request.URL.Path == tt.stoppedAt {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -14,11 +15,14 @@ import (
 
 type pipelineRun struct {
 	Spec struct {
-		Status string `json:"status"`
+		Status   string                                      `json:"status"`
+		Timeouts struct{ Pipeline, Finally metav1.Duration } `json:"timeouts"`
 	} `json:"spec"`
 	Status struct {
-		CompletionTime *metav1.Time `json:"completionTime"`
-		PipelineSpec   struct {
+		CompletionTime   *metav1.Time `json:"completionTime"`
+		StartTime        metav1.Time  `json:"startTime"`
+		FinallyStartTime metav1.Time  `json:"finallyStartTime"`
+		PipelineSpec     struct {
 			Finally []named `json:"finally"`
 		} `json:"pipelineSpec"`
 		ChildReferences []childReference `json:"childReferences"`
@@ -40,6 +44,8 @@ type Finally struct {
 	Unreadable []error
 	// Cancelled says that a user has cancelled or stopped the run.
 	Cancelled bool
+	// TimesOut says that Tekton is about to stop the run, so that a new pod may never start.
+	TimesOut bool
 }
 
 // Finally reads the finally tasks of a PipelineRun, except for the pipeline task own.
@@ -52,6 +58,8 @@ func (c Client) Finally(ctx context.Context, name, own string) (Finally, error) 
 		return Finally{}, err
 	}
 	state := Finally{Cancelled: run.Spec.Status != ""}
+	state.TimesOut = endsSoon(run.Status.StartTime, run.Spec.Timeouts.Pipeline) ||
+		endsSoon(run.Status.FinallyStartTime, run.Spec.Timeouts.Finally)
 	if run.Status.CompletionTime != nil {
 		return state, nil
 	}
@@ -70,6 +78,12 @@ func (c Client) Finally(ctx context.Context, name, own string) (Finally, error) 
 		}
 	}
 	return state, nil
+}
+
+// endsSoon reports whether less than a minute is left of a timeout. A timeout of zero never ends.
+func endsSoon(start metav1.Time, timeout metav1.Duration) bool {
+	limited := !start.IsZero() && timeout.Duration > 0
+	return limited && time.Until(start.Add(timeout.Duration)) < time.Minute
 }
 
 // mayUseCluster reports whether a task has yet to start, or has a child that runs and is no release.
