@@ -3,6 +3,10 @@
 # Under exports, the reason says why the name cannot be private or internal.
 # A reason speaks only of the releases from before the change.
 crds:
+  - change: "ClusterLease v1alpha1: .spec: CEL rule added: !has(self.groupSize) || !has(self.poolSelector)"
+    reason: It holds for every object without groupSize, which no release has.
+  - change: "ClusterLease v1alpha1: .spec: CEL rule added: has(self.groupSize) == has(oldSelf.groupSize) && (!has(self.groupSize) || self.groupSize == oldSelf.groupSize)"
+    reason: It holds for every object without groupSize, which no release has.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'hcp' || !has(self.template.hcp)"
     reason: It holds for every object without template.hcp, which no release has.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type == 'crc' || !has(self.provisioning) || !has(self.provisioning.schedulingTimeout)"
@@ -159,3 +163,17 @@ exports:
     reason: Steps in other packages fill this released struct.
   - change: "opdev.io/guestcluster/pkg/steps/virt: Trouble.Setting: added"
     reason: Steps in other packages fill this released struct.
+  - change: "opdev.io/guestcluster/pkg/plan: AdmitGroups: added"
+    reason: It shares the private rules of the released queue, and the controller of leases calls it.
+  - change: "opdev.io/guestcluster/pkg/plan: CircleFacts.AccessMissing: added"
+    reason: AdmitGroups takes this released struct.
+  - change: "opdev.io/guestcluster/pkg/plan: CircleFacts.Now: added"
+    reason: The released FindCircle takes this struct.
+  - change: "opdev.io/guestcluster/pkg/plan: HostDemand.Leases: added"
+    reason: The released allocator takes this struct.
+  - change: "opdev.io/guestcluster/pkg/plan: HostDemand.Pools: added"
+    reason: The released allocator takes this struct.
+  - change: "opdev.io/guestcluster/pkg/reconciler/index: LeasesInGroups: added"
+    reason: The released package defines all indexes of leases, and two controllers read this one.
+  - change: "opdev.io/guestcluster/pkg/steps/acquire: opdev.io/guestcluster/pkg/lessee.(*Order).SetGroupSize: added"
+    reason: It is a method of the embedded Order.
