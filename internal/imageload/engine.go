@@ -92,6 +92,8 @@ type localImage struct {
 	ref  string
 	byID bool
 	id   string
+	// list is the full name if it is a manifest list of podman.
+	list string
 }
 
 var noSuchImage = regexp.MustCompile(`(?i)no such (image|object)|image not known`)
@@ -104,10 +106,13 @@ func findLocal(ctx context.Context, candidates []engine, ref string) (localImage
 	var troubles, missing []string
 	for _, e := range candidates {
 		id, err := e.output(ctx, "image", "inspect", "-f", "{{ .Id }}", ref)
+		list := e.listName(ctx, withTag(ref))
 		switch {
+		case list != "": // The inspection fails if the list lacks the platform of podman's machine.
+			return localImage{engine: e, ref: ref, id: strings.TrimPrefix(id, "sha256:"), list: list}, nil
 		case err == nil:
 			start, id := strings.TrimPrefix(ref, "sha256:"), strings.TrimPrefix(id, "sha256:")
-			return localImage{e, ref, len(start) >= shortID && strings.HasPrefix(id, start), id}, nil
+			return localImage{e, ref, len(start) >= shortID && strings.HasPrefix(id, start), id, ""}, nil
 		case ctx.Err() != nil:
 			return localImage{}, context.Cause(ctx)
 		case errors.Is(err, exec.ErrNotFound):
@@ -127,18 +132,32 @@ const shortID = 12
 
 // tagged returns the name without a digest that the image was asked for, or nothing. Without a tag, a client would save all of them.
 func (l localImage) tagged() string {
-	switch {
-	case l.byID, pinned(l.ref):
+	if l.byID || pinned(l.ref) {
 		return ""
-	case hasTag(l.ref):
-		return l.ref
 	}
-	return l.ref + ":latest"
+	return withTag(l.ref)
+}
+
+func withTag(ref string) string {
+	if hasTag(ref) {
+		return ref
+	}
+	return ref + ":latest"
 }
 
 // readEngine returns one image, under the name that it was asked for. An engine leaves that out for a digest, or completes it in its own way.
 func (s *Images) readEngine(ctx context.Context, local localImage, report Reporter) ([]*image, error) {
-	found, err := s.save(ctx, local.engine, []string{cmp.Or(local.tagged(), local.ref)}, report)
+	var found []*image
+	var err error
+	if local.list != "" {
+		found, err = s.readList(ctx, local, report)
+	}
+	if err != nil {
+		report.Printf("Warning: %v; reading only the platform of %s's own machine", err, local.engine)
+	}
+	if found == nil {
+		found, err = s.save(ctx, local.engine, []string{cmp.Or(local.tagged(), local.ref)}, report)
+	}
 	if err != nil || local.byID || len(found) != 1 {
 		return found, err
 	}
@@ -206,6 +225,10 @@ func (s *Images) readReference(ctx context.Context, sources *Sources, source str
 	if e, explicit := engineTransports[prefix]; explicit && ref != "" && sources.Engine == EngineFallback {
 		local, err := findLocal(ctx, []engine{e}, ref)
 		if err != nil {
+			other, otherErr := findLocal(ctx, engines(), ref)
+			if otherErr == nil {
+				err = fmt.Errorf("%w; %s", err, other.advice())
+			}
 			return nil, err
 		}
 		return s.readEngine(ctx, local, report)

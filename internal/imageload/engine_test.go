@@ -18,7 +18,7 @@ import (
 )
 
 // client simulates that of Docker 26 or podman 5. Its store has the folder images, which maps a name to the text of its layer,
-// and optionally the files version and fault. It appends each save to the file calls.
+// and optionally the files version and fault. The folder lists maps the name of a manifest list to its OCI archive. It appends each save to the file calls.
 func client(store string, args []string) error {
 	version := string(must(os.ReadFile(filepath.Join(store, "version"))))
 	podman := strings.HasPrefix(version, "podman")
@@ -54,6 +54,12 @@ func client(store string, args []string) error {
 			fmt.Println(must(image.ConfigName()))
 		}
 		return err
+	case podman && len(args) == 3 && args[1] == "exists":
+		_, err := os.Stat(filepath.Join(store, "lists", url.PathEscape(args[2])))
+		return err
+	case podman && len(args) == 6 && args[1] == "push":
+		archive, err := os.ReadFile(filepath.Join(store, "lists", url.PathEscape(args[4])))
+		return errors.Join(err, os.WriteFile(strings.Split(args[5], ":")[1], archive, 0o600))
 	case args[0] != "save":
 		return fmt.Errorf("unknown arguments %q", args)
 	}
@@ -239,4 +245,17 @@ func TestEngineFaults(t *testing.T) {
 
 	_, _, err := opened(t, Sources{Args: []string{"name=archive"}, ArchivesOnly: true})
 	wantError(t, err, "^name=archive: no such file")
+}
+
+func TestEveryPlatformOfAListOfPodmanIsRead(t *testing.T) {
+	const list = "localhost/list:1"
+	store := newEngines(t).install("podman", podmanVersion, "localhost/app:dev")
+	platforms := indexOf(sample("linux/arm64", "arm"), sample("linux/amd64", "listed"))
+	put(store, "lists", list, string(ociFiles(t, entry(platforms, ociName, list)).tar()))
+	_, ids, err := opened(t, Sources{Engine: EngineFallback, Args: []string{"containers-storage:" + list}})
+	if err != nil || ids[list] != idOf("listed") {
+		t.Errorf("got %v and %v", ids, err)
+	}
+	_, _, err = opened(t, Sources{Engine: EngineFallback, Args: []string{"docker-daemon:app:dev"}})
+	wantError(t, err, "PATH has no docker.*write containers-storage:app:dev")
 }
