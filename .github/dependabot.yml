@@ -4,6 +4,8 @@ updates:
     directory: /
     schedule:
       interval: monthly
+    cooldown:
+      default-days: 7
     groups:
       actions:
         patterns: ["*"]
@@ -12,6 +14,8 @@ updates:
     directories: [/, /hack/release]
     schedule:
       interval: monthly
+    cooldown:
+      default-days: 7
     groups:
       modules:
         patterns: ["*"]

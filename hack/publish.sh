@@ -20,7 +20,7 @@ create_release() {
 
 push_chart() {
   local digest
-  helm push "$dist/helm/guestcluster-${version#v}.tgz" "oci://$repository/charts" 2>&1 | tee "$work/helm.log"
+  helm push ${plain:+--plain-http} "$dist/helm/guestcluster-${version#v}.tgz" "oci://$repository/charts" 2>&1 | tee "$work/helm.log"
   digest=$(sed -n 's/^Digest: //p' "$work/helm.log")
   [[ $digest == sha256:* ]] || refuse "helm push has printed no digest"
   echo "$repository/charts/guestcluster@$digest" >>"$work/images"
@@ -32,13 +32,16 @@ push_olm_image() {
   local list=localhost/guestcluster-$1:${work##*.}
   podman build --platform linux/amd64,linux/arm64 --manifest "$list" --label "org.opencontainers.image.source=$home" \
     --label "org.opencontainers.image.revision=$commit" -f "$dist/olm/$1.Dockerfile" "$2"
-  podman manifest push --all --digestfile "$work/$1.digest" "$list" "docker://$repository/$1:$version"
+  podman manifest push --all ${plain:+--tls-verify=false} --digestfile "$work/$1.digest" "$list" "docker://$repository/$1:$version"
   echo "$repository/$1@$(<"$work/$1.digest")" >>"$work/images"
 }
 
 push_packages() {
   cat "$dist"/{images,cluster-bootstrap-image,tekton-bundle}.txt >"$work/images"
   repository=$(sed -n '1s|/[^/]*$||p' "$work/images")
+  # As for ko, a registry on this machine needs no TLS.
+  plain=
+  [[ $repository != localhost:* ]] || plain=1
   push_chart
   push_olm_image bundle "$dist/olm/bundle"
   mkdir "$work/catalog"

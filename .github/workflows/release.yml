@@ -32,7 +32,9 @@ jobs:
           check-latest: true
           cache: false
       - run: make ci-runner
+      - run: make ci-trial-tag
       - run: make release
+      - run: make publish-packages
   release:
     needs: test
     if: ${{ github.event_name == 'push' }}

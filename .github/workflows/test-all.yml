@@ -11,6 +11,17 @@ jobs:
   test-all:
     runs-on: ubuntu-24.04
     timeout-minutes: 360 # the limit of a GitHub-hosted runner
+    strategy:
+      fail-fast: false
+      matrix:
+        stages:
+          - unit fuzz promql release compat apiserver faults race
+          - rig guests network hosts conformance
+          - vm cgroupv2
+          - capi capispecs versions
+          - e2e remote plain upgrade
+          - install kind drain
+          - operator olm
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with:
@@ -23,11 +34,13 @@ jobs:
       - run: make ci-runner
       - run: make in-debian
         env:
-          TARGETS: verify test-all
+          TARGETS: test-all
+          STAGES: ${{ matrix.stages }}
+          TIME_LIMIT: 330m # a job that reaches its own timeout uploads no logs
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: failure()
         with:
-          name: rig-logs
+          name: rig-logs-${{ strategy.job-index }}
           path: .cache/ci-logs
           include-hidden-files: true
           if-no-files-found: ignore

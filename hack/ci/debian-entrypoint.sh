@@ -15,7 +15,8 @@ fi
 # git refuses a repository of another user, and root must leave no files in the user's checkout.
 cp -R "$source/." .
 status=0
-make --no-print-directory "$@" || status=$?
+# A limit of 0 is none.
+timeout --kill-after=1m "${TIME_LIMIT:-0}" make --no-print-directory "$@" || status=$?
 state=${RIG_STATE:-/var/lib/guestcluster-rig}
 if [ "$status" != 0 ] && [ -d "$state/log" ]; then
   { cp -R "$state/log/." "$logs" && chown -R --reference="$logs" "$logs"; } || echo "in-debian: cannot save the rig's logs" >&2

@@ -6,7 +6,7 @@ set -euo pipefail
 
 # GitHub promises 14 GB of disk, which is less than the rig needs.
 sudo rm -rf /usr/local/lib/android /usr/share/dotnet /usr/share/swift /usr/local/.ghcup /opt/hostedtoolcache/CodeQL
-# A container cannot load the module, and kind needs the limits too.
-sudo modprobe br_netfilter
+# A container cannot load the modules, and kind needs the limits too.
+sudo modprobe --all br_netfilter vxlan
 sudo sysctl -w fs.inotify.max_user_instances=8192 fs.inotify.max_user_watches=1048576
 df -h .

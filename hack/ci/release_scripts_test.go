@@ -3,6 +3,7 @@
 package ci
 
 import (
+	"os"
 	"os/exec"
 	"regexp"
 	"strings"
@@ -122,4 +123,29 @@ func TestPublishedReleaseScript(t *testing.T) {
 			m.expect(c.calls)
 		})
 	}
+}
+
+// The stubs stand for oc and ko. No real registry of OpenShift has run this.
+func TestDeployOnOpenShift(t *testing.T) {
+	m := newMachine(t)
+	must(t, os.Remove(m.path("bin/make")))
+	m.stub("kubectl", `[ "$2" != nodes ] || echo linux/arm64`)
+	m.stub("ko", `[ "$1" != resolve ] || echo "image: $KO_DOCKER_REPO/controller"`)
+	m.stub("oc", `case "$*" in
+		"get route"*) echo route.test ;;
+		"whoami"* | "wait secret"*) echo token ;;
+		"apply -f -") cat >>"$HOME/calls" ;;
+		"apply"* | *stdin*) cat >/dev/null ;;
+	esac`)
+	out, err := m.makeTarget("deploy-openshift", "FAILING=oc whoami*")
+	if err == nil || !strings.Contains(out, "oc login") {
+		t.Errorf("without a token, got %v: %s", err, out)
+	}
+	out, err = m.makeTarget("deploy-openshift", "NAMESPACES=clusters", "QUICKSTART=1")
+	if err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	m.expect(`ko login route.test .*ko resolve [^\n]*-f config/ [^\n]*--platform=linux/arm64\noc apply -f -\n` +
+		`image: image-registry.openshift-image-registry.svc:5000/guestcluster-images/controller\n` +
+		`.*create namespace clusters .*guestcluster-registry -n clusters .*rollout status .*quickstart-pods/ --platform=linux/arm64`)
 }

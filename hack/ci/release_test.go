@@ -54,8 +54,8 @@ func TestTrialBuildsAReleaseAndCannotPublish(t *testing.T) {
 	}
 	trial := jobs["trial"]
 	isLocal := strings.HasPrefix(trial.Env["KO_DOCKER_REPO"], "localhost:")
-	if !isLocal || !strings.HasSuffix(outline(trial.Steps), "make release\n") {
-		t.Errorf("the trial does not end with a release to a registry of its own: %+v", trial)
+	if !isLocal || !strings.HasSuffix(outline(trial.Steps), "make ci-trial-tag\nmake release\nmake publish-packages\n") {
+		t.Errorf("the trial does not push a release and its packages to a registry of its own: %+v", trial)
 	}
 }
 

@@ -165,6 +165,24 @@ func TestDebianEntrypoint(t *testing.T) {
 	}
 }
 
+// GitHub cancels a job at its timeout, and then uploads nothing.
+func TestARunThatExceedsItsTimeLimitLeavesItsLogs(t *testing.T) {
+	script, err := filepath.Abs("debian-entrypoint.sh")
+	must(t, err)
+	m := newMachine(t)
+	for _, name := range []string{"source/file", "state/log/init.log", "logs/.keep", "work/.keep"} {
+		m.write(name, "")
+	}
+	m.stub("make", "exec sleep 20")
+	command := exec.Command(script, m.path("cgroup"), m.path("source"), m.path("logs"), "test-all")
+	command.Dir = m.path("work")
+	out, failure := m.run(command, "TIME_LIMIT=0.2s", "RIG_STATE="+m.path("state"))
+	_, err = os.Stat(m.path("logs/init.log"))
+	if failure == nil || err != nil {
+		t.Errorf("got %v and %v: %s", failure, err, out)
+	}
+}
+
 func TestOnlyAHostedRunnerIsPrepared(t *testing.T) {
 	m := newMachine(t)
 	for _, environment := range []string{"", "self-hosted"} {
@@ -175,5 +193,5 @@ func TestOnlyAHostedRunnerIsPrepared(t *testing.T) {
 	m.expect("^$")
 	_, err := m.run(exec.Command("./prepare-runner.sh"), "RUNNER_ENVIRONMENT=github-hosted")
 	must(t, err)
-	m.expect("sudo modprobe br_netfilter\n")
+	m.expect("sudo modprobe --all br_netfilter vxlan\n")
 }

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -34,6 +35,7 @@ type workflow struct {
 		Strategy    struct {
 			Matrix struct {
 				Target  []string `json:"target"`
+				Stages  []string `json:"stages"`
 				Include []struct {
 					Kubernetes string `json:"kubernetes"`
 					Image      string `json:"image"`
@@ -124,5 +126,15 @@ func TestReadmeRunsOnEverySupportedKubernetes(t *testing.T) {
 	}
 	if !unchanged {
 		t.Error("no entry runs the README with its own image")
+	}
+}
+
+func TestTheWeeklyJobsRunEveryStageOnce(t *testing.T) {
+	got := strings.Fields(strings.Join(readWorkflow(t, "test-all.yml").Jobs["test-all"].Strategy.Matrix.Stages, " "))
+	want := strings.Fields(find(t, "hack/test.sh", `\nall\) stages=\((.*)\)`))
+	slices.Sort(got)
+	slices.Sort(want)
+	if !slices.Equal(got, want) {
+		t.Errorf("the jobs run %v, want %v", got, want)
 	}
 }
