@@ -18,7 +18,7 @@ jobs:
       - name: Test on a leased cluster
         # The runner kills a cancelled step within seconds, so the grace period is short.
         run: |
-          exec kubectl guestcluster run -n team-a --pool clusters/crc-pool --grace-period 5s \
+          exec kubectl guestcluster run -n team-a --pool clusters/okd-pool --grace-period 5s \
             --requested-by "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/actions/runs/$GITHUB_RUN_ID" \
             --ttl 2h --diagnostics diagnostics --hold-on-failure 2h -- make e2e
         env:

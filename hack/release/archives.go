@@ -87,7 +87,8 @@ func (r release) writeArchive(program, platform string) (krewPlatform, error) {
 		bin, extension, pack = program, ".tar.gz", packTar
 	}
 	if bin == plugin {
-		files["kubectl_complete-guestcluster"] = &fstest.MapFile{Data: []byte(completion), Mode: 0o755, ModTime: archiveTime}
+		script := &fstest.MapFile{Data: []byte(completion), Mode: 0o755, ModTime: archiveTime}
+		files["kubectl_complete-guestcluster"], files["oc_complete-guestcluster"] = script, script
 	}
 	binary, info, err := r.readProgram(platform, bin)
 	if err != nil {

@@ -68,6 +68,9 @@ func TestArchives(t *testing.T) {
 	if !regexp.MustCompile(`(?m)^-rwxr-xr-x 0/0 .* 1980-01-01 00:00 ` + manifest.Spec.Platforms[0].Bin + `$`).Match(listing) {
 		t.Errorf("no executable with a fixed owner and time in:\n%s", listing)
 	}
+	if !bytes.Contains(listing, []byte(" oc_complete-guestcluster\n")) {
+		t.Errorf("no completion for oc in:\n%s", listing)
+	}
 	archive, err := zip.OpenReader(files[1])
 	must(t, err)
 	defer archive.Close()

@@ -6,7 +6,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"opdev.io/guestcluster/internal/base/shellword"
 	"opdev.io/guestcluster/internal/cli/cmdutil"
 	"opdev.io/guestcluster/internal/cli/session"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -91,8 +90,6 @@ func (a *acquirer) preflight(ctx context.Context, s *session.Session, lease *v1a
 
 func (a *acquirer) deliver(ctx context.Context, s *session.Session, lease *v1alpha1.ClusterLease) error {
 	s.ReportBound(lease)
-	s.ReportInternal(ctx, lease)
-	connect := fmt.Sprintf("%s --file %s.kubeconfig", s.LeaseCommand("kubeconfig", lease), lease.Name)
 	if a.file != "" {
 		access, err := s.Credentials(ctx, lease)
 		if err != nil {
@@ -101,10 +98,9 @@ func (a *acquirer) deliver(ctx context.Context, s *session.Session, lease *v1alp
 		if err := cmdutil.WriteKubeconfigFile(a.file, access.Kubeconfig); err != nil {
 			return err
 		}
-		// With KUBECONFIG set to the file, the next command would look for the lease in the leased cluster.
-		connect = "kubectl --kubeconfig " + shellword.Printable(a.file) + " get nodes"
 	}
-	s.Printf("  Connect:  %s\n  Release:  %s", connect, s.LeaseCommand("release", lease))
+	s.ReportConnect(ctx, lease, a.file)
+	s.Printf("  Release:  %s", s.LeaseCommand("release", lease))
 	if lease.Status.ExpiresAt == nil {
 		s.Printf("warning: the lease never expires, because neither --ttl nor the pool sets a limit")
 	}

@@ -23,7 +23,7 @@ func newKubeconfigCommand(o *cmdutil.Options) *cobra.Command {
 
 --file creates a file with mode 0600. It replaces only an empty file, or one that
 this plugin wrote and that has not changed since.`,
-		Example: `  # If the cluster has only an internal address, this prints how to forward a port
+		Example: `  # If the cluster has only an internal address, use run --lease instead
   kubectl guestcluster kubeconfig dev -n ci --file dev.kubeconfig
   kubectl --kubeconfig dev.kubeconfig get nodes
 

@@ -63,7 +63,8 @@ func Main(ctx context.Context, argv []string, streams genericiooptions.IOStreams
 	}
 	args := argv[1:]
 	// kubectl completes a plugin's arguments by running kubectl_complete-<plugin>, which can be a link to this program.
-	if strings.HasPrefix(filepath.Base(argv[0]), "kubectl_complete-") {
+	// oc, and any other program that is built on kubectl, puts its own name first.
+	if strings.Contains(strings.ToLower(filepath.Base(argv[0])), "_complete") {
 		args = append([]string{cobra.ShellCompRequestCmd}, args...)
 	}
 	root := NewCommand(streams)

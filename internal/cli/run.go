@@ -7,7 +7,8 @@ import (
 	"opdev.io/guestcluster/internal/cli/run"
 )
 
-const runHelp = `Lease a cluster, run a command against it, and release it.
+const runHelp = `Lease a cluster, run a command against it, and release it. With --lease, use the cluster
+of an existing lease instead, such as a kept or held one, and leave the lease as it is.
 
 The command inherits stdin, stdout and stderr. KUBECONFIG names a private, writable
 file that is deleted afterwards. GUESTCLUSTER_* variables describe the lease.
@@ -24,7 +25,7 @@ If this process is killed, the controller ends the lease after --heartbeat-timeo
 
 The exit status is the command's, or:
   125    no cluster was leased, --load failed, the lease ended while the command ran,
-         or with --kind the command passed on a cluster of another kind
+         or the command passed on a cluster of another kind, or with --kind-required on none
   126    the command cannot be executed
   127    the command was not found
   128+N  signal N ended the command or the wait for a cluster`
@@ -42,7 +43,10 @@ const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace cl
   kubectl guestcluster run -n ci --pool pod-clusters/pod-pool --load app.tar -- make e2e
 
   # Run a suite that was written for kind
-  kubectl guestcluster run -n ci --pool pod-clusters/pod-pool --kind -- make test-e2e
+  kubectl guestcluster run -n ci --pool pod-clusters/pod-pool --kind --kind-required -- make test-e2e
+
+  # Use a cluster that acquire has leased, or that is held after a failure
+  kubectl guestcluster run -n ci --lease dev -- kubectl get nodes
 
   # Open a shell; leaving it releases the cluster
   kubectl guestcluster run -n ci --pool clusters/crc-pool -- bash`
@@ -50,7 +54,7 @@ const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace cl
 func newRunCommand(o *cmdutil.Options) *cobra.Command {
 	r := run.NewRunner()
 	command := &cobra.Command{
-		Use:     "run (--pool POOL | --selector LABELS) [flags] -- COMMAND [ARG...]",
+		Use:     "run (--pool POOL | --selector LABELS | --lease LEASE) [flags] -- COMMAND [ARG...]",
 		Short:   "Lease a cluster, run a command against it, and release it",
 		Long:    runHelp,
 		Example: runExamples,

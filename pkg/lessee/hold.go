@@ -2,20 +2,30 @@ package lessee
 
 import (
 	"fmt"
+	"strings"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // HoldInstructions returns the commands that reach and release a held cluster, without a final newline.
 func HoldInstructions(lease *v1alpha1.ClusterLease) string {
-	return fmt.Sprintf(`To use the cluster:
+	const expose = "ask the pool's owner to set template.exposure.type to NodePort or LoadBalancer"
+	use := `To use the cluster:
+  kubectl guestcluster run -n %[1]s --lease %[2]s -- kubectl get namespaces
+`
+	switch {
+	case !strings.HasSuffix(lease.Status.APIEndpoint, ".svc"):
+		use += `Without the kubectl plugin:
   (umask 077; kubectl get secret -n %[1]s %[3]s -o jsonpath='{.data.kubeconfig}' | base64 -d > %[2]s.kubeconfig)
   kubectl --kubeconfig %[2]s.kubeconfig get namespaces
-To release it:
-  kubectl delete clusterlease -n %[1]s %[2]s
-With the kubectl plugin:
-  kubectl guestcluster kubeconfig -n %[1]s %[2]s
-  kubectl guestcluster release -n %[1]s %[2]s`, lease.Namespace, lease.Name, lease.AccessSecretName())
+`
+	case lease.Status.Topology == string(v1alpha1.TypeHost):
+		use = "Only a pod that mounts Secret %[3]s can use the cluster. For other clients, " + expose + ".\n"
+	default:
+		use += "That forwards a port. If you may not do so in the pool's namespace, " + expose + ".\n"
+	}
+	return fmt.Sprintf(use+`To release it:
+  kubectl delete clusterlease -n %[1]s %[2]s`, lease.Namespace, lease.Name, lease.AccessSecretName())
 }
 
 // deferredText explains why a release left a lease with holdOnFailure bound.

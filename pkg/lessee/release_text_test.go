@@ -17,3 +17,16 @@ func TestAReleaseInFinallyPromisesNoHoldToACancelledRun(t *testing.T) {
 		t.Errorf("got %q", text)
 	}
 }
+
+func TestHoldInstructionsSuitTheEndpoint(t *testing.T) {
+	for _, tt := range []struct{ endpoint, topology, want, wrong string }{
+		{"https://api.example.com", "pod", "kubectl --kubeconfig", "NodePort"},
+		{"https://api.clusters.svc", "pod", "--lease", "kubectl --kubeconfig"},
+		{"https://api.clusters.svc", "host", "NodePort", "--lease"},
+	} {
+		got := HoldInstructions(&v1alpha1.ClusterLease{Status: v1alpha1.ClusterLeaseStatus{APIEndpoint: tt.endpoint, Topology: tt.topology}})
+		if !strings.Contains(got, tt.want) || strings.Contains(got, tt.wrong) || strings.Contains(got, "%!") {
+			t.Errorf("%+v: got %s", tt, got)
+		}
+	}
+}

@@ -38,12 +38,15 @@ func TestKindRestoresTheUsersFiles(t *testing.T) {
 		"flattened": "KUBECONFIG=$KUBECONFIG:hub kubectl config view --flatten >both; cp both hub",
 		"merged and deleted": "kind create cluster; kind get kubeconfig >own; " +
 			"KUBECONFIG=own:hub kubectl config view --flatten >both; cp both hub; kind delete cluster --kubeconfig hub",
+		"pointed at the user's credential": "export KUBECONFIG=$HOME/hub; user=$(kubectl config get-users | tail -1); " +
+			"kind create cluster; kubectl config set-context --current --user=$user",
 		"ended": "kind create cluster --kubeconfig hub; kill -TERM $PPID; sleep 30 & wait",
 	} {
 		status := map[string]int{"ended": 143}[name]
 		w.kind("--pool p", script).exits(status)
 		p := w.shell("kubectl config current-context; kubectl config get-contexts -o name; kubectl config get-users").start().exits(0)
 		got := p.stdout.String()
+		w.shell("kubectl get clusterleases").start().exits(0)
 		leftOver := strings.Contains(got, "kind-") || strings.Contains(got, "gc-")
 		if leftOver || !strings.HasPrefix(got, "hub\nhub\n") {
 			t.Fatalf("%s: the user's file has %q", name, got)
@@ -67,7 +70,12 @@ func TestAPassWithAnotherKindIsNoPass(t *testing.T) {
 	w := working(t)
 	w.withNodes()
 	const otherKind = "kubectl config set-context kind-e2e --cluster kind-e2e; sleep 0.5; kubectl config delete-context kind-e2e; "
-	w.kind("--pool p", "true").exits(0, "never got a cluster", "--kind-make", "--kind-create")
+	w.kind("--pool p", "true").exits(0, "never got a cluster", "--kind-make", "--kind-create", "--kind-required")
+	w.kind("--pool p --kind-required", "true").exits(125, "never got a cluster", "--kind-make")
+	w.kind("--pool p --kind-required", "exit 3").exits(3, "never got a cluster")
+	w.kind("--pool p --kind-required", "kind create cluster; kind delete cluster").exits(0)
+	w.kind("--pool p --kind-required --kind-create kind", "true").exits(125, "remove one")
+	w.run("run --pool p --kind-required -- true", 125, "needs --kind")
 	w.kind("--pool p", otherKind).exits(125, "kind-e2e", "--kind-make")
 	w.kind("--pool p --kind-create kind", "kind get clusters; "+otherKind).exits(125, "kind-e2e")
 	w.kind("--pool p --kind-create kind", "kubectl config set-context kind-viewer --cluster kind-kind").exits(0)
@@ -99,4 +107,24 @@ e2e: kind
 	}
 	w.run("run --pool p --kind --kind-create A -- true", 125, "not a valid cluster name")
 	w.run("run --pool p --kind-make -- true", 125, "needs --kind")
+}
+
+func TestReplacingTheContextOfAnotherRunWarns(t *testing.T) {
+	w := working(t)
+	w.withNodes()
+	w.kind("--pool p", `kind create cluster --kubeconfig hub
+		kubectl guestcluster run --pool p --kind -- kind create cluster --kubeconfig hub`).exits(0, "replaces the context kind-kind of lease")
+	w.expect(w.shell("kubectl config current-context").start().exits(0).stdout.String(), "hub\n")
+}
+
+func TestAMakefileCannotReplaceOurKind(t *testing.T) {
+	w := working(t)
+	w.withNodes()
+	// go install removes the old file, and does not write through a link.
+	w.write("Makefile", "e2e:\n\trm -f $(dir $(KIND))kind; cp /bin/true $(dir $(KIND))kind\n\t$(KIND) create cluster\n", 0o644)
+	w.kind("--pool p --kind-make --kind-required", "make e2e").exits(0)
+	p := w.kind("--pool p --kind-make --kind-required", "true").exits(125)
+	if strings.Contains(p.output(), "add --kind-make") {
+		t.Errorf("got advice to add a flag that is set: %s", p.output())
+	}
 }

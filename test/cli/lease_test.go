@@ -29,16 +29,17 @@ func TestAcquireUseAndRelease(t *testing.T) {
 	secret, err := shared.Kube.CoreV1().Secrets(w.namespace).Get(t.Context(), "dev-access", metav1.GetOptions{})
 	w.must(err)
 	for script, want := range map[string]string{
-		"stat -c %a dev; kubectl --kubeconfig dev get --raw /version":  "600\n{\"gitVersion\"",
-		"kubectl-guestcluster kubeconfig " + w.namespace + "/dev -n x": string(secret.Data["kubeconfig"]),
-		"kubectl-guestcluster kubeconfig dev -o json":                  `"current-context": "gc-p-0-`,
-		"kubectl-guestcluster kubeconfig dev --kubeadmin-password":     broker.Password + "\n",
-		"kubectl-guestcluster extend dev --by 1h":                      "never expires",
-		"kubectl-guestcluster extend dev --ttl 1h":                     "never expires",
-		"kubectl-guestcluster version -o yaml":                         "platform: linux/",
-		"kubectl __complete guestcluster release d":                    "dev\n:4\n",
-		"kubectl_complete-guestcluster extend " + w.namespace + "/":    w.namespace + "/dev\n",
-		"kubectl_complete-guestcluster run --context h":                "hub\n",
+		"stat -c %a dev; kubectl --kubeconfig dev get --raw /version":                                               "600\n{\"gitVersion\"",
+		"kubectl-guestcluster kubeconfig " + w.namespace + "/dev -n x":                                              string(secret.Data["kubeconfig"]),
+		"kubectl-guestcluster kubeconfig dev -o json":                                                               `"current-context": "gc-p-0-`,
+		"kubectl-guestcluster kubeconfig dev --kubeadmin-password":                                                  broker.Password + "\n",
+		"kubectl-guestcluster extend dev --by 1h":                                                                   "never expires",
+		"kubectl-guestcluster extend dev --ttl 1h":                                                                  "never expires",
+		"kubectl-guestcluster version -o yaml":                                                                      "platform: linux/",
+		"kubectl __complete guestcluster release d":                                                                 "dev\n:4\n",
+		"kubectl_complete-guestcluster extend " + w.namespace + "/":                                                 w.namespace + "/dev\n",
+		"ln -s $(command -v kubectl-guestcluster) oc_complete-guestcluster; ./oc_complete-guestcluster release dev": "dev\n:4\n",
+		"kubectl_complete-guestcluster run --context h":                                                             "hub\n",
 	} {
 		w.expect(w.shell(script).start().exits(0).stdout.String(), want)
 	}

@@ -145,7 +145,7 @@ func TestCIExamples(t *testing.T) {
 	for _, name := range []string{"github-actions.yml", "gitlab-ci.yml", "Jenkinsfile"} {
 		text, err := os.ReadFile(filepath.Join(server.Root(), "examples", "ci", name))
 		w.must(err)
-		script := strings.NewReplacer("-n team-a", "-n "+w.namespace, "clusters/crc-pool", "p").Replace(commandLine.FindString(string(text)))
+		script := strings.NewReplacer("-n team-a", "-n "+w.namespace, "clusters/okd-pool", "p").Replace(commandLine.FindString(string(text)))
 		w.expect(w.shell(script).start().exits(0).output(), "testing https://", "saved diagnostics")
 	}
 	w.expectNoLiveLease()

@@ -139,13 +139,18 @@ func (l *Link) Environment() []string {
 // ProgramForMake returns the value of KIND for a Makefile that would download kind to that path.
 //
 // The file is newer than any prerequisite, so make does not run the rule of the download. It is a script and not a
-// link, so a rule that runs anyway cannot overwrite the plugin.
+// link, so a rule that runs anyway cannot overwrite the plugin. It has a directory of its own, so a rule that installs
+// kind beside it cannot replace the link.
 func (l *Link) ProgramForMake() (string, error) {
 	if runtime.GOOS == "windows" {
 		return "kind", nil
 	}
-	name, future := filepath.Join(l.dir, "kind-for-make"), time.Now().AddDate(1, 0, 0)
-	err := os.WriteFile(name, []byte("#!/bin/sh\nexec "+shellword.Quote(l.Program())+` "$@"`+"\n"), 0o700)
+	name, future := filepath.Join(l.dir, "make", "kind-for-make"), time.Now().AddDate(1, 0, 0)
+	err := os.Mkdir(filepath.Dir(name), 0o700)
+	if err != nil {
+		return "", err
+	}
+	err = os.WriteFile(name, []byte("#!/bin/sh\nexec "+shellword.Quote(l.Program())+` "$@"`+"\n"), 0o700)
 	return name, errors.Join(err, os.Chtimes(name, future, future))
 }
 

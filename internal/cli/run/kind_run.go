@@ -16,15 +16,12 @@ import (
 	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/internal/cli/cmdutil"
 	"opdev.io/guestcluster/internal/cli/kind"
+	"opdev.io/guestcluster/internal/cli/kindcontext"
 	"opdev.io/guestcluster/internal/cli/session"
 )
 
-const (
-	// watchInterval is shorter than the time from the end of one call of the real kind to the next one's first change.
-	watchInterval = 20 * time.Millisecond
-
-	cureOwnKind = "If a Makefile downloads its own kind, add --kind-make to run; otherwise let the suite call the kind on its PATH"
-)
+// watchInterval is shorter than the time from the end of one call of the real kind to the next one's first change.
+const watchInterval = 20 * time.Millisecond
 
 // executeWithKind runs the command while this process answers its kind.
 func (r *Runner) executeWithKind(ctx context.Context) (status int, err error) {
@@ -39,8 +36,9 @@ func (r *Runner) executeWithKind(ctx context.Context) (status int, err error) {
 		r.child.Env = append(r.child.Env, "KIND="+program, "MAKEFLAGS="+flags)
 	}
 	r.warnOfOwnClusters()
-	server := &kindServer{Runner: r, busy: map[string]chan struct{}{}, edited: map[string]string{}}
-	defer server.restoreKubeconfigs(ctx, currentContexts(r.description.UserKubeconfigs()))
+	server := &kindServer{Runner: r, busy: map[string]chan struct{}{}}
+	server.journal = kindcontext.NewJournal(r.description.UserKubeconfigs())
+	defer server.restoreKubeconfigs(ctx)
 	stopServing := session.Background(ctx, func(ctx context.Context) { r.link.Serve(ctx, server.handle) })
 	defer stopServing()
 	if r.kind.create != "" {
@@ -67,6 +65,17 @@ func (r *Runner) executeWithKind(ctx context.Context) (status int, err error) {
 	return status, r.reportUnused(status, other)
 }
 
+func (k *kindServer) restoreKubeconfigs(ctx context.Context) {
+	kubeconfigs := map[string][]byte{}
+	for _, t := range k.tenancies {
+		kubeconfigs[session.LeaseKey(t.lease)] = t.access.Kubeconfig
+	}
+	err := k.journal.Restore(context.WithoutCancel(ctx), kubeconfigs, k.description.Private)
+	if err != nil {
+		k.Printf("warning: cannot remove this run's contexts from %v", err)
+	}
+}
+
 func (k *kindServer) setUsed(used bool) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -75,14 +84,24 @@ func (k *kindServer) setUsed(used bool) {
 
 // reportUnused is for a command that has not used this kind. Other is a context that another kind has written, if any.
 func (r *Runner) reportUnused(status int, other string) error {
+	cure := "If a Makefile downloads its own kind, add --kind-make to run; otherwise let the suite call the kind on its PATH"
+	if r.kind.make {
+		cure = "Let the suite call the kind on its PATH, or the one in the make variable KIND"
+	}
+	const unused = "never got a cluster from the kind that run provides"
+	const cureForNone = "If it expects a cluster to exist, use --kind-create NAME"
 	switch {
 	case other != "" && status == 0:
-		return fmt.Errorf("the command has passed, but not on the lease: another kind created its cluster %s. %s", other, cureOwnKind)
+		return fmt.Errorf("the command has passed, but not on the lease: another kind created its cluster %s. %s", other, cure)
 	case other != "":
-		r.Printf("warning: the command did not run on the lease: another kind created its cluster %s. %s", other, cureOwnKind)
-	case r.kind.create == "":
-		r.Printf("warning: the command never got a cluster from the kind that run provides. %s. "+
-			"If it expects a cluster to exist, add --kind-create NAME", cureOwnKind)
+		r.Printf("warning: the command did not run on the lease: another kind created its cluster %s. %s", other, cure)
+	case r.kind.create != "":
+	case r.kind.required && status == 0:
+		return fmt.Errorf("the command has passed, but %s. %s. %s instead of --kind-required", unused, cure, cureForNone)
+	case r.kind.required:
+		r.Printf("warning: the command %s. %s. %s instead of --kind-required", unused, cure, cureForNone)
+	default:
+		r.Printf("warning: the command %s. %s. %s. With --kind-required, such a command fails", unused, cure, cureForNone)
 	}
 	return nil
 }
@@ -103,7 +122,7 @@ func (r *Runner) awaitOtherKind(ctx context.Context) string {
 			continue
 		}
 		for name, context := range config.Contexts {
-			unmarked := strings.HasPrefix(name, cmdutil.KindPrefix) && kind.MarkOf(context).Name == ""
+			unmarked := strings.HasPrefix(name, cmdutil.KindPrefix) && !kindcontext.IsLeased(config, name)
 			if unmarked && !r.isLeased(config.Clusters[context.Cluster]) {
 				return name
 			}
@@ -123,7 +142,7 @@ func (r *Runner) isLeased(cluster *clientcmdapi.Cluster) bool {
 
 // warnOfOwnClusters names the ways in which a suite can reach a cluster of the user, whatever run passes on.
 func (r *Runner) warnOfOwnClusters() {
-	home, err := kind.ReadKubeconfig(clientcmd.RecommendedHomeFile)
+	home, err := kindcontext.Read(clientcmd.RecommendedHomeFile)
 	if err == nil && cmdutil.CurrentServer(home) != "" {
 		r.Printf("warning: a suite that ignores KUBECONFIG would use your context %s from %s, and not the lease; "+
 			"to prevent that, let the command export its cluster there with kind export kubeconfig",

@@ -14,6 +14,7 @@ import (
 	"opdev.io/guestcluster/internal/cli/cmdutil"
 	"opdev.io/guestcluster/internal/cli/kind"
 	"opdev.io/guestcluster/internal/cli/kindconfig"
+	"opdev.io/guestcluster/internal/cli/kindcontext"
 	"opdev.io/guestcluster/internal/cli/session"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -24,10 +25,13 @@ type kindFlags struct {
 	// make sets KIND for make, and create names a cluster to create before the command.
 	make   bool
 	create string
+	// required fails a command that passes without having created a cluster.
+	required bool
 }
 
 func (f *kindFlags) addFlags(command *cobra.Command) {
 	command.Flags().BoolVar(&f.enabled, "kind", false, "Put a kind on the command's PATH that uses leased clusters")
+	command.Flags().BoolVar(&f.required, "kind-required", false, "Exit with 125 if the command passes without having created a cluster with this kind")
 	command.Flags().StringSliceVar(&f.accept, "kind-accept", nil, "Let kind create cluster accept the differences with these `names`, such as version,workers")
 	command.Flags().BoolVar(&f.make, "kind-make", false, "Set the variable KIND of make to this kind, for a Makefile that downloads its own")
 	command.Flags().StringVar(&f.create, "kind-create", "", "Run kind create cluster with this `name` first, for a command that expects a cluster")
@@ -36,7 +40,11 @@ func (f *kindFlags) addFlags(command *cobra.Command) {
 
 func (f *kindFlags) validate() error {
 	switch {
+	case f.required && f.create != "":
+		return errors.New("--kind-required and --kind-create are both set: with --kind-create the command need not call kind, so remove one")
 	case f.enabled:
+	case f.required:
+		return errors.New("--kind-required needs --kind")
 	case len(f.accept) > 0:
 		return errors.New("--kind-accept needs --kind")
 	case f.make:
@@ -65,14 +73,14 @@ type kindServer struct {
 	waiting int
 	// used is set once the command itself has created a cluster.
 	used bool
-	// edited has, for each kubeconfig in which kind has selected a context, the one that was current before.
-	edited map[string]string
+	// journal has its own mutex.
+	journal *kindcontext.Journal
 }
 
 func (k *kindServer) handle(ctx context.Context, request kind.Request, response *kind.Response) error {
 	response.UserKubeconfigs = k.description.UserKubeconfigs()
 	if request.Verb == kind.VerbEdit {
-		k.noteEdit(request.Path, request.Previous)
+		k.journal.NoteEdit(request.Path, request.Previous)
 		return nil
 	}
 	if request.Verb == kind.VerbList {

@@ -30,6 +30,8 @@ type Runner struct {
 	holdOnFailure, heartbeatTimeout, grace cmdutil.DurationFlag
 	load                                   imageload.Sources
 	kind                                   kindFlags
+	// existing is the value of --lease.
+	existing string
 
 	*session.Session
 	// images is nil without --load.
@@ -68,6 +70,8 @@ func (r *Runner) AddFlags(o *cmdutil.Options, command *cobra.Command) {
 	r.kind.addFlags(command)
 	flags := command.Flags()
 	flags.SetInterspersed(false)
+	flags.StringVar(&r.existing, "lease", "", "Use this bound lease, as NAME or NAMESPACE/NAME, and leave it as it is")
+	cmdutil.CompleteFlag(command, "lease", o.CompleteNames("clusterleases"))
 	flags.StringArrayVar(&r.load.Args, "load", nil, "Put this `archive or image` on the nodes before the command runs, as load does; may be repeated")
 	flags.BoolVar(&r.load.PlainHTTP, "load-plain-http", false, "Allow registries without TLS for --load")
 	flags.Var(&r.holdOnFailure, "hold-on-failure", "Keep the cluster this long if the command fails, within the pool's limits")
@@ -99,7 +103,8 @@ func (r *Runner) Run(o *cmdutil.Options, command *cobra.Command, args []string) 
 		return err
 	}
 	r.child.Stdin, r.child.Stdout, r.child.Stderr = o.In, cmdutil.Unfiltered(o.Out), cmdutil.Unfiltered(o.ErrOut)
-	if r.Session, err = session.New(o); err != nil {
+	existing, err := r.openSession(o, command)
+	if err != nil {
 		return err
 	}
 	if r.description, err = o.DescribeRun(); err != nil {
@@ -113,10 +118,10 @@ func (r *Runner) Run(o *cmdutil.Options, command *cobra.Command, args []string) 
 		}
 		defer r.images.Close()
 	}
-	return r.run(command.Context())
+	return r.run(command.Context(), existing)
 }
 
-func (r *Runner) run(ctx context.Context) (err error) {
+func (r *Runner) run(ctx context.Context, existing *v1alpha1.ClusterLease) (err error) {
 	var stop func()
 	ctx, r.signals, stop = cmdutil.TrapSignals(ctx)
 	defer stop()
@@ -128,6 +133,9 @@ func (r *Runner) run(ctx context.Context) (err error) {
 		return err
 	}
 	r.orders, r.lost = 1, make(chan error, 1)
+	if existing != nil {
+		return r.runOnExisting(ctx, existing)
+	}
 	wanted, err := r.newLease(r.orders)
 	if err == nil {
 		err = r.preflight(ctx, wanted)
@@ -140,14 +148,22 @@ func (r *Runner) run(ctx context.Context) (err error) {
 		return cmdutil.OrInterrupt(ctx, err)
 	}
 	status, err := r.execute(ctx, first)
-	// The command can die of Ctrl-C before this process has handled it.
-	completed := err == nil && status != cmdutil.ExitSignalBase+int(syscall.SIGINT)
+	completed := hasCompleted(status, err)
 	r.mu.Lock()
 	remaining := r.take(released, unused, reserved, created, deleted)
 	r.mu.Unlock()
 	for _, t := range remaining {
 		r.end(ctx, t, ending{diagnose: completed, hold: completed && status != 0})
 	}
+	return exitWith(ctx, status, err)
+}
+
+// hasCompleted is false after Ctrl-C, of which the command can die before this process has handled it.
+func hasCompleted(status int, err error) bool {
+	return err == nil && status != cmdutil.ExitSignalBase+int(syscall.SIGINT)
+}
+
+func exitWith(ctx context.Context, status int, err error) error {
 	if err != nil || status == 0 {
 		return cmdutil.OrInterrupt(ctx, err)
 	}

@@ -9,10 +9,13 @@ import (
 	"strings"
 	"time"
 
+	authorizationv1 "k8s.io/api/authorization/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/clientcmd"
 
 	"opdev.io/guestcluster/internal/base/podforward"
+	"opdev.io/guestcluster/internal/base/shellword"
+	"opdev.io/guestcluster/internal/cli/cmdutil"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -33,20 +36,44 @@ func unresolvedService(ctx context.Context, lease *v1alpha1.ClusterLease) string
 	return host
 }
 
-// ReportInternal says how to use a kubeconfig that does not work on this machine as it is.
+// ReportInternal warns that a lease's kubeconfig does not work on this machine, and says what does.
 func (s *Session) ReportInternal(ctx context.Context, lease *v1alpha1.ClusterLease) {
+	if unresolvedService(ctx, lease) != "" {
+		s.Printf("warning: this kubeconfig works only inside the management cluster")
+		s.ReportConnect(ctx, lease, "")
+	}
+}
+
+// ReportConnect prints a command that reaches a lease's cluster from this machine, or else what would allow one.
+// file has the cluster's kubeconfig, unless it is empty.
+func (s *Session) ReportConnect(ctx context.Context, lease *v1alpha1.ClusterLease, file string) {
+	const expose = "ask the pool's owner to set template.exposure.type to NodePort or LoadBalancer"
 	host := unresolvedService(ctx, lease)
-	if host == "" {
+	var problem string
+	switch {
+	case host == "" && file != "":
+		// With KUBECONFIG set to the file, the next command would look for the lease in the leased cluster.
+		s.Printf("  Connect:  kubectl --kubeconfig %s get nodes", shellword.Printable(file))
+		return
+	case s.isDenied(ctx, secretAccess(lease)):
+		problem = "you may not read its kubeconfig; ask an administrator for a RoleBinding to ClusterRole " + kubeconfigRole
+	case host == "":
+	case lease.Status.Topology == string(v1alpha1.TypeHost):
+		problem = host + " resolves only inside the management cluster; " + expose
+	case !s.mayForward(ctx, lease.Status.InstanceRef.Namespace):
+		problem = host + " resolves only inside the management cluster, and you may not forward ports there; " + expose
+	}
+	if problem != "" {
+		s.Printf("  Connect:  not from here: %s", problem)
 		return
 	}
-	s.Printf("%s resolves only inside the management cluster.", host)
-	if lease.Status.Topology == string(v1alpha1.TypeHost) {
-		s.Printf("To connect from here, set the pool's template.exposure.type to NodePort or LoadBalancer.")
-		return
-	}
-	service, _, _ := strings.Cut(host, ".")
-	s.Printf("  Forward a port:  kubectl port-forward -n %s service/%s 8443:443", lease.Status.InstanceRef.Namespace, service)
-	s.Printf("  Add the flags:   --server https://127.0.0.1:8443 --tls-server-name %s", host)
+	s.Printf("  Connect:  %s run -n %s --lease %s -- kubectl get nodes", cmdutil.DisplayName, lease.Namespace, lease.Name)
+}
+
+func (s *Session) mayForward(ctx context.Context, namespace string) bool {
+	list := authorizationv1.ResourceAttributes{Verb: "list", Resource: "pods", Namespace: namespace}
+	forward := authorizationv1.ResourceAttributes{Verb: "create", Resource: "pods", Subresource: "portforward", Namespace: namespace}
+	return !s.isDenied(ctx, list) && !s.isDenied(ctx, forward)
 }
 
 // ForwardUntilStopped is forwardIfNeeded for a caller that cleans up in the cluster after a signal: ctx ends only the setup.

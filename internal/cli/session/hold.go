@@ -33,7 +33,7 @@ func (s *Session) Hold(ctx context.Context, lease *v1alpha1.ClusterLease) bool {
 		s.Printf("The command failed. Lease %s is held until %s", LeaseKey(lease), cmdutil.Timestamp(lease.Status.HeldUntil))
 		s.warnIfCapped(lease)
 	}
-	s.Printf("  Connect:  %s --file %s.kubeconfig", s.LeaseCommand("kubeconfig", lease), lease.Name)
+	s.ReportConnect(ctx, lease, "")
 	s.reportConsole(lease)
 	s.Printf("  Extend:   %s --by 1h", s.LeaseCommand("extend", lease))
 	s.Printf("  Release:  %s", s.LeaseCommand("release", lease))

@@ -121,10 +121,19 @@ func (s *Session) AuthorizeLease(ctx context.Context, lease *v1alpha1.ClusterLea
 }
 
 func (s *Session) AuthorizeSecret(ctx context.Context, lease *v1alpha1.ClusterLease) error {
-	return s.authorize(ctx, kubeconfigRole, authorizationv1.ResourceAttributes{
-		Verb: "get", Resource: "secrets", Namespace: lease.Namespace, Name: lease.AccessSecretName(),
-	})
+	return s.authorize(ctx, kubeconfigRole, secretAccess(lease))
 }
+
+func secretAccess(lease *v1alpha1.ClusterLease) authorizationv1.ResourceAttributes {
+	return authorizationv1.ResourceAttributes{Verb: "get", Resource: "secrets", Namespace: lease.Namespace, Name: lease.AccessSecretName()}
+}
+
+// isDenied is false if the API server does not say.
+func (s *Session) isDenied(ctx context.Context, request authorizationv1.ResourceAttributes) bool {
+	return errors.Is(s.authorize(ctx, "", request), errNoPermission)
+}
+
+var errNoPermission = errors.New("no permission")
 
 // authorize is a command's first request. It is not retried, so that a wrong address fails at once.
 func (s *Session) authorize(ctx context.Context, role string, request authorizationv1.ResourceAttributes) error {
@@ -137,8 +146,8 @@ func (s *Session) authorize(ctx context.Context, role string, request authorizat
 	case err != nil:
 		return fmt.Errorf("connect to %s: %w", s.Config.Host, err)
 	case !review.Status.Allowed:
-		return fmt.Errorf("no permission to %s %s in namespace %s: select your CI namespace with -n, or ask an administrator for a RoleBinding to ClusterRole %s",
-			request.Verb, request.Resource, request.Namespace, role)
+		return fmt.Errorf("%w to %s %s in namespace %s: select your CI namespace with -n, or ask an administrator for a RoleBinding to ClusterRole %s",
+			errNoPermission, request.Verb, request.Resource, request.Namespace, role)
 	}
 	return nil
 }

@@ -64,7 +64,9 @@ func TestEverySuggestedCommandGetsTheFlags(t *testing.T) {
 		for _, literal := range literals(source) {
 			rest := target.Rewrite(computed.ReplaceAllString(literal, "${1}get"))
 			for at := program.FindStringIndex(rest); at != nil; at = program.FindStringIndex(rest) {
-				if command := rest[at[0]:at[1]]; !selected.MatchString(command) && !harmless.MatchString(command) {
+				command, underRun := rest[at[0]:at[1]], strings.HasSuffix(rest[:at[0]], " -- ")
+				accepted := underRun || selected.MatchString(command) || harmless.MatchString(command)
+				if !accepted {
 					t.Errorf("%s: %q would act on the current context; the package comment has the accepted forms", name, command)
 				}
 				rest = rest[at[0]+1:]

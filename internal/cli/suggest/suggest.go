@@ -3,7 +3,7 @@
 // Whoever writes a message, in the plugin or in the controller, writes a command for the management cluster
 // as "kubectl VERB", "kubectl -n NAMESPACE VERB" or "kubectl guestcluster COMMAND", without connection flags.
 // The same holds for "virtctl console -n NAMESPACE".
-// A command for a leased cluster starts with "kubectl --kubeconfig FILE", and is left as it is.
+// A command for a leased cluster starts with "kubectl --kubeconfig FILE" or follows the "--" of run, and is left as it is.
 package suggest
 
 import (
@@ -110,7 +110,7 @@ func (t Target) rewriteLine(line string) string {
 	for _, match := range slices.Backward(commandStart.FindAllStringSubmatchIndex(line, -1)) {
 		at, flags := match[1], ""
 		switch arguments := line[at:]; {
-		case notForACluster.MatchString(arguments):
+		case notForACluster.MatchString(arguments), strings.HasSuffix(line[:match[0]], " --"):
 		case match[2] >= 0:
 			flags = t.forPlugin(line[match[2]:match[3]], arguments)
 		default:

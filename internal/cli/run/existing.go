@@ -1,0 +1,59 @@
+package run
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"opdev.io/guestcluster/internal/cli/cmdutil"
+	"opdev.io/guestcluster/internal/cli/session"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+)
+
+// checkLeaseFlags refuses the flags that would create or change a lease, beside --lease.
+func checkLeaseFlags(command *cobra.Command) (err error) {
+	command.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
+		word, _, _ := strings.Cut(f.Name, "-")
+		if f.Changed && !slices.Contains([]string{"lease", "load", "diagnostics", "grace"}, word) {
+			err = fmt.Errorf("--lease and --%s are both set: run leaves an existing lease as it is, so remove one", f.Name)
+		}
+	})
+	return err
+}
+
+// runOnExisting runs the command on a lease that this process neither renews nor ends.
+func (r *Runner) runOnExisting(ctx context.Context, lease *v1alpha1.ClusterLease) error {
+	if r.images != nil {
+		err := session.RefuseOpenShift(v1alpha1.ClusterType(lease.Status.Topology))
+		if err != nil {
+			return err
+		}
+	}
+	t := &tenancy{lease: lease, state: reserved}
+	r.tenancies = []*tenancy{t}
+	defer t.whileLeased.run()
+	status, err := r.execute(ctx, t)
+	t.whileUsed.run()
+	if hasCompleted(status, err) {
+		r.CollectOrWarn(ctx, lease, r.diagnostics)
+	}
+	return exitWith(ctx, status, err)
+}
+
+// openSession returns the lease that --lease names, or nil without that flag.
+func (r *Runner) openSession(o *cmdutil.Options, command *cobra.Command) (lease *v1alpha1.ClusterLease, err error) {
+	if !command.Flags().Changed("lease") {
+		r.Session, err = session.New(o)
+		return nil, err
+	}
+	err = checkLeaseFlags(command)
+	if err != nil {
+		return nil, cmdutil.UsageError(command, err)
+	}
+	r.Session, lease, err = session.ForBoundLease(command.Context(), o, r.existing)
+	return lease, err
+}
