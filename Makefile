@@ -140,9 +140,10 @@ bench-bootstrap: ## benchmark cluster-bootstrap against kubectl create, with 500
 	@set -o pipefail; go test $(INTEGRATION) -run '^$$' -bench Manifests -benchtime 1x -timeout 60m ./test/bootstrap | $(FIGURES)
 
 .PHONY: kubectl-guestcluster bench-cli
-kubectl-guestcluster: ## build the kubectl plugin and its completion link into bin/
+kubectl-guestcluster: ## build the kubectl plugin and its completion links into bin/
 	go build -ldflags "-s -w -X opdev.io/guestcluster/internal/version.version=$$(git describe --tags --always --dirty 2>/dev/null)" -o bin/ ./cmd/kubectl-guestcluster
 	ln -sf kubectl-guestcluster bin/kubectl_complete-guestcluster
+	ln -sf kubectl-guestcluster bin/oc_complete-guestcluster
 
 bench-cli: ## benchmark kubectl guestcluster run against a plain lease and kubectl
 	@set -o pipefail; go test $(INTEGRATION) -run '^$$' -bench Run -benchtime $(or $(ROUNDS),15)x ./test/cli | $(FIGURES)
@@ -208,6 +209,10 @@ deploy: ## install on the current cluster, with images for its nodes' architectu
 	$(ON) $(KO) apply $(MANIFESTS) $(NODE_PLATFORMS)
 	$(ON) hack/apply-policy.sh
 
+.PHONY: deploy-openshift
+deploy-openshift: ## install on the current OpenShift cluster, through its own registry; NAMESPACES="a b" gives those its pull secret, QUICKSTART=1 adds a pool
+	@NAMESPACES="$(NAMESPACES)" QUICKSTART="$(QUICKSTART)" hack/deploy-openshift.sh
+
 .PHONY: quickstart-pods
 quickstart-pods: ## create the quickstart's namespace and pool on the current cluster, after make deploy
 	$(ON) $(KO) apply -f examples/quickstart-pods/ $(NODE_PLATFORMS)
@@ -255,7 +260,7 @@ publish-packages: ## push the chart and the OLM images of dist/ beside its image
 test-published: ## install the GitHub release VERSION of REPOSITORY_URL on kind and lease a cluster; needs Linux on amd64, gh and skopeo
 	@PATH="$$PWD/bin/tools:$$PATH" hack/release-test.sh
 
-.PHONY: test-readme readme-tools in-debian ci-runner ci-low-inotify
+.PHONY: test-readme readme-tools in-debian ci-runner ci-low-inotify ci-trial-tag
 test-readme: ## run the README's installation and an image on this machine's Docker and kind; NODE_IMAGE and GUEST_IMAGE replace its node image
 	@PATH="$$PWD/bin/tools:$$PATH" hack/ci/test-readme.sh
 
@@ -272,3 +277,7 @@ ci-runner: ## free disk space and prepare the kernel of a GitHub-hosted runner
 ci-low-inotify: ## lower a GitHub-hosted runner's limit of inotify instances to the kernel's default
 	@[ "$$RUNNER_ENVIRONMENT" = github-hosted ] || { echo "ci-low-inotify: this runs only on a GitHub-hosted runner" >&2; exit 2; }
 	sudo sysctl -w fs.inotify.max_user_instances=128
+
+ci-trial-tag: ## tag the checkout of a GitHub-hosted runner as VERSION, for the trial of a release
+	@[ "$$RUNNER_ENVIRONMENT" = github-hosted ] || { echo "ci-trial-tag: this runs only on a GitHub-hosted runner" >&2; exit 2; }
+	git tag "$(VERSION)"

@@ -71,7 +71,7 @@ func (u user) podsOnOpenShift() {
 func (u user) podsFromClone() {
 	assertRestored := remember(u.t, u.rig)
 	u.run("git clone --quiet 'file://" + u.rig.Root + "' .")
-	install := u.without(u.doc("../README", "Install")[0], "export KUBECONFIG", "kind create cluster", "docker exec", "infra.tekton.dev")
+	install := u.without(u.doc("../README", "Install")[0], "export KUBECONFIG", "kind create cluster", ":-docker} exec", "infra.tekton.dev")
 	install = strings.ReplaceAll(install, "KO_DOCKER_REPO=kind.local ", "")
 	u.run(install+u.yourImage(), rigtest.AppGreeting)
 	u.run(bothPolicies)
