@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Times the first make demo of COMMIT, in a new clone with empty caches. test/README.md has the method.
+# Times the first make demo of COMMIT, in a new clone with empty caches. test/bench/README.md has the method.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

@@ -61,7 +61,7 @@ prepare_unit() { hack/need.sh jq qemu-img:qemu-utils ssh:openssh-client ignition
 stage_unit() {
   local flags=(-p $(($(nproc) + 1)) -tags integration)
   [ "$tier" = default ] || flags+=(-count=1) # Go's cache does not know what the programs of a test have read
-  go_test "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/wear ./test/compat ./test/hostconformance
+  go_test "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/bench/queue ./test/wear ./test/compat ./test/hostconformance
 }
 # Its tests search the manual, the sources and the untagged tests, and follow links to any file.
 reads_unit() { tested && file_names && entries | grep -vFf <(tagged_tests); }
@@ -94,7 +94,7 @@ reads_apiserver() {
 
 stage_faults() {
   local slow=("${slow_broker[@]}" "${slow_faults[@]}") packages=(./test/broker)
-  [ "$tier" = default ] || packages+=(./test/faults/memory ./test/bind)
+  [ "$tier" = default ] || packages+=(./test/faults/memory ./test/bench/bind)
   except slow -run '^TestFault|^TestRealController|^TestMemoryWith|^TestReconcilesPerBind' -count=1 -p 3 -parallel 12 -tags integration "${packages[@]}"
 }
 reads_faults() { tested && control_plane && manifests && built ./cmd/controller && files 'pkg/steps/.*/testdata'; }
@@ -145,7 +145,7 @@ reads_guests() { tested && rig; }
 
 prepare_hosts() { [ "$tier" = default ] || { hack/need.sh ipset sysctl:procps && make -s -o rig-up rig-pods && hack/rig-deploy.sh; }; }
 stage_hosts() {
-  local packages=(./test/rig/hosts ./test/inspect ./pkg/steps/internal/hosttests ./pkg/steps/internal/podtests ./test/bootstrap)
+  local packages=(./test/rig/hosts ./test/internal/inspect ./pkg/steps/internal/hosttests ./pkg/steps/internal/podtests ./test/bootstrap)
   [ "$tier" = all ] || packages=(./pkg/steps/internal/hosttests)
   only default_hosts -count=1 -p 1 -tags integration,e2e "${packages[@]}"
 }

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
-	"opdev.io/guestcluster/test/inspect"
+	"opdev.io/guestcluster/test/internal/inspect"
 	"opdev.io/guestcluster/test/rig/hosts"
 )
 

@@ -35,7 +35,7 @@ func (b *bench) scriptOn(ctx context.Context, action, stdin string, machines ...
 		"KUBERNETES=" + hosts.KubernetesVersion, "CONTAINERD=" + hosts.ContainerdVersion,
 		"RUNC=" + hosts.RuncVersion, "CNI=" + hosts.CNIPluginsVersion,
 		"DROP_IN=" + hosts.ContainerdConfig, "INIT_CONFIG=" + strings.Join(config, "---\n"),
-		"test/hostbench/baseline.sh", action,
+		"test/bench/hostbench/baseline.sh", action,
 	}
 	for _, machine := range machines {
 		command = append(command, machine.IPv4())

@@ -1,5 +1,5 @@
 // Command podbench compares pools of type pod with real kind.
-// The method is in test/README.md.
+// The method is in test/bench/README.md.
 package main
 
 import (
