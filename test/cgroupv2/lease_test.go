@@ -84,6 +84,8 @@ func testLease(t *testing.T, builder builds.Builder) {
 		return len(left) == 0, fmt.Sprint(left), nil
 	})
 	report("the release has left no cgroup")
+	testHostLease(t, builder, rig)
+	report("a cluster of hosts has been leased and reset")
 	run(t, builder, program, "down", "--keep-state")
 	left := state.Cgroups("")
 	if len(left) > 0 {

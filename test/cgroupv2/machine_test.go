@@ -73,6 +73,7 @@ func prepareState(t *testing.T, builder builds.Builder) {
 	run(t, builder, rig, "down")
 	t.Cleanup(func() { run(t, builder, rig, "down") })
 	run(t, builder, rig, "up", "--demo=pod")
+	run(t, builder, rig, "hosts", "prepare")
 	run(t, builder, "hack/rig-deploy.sh")
 	// Without its record, the next rig up proves Tekton with a new TaskRun.
 	run(t, builder, rig, "exec", "--", "kubectl", "delete", "--namespace=rig-check", "taskrun/check")
