@@ -183,7 +183,9 @@ func buildInlined(in Input, name, serviceAccount string) (*pipelinev1.PipelineRu
 		},
 	}
 	t := &i.Spec.Template
-	forSteps := v1alpha1.ClusterTemplate{VMTolerations: t.VMTolerations, PriorityClassName: t.PriorityClassName}
+	forSteps := v1alpha1.ClusterTemplate{
+		VMTolerations: t.VMTolerations, PriorityClassName: t.PriorityClassName, HCP: t.HCP,
+	}
 	return run, applyTemplate(run, t.Children(), forSteps)
 }
 

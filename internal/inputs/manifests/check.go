@@ -19,14 +19,16 @@ import (
 	"k8s.io/apimachinery/pkg/util/json"
 	utilruntime "k8s.io/apimachinery/pkg/util/runtime"
 	"k8s.io/apimachinery/pkg/util/validation/field"
+	"k8s.io/apimachinery/pkg/util/version"
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"opdev.io/guestcluster/internal/base/manifest"
+	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // oldestMinor is that of the oldest Kubernetes that hosts run. The removal of an API after it could still be postponed.
-const oldestMinor = 33
+var oldestMinor = int(version.MustParseSemantic(kubeadm.OldestVersion).Minor())
 
 // builtIn has only the kinds of Kubernetes. The controller adds its own and Tekton's to client-go's scheme,
 // and a guest can have other definitions of those.

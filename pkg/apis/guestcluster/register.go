@@ -44,8 +44,8 @@ const (
 const (
 	// TemplateHashAnnotation on an instance is the hash of the pool template it was made from.
 	TemplateHashAnnotation = GroupName + "/template-hash"
-	// TemplateAnnotation on a run and its pods holds the template's labels, annotations, vmTolerations
-	// and priorityClassName as JSON.
+	// TemplateAnnotation on a run and its pods holds the template's labels, annotations, vmTolerations,
+	// priorityClassName and hcp as JSON.
 	TemplateAnnotation = GroupName + "/template"
 	// StepRoleAnnotation on a Pipeline names the ClusterRole that the
 	// controller binds to the instance's ServiceAccount in its namespace.

@@ -12,7 +12,7 @@ import (
 )
 
 // BindTemplate declares the flag that carries a template's labels, annotations,
-// vmTolerations and priorityClassName. Without a value the template stays nil.
+// vmTolerations, priorityClassName and hcp. Without a value the template stays nil.
 func BindTemplate(flags *flag.FlagSet, to **v1alpha1.ClusterTemplate) {
 	step.OptionalFunc(flags, "template", "the pod's annotation "+guestcluster.TemplateAnnotation, func(value string) error {
 		if value == "" {
