@@ -151,11 +151,7 @@ func (s *Images) readEngine(ctx context.Context, local localImage, report Report
 	var err error
 	if local.list != "" {
 		found, err = s.readList(ctx, local, report)
-	}
-	if err != nil {
-		report.Printf("Warning: %v; reading only the platform of %s's own machine", err, local.engine)
-	}
-	if found == nil {
+	} else {
 		found, err = s.save(ctx, local.engine, []string{cmp.Or(local.tagged(), local.ref)}, report)
 	}
 	if err != nil || local.byID || len(found) != 1 {

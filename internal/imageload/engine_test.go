@@ -18,7 +18,8 @@ import (
 )
 
 // client simulates that of Docker 26 or podman 5. Its store has the folder images, which maps a name to the text of its layer,
-// and optionally the files version and fault. The folder lists maps the name of a manifest list to its OCI archive. It appends each save to the file calls.
+// and optionally the files version and fault. It appends each save to the file calls.
+// The folder lists maps the name of a manifest list to the names of its images. An image whose name ends in :arm is for arm64.
 func client(store string, args []string) error {
 	version := string(must(os.ReadFile(filepath.Join(store, "version"))))
 	podman := strings.HasPrefix(version, "podman")
@@ -27,7 +28,7 @@ func client(store string, args []string) error {
 			ref += ":latest"
 		}
 		for _, name := range keys(store, "images") {
-			image := sample("linux/amd64", string(must(os.ReadFile(filepath.Join(store, "images", url.PathEscape(name))))))
+			image := stored(store, name)
 			if name == ref || podman && strings.HasSuffix(name, "/"+ref) {
 				return name, image, nil
 			}
@@ -57,9 +58,20 @@ func client(store string, args []string) error {
 	case podman && len(args) == 3 && args[1] == "exists":
 		_, err := os.Stat(filepath.Join(store, "lists", url.PathEscape(args[2])))
 		return err
-	case podman && len(args) == 6 && args[1] == "push":
-		archive, err := os.ReadFile(filepath.Join(store, "lists", url.PathEscape(args[4])))
-		return errors.Join(err, os.WriteFile(strings.Split(args[5], ":")[1], archive, 0o600))
+	case podman && len(args) == 3 && args[1] == "inspect":
+		var images []v1.Image
+		for name := range strings.FieldsSeq(string(must(os.ReadFile(filepath.Join(store, "lists", url.PathEscape(args[2])))))) {
+			images = append(images, stored(store, name))
+		}
+		_, err := os.Stdout.Write(must(indexOf(images...).RawManifest()))
+		return err
+	case podman && args[0] == "images":
+		for _, name := range keys(store, "images") {
+			if args[len(args)-1] == "digest="+must(stored(store, name).Digest()).String() {
+				fmt.Println(must(stored(store, name).ConfigName()).Hex[:shortID])
+			}
+		}
+		return nil
 	case args[0] != "save":
 		return fmt.Errorf("unknown arguments %q", args)
 	}
@@ -82,6 +94,15 @@ func client(store string, args []string) error {
 	}
 	_, err = bytes.NewReader(archive).WriteTo(os.Stdout)
 	return err
+}
+
+// stored returns an image of a simulated client.
+func stored(store, name string) v1.Image {
+	platform := "linux/amd64"
+	if strings.HasSuffix(name, ":arm") {
+		platform = "linux/arm64"
+	}
+	return sample(platform, string(must(os.ReadFile(filepath.Join(store, "images", url.PathEscape(name))))))
 }
 
 // engineWorld is a PATH that has only simulated clients.
@@ -250,8 +271,9 @@ func TestEngineFaults(t *testing.T) {
 func TestEveryPlatformOfAListOfPodmanIsRead(t *testing.T) {
 	const list = "localhost/list:1"
 	store := newEngines(t).install("podman", podmanVersion, "localhost/app:dev")
-	platforms := indexOf(sample("linux/arm64", "arm"), sample("linux/amd64", "listed"))
-	put(store, "lists", list, string(ociFiles(t, entry(platforms, ociName, list)).tar()))
+	put(store, "images", "localhost/part:arm", "other")
+	put(store, "images", "localhost/part:amd", "listed")
+	put(store, "lists", list, "localhost/part:arm localhost/part:amd")
 	_, ids, err := opened(t, Sources{Engine: EngineFallback, Args: []string{"containers-storage:" + list}})
 	if err != nil || ids[list] != idOf("listed") {
 		t.Errorf("got %v and %v", ids, err)

@@ -2,10 +2,14 @@ package imageload
 
 import (
 	"context"
+	"errors"
 	"fmt"
-	"os"
-	"path/filepath"
+	"io"
+	"io/fs"
+	"maps"
 	"strings"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
 )
 
 // listName returns podman's full name of a manifest list, or nothing if the reference names none.
@@ -26,28 +30,66 @@ func (e engine) listName(ctx context.Context, ref string) string {
 	return ref
 }
 
-// readList reads all platforms of a manifest list. podman save would write only that of podman's own machine.
+// readList saves each platform of a manifest list by its ID, because podman save writes only that of its own machine.
+// podman manifest push could write them all, but the client of a podman machine pushes only to registries.
 func (s *Images) readList(ctx context.Context, local localImage, report Reporter) ([]*image, error) {
-	dir, err := os.MkdirTemp("", "guestcluster-list-")
+	ids, err := local.engine.imagesOfList(ctx, local.list)
 	if err != nil {
 		return nil, err
 	}
-	defer os.RemoveAll(dir)
-	report.Printf("Reading the list %s from %s", local.list, local.engine)
-	path := filepath.Join(dir, "list.tar")
-	_, err = local.engine.output(ctx, "manifest", "push", "--quiet", "--all", local.list, "oci-archive:"+path+":"+local.list)
-	if err != nil {
-		return nil, fmt.Errorf("%s manifest push failed: %w", local.engine, err)
+	var parts []*image
+	for _, id := range ids {
+		found, err := s.save(ctx, local.engine, []string{id}, report)
+		if err != nil {
+			return nil, err
+		}
+		parts = append(parts, found...)
 	}
-	// The client of a podman machine may have written the file in its VM.
-	archive, err := os.Open(path)
+	whole := joinPlatforms(parts)
+	return []*image{whole}, whole.addReference(local.list)
+}
+
+// imagesOfList returns the IDs of the images of a list. It leaves out those that are only in a registry.
+func (e engine) imagesOfList(ctx context.Context, list string) ([]string, error) {
+	text, err := e.output(ctx, "manifest", "inspect", list)
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s manifest inspect failed: %w", e, err)
 	}
-	defer archive.Close()
-	file, length, err := s.spool(archive, report)
+	index, err := v1.ParseIndexManifest(strings.NewReader(text))
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("the list %s cannot be parsed: %w", list, err)
 	}
-	return readTar(ctx, file, length)
+	var ids []string
+	for _, manifest := range index.Manifests {
+		found, err := e.output(ctx, "images", "--all", "--quiet", "--filter", "digest="+manifest.Digest.String())
+		if err != nil {
+			return nil, fmt.Errorf("%s images failed: %w", e, err)
+		}
+		id, _, _ := strings.Cut(found, "\n")
+		if id != "" {
+			ids = append(ids, id)
+		}
+	}
+	if len(ids) == 0 {
+		return nil, fmt.Errorf("%s has none of the images of the list %s: pull or build them", e, list)
+	}
+	return ids, nil
+}
+
+// joinPlatforms returns one image without a name that has the variants of all parts.
+func joinPlatforms(parts []*image) *image {
+	whole := newImage(func(ctx context.Context, blob v1.Descriptor) (io.ReadCloser, error) {
+		for _, part := range parts {
+			content, err := part.open(ctx, blob)
+			if !errors.Is(err, fs.ErrNotExist) {
+				return content, err
+			}
+		}
+		return nil, fs.ErrNotExist
+	})
+	for _, part := range parts {
+		whole.variants = append(whole.variants, part.variants...)
+		maps.Copy(whole.documents, part.documents)
+	}
+	return whole
 }
