@@ -80,7 +80,7 @@ func (k *kindProgram) merge(ctx context.Context, f kubeconfigFiles, c Cluster) e
 	}
 	var askErr error
 	err = kindcontext.Edit(ctx, path, func(config *clientcmdapi.Config) bool {
-		_, askErr = k.ask(ctx, Request{Verb: VerbEdit, Path: path, Previous: kindcontext.UsersContext(config)})
+		_, askErr = k.ask(ctx, Request{Verb: VerbEdit, Name: c.Name, Path: path, Previous: kindcontext.UsersContext(config)})
 		overwritten := kindcontext.Add(config, own)
 		if overwritten != "" {
 			k.printf("warning: this replaces the context %s of lease %s in %s. If another run still uses it, its suite now reaches "+
@@ -104,7 +104,7 @@ func (k *kindProgram) remove(ctx context.Context, f kubeconfigFiles, name string
 			continue
 		}
 		absolute, pathErr := filepath.Abs(path)
-		_, askErr := k.ask(ctx, Request{Verb: VerbEdit, Path: absolute})
+		_, askErr := k.ask(ctx, Request{Verb: VerbEdit, Name: name, Path: absolute})
 		err = errors.Join(err, pathErr, askErr, kindcontext.Edit(ctx, path, remove))
 	}
 	return err

@@ -20,6 +20,7 @@ users: [{name: me, user: {token: mine}}, {name: kind-mine, user: {token: of-kind
 contexts:
 - {name: prod, context: {cluster: prod, user: me}}
 - {name: admin, context: {cluster: prod, user: me, namespace: kube-system}}
+- {name: kind-mine, context: {cluster: kind-mine, user: kind-mine}}
 - {name: renamed, context: {cluster: kind-mine, user: kind-mine}}`
 
 const leasedFile = `
@@ -46,6 +47,23 @@ func write(t *testing.T, config *api.Config) string {
 	return string(text)
 }
 
+func leased(t *testing.T, key, lease string) *api.Config {
+	t.Helper()
+	config, err := New(key, lease, []byte(leasedFile))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return config
+}
+
+// merge does what kubectl config view --flatten does if the other file comes first.
+func merge(config, other *api.Config) {
+	maps.Copy(config.Clusters, other.Clusters)
+	maps.Copy(config.AuthInfos, other.AuthInfos)
+	maps.Copy(config.Contexts, other.Contexts)
+	config.CurrentContext = other.CurrentContext
+}
+
 // suite does to the user's file what kind and kubectl config do, at random.
 type suite struct {
 	*rand.Rand
@@ -68,25 +86,25 @@ func (s *suite) pick(names []string, include func(string) bool) string {
 func (s *suite) step() {
 	c, key := s.config, []string{"kind-kind", "kind-two", "kind-mine"}[s.IntN(3)]
 	ours := s.pick(slices.Collect(maps.Keys(c.Contexts)), func(name string) bool { return markIn(c.Contexts[name].Extensions).Name != "" })
-	action := []string{"export", "delete", "merge", "user", "cluster", "token", "rename", "drop", "second context"}[s.IntN(9)]
+	actions := []string{
+		"export", "delete", "merge", "overwrite", "user", "cluster", "token", "rename", "drop", "second context", "redirect",
+	}
+	action := actions[s.IntN(len(actions))]
 	s.steps = append(s.steps, fmt.Sprint(action, " ", key, " ", ours))
 	switch {
 	case action == "export" && !IsForeign(c, key):
-		own, err := New(key, "ci/job", []byte(leasedFile))
-		if err != nil {
-			s.t.Fatal(err)
-		}
-		s.journal.NoteEdit("file", UsersContext(c))
-		Add(c, own)
+		s.journal.NoteEdit("file", key, UsersContext(c))
+		Add(c, leased(s.t, key, "ci/job"))
 	case action == "delete" && !IsForeign(c, key):
-		s.journal.NoteEdit("file", "")
+		s.journal.NoteEdit("file", key, "")
 		Remove(c, key)
 	case action == "merge":
-		leased := load(s.t, leasedFile)
-		maps.Copy(c.Clusters, leased.Clusters)
-		maps.Copy(c.AuthInfos, leased.AuthInfos)
-		maps.Copy(c.Contexts, leased.Contexts)
-		c.CurrentContext = leased.CurrentContext
+		merge(c, load(s.t, leasedFile))
+	case action == "overwrite":
+		s.journal.NoteEdit("the run's own file", key, "")
+		merge(c, leased(s.t, key, "ci/job"))
+	case action == "redirect" && c.Clusters["kind-kind"] != nil:
+		c.Contexts["prod"].Cluster = "kind-kind"
 	case ours == "":
 	case action == "user":
 		c.Contexts[ours].AuthInfo = []string{"me", "kind-mine"}[s.IntN(2)]
@@ -107,14 +125,15 @@ func (s *suite) step() {
 
 func TestEveryEntryOfTheUserSurvives(t *testing.T) {
 	want, own := write(t, load(t, usersFile)), entriesOf(map[string][]byte{"ci/job": []byte(leasedFile)})
-	for seed := range uint64(500) {
+	for seed := range uint64(1000) {
 		config := load(t, usersFile)
 		s := &suite{Rand: rand.New(rand.NewPCG(seed, 0)), t: t, config: config}
-		s.journal = &Journal{files: map[string]fileHistory{"file": historyOf(config)}}
+		s.journal = &Journal{files: map[string]fileHistory{"file": {before: usersPart(config)}}}
 		for range s.IntN(10) {
 			s.step()
 		}
-		own.restore(s.config, s.journal.files["file"])
+		own.keys = s.journal.keys
+		own.restore(s.config, s.journal.files["file"], nil)
 		diff := cmp.Diff(want, write(t, s.config))
 		if diff != "" {
 			t.Fatalf("seed %d, after:\n%s\n(-want +got):\n%s", seed, strings.Join(s.steps, "\n"), diff)

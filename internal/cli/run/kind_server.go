@@ -80,7 +80,7 @@ type kindServer struct {
 func (k *kindServer) handle(ctx context.Context, request kind.Request, response *kind.Response) error {
 	response.UserKubeconfigs = k.description.UserKubeconfigs()
 	if request.Verb == kind.VerbEdit {
-		k.journal.NoteEdit(request.Path, request.Previous)
+		k.journal.NoteEdit(request.Path, cmdutil.KindPrefix+request.Name, request.Previous)
 		return nil
 	}
 	if request.Verb == kind.VerbList {
