@@ -10,8 +10,8 @@ project=guestcluster-images
 # The Makefile calls this script as ko. The nodes know the registry by another name than this machine does.
 if [ "${1:-}" = apply ]; then
   shift
-  manifests=$(ko resolve --base-import-paths --sbom=none "$@")
-  exec oc apply -f - <<<"${manifests//${KO_DOCKER_REPO%%/*}/$internal}"
+  manifests=$(ko resolve --base-import-paths --sbom=none "$@" | sed "s|${KO_DOCKER_REPO%%/*}|$internal|g")
+  exec oc apply -f - <<<"$manifests"
 fi
 
 refuse() { echo "deploy-openshift: $*" >&2; exit 2; }
@@ -19,8 +19,11 @@ refuse() { echo "deploy-openshift: $*" >&2; exit 2; }
 ensure() { oc create "$@" --dry-run=client -o yaml | oc apply --server-side --field-manager=pull-secrets -f -; }
 
 open_registry() {
-  local route
-  oc patch configs.imageregistry.operator.openshift.io/cluster --type=merge -p '{"spec":{"defaultRoute":true}}'
+  local route state config=configs.imageregistry.operator.openshift.io/cluster
+  state=$(oc get $config -o jsonpath='{.spec.managementState}')
+  [ "$state" != Removed ] || refuse "the cluster's registry is turned off, as after an installation on bare metal:" \
+    "give $config storage and set its managementState to Managed, or use make deploy with another registry"
+  oc patch $config --type=merge -p '{"spec":{"defaultRoute":true}}'
   oc wait -n openshift-image-registry route/default-route --for=create --timeout=2m
   route=$(oc get route default-route -n openshift-image-registry -o jsonpath='{.spec.host}')
   ensure namespace $project
@@ -37,7 +40,7 @@ print_login() {
 {"apiVersion": "v1", "kind": "Secret", "type": "kubernetes.io/service-account-token",
  "metadata": {"name": "puller", "annotations": {"kubernetes.io/service-account.name": "puller"}}}
 MANIFEST
-  password=$(oc wait secret/puller -n $project --for=jsonpath='{.data.token}' -o go-template='{{.data.token | base64decode}}')
+  password=$(oc wait secret/puller -n $project --for=jsonpath='{.data.token}' -o go-template='{{.data.token | base64decode}}') || return
   printf '{"auths": {"%s": {"username": "puller", "password": "%s"}}}' $internal "$password"
 }
 

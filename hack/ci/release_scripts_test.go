@@ -132,6 +132,7 @@ func TestDeployOnOpenShift(t *testing.T) {
 	m.stub("kubectl", `[ "$2" != nodes ] || echo linux/arm64`)
 	m.stub("ko", `[ "$1" != resolve ] || echo "image: $KO_DOCKER_REPO/controller"`)
 	m.stub("oc", `case "$*" in
+		"get configs"*) echo "${REGISTRY_STATE:-Managed}" ;;
 		"get route"*) echo route.test ;;
 		"whoami"* | "wait secret"*) echo token ;;
 		"apply -f -") cat >>"$HOME/calls" ;;
@@ -140,6 +141,10 @@ func TestDeployOnOpenShift(t *testing.T) {
 	out, err := m.makeTarget("deploy-openshift", "FAILING=oc whoami*")
 	if err == nil || !strings.Contains(out, "oc login") {
 		t.Errorf("without a token, got %v: %s", err, out)
+	}
+	out, err = m.makeTarget("deploy-openshift", "REGISTRY_STATE=Removed")
+	if err == nil || !strings.Contains(out, "managementState to Managed") {
+		t.Errorf("without a registry, got %v: %s", err, out)
 	}
 	out, err = m.makeTarget("deploy-openshift", "NAMESPACES=clusters", "QUICKSTART=1")
 	if err != nil {
