@@ -20,7 +20,10 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-const lookupTimeout = 5 * time.Second
+const (
+	lookupTimeout   = 5 * time.Second
+	internalWarning = "warning: %s works only inside the management cluster"
+)
 
 // unresolvedService returns the host of a ClusterIP endpoint if this machine cannot resolve it.
 func unresolvedService(ctx context.Context, lease *v1alpha1.ClusterLease) string {
@@ -39,7 +42,7 @@ func unresolvedService(ctx context.Context, lease *v1alpha1.ClusterLease) string
 // ReportInternal warns that a lease's kubeconfig does not work on this machine, and says what does.
 func (s *Session) ReportInternal(ctx context.Context, lease *v1alpha1.ClusterLease) {
 	if unresolvedService(ctx, lease) != "" {
-		s.Printf("warning: this kubeconfig works only inside the management cluster")
+		s.Printf(internalWarning, "this kubeconfig")
 		s.ReportConnect(ctx, lease, "")
 	}
 }
@@ -49,6 +52,9 @@ func (s *Session) ReportInternal(ctx context.Context, lease *v1alpha1.ClusterLea
 func (s *Session) ReportConnect(ctx context.Context, lease *v1alpha1.ClusterLease, file string) {
 	const expose = "ask the pool's owner to set template.exposure.type to NodePort or LoadBalancer"
 	host := unresolvedService(ctx, lease)
+	if host != "" && file != "" {
+		s.Printf(internalWarning, shellword.Printable(file))
+	}
 	var problem string
 	switch {
 	case host == "" && file != "":

@@ -29,6 +29,7 @@ func TestReportConnectPrintsWhatWorks(t *testing.T) {
 	for name, tt := range map[string]struct{ endpoint, topology, file, denied, want string }{
 		"a file that works":     {external, "pod", "dev", "", "kubectl --kubeconfig dev get nodes"},
 		"a file that does not":  {internal, "pod", "dev", "", "run -n ci --lease job -- kubectl get nodes"},
+		"that file is named":    {internal, "pod", "dev", "", "warning: dev works only inside"},
 		"no port is needed":     {external, "pod", "", "portforward", "--lease job"},
 		"no port is allowed":    {internal, "pod", "", "portforward", "may not forward ports there; ask the pool's owner"},
 		"a host has no pod":     {internal, "host", "", "", "NodePort or LoadBalancer"},

@@ -42,10 +42,10 @@ func TestExternalCIAndPoolsShareNoNamespace(t *testing.T) {
 	f := newFixture(t)
 	const warning = "External CI apart from pools"
 	f.run(0, "init --pools $NS --ci $NS")
-	f.run(0, "check -n $NS", "not "+warning)
+	f.match(f.report("-n $NS"), "not "+warning)
 
 	f.run(0, "init --ci $CI")
 	f.run(0, "init --pools $CI")
 	f.run(1, "ci-kubeconfig -n $CI --file "+filepath.Join(t.TempDir(), "file"), "namespace $CI is enabled for pools")
-	f.run(0, "check -n $CI", warning, "kubectl delete serviceaccount guestcluster-ci -n $CI")
+	f.match(f.report("-n $CI"), "warn +"+warning, "kubectl delete serviceaccount guestcluster-ci -n $CI")
 }
