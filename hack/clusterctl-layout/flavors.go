@@ -17,7 +17,9 @@ func (l layout) kubeVIPFlavor(template string) (string, error) {
 	kubeVIP, kubeVIPErr := os.ReadFile(filepath.Join(l.source, "kube-vip.yaml"))
 	healthCheck, err := os.ReadFile(filepath.Join(l.source, "health-check.yaml"))
 	const field = "  kubeadmConfigSpec:\n"
-	config := field
+	// The virtual IP can take 20 seconds to leave a deleted machine, and Cluster API tries to delete its Node for only 10.
+	// The lines extend machineTemplate.spec, which precedes the field.
+	config := "      deletion:\n        nodeDeletionTimeoutSeconds: 600\n" + field
 	for line := range strings.Lines(string(kubeVIP)) {
 		config += "    " + line
 	}

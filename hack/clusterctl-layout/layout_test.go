@@ -95,10 +95,19 @@ func TestTheFlavorKubeVIPHasItsPodAndAHealthCheck(t *testing.T) {
 			Kind string
 			Spec struct {
 				KubeadmConfigSpec struct{ Files []struct{ Content string } }
+				MachineTemplate   struct {
+					Spec struct {
+						Deletion struct{ NodeDeletionTimeoutSeconds int }
+					}
+				}
 			}
 		}
 		err = errors.Join(err, yaml.Unmarshal([]byte(document), &object))
 		kinds = append(kinds, object.Kind)
+		patience := object.Spec.MachineTemplate.Spec.Deletion.NodeDeletionTimeoutSeconds
+		if object.Kind == "KubeadmControlPlane" && patience < 60 {
+			t.Errorf("a Node's deletion is tried for %d seconds, during which the virtual IP can be moving", patience)
+		}
 		for _, file := range object.Spec.KubeadmConfigSpec.Files {
 			err = errors.Join(err, yaml.UnmarshalStrict([]byte(file.Content), &pod))
 		}
