@@ -16,7 +16,7 @@ const (
 	ProvisionKey = "host-job.json"
 	// ReportKey holds a Report as JSON, in a host's state ConfigMap.
 	ReportKey = "report"
-	// BaselineKey holds the baseline in a host's state ConfigMap. The controller reads only its AbsentDirectories.
+	// BaselineKey holds the baseline in a host's state ConfigMap. The controller reads only its DirectoriesWithoutData.
 	BaselineKey = "baseline"
 	// RebootKey holds, in a host's state ConfigMap, the last reset that rebooted the host. Only steps read it.
 	RebootKey = "reboot"

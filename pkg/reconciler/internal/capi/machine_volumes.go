@@ -68,7 +68,7 @@ func (r *clusterAPI) emptiedDirectories(ctx context.Context, f plan.MachineFacts
 	if err != nil && !apierrors.IsNotFound(err) {
 		return nil, fmt.Errorf("read the baseline of Host %s: %w", f.Host.Name, err)
 	}
-	emptied := hostjob.AbsentDirectories(state.Data[hostjob.BaselineKey])
+	emptied := hostjob.DirectoriesWithoutData(state.Data[hostjob.BaselineKey])
 	if inventory.Spec.Reset != nil {
 		for _, directory := range inventory.Spec.Reset.EmptyDirectories {
 			emptied = append(emptied, string(directory))

@@ -3,7 +3,10 @@
 package hosttests_test
 
 import (
+	"slices"
 	"testing"
+
+	corev1 "k8s.io/api/core/v1"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -34,6 +37,19 @@ ln -s /data/volumes /srv/volumes; ip link add lxdbr0 up type bridge`)
 		w.wantOutput("ls "+directory+"; /bin/cat "+directory+"/owner/*; /bin/mv "+directory+"/owner/* /srv", "owner\nold")
 		w.wantReport(w.reset(target, normal), "")
 		w.wantOutput("ls /opt", "")
+	})
+	w.run("a provisioner's directory that the owner has prepared", func(t *testing.T) {
+		const prepared, used = "/var/openebs", "/var/lib/rook"
+		w.sh(0, "mkdir -p "+prepared+"/lost+found "+used+"/data")
+		target, _ := w.claim(0, "")
+		var state corev1.ConfigMap
+		w.api.Get(statePath(target), &state)
+		got := hostjob.DirectoriesWithoutData(state.Data[hostjob.BaselineKey])
+		if !slices.Contains(got, prepared) || slices.Contains(got, used) {
+			t.Errorf("the baseline has no data in %v", got)
+		}
+		w.wantReport(w.reset(target, normal), "")
+		w.sh(0, "rmdir "+prepared+"{/lost+found,} "+used+"{/data,}")
 	})
 	w.run("a disk on /opt", func(*testing.T) {
 		target, _ := w.claim(0, "put_file /opt/cni/bin/bridge 755 </dev/null; put_file /opt/ours 644 </dev/null")

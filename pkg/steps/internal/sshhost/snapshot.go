@@ -43,6 +43,8 @@ const (
 	kindIPsec      kind = "IPsec policy"
 	kindFileOwner  kind = "file owner"
 	kindAbsent     kind = hostjob.AbsentKind
+	// kindEmpty is only for the controller, which warns of volumes that have lost their data.
+	kindEmpty kind = hostjob.EmptyKind
 	// kindListenerUnit is the unit file of the service whose main process holds a listener.
 	kindListenerUnit kind = "listener unit"
 )
@@ -125,7 +127,7 @@ func parseSnapshot(out sections) snapshot {
 			s.add(kindFile, "/"+path, s[kindFile][escape("/"+path)]+content)
 		}
 	}
-	for k, section := range map[kind]string{kindPath: "paths", kindAbsent: "absent-directories"} {
+	for k, section := range map[kind]string{kindPath: "paths", kindAbsent: "absent-directories", kindEmpty: "empty-directories"} {
 		for _, path := range out[section] {
 			s.add(k, path, "")
 		}

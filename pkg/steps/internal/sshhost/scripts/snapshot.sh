@@ -44,6 +44,10 @@ fi
 absent=()
 for path in "${addon_paths[@]}"; do exists "$path" || absent+=("$path"); done
 section absent-directories; ((${#absent[@]} == 0)) || realpath -mz -- "${absent[@]}"
+section empty-directories
+for path in "${addon_paths[@]}"; do
+  [[ ! -d $path || -n $(find "$path/" -mindepth 1 -maxdepth 1 ! -name lost+found -print -quit) ]] || realpath -mz -- "$path"
+done
 
 # A failed query leaves the packages unrecorded.
 # shellcheck disable=SC2016 # the format is dpkg's
