@@ -21,7 +21,7 @@ import (
 
 // The README prints an excerpt of the manual's run.
 func TestDocumentedRunsSurviveMishaps(t *testing.T) {
-	ns := ciNamespace(t)
+	ns := documentedNamespace(t)
 	for name, manifest := range map[string]string{
 		"the printed run":  leaseDocs(t, "Lease from a pipeline", "yaml", ns),
 		"with a workspace": forQuickstart(example(t, "leases/workspace-run.yaml", ns), ns),
