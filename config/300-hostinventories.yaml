@@ -397,7 +397,7 @@ spec:
                 format: int32
                 type: integer
               conditions:
-                description: 'Conditions: Ready.'
+                description: 'Conditions: Ready and AllocationAllowed.'
                 items:
                   description: Condition contains details for one aspect of the current
                     state of this API Resource.

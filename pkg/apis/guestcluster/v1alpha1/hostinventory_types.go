@@ -230,7 +230,7 @@ type HostInventoryStatus struct {
 	// QuarantinedHosts counts the Hosts in phase Quarantined.
 	// +optional
 	QuarantinedHosts int32 `json:"quarantinedHosts"`
-	// Conditions: Ready.
+	// Conditions: Ready and AllocationAllowed.
 	// +optional
 	// +listType=map
 	// +listMapKey=type
