@@ -176,7 +176,8 @@ func missingMembers(group *leaseGroup) string {
 		return ""
 	}
 	return fmt.Sprintf("its run has %d of the %d leases of its group for the pools of namespace %s, and none is served "+
-		"before all exist: run their acquire tasks in parallel, not with runAfter, and give each its own slot",
+		"before all exist. If this lasts, see whether another acquire task has failed. All need the same group-size and "+
+		"pool-namespace and a slot of their own, and must run in parallel, not with runAfter",
 		len(members), size, members[0].PoolNamespace())
 }
 

@@ -163,6 +163,10 @@ func (b *bench) existing(change func(*v1alpha1.ClusterLease)) *v1alpha1.ClusterL
 func TestTakesALeaseAndWaits(t *testing.T) {
 	b := newBench(t)
 	b.start()
+	for _, cause := range []string{"a member is missing", "earlier groups go first"} {
+		b.update(waits(v1alpha1.ReasonWaitingForGroup, cause, 0))
+		b.prints("waiting: WaitingForGroup: " + cause)
+	}
 	b.update(waits(v1alpha1.ReasonWaitingForCapacity, "3 of 3 clusters are leased", 2))
 	b.prints("waiting: WaitingForCapacity (position 2): 3 of 3 clusters are leased")
 	b.update(waits(v1alpha1.ReasonWaitingForCapacity, "another text, same place", 2))

@@ -89,7 +89,12 @@ func (a *Acquirer) look(ctx context.Context, lease *v1alpha1.ClusterLease) (bool
 	}
 	if line := waiting(lease); line != "" {
 		a.waited = string(lease.Status.BoundReason()) + ": " + lease.Status.BoundMessage()
-		a.tell("waiting: "+line, lease.Status.BoundMessage())
+		detail := lease.Status.BoundMessage()
+		if lease.Status.BoundReason() == v1alpha1.ReasonWaitingForGroup {
+			// This reason has several causes, and only the message tells them apart.
+			line, detail = line+": "+detail, ""
+		}
+		a.tell("waiting: "+line, detail)
 	}
 	return false, nil
 }
