@@ -30,6 +30,10 @@ func TestRunOnAnExistingLeaseLeavesItAsItWas(t *testing.T) {
 		t.Errorf("the lease has changed to %+v", after.Spec)
 	}
 
+	w.write("oc", "", 0o755)
+	onlyOC := w.shell("plugin=$(command -v kubectl-guestcluster); PATH=$PWD $plugin acquire --pool p --name second --ttl 1h")
+	onlyOC.start().exits(0, "Connect:  oc guestcluster run", "-- oc get nodes", "Release:  oc guestcluster release")
+
 	p := w.plugin("run --lease dev" + untilInput).start().prints("started")
 	w.run("release dev", 0)
 	p.exits(125, "it was released")

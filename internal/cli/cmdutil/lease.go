@@ -2,13 +2,14 @@ package cmdutil
 
 import (
 	"fmt"
+	"os/exec"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // LeaseCommand is a command line for the user to copy.
 func (c *Clients) LeaseCommand(verb string, lease *v1alpha1.ClusterLease) string {
-	return fmt.Sprintf("%s %s -n %s %s", DisplayName, verb, lease.Namespace, lease.Name)
+	return fmt.Sprintf("%s guestcluster %s -n %s %s", Kubectl(), verb, lease.Namespace, lease.Name)
 }
 
 // PrintLease writes the lease to stdout if --output is set.
@@ -24,4 +25,14 @@ func (o *Options) PrintLease(format OutputFormat, lease *v1alpha1.ClusterLease) 
 		lease.Status.Conditions[n].Message = FilterOf(o.Out).Target.Rewrite(c.Message)
 	}
 	return PrintStructured(WithoutFlags(o.Out), format, lease)
+}
+
+// Kubectl returns the client for a command that the user may paste. It is oc on a machine that has only that.
+func Kubectl() string {
+	_, kubectlErr := exec.LookPath("kubectl")
+	_, ocErr := exec.LookPath("oc")
+	if kubectlErr != nil && ocErr == nil {
+		return "oc"
+	}
+	return "kubectl"
 }

@@ -145,7 +145,7 @@ func (r *Runner) warnOfOwnClusters() {
 	home, err := kindcontext.Read(clientcmd.RecommendedHomeFile)
 	if err == nil && cmdutil.CurrentServer(home) != "" {
 		r.Printf("warning: a suite that ignores KUBECONFIG would use your context %s from %s, and not the lease; "+
-			"to prevent that, let the command export its cluster there with kind export kubeconfig",
+			"to prevent that, let the command run kind export kubeconfig --name NAME --kubeconfig %[2]s",
 			home.CurrentContext, clientcmd.RecommendedHomeFile)
 	}
 	if slices.Contains(r.managementNames, kind.DefaultName) {

@@ -59,7 +59,7 @@ func (s *Session) ReportConnect(ctx context.Context, lease *v1alpha1.ClusterLeas
 	switch {
 	case host == "" && file != "":
 		// With KUBECONFIG set to the file, the next command would look for the lease in the leased cluster.
-		s.Printf("  Connect:  kubectl --kubeconfig %s get nodes", shellword.Printable(file))
+		s.Printf("  Connect:  %s --kubeconfig %s get nodes", cmdutil.Kubectl(), shellword.Printable(file))
 		return
 	case s.isDenied(ctx, secretAccess(lease)):
 		problem = "you may not read its kubeconfig; ask an administrator for a RoleBinding to ClusterRole " + kubeconfigRole
@@ -73,7 +73,7 @@ func (s *Session) ReportConnect(ctx context.Context, lease *v1alpha1.ClusterLeas
 		s.Printf("  Connect:  not from here: %s", problem)
 		return
 	}
-	s.Printf("  Connect:  %s run -n %s --lease %s -- kubectl get nodes", cmdutil.DisplayName, lease.Namespace, lease.Name)
+	s.Printf("  Connect:  %s guestcluster run -n %s --lease %s -- %[1]s get nodes", cmdutil.Kubectl(), lease.Namespace, lease.Name)
 }
 
 func (s *Session) mayForward(ctx context.Context, namespace string) bool {

@@ -2,7 +2,7 @@
 //
 // Whoever writes a message, in the plugin or in the controller, writes a command for the management cluster
 // as "kubectl VERB", "kubectl -n NAMESPACE VERB" or "kubectl guestcluster COMMAND", without connection flags.
-// The same holds for "virtctl console -n NAMESPACE".
+// The same holds for "oc guestcluster COMMAND" and "virtctl console -n NAMESPACE".
 // A command for a leased cluster starts with "kubectl --kubeconfig FILE" or follows the "--" of run, and is left as it is.
 package suggest
 
@@ -23,8 +23,8 @@ const verbs = "annotate|api-resources|api-versions|apply|attach|auth|autoscale|c
 
 var (
 	// commandStart has a group for the plugin's command, one for what follows the word kubectl otherwise, and one for virtctl.
-	commandStart = regexp.MustCompile(`(?:^|[^\w/.-])(?:kubectl(?: guestcluster ([a-z][a-z-]*)|( (?:-n \S+ )?(?:` + verbs + `))\b)` +
-		`|virtctl( console -n)\b)`)
+	commandStart = regexp.MustCompile(`(?:^|[^\w/.-])(?:(?:kubectl|oc) guestcluster ([a-z][a-z-]*)` +
+		`|kubectl( (?:-n \S+ )?(?:` + verbs + `))\b|virtctl( console -n)\b)`)
 	// notForACluster follows the start of a sentence about a command, or of a request for help.
 	notForACluster = regexp.MustCompile(`^ (and|or|--help)\b`)
 	namesNamespace = regexp.MustCompile(`^[^';]* (-n|-A|--namespace|--all-namespaces)\b`)

@@ -37,6 +37,7 @@ func TestRewrite(t *testing.T) {
 		"a command of kubectl":            "kubectl<F> apply -f release.yaml",
 		"the namespace first":             "then run: kubectl<F> -n a create secret generic s",
 		"the command of run":              "kubectl guestcluster run<F> -n a --lease dev -- kubectl get nodes",
+		"the plugin under oc":             "oc guestcluster run<F> -n a --lease dev -- oc get nodes",
 		"a command of the plugin":         "kubectl guestcluster recover<F> -n a h --accept",
 		"each command of a line":          "kubectl guestcluster init<F> --pools a && kubectl<F> get x -o yaml | kubectl<F> apply -f -",
 		"each line":                       "kubectl<F> get a\n  (kubectl<F> get b)\n",
