@@ -113,7 +113,7 @@ stage_race() {
   [ ! -f "$results/race.faults.json" ] || cat "$results/race.faults.json" >>"$results/race.json"
   return "$code"
 }
-reads_race() { tested && manifests && shipped pkg internal cmd && files 'pkg/steps/.*/testdata'; }
+reads_race() { tested && manifests && shipped pkg internal cmd && files 'pkg/steps/.*/testdata' docs/reference/reasons.md; }
 
 # Only in tier all does upgrade need the rig.
 prepare_upgrade() { [ "$tier" = default ] || make -s -o rig-up rig-pods; }

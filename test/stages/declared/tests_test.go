@@ -20,6 +20,7 @@ var testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w*)\(\w+ \*testi
 // outsideStages has the command that runs a file's tests, and the file in which that command stands.
 var outsideStages = map[string]struct{ command, file string }{
 	"test/conformance/kubevirt_test.go":   {"$(ALL_TAGS) -timeout 40m ./test/conformance", "Makefile"},
+	"test/capispecs/suite/suite_test.go":  {`"suite", "go", "test", "-c"`, "test/capispecs/specs_test.go"},
 	"test/stages/declared/tests_test.go":  {"./test/stages/declared", "hack/verify.sh"},
 	"test/stages/declared/inputs_test.go": {"./test/stages/declared", "hack/verify.sh"},
 }
