@@ -105,7 +105,7 @@ func waitText(left []plan.Remnant) string {
 
 func (r *Reconciler) forget(i *v1alpha1.ClusterInstance) {
 	r.prober.Forget(keyOf(i))
-	for _, t := range []*times{r.repaired, r.revoked, r.looked} {
+	for _, t := range []*times{r.repaired, r.revoked, r.stopped, r.looked} {
 		t.forget(i.UID)
 	}
 }

@@ -55,6 +55,7 @@ type Reconciler struct {
 	metrics  *metrics.Recorder
 	repaired *times
 	revoked  *times
+	stopped  *times
 	looked   *times
 	turns    clocks.Turns
 }

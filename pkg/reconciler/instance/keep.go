@@ -58,8 +58,21 @@ func (r *Reconciler) considerKeeping(i *v1alpha1.ClusterInstance, failure *v1alp
 // keepGuest ends the runs of a kept instance and their permissions. It repairs the guest's isolation as during provisioning.
 func (r *Reconciler) keepGuest(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
 	r.prober.Forget(keyOf(i))
-	if !r.repaired.due(i.UID, r.clock.Now(), repairEvery) {
-		return repairEvery, nil
+	stopErr := r.stopRuns(ctx, i)
+	var repairErr error
+	if r.repaired.due(i.UID, r.clock.Now(), repairEvery) {
+		repairErr = r.provider(i).EnsureNetwork(ctx, i)
+	}
+	if repairErr != nil {
+		r.repaired.forget(i.UID)
+	}
+	return repairEvery, errors.Join(stopErr, repairErr)
+}
+
+// stopRuns has a timer of its own, because a reconcile that does not see the failure yet can restart that of repairs.
+func (r *Reconciler) stopRuns(ctx context.Context, i *v1alpha1.ClusterInstance) error {
+	if !r.stopped.due(i.UID, r.clock.Now(), repairEvery) {
+		return nil
 	}
 	errs := []error{r.revoke(ctx, i)}
 	for _, name := range recordedRuns(i) {
@@ -68,9 +81,9 @@ func (r *Reconciler) keepGuest(ctx context.Context, i *v1alpha1.ClusterInstance)
 			errs = append(errs, err)
 		}
 	}
-	err := errors.Join(append(errs, r.provider(i).EnsureNetwork(ctx, i))...)
+	err := errors.Join(errs...)
 	if err != nil {
-		r.repaired.forget(i.UID)
+		r.stopped.forget(i.UID)
 	}
-	return repairEvery, err
+	return err
 }
