@@ -4,6 +4,7 @@ package plain
 
 import (
 	"regexp"
+	"strings"
 	"testing"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -29,12 +30,13 @@ func (c cluster) custom(t *testing.T) {
 	c.applyExample(t, "custom-topology/pool.yaml")
 	i := c.lease(t, namespace, "demo-pool", v1alpha1.ExposureClusterIP)
 	c.useInPod(t, i)
-	kubectl, hint := c.kubectl(t, i)
-	advice := regexp.MustCompile(`(kubectl port-forward .*)\n.*(--server .*)`).FindStringSubmatch(hint)
+	_, hint := c.kubectl(t, i)
+	advice := regexp.MustCompile(`Connect: +kubectl guestcluster (run .*)`).FindStringSubmatch(hint)
 	if advice == nil {
 		t.Fatalf("no instructions in %q", hint)
 	}
-	contains(t, c.sh(t, `%s & trap "kill $! || true" EXIT; `+retry, advice[1], kubectl+" "+advice[2]+" get namespaces"), "from-ci")
+	c.sh(t, "$0 %s", advice[1])
+	contains(t, c.sh(t, "$0 %s", strings.Replace(advice[1], "get nodes", "get namespaces", 1)), "Forwarding", "from-ci")
 }
 
 func (c cluster) run(t *testing.T) {
