@@ -155,8 +155,24 @@ func (r *rig) installTekton(ctx context.Context, release []byte) error {
 			return err
 		}
 	}
+	if err := r.waitTektonWebhook(ctx); err != nil {
+		return err
+	}
 	r.log("Tekton is ready")
 	return r.checkTekton(ctx)
+}
+
+// waitTektonWebhook waits until the webhook admits a TaskRun. When the rig starts again after it was killed, the node
+// and the Deployments keep their old statuses for about a minute, until the kubelet has restarted the pods.
+func (r *rig) waitTektonWebhook(ctx context.Context) error {
+	return r.poll(ctx, "Tekton's webhook answers", func() error {
+		_, err := r.kubectl(ctx, checkTaskRun(), "apply", "--server-side", "--dry-run=server", "-f", "-")
+		return err
+	})
+}
+
+func checkTaskRun() []byte {
+	return bytes.ReplaceAll(manifest("check.yaml"), []byte("GUEST_IMAGE"), []byte(guestImage))
 }
 
 // checkTekton has one TaskRun succeed per cluster and set of images. Admission
@@ -174,8 +190,7 @@ func (r *rig) checkTekton(ctx context.Context) error {
 }
 
 func (r *rig) runCheck(ctx context.Context) error {
-	check := bytes.ReplaceAll(manifest("check.yaml"), []byte("GUEST_IMAGE"), []byte(guestImage))
-	if err := r.applyOnce(ctx, "check", check); err != nil {
+	if err := r.applyOnce(ctx, "check", checkTaskRun()); err != nil {
 		return err
 	}
 	var state []byte
