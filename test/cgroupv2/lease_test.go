@@ -13,7 +13,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/pkg/client/clientset/versioned"
 	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/test/rig/builds"
 	"opdev.io/guestcluster/test/rigtest"
@@ -51,6 +53,7 @@ func testLease(t *testing.T, builder builds.Builder) {
 
 	rig, err := rigtest.Connect()
 	noError(t, err)
+	pollSeldom(t, rig)
 	pool, err := rig.PodPool("cgroupv2", 1)
 	noError(t, err)
 	pool.Timeout = patience
@@ -119,6 +122,15 @@ func testMemoryLimit(t *testing.T, cluster *rigtest.HostCluster, image string) {
 	if got != want {
 		t.Errorf("the guest's container ended with %q and exit code %d, want %q", got, end.ExitCode, want)
 	}
+}
+
+// pollSeldom limits the requests with which the helpers wait for leases and hosts to one in two seconds.
+func pollSeldom(t *testing.T, rig *rigtest.Rig) {
+	config := rest.CopyConfig(rig.Config)
+	config.QPS, config.Burst = 0.5, 1
+	client, err := versioned.NewForConfig(config)
+	noError(t, err)
+	rig.Guest = client
 }
 
 // await polls slowly, because each request takes the processor from what it waits for.

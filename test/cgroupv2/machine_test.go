@@ -33,8 +33,9 @@ const (
 	guestVariable = "CGROUPV2_GUEST"
 	guestTimeout  = 40 * time.Minute
 	// runScript takes the shared directories, the working directory, the variables, the test binary and its flags.
-	// The overlays let the rig lock its cache.
+	// The overlays let the rig lock its cache. With a timer slack of 10 ms, Go programs wake up half as often.
 	runScript = `set -e
+echo 10000000 >/proc/$$/timerslack_ns
 for dir in %s; do
   mkdir -p "$dir" "/overlays$dir/upper" "/overlays$dir/work"
   mount -t overlay -o "lowerdir=/share/machine$dir,upperdir=/overlays$dir/upper,workdir=/overlays$dir/work" shared "$dir"
@@ -42,6 +43,10 @@ done
 cd %q
 env %s /share/test -test.v -test.run '^%s$' && touch /share/passed || { mkdir /share/log; cp -r %q/{log,pod-logs}/. /share/log; }
 `
+	// renewSeldom slows the leader elections. At their usual five renewals a second, they take a fifth of the guest's core.
+	renewSeldom = `patch='{"data": {"lease-duration": "300s", "renew-deadline": "240s", "retry-period": "20s"}}'
+kubectl --namespace=guestcluster-system patch configmap config-leader-election --patch="$patch"
+kubectl --namespace=tekton-pipelines patch configmap config-leader-election-{controller,webhook} --patch="$patch"`
 )
 
 var (
@@ -75,6 +80,7 @@ func prepareState(t *testing.T, builder builds.Builder) {
 	run(t, builder, rig, "up", "--demo=pod")
 	run(t, builder, rig, "hosts", "prepare")
 	run(t, builder, "hack/rig-deploy.sh")
+	run(t, builder, rig, "exec", "--", "bash", "-ec", renewSeldom)
 	// Without its record, the next rig up proves Tekton with a new TaskRun.
 	run(t, builder, rig, "exec", "--", "kubectl", "delete", "--namespace=rig-check", "taskrun/check")
 	noError(t, os.Remove(state.Path("config", "applied-check")))
