@@ -4,6 +4,7 @@ package cgroupv2
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"opdev.io/guestcluster/test/rig/builds"
@@ -18,6 +19,9 @@ func testHostLease(t *testing.T, builder builds.Builder, rig *rigtest.Rig) {
 	noError(t, err)
 	pool.Timeout = patience
 	pool.Pool.Spec.MinSize = 0
+	// The hosts share the guest's only CPU.
+	patches := &pool.Pool.Spec.Template.Host.KubeadmPatches
+	*patches = strings.ReplaceAll(*patches, "ignorePreflightErrors: [", "ignorePreflightErrors: [NumCPU, ")
 	noError(t, pool.Start(ctx))
 	cluster, err := pool.Acquire(ctx, "job")
 	noError(t, err)

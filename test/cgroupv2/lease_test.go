@@ -124,10 +124,10 @@ func testMemoryLimit(t *testing.T, cluster *rigtest.HostCluster, image string) {
 	}
 }
 
-// pollSeldom limits the requests with which the helpers wait for leases and hosts to one in two seconds.
+// pollSeldom limits the requests with which the helpers wait for leases and hosts to about one a second.
 func pollSeldom(t *testing.T, rig *rigtest.Rig) {
 	config := rest.CopyConfig(rig.Config)
-	config.QPS, config.Burst = 0.5, 1
+	config.QPS, config.Burst = 1.1, 1
 	client, err := versioned.NewForConfig(config)
 	noError(t, err)
 	rig.Guest = client
