@@ -59,17 +59,35 @@ func killPods(t *testing.T, ns, selector string, grace int64, kills []kill) {
 		if k.after != "" {
 			awaitLine(t, p, k.after)
 		}
-		if grace > 0 {
-			defer holdPod(t, p)()
-		}
-		err := rig.Kube.CoreV1().Pods(ns).Delete(t.Context(), p.Name, metav1.DeleteOptions{
-			GracePeriodSeconds: &grace, Preconditions: &metav1.Preconditions{UID: &p.UID}})
-		if err != nil {
-			t.Fatalf("kill pod %s: %v", p.Name, err)
-		}
+		killPod(t, p, grace)
 		dead[p.UID] = true
 		awaitPod(t, ns, selector, k.task, dead)
 	}
+}
+
+// killPod deletes a pod. With a grace period, it keeps the pod only until its TaskRun has ended,
+// because a run that is replaced under the same name waits for the deletion of its pods.
+func killPod(t *testing.T, p *corev1.Pod, grace int64) {
+	t.Helper()
+	if grace > 0 {
+		defer holdPod(t, p)()
+	}
+	err := rig.Kube.CoreV1().Pods(p.Namespace).Delete(t.Context(), p.Name, metav1.DeleteOptions{
+		GracePeriodSeconds: &grace, Preconditions: &metav1.Preconditions{UID: &p.UID}})
+	if err != nil {
+		t.Fatalf("kill pod %s: %v", p.Name, err)
+	}
+	if grace == 0 {
+		return
+	}
+	name := metav1.GetControllerOf(p).Name
+	waitFor(t, "the end of TaskRun "+name, func(ctx context.Context) (bool, string) {
+		task, err := rig.Tekton.TektonV1().TaskRuns(p.Namespace).Get(ctx, name, metav1.GetOptions{})
+		if err != nil {
+			return false, err.Error()
+		}
+		return task.IsDone(), fmt.Sprint(task.Status.Conditions)
+	})
 }
 
 // holdPod keeps a deleted pod readable. Tekton recreates a pod that is gone before it has seen the exit code.
