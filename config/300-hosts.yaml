@@ -236,6 +236,7 @@ spec:
                     type: string
                   attempt:
                     description: Attempt counts the runs that ended without a report.
+                      It is 3 for a reset that is too late to be repeated.
                     format: int32
                     type: integer
                   failure:
@@ -683,6 +684,12 @@ spec:
                 - InUse
                 - Resetting
                 - Quarantined
+                type: string
+              resetRequestTime:
+                description: |-
+                  ResetRequestTime is when the host was released, or when an administrator last recovered or resumed it.
+                  A reset that has not connected within two hours of that time needs an administrator.
+                format: date-time
                 type: string
             type: object
             x-kubernetes-map-type: atomic

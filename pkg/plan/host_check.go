@@ -13,6 +13,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/backoff"
 	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/hostreset"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -158,9 +159,6 @@ func setFactLabels(h *v1alpha1.Host, info *v1alpha1.HostNodeInfo) {
 	}
 }
 
-// maxResetAttempts bounds the runs of one reset that end without a report.
-const maxResetAttempts = 3
-
 // EndReset returns a copy of the Host after its reset run ended. Only a report
 // without a problem removes the claim (invariant 15). Without a report, cause
 // says why; the run is repeated unless it timed out.
@@ -176,19 +174,19 @@ func (f HostFacts) EndReset(report *hostjob.Report, cause string, timedOut bool,
 		if want := h.Spec.NodeAddress; want != "" && report.NodeInfo != nil && report.NodeInfo.InternalIP != want {
 			h.Status.LastCheck = nil // the entry changed during the reset, or the host lacks the address; a check tells which
 		}
-	case report != nil && metAnotherClaim(reset, report.Problem):
+	case report != nil && hostreset.MetAnotherClaim(reset, report.Problem):
 		h = f.postponeReset(report.Problem, now)
-	case metAnotherClaim(reset, reset.Failure) && (report == nil || report.Problem.Reason == v1alpha1.ReasonHostUnreachable):
+	case hostreset.MetAnotherClaim(reset, reset.Failure) && (report == nil || report.Problem.Reason == v1alpha1.ReasonHostUnreachable):
 		h = f.postponeReset(reset.Failure, now) // its other user may be rebooting it
-	case report != nil && wasUnreachable(reset, report.Problem):
+	case report != nil && hostreset.WasUnreachable(reset, report.Problem):
 		if report.NodeInfo == nil {
 			return f.postponeReset(report.Problem, now)
 		}
-		h = f.Record(hostjob.Report{ID: disconnectedID(reset), Problem: report.Problem}, now)
+		h = f.Record(hostjob.Report{ID: hostreset.DisconnectedID(reset), Problem: report.Problem}, now)
 		h.Spec.Reset.Failure = bounded(report.Problem)
 	case report != nil:
 		reset.Failure = bounded(report.Problem)
-	case timedOut || reset.Attempt+1 >= maxResetAttempts:
+	case timedOut || reset.Attempt+1 >= hostreset.MaxAttempts:
 		reset.Failure = bounded(&v1alpha1.HostProblem{Reason: v1alpha1.ReasonResetFailed, Message: cause})
 	default:
 		reset.Attempt++

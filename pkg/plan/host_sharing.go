@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/hostreset"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -44,7 +45,8 @@ func (f HostFacts) explain(p *v1alpha1.HostProblem) string {
 		return "the claim on the machine belongs to " + claimant + ": wait for its release, or remove the entry from the inventory"
 	}
 	if f.awaitsConnection() {
-		return p.Message + ". The reset is repeated until the host answers. To try now: " + recoverCommand(f.Host)
+		return fmt.Sprintf("%s. The reset is repeated until the host answers, but not after %s. To try now: %s",
+			p.Message, f.resetDeadline().UTC().Format(time.RFC3339), recoverCommand(f.Host))
 	}
 	return f.withRemedy(p)
 }
@@ -57,34 +59,27 @@ func (f HostFacts) NextReset(now time.Time) (time.Duration, bool) {
 	if reset == nil || f.Inventory == nil {
 		return 0, false
 	}
-	repeated := metAnotherClaim(reset, reset.Failure) || f.awaitsConnection()
+	repeated := hostreset.MetAnotherClaim(reset, reset.Failure) || f.awaitsConnection()
 	if !repeated || f.State().Reason != reset.Failure.Reason || f.paused() {
 		return 0, false
 	}
 	check := cmp.Or(h.Status.LastCheck, &v1alpha1.HostCheck{})
-	return check.Time.Add(checkBackoff(check.Failures)).Sub(now), true
+	after := check.Time.Add(checkBackoff(check.Failures)).Sub(now)
+	switch {
+	case !f.awaitsConnection():
+		return after, true
+	case hostreset.Overdue(h, reset.Failure.Reason, now) != "":
+		return 0, false
+	}
+	return min(after, f.resetDeadline().Sub(now)), true
 }
 
-func metAnotherClaim(reset *v1alpha1.HostReset, p *v1alpha1.HostProblem) bool {
-	return reset.Mode == v1alpha1.HostResetNormal && p != nil && p.Reason == v1alpha1.ReasonHostOccupied && p.Claim != nil
-}
-
-// wasUnreachable reports whether the reset that a release requests has failed to reach the host.
-func wasUnreachable(reset *v1alpha1.HostReset, p *v1alpha1.HostProblem) bool {
-	ordinary := reset.Mode == v1alpha1.HostResetNormal && reset.AcceptedDifferences == ""
-	return ordinary && p != nil && p.Reason == v1alpha1.ReasonHostUnreachable
-}
-
-// awaitsConnection is false for a reset that lost its connection, because it may have caused that.
 func (f HostFacts) awaitsConnection() bool {
-	reset, check := f.Host.Spec.Reset, cmp.Or(f.Host.Status.LastCheck, &v1alpha1.HostCheck{})
-	return reset != nil && wasUnreachable(reset, reset.Failure) && check.ID != disconnectedID(reset)
+	return hostreset.AwaitsConnection(f.Host) && f.Host.Status.ResetRequestTime != nil
 }
 
-// disconnectedID is the ID of the last check after a reset has lost its connection. If that record is missing,
-// the reset counts as due, and its finished run is read again.
-func disconnectedID(reset *v1alpha1.HostReset) string {
-	return fmt.Sprint("disconnected-", reset.Generation)
+func (f HostFacts) resetDeadline() time.Time {
+	return f.Host.Status.ResetRequestTime.Add(hostreset.Limit)
 }
 
 // postponeReset keeps the host's own claim, because only a verified reset may remove it (invariant 15).

@@ -43,6 +43,9 @@ func (f HostFacts) State() HostState {
 		return HostState{v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost,
 			"the consumer disappeared without releasing the host, or the Host was restored; its cluster may still be in use. To destroy it: " +
 				recoverCommand(h) + " --force-reset"}
+	case f.awaitsConnection() && f.paused():
+		return HostState{v1alpha1.HostQuarantined, v1alpha1.ReasonHostPaused,
+			reset.Failure.Message + ". The reset is repeated when the host and its inventory are no longer paused"}
 	case reset.Failure != nil:
 		return HostState{v1alpha1.HostQuarantined, reset.Failure.Reason, f.explain(reset.Failure)}
 	case f.Inventory == nil:
@@ -92,7 +95,9 @@ func (f HostFacts) Deletable() bool {
 	return hostIsFree(f.Host) || f.ConsumerGone || f.State().Phase == v1alpha1.HostQuarantined
 }
 
-func (f HostFacts) paused() bool { return f.Host.Spec.Paused || f.Inventory.Spec.Paused }
+func (f HostFacts) paused() bool {
+	return f.Inventory != nil && (f.Host.Spec.Paused || f.Inventory.Spec.Paused)
+}
 
 func (f HostFacts) inventoryMissing(phase v1alpha1.HostPhase) HostState {
 	return HostState{phase, v1alpha1.ReasonInventoryNotFound,

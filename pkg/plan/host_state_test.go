@@ -29,10 +29,15 @@ func hostAfter(changes ...hostChange) HostFacts {
 }
 
 func hostClaimed(f *HostFacts)  { claimFor(f.Host, "a") }
-func hostReleased(f *HostFacts) { hostClaimed(f); f.Host.RequestReset(v1alpha1.HostResetNormal) }
 func hostLost(f *HostFacts)     { hostClaimed(f); f.ConsumerGone = true }
 func hostRestored(f *HostFacts) { f.Host.UID, f.Host.Status = "restored", v1alpha1.HostStatus{} }
 func resetRunLost(f *HostFacts) { f.Host = f.EndReset(nil, "pod deleted", false, hostNow) }
+
+func hostReleased(f *HostFacts) {
+	hostClaimed(f)
+	f.Host.RequestReset(v1alpha1.HostResetNormal)
+	f.Host.Status.ResetRequestTime = ptrTime(hostNow)
+}
 
 func checkReports(p *v1alpha1.HostProblem) hostChange {
 	return func(f *HostFacts) { f.Host = f.Record(hostjob.Report{ID: "next", Problem: p}, hostNow) }

@@ -113,20 +113,6 @@ func TestAnEndpointOnTheOnlyControlPlaneAllowsNoOther(t *testing.T) {
 	})
 }
 
-func TestTheResetOfADeadHostIsRepeatedWhenItReturns(t *testing.T) {
-	inMemory(t, func(t *testing.T) {
-		w := runningHosts(t, nil)
-		w.leased(hostA)
-		w.lab.Change(hostA, func(m *broker.Machine) { m.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonHostUnreachable} })
-		w.release("job")
-		time.Sleep(time.Hour)
-		w.hostIs(hostA, v1alpha1.HostQuarantined, v1alpha1.ReasonHostUnreachable, "repeated until the host answers")
-		w.lab.Change(hostA, func(m *broker.Machine) { m.Problem = nil })
-		time.Sleep(10 * time.Minute)
-		w.free(hostA)
-	})
-}
-
 // localVolume creates a bound volume in a directory of a Node, and its claim of the same name.
 func (w *capiWorld) localVolume(name, directory, node string) {
 	w.t.Helper()

@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"fmt"
 	"slices"
+	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -128,6 +129,16 @@ type Reset struct {
 	AcceptedDifferences string `json:"acceptedDifferences,omitempty"`
 	// LeaveEtcd makes the reset remove the host's etcd member from its cluster before it stops that member.
 	LeaveEtcd bool `json:"leaveEtcd,omitempty"`
+	// VerifyOnly makes the reset fail instead of cleaning the host.
+	VerifyOnly bool `json:"verifyOnly,omitempty"`
+	// Deadline has the same effect on a step that connects later, as when its pod starts while the controller is down.
+	Deadline time.Time `json:"deadline,omitzero"`
+}
+
+// MayClean reports whether a step that has just connected may change the host.
+func (r Reset) MayClean(now time.Time) bool {
+	timely := r.Deadline.IsZero() || now.Before(r.Deadline)
+	return timely && !r.VerifyOnly
 }
 
 // Provision is the job of the step provision-host.

@@ -13,6 +13,7 @@ import (
 	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/host/hostreset"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -32,6 +33,10 @@ func (r *dependencies) reconcileHost(ctx context.Context, namespace, name string
 		return 0, err
 	}
 	state := facts.State()
+	requested := hostreset.RequestTime(h, state.Reason, r.Clock.Now())
+	if requested != nil && !requested.Equal(h.Status.ResetRequestTime) {
+		return 0, r.writeState(ctx, facts, state, requested) // no reset starts before its time is stored
+	}
 	saved, after, err := r.advanceHost(ctx, facts, state)
 	if blocked := kit.Classify(err, h.Status.Conditions); blocked != nil {
 		state.Reason, state.Message, after = blocked.Reason, blocked.Message, cmp.Or(blocked.After, kit.RetryInterval)
@@ -41,7 +46,7 @@ func (r *dependencies) reconcileHost(ctx context.Context, namespace, name string
 	} else if saved || err != nil {
 		return 0, err
 	}
-	return after, r.writeState(ctx, facts, state)
+	return after, r.writeState(ctx, facts, state, requested)
 }
 
 // advanceHost takes a Host's next step. Saved means that the step writes the Host, whose state is then out of date.
@@ -61,10 +66,13 @@ func (r *dependencies) advanceHost(ctx context.Context, facts plan.HostFacts, st
 	if spare := facts.SpareToDelete(); spare != nil {
 		return false, 0, r.deleteSpare(ctx, h, spare)
 	}
-	after, repeated := facts.NextReset(r.Clock.Now())
-	if state.Reason == v1alpha1.ReasonHostResetting || (repeated && after <= 0) {
+	now := r.Clock.Now()
+	after, repeated := facts.NextReset(now)
+	due := state.Reason == v1alpha1.ReasonHostResetting || (repeated && after <= 0)
+	overdue := hostreset.Overdue(h, state.Reason, now)
+	if due || overdue != "" {
 		var ended *v1alpha1.Host
-		if ended, after, err = r.reset(ctx, facts); ended != nil {
+		if ended, after, err = r.reset(ctx, facts, overdue); ended != nil {
 			return true, 0, r.Hosts.Save(ctx, h, ended)
 		}
 	}
@@ -110,9 +118,10 @@ func (r *dependencies) observe(ctx context.Context, h *v1alpha1.Host) (plan.Host
 	return facts, err
 }
 
-func (r *dependencies) writeState(ctx context.Context, facts plan.HostFacts, state plan.HostState) error {
+func (r *dependencies) writeState(ctx context.Context, facts plan.HostFacts, state plan.HostState, requested *metav1.Time) error {
 	h := facts.Host
 	updated := h.DeepCopy()
+	updated.Status.ResetRequestTime = requested
 	updated.MarkPhase(state.Phase, state.Reason, state.Message)
 	if state.Reason == v1alpha1.ReasonHostDrained {
 		updated.ExpireCheck() // maintenance may begin as soon as this state shows

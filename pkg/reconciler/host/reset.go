@@ -9,6 +9,7 @@ import (
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/hostreset"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/internal/driver"
@@ -29,10 +30,16 @@ func resetRunName(h *v1alpha1.Host) string {
 }
 
 // reset starts or follows the Host's reset run. When the run has ended, it returns the Host to save.
-func (r *dependencies) reset(ctx context.Context, facts plan.HostFacts) (ended *v1alpha1.Host, after time.Duration, err error) {
+// If overdue has a cause, it starts no run, and only lets a first reset finish that is already running.
+func (r *dependencies) reset(ctx context.Context, facts plan.HostFacts, overdue string) (*v1alpha1.Host, time.Duration, error) {
 	h := facts.Host
 	var report *hostjob.Report
-	job := hostJob(h, resetTimeout, func(time.Duration) (*pipelinev1.PipelineRun, error) { return r.buildReset(ctx, facts) })
+	job := hostJob(h, resetTimeout, func(time.Duration) (*pipelinev1.PipelineRun, error) {
+		if overdue != "" {
+			return nil, nil
+		}
+		return r.buildReset(ctx, facts)
+	})
 	job.Inspect = func(a *driver.Attempt) (err error) {
 		// A report is the step's last act, and counts even if Tekton is not there to end the run.
 		over := a.Run.IsDone() || !a.DeletedAt.IsZero()
@@ -44,6 +51,10 @@ func (r *dependencies) reset(ctx context.Context, facts plan.HostFacts) (ended *
 	}
 	next, err := driver.Drive(ctx, r.Clients, job, v1alpha1.RunStatus{Name: resetRunName(h)})
 	if err != nil || next.Step == plan.RunWait {
+		mayFinish := h.Spec.Reset.Failure == nil && next.Run != nil && next.Pending == ""
+		if overdue != "" && !mayFinish {
+			return hostreset.Stop(h, overdue), 0, nil
+		}
 		return nil, next.After, cmp.Or(err, blockage(next))
 	}
 	return facts.EndReset(report, noReportCause(next), next.Reason == v1alpha1.ReasonProvisioningTimeout, r.Clock.Now()), 0, nil
@@ -61,6 +72,10 @@ func (r *dependencies) buildReset(ctx context.Context, facts plan.HostFacts) (*p
 	job := hostjob.Reset{
 		ID: resetRunName(h), Host: hostjob.NewTarget(facts.Inventory, h),
 		Mode: h.Spec.Reset.Mode, Generation: h.Spec.Reset.Generation, AcceptedDifferences: h.Spec.Reset.AcceptedDifferences,
+		VerifyOnly: hostreset.MetAnotherClaim(h.Spec.Reset, h.Spec.Reset.Failure),
+	}
+	if !job.VerifyOnly {
+		job.Deadline = h.Status.ResetRequestTime.Add(hostreset.Limit)
 	}
 	last := h.Status.LastMachine
 	if last != nil && last.UID == h.Spec.Claim.ConsumerUID {

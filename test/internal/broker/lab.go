@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	"golang.org/x/crypto/ssh"
@@ -130,6 +131,8 @@ func (m *Machine) reset(job hostjob.Reset, hasBaseline bool) hostjob.Report {
 	case report.Problem != nil:
 	case job.Host.MachineID != m.Info.MachineID && job.Mode != v1alpha1.HostResetAcceptState:
 		report.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonMachineIDChanged, Message: "the machine-id is " + m.Info.MachineID}
+	case m.Claim != nil && !job.MayClean(time.Now()):
+		report.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonResetFailed, Message: "the reset may not clean"}
 	case m.Claim != nil && !hasBaseline && job.Mode == v1alpha1.HostResetNormal:
 		report.Problem = &v1alpha1.HostProblem{Reason: v1alpha1.ReasonVerificationFailed, Message: "the baseline is missing"}
 	case m.Leftover != "" && job.Mode != v1alpha1.HostResetAcceptState && job.AcceptedDifferences != id:

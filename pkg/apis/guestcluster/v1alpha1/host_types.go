@@ -159,7 +159,7 @@ type HostReset struct {
 	// +optional
 	// +kubebuilder:validation:MaxLength=16
 	AcceptedDifferences string `json:"acceptedDifferences,omitempty"`
-	// Attempt counts the runs that ended without a report.
+	// Attempt counts the runs that ended without a report. It is 3 for a reset that is too late to be repeated.
 	// +optional
 	Attempt int32 `json:"attempt,omitempty"`
 	// Failure reports why the reset failed. It quarantines the host.
@@ -218,6 +218,10 @@ type HostStatus struct {
 	// LastCheck is the result of the last check, or of a reset that passed, found another claim or could not reach the host.
 	// +optional
 	LastCheck *HostCheck `json:"lastCheck,omitempty"`
+	// ResetRequestTime is when the host was released, or when an administrator last recovered or resumed it.
+	// A reset that has not connected within two hours of that time needs an administrator.
+	// +optional
+	ResetRequestTime *metav1.Time `json:"resetRequestTime,omitempty"`
 	// LastMachine describes the last SSHMachine that released the host.
 	// +optional
 	LastMachine *HostLastMachine `json:"lastMachine,omitempty"`

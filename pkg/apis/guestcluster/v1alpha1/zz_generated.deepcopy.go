@@ -1784,6 +1784,10 @@ func (in *HostStatus) DeepCopyInto(out *HostStatus) {
 		*out = new(HostCheck)
 		(*in).DeepCopyInto(*out)
 	}
+	if in.ResetRequestTime != nil {
+		in, out := &in.ResetRequestTime, &out.ResetRequestTime
+		*out = (*in).DeepCopy()
+	}
 	if in.LastMachine != nil {
 		in, out := &in.LastMachine, &out.LastMachine
 		*out = new(HostLastMachine)

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 
+	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
 	"opdev.io/guestcluster/pkg/steps/internal/sshhost"
@@ -64,6 +66,21 @@ func TestResetRestoresTheHost(t *testing.T) {
 				w.wantRestored(before)
 			}
 		})
+	}
+}
+
+func TestLateResetOnlyVerifies(t *testing.T) {
+	w := newWorld(t, 32)
+	target, _ := w.claim(0, smallInstall)
+	w.sh(0, "touch /var/lib/kubelet/owners")
+	for _, job := range []hostjob.Reset{{Host: target, Deadline: time.Now()}, {Host: target, VerifyOnly: true}} {
+		w.must(<-w.startResetJob(w.ctx, job))
+		w.wantReport(w.report(target), v1alpha1.ReasonResetFailed, "runs its old cluster")
+		w.sh(0, "test -e /var/lib/kubelet/owners; systemctl is-active containerd")
+	}
+	for _, job := range []hostjob.Reset{{Host: target, Deadline: time.Now().Add(time.Hour)}, {Host: target, VerifyOnly: true}} {
+		w.must(<-w.startResetJob(w.ctx, job))
+		w.wantReport(w.report(target), "")
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/internal/host/hostreset"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -80,6 +81,10 @@ func (r *reset) run(ctx context.Context) error {
 			err = r.cleaner(before).lapsingRefusal(ctx)
 		}
 	case r.facts.hasClaimFile || force && r.stored != nil && !released:
+		if !r.job.MayClean(time.Now()) {
+			return sshconn.Problem(v1alpha1.ReasonResetFailed,
+				"the reset changed nothing, because it may no longer clean the host unattended. "+hostreset.Warning)
+		}
 		if force {
 			r.stored = before
 		}
