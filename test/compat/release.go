@@ -14,6 +14,7 @@ var Releases = []string{
 	"52c28c0e590a16b34f682a766e44461d2fd8e7fd",
 	"4b11656d6ff6a5389ff31cc6efbf5f154d17cf44",
 	"af8a976c7a1368a3d63e21bcaa0c9218c3f28a71",
+	"c0b44ec926acbf97155e83bdadefe6d34bff4c9d",
 }
 
 // Export writes the files of a release from a repository into an existing folder.
