@@ -43,7 +43,7 @@ func TestPodThatCannotBeKilled(t *testing.T) {
 		t.Errorf("pod %s exists during the grace period", early[0].Name)
 	}
 	clock.SetTime(time.Now().Add(21 * time.Second))
-	w.instanceCondition(i.Name, v1alpha1.ConditionDeleting, v1alpha1.ReasonDestroyWaiting, worker.Name+" (still terminating on node machine)")
+	w.instanceCondition(i.Name, v1alpha1.ConditionDeleting, v1alpha1.ReasonDestroyWaiting, worker.Name+" (still terminating on node machine: ")
 	found := thawers(ctx)
 	if len(found) != 1 {
 		t.Fatalf("%d pods thaw the node", len(found))

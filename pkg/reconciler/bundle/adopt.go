@@ -45,7 +45,7 @@ func (r *Reconciler) accept(ctx context.Context, b *v1alpha1.CRCBundle) (time.Du
 	}
 	switch next := plan.AcceptBundle(facts); next.Step {
 	case plan.BundleWait:
-		b.MarkWaiting(next.Reason, next.Message)
+		b.MarkWaiting(next.Reason, r.withOverduePod(ctx, b, next.Message))
 		return kit.RetryInterval, nil
 	case plan.BundleRefuse:
 		r.fail(b, next.Reason, v1alpha1.FailureStatus{Run: b.Status.Run.Name, Message: next.Message})

@@ -51,7 +51,7 @@ func (r *Reconciler) FinalizeKind(ctx context.Context, b *v1alpha1.CRCBundle) re
 	case err == nil && len(left) == 0:
 		return nil
 	case len(left) > 0:
-		b.MarkDeleting("waiting for " + strings.Join(left, ", "))
+		b.MarkDeleting(r.withOverduePod(ctx, b, "waiting for "+strings.Join(left, ", ")))
 	}
 	if writeErr := r.writeStatus(ctx, original, b); err == nil && !apierrors.IsConflict(writeErr) {
 		err = writeErr

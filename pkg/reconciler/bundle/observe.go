@@ -3,6 +3,7 @@ package bundle
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -11,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -74,6 +76,22 @@ func (r *reader) podsThatMount(ctx context.Context, volume string) ([]string, er
 		}
 	}
 	return names, nil
+}
+
+// withOverduePod adds to a message a pod that does not terminate, and that belongs to the bundle or mounts its volume.
+func (r *reader) withOverduePod(ctx context.Context, b *v1alpha1.CRCBundle, message string) string {
+	list, err := r.clients.Kube.CoreV1().Pods(guestcluster.BundleNamespace).List(ctx, metav1.ListOptions{})
+	if err != nil {
+		return message // An error only costs the explanation.
+	}
+	pods := slices.DeleteFunc(list.Items, func(pod corev1.Pod) bool {
+		return pod.Labels[guestcluster.BundleLabel] != b.Name && !mounts(&pod, b.Name)
+	})
+	overdue := podstate.FirstOverdue(pods, r.clients.Clock.Now())
+	if overdue == "" {
+		return message
+	}
+	return message + "; " + overdue
 }
 
 func mounts(pod *corev1.Pod, volume string) bool {

@@ -13,6 +13,7 @@ import (
 	"knative.dev/pkg/apis"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/pkg/runs"
 )
 
@@ -42,6 +43,11 @@ func (f Finder) Blockage(ctx context.Context, kube kubernetes.Interface, run *pi
 	s := snapshot{now: now}
 	if err := s.read(ctx, kube, f.Warnings, run); err != nil {
 		return "", err
+	}
+	// Tekton ignores a pod's deletionTimestamp (tektoncd/pipeline, pkg/pod/status.go: MakeTaskRunStatus).
+	overdue := podstate.FirstOverdue(s.pods, now)
+	if overdue != "" {
+		return "PipelineRun " + run.Name + ": " + overdue, nil
 	}
 	for _, t := range taskRuns {
 		if cause := s.taskBlockage(t); cause != "" {

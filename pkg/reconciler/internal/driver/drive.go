@@ -217,7 +217,9 @@ func (d *drive) apply(ctx context.Context, recorded bool) error {
 		}
 	case plan.RunFail:
 		d.explainFailure()
+		d.blameMachine(ctx)
 	case plan.RunRepeat:
+		d.explainDeletion(ctx)
 		// A stored UID is cleared first, or the deleted run would count as lost.
 		if d.Step, d.Status.UID = plan.RunWait, ""; recorded || d.Run.DeletionTimestamp != nil {
 			return nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/tektoncd/pipeline/pkg/apis/pipeline"
@@ -13,11 +14,13 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/internal/decision"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/claim"
+	"opdev.io/guestcluster/pkg/reconciler/follow"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 )
 
@@ -39,6 +42,7 @@ func ownedBy(owner types.UID) metav1.ListOptions {
 
 // AwaitEnd returns a WaitError with reason while a run of an instance or SSHMachine, other
 // than except, or a pod of such a run could still do something. Without except, it waits for every pod of the owner.
+// The reason is RunBlocked if such a pod does not terminate, because that needs an administrator.
 func AwaitEnd(ctx context.Context, c kit.Clients, namespace string, owner types.UID, except string, reason v1alpha1.Reason) error {
 	active := func(kind, name string) error {
 		return &kit.WaitError{Reason: reason, Message: "waiting for the end of " + kind + " " + name, After: podPollInterval}
@@ -56,11 +60,18 @@ func AwaitEnd(ctx context.Context, c kit.Clients, namespace string, owner types.
 	if err != nil {
 		return fmt.Errorf("list pods: %w", err)
 	}
-	for _, pod := range pods.Items {
+	awaited := slices.DeleteFunc(pods.Items, func(pod corev1.Pod) bool {
 		ended := pod.Status.Phase == corev1.PodSucceeded || pod.Status.Phase == corev1.PodFailed
-		if run := pod.Labels[pipeline.PipelineRunLabelKey]; !ended && (except == "" || (run != "" && run != except)) {
-			return active("pod", pod.Name)
-		}
+		run := pod.Labels[pipeline.PipelineRunLabelKey]
+		exempt := except != "" && (run == "" || run == except)
+		return ended || exempt
+	})
+	overdue := podstate.FirstOverdue(awaited, c.Clock.Now())
+	if overdue != "" {
+		return &kit.WaitError{Reason: v1alpha1.ReasonRunBlocked, Message: overdue, After: follow.PollInterval}
+	}
+	if len(awaited) > 0 {
+		return active("pod", awaited[0].Name)
 	}
 	return nil
 }

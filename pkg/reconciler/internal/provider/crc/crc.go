@@ -68,13 +68,16 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 }
 
 // Teardown lists the VM before its disk and its NetworkPolicy.
-func (*Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
+func (p *Provider) Teardown(i *v1alpha1.ClusterInstance) provider.Teardown {
 	name := i.DerivedName()
 	vm := provider.Child{Resource: topology.VirtualMachines, Kind: "VirtualMachine", Name: name, Guest: true}
 	volume := provider.Child{Resource: topology.DataVolumes, Kind: "DataVolume", Name: name, Last: true}
 	teardown := provider.Teardown{Children: append([]provider.Child{
 		vm,
-		{Resource: topology.VirtualMachineInstances, Kind: "VirtualMachineInstance", Name: name, Of: &vm, Guest: true},
+		{
+			Resource: topology.VirtualMachineInstances, Kind: "VirtualMachineInstance", Name: name, Of: &vm, Guest: true,
+			Lingering: p.overdueLauncher(i),
+		},
 		volume,
 		{Resource: corev1.SchemeGroupVersion.WithResource("persistentvolumeclaims"), Kind: "PersistentVolumeClaim", Name: name, Of: &volume, Last: true},
 		provider.Gathered(i),

@@ -38,6 +38,14 @@ func (p *Provider) checkLauncher(ctx context.Context, i *v1alpha1.ClusterInstanc
 	return err
 }
 
+// overdueLauncher explains a deleted VirtualMachineInstance whose launcher pod does not terminate.
+func (p *Provider) overdueLauncher(i *v1alpha1.ClusterInstance) func(context.Context, metav1.Object) string {
+	return func(ctx context.Context, _ metav1.Object) string {
+		pods, _ := p.GuestPods(ctx, i, launcherLabel) // An error only costs the explanation.
+		return podstate.FirstOverdue(pods, p.Clock.Now())
+	}
+}
+
 // prepareForDrains replaces a spare on a cordoned machine, and marks the launcher pod of a leased cluster.
 func (p *Provider) prepareForDrains(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	if i.Spec.ClaimRef == nil {

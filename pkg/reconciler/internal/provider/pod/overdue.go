@@ -11,13 +11,11 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/fields"
 
+	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 )
-
-// killTime is how long after its grace period a pod may take to disappear.
-const killTime = 10 * time.Second
 
 // rescuePause is how long a thawing pod that has failed stays, so that its reason is seen.
 const rescuePause = time.Minute
@@ -25,7 +23,7 @@ const rescuePause = time.Minute
 // overdue says whether a deleted pod should be gone. Its deletionTimestamp is the end of its grace period.
 func overdue(pod metav1.Object, now time.Time) bool {
 	deadline := pod.GetDeletionTimestamp()
-	return deadline != nil && now.Sub(deadline.Time) >= killTime
+	return deadline != nil && now.Sub(deadline.Time) >= podstate.KillTime
 }
 
 // rescue thaws a node pod that is overdue, and says why it still exists. For any other pod it returns "".
@@ -37,7 +35,7 @@ func (p *Provider) rescue(ctx context.Context, i *v1alpha1.ClusterInstance, seen
 	if err != nil || pod.UID != seen.GetUID() || pod.Spec.NodeName == "" {
 		return ""
 	}
-	why := "still terminating on node " + pod.Spec.NodeName
+	why := podstate.Overdue(pod, p.Clock.Now())
 	if failure := p.killFailure(ctx, pod); failure != "" {
 		why = "cannot be killed on node " + pod.Spec.NodeName + ": " + podnode.Quote(failure)
 	}

@@ -17,6 +17,7 @@ import (
 	clienttesting "k8s.io/client-go/testing"
 	clocktesting "k8s.io/utils/clock/testing"
 
+	"opdev.io/guestcluster/internal/base/podstate"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
@@ -35,8 +36,8 @@ func TestAnAttemptNamesAnOldNodeThatCannotBeThawed(t *testing.T) {
 		return true, nil, apierrors.NewForbidden(corev1.Resource("pods"), "thaw", errors.New("exceeded quota"))
 	})
 	for late, want := range map[time.Duration]string{
-		killTime - time.Second: `-node-0, so that`,
-		killTime:               `-node-0 \(still terminating on node machine; no pod can thaw its cgroups: .*exceeded quota\), so that`,
+		podstate.KillTime - time.Second: `-node-0, so that`,
+		podstate.KillTime:               `-node-0 \(still terminating on node machine: .* delete its Node; no pod can thaw its cgroups: .*exceeded quota\), so that`,
 	} {
 		p := &Provider{Base: provider.Base{Kube: kube, Clock: clocktesting.NewFakePassiveClock(deadline.Add(late)), Wake: func(types.NamespacedName) {}}}
 		p.Watches(t.Context())
@@ -56,7 +57,7 @@ func TestAThawingPodThatTheKubeletRejectsIsReplaced(t *testing.T) {
 		Name: podjob.Container, ContainerID: "cri-o://" + strings.Repeat("a", 64), State: corev1.ContainerState{Running: &corev1.ContainerStateRunning{}},
 	}}
 	kube := fake.NewSimpleClientset(old)
-	clock := clocktesting.NewFakePassiveClock(deadline.Add(killTime))
+	clock := clocktesting.NewFakePassiveClock(deadline.Add(podstate.KillTime))
 	p := &Provider{Base: provider.Base{Kube: kube, Clock: clock}}
 	pods := kube.CoreV1().Pods(i.Namespace)
 	thawer := func() *corev1.Pod {
