@@ -108,6 +108,8 @@ type fixup struct {
 	approved approvals
 	alive    int    // how often the bundle's key was found alive after a swap
 	said     string // the last trouble of the operators
+	// degraded names the Degraded operators that have been printed.
+	degraded []string
 }
 
 func (f *Fixer) fixup(id *identity) *fixup {

@@ -3,6 +3,7 @@ package fixupguest
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
@@ -84,8 +85,6 @@ func (o *operator) trouble() string {
 	switch {
 	case o.is("Available") != "True":
 		return "not Available"
-	case o.is("Degraded") == "True":
-		return "Degraded"
 	case o.is("Progressing") == "True":
 		return "Progressing"
 	case o.is("Disabled") == "True":
@@ -138,6 +137,8 @@ func (f *fixup) lookAtOperators(ctx context.Context) error {
 	for _, o := range list.Items {
 		if t := o.trouble(); t != "" {
 			troubled = append(troubled, o.Name+" ("+t+")")
+		} else if o.is("Degraded") == "True" {
+			f.printDegraded(&o)
 		}
 	}
 	switch {
@@ -147,6 +148,15 @@ func (f *fixup) lookAtOperators(ctx context.Context) error {
 		return fmt.Errorf("%d of %d operators are not stable: %.600s", len(troubled), len(list.Items), strings.Join(troubled, ", "))
 	}
 	return nil
+}
+
+// printDegraded prints an operator once. It is no reason to wait: a failed image pruner, for example,
+// leaves its operator Degraded until the next night.
+func (f *fixup) printDegraded(o *operator) {
+	if !slices.Contains(f.degraded, o.Name) {
+		f.degraded = append(f.degraded, o.Name)
+		fmt.Fprintf(f.out, "operator %s is Available but Degraded: %s\n", o.Name, o.message("Degraded"))
+	}
 }
 
 // say prints an error when it differs from the last one.

@@ -209,3 +209,12 @@ func TestTheTaskMountsTheWholeIdentity(t *testing.T) {
 		t.Errorf("the Task mounts only %v", items)
 	}
 }
+
+func TestAnAvailableButDegradedOperatorIsOnlyPrinted(t *testing.T) {
+	b := newBench(t)
+	b.guest.Stale = "clusteroperators/console"
+	b.run(0)
+	if strings.Count(b.out.String(), "operator console is Available but Degraded: Fake") != 1 {
+		t.Errorf("the operator is not printed exactly once:\n%s", b.out)
+	}
+}

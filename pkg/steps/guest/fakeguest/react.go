@@ -133,7 +133,7 @@ func (g *Guest) look() []any {
 	return []any{
 		operator("kube-apiserver", true, rolling, false),
 		operator("authentication", !g.OperatorsNever, g.state.settling < 3, g.OperatorsNever),
-		operator("console", g.state.ready, false, false),
+		operator("console", g.state.ready, false, g.Stale == "clusteroperators/console"),
 	}
 }
 
