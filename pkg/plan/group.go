@@ -20,20 +20,10 @@ import (
 // The admitted groups that still lack a cluster always fit all limits together, beside the clusters that other
 // incomplete groups have. So each of them finishes once all other leases are released, in whatever order it is served.
 func AdmitGroups(f CircleFacts) []Placement {
-	g := &gate{limits: newGroupLimits(f)}
-	groups := incompleteGroups(f.Leases)
-	for _, group := range groups {
-		group.place = g.limits.placeOf(group)
-		g.promised = append(g.promised, group.bound...)
-	}
-	// A group that has a cluster goes first, because no other can use that room before it has finished.
-	slices.SortFunc(groups, func(a, b *leaseGroup) int {
-		return cmp.Or(compareBool(len(a.bound) == 0, len(b.bound) == 0), compareLeases(a.place, b.place))
-	})
 	var admissions, others []Placement
 	roomInUse := false
-	for _, group := range groups {
-		wait := g.decide(group)
+	for _, group := range decideGroups(f) {
+		wait := group.wait
 		for _, l := range group.waiting {
 			admitted := !leasegroup.AwaitsAdmission(l)
 			if wait.Reason != "" {
@@ -50,6 +40,24 @@ func AdmitGroups(f CircleFacts) []Placement {
 	return append(admissions, others...)
 }
 
+// decideGroups returns the incomplete groups in the order of the gate, each with its decision.
+func decideGroups(f CircleFacts) []*leaseGroup {
+	g := &gate{limits: newGroupLimits(f)}
+	groups := incompleteGroups(f.Leases)
+	for _, group := range groups {
+		group.place = g.limits.placeOf(group)
+		g.promised = append(g.promised, group.bound...)
+	}
+	// A group that has a cluster goes first, because no other can use that room before it has finished.
+	slices.SortFunc(groups, func(a, b *leaseGroup) int {
+		return cmp.Or(compareBool(len(a.bound) == 0, len(b.bound) == 0), compareLeases(a.place, b.place))
+	})
+	for _, group := range groups {
+		group.wait = g.decide(group)
+	}
+	return groups
+}
+
 // leaseGroup has the leases of one run that have a groupSize.
 type leaseGroup struct {
 	// bound have reserved an instance. failed is a member that has failed without ever having had a cluster, or nil.
@@ -59,6 +67,9 @@ type leaseGroup struct {
 	released int
 	// place is its position among the groups and the single leases.
 	place WaitingLease
+	// wait is the gate's decision. limit is set if the group waits only for other groups, and names what they share.
+	wait  Wait
+	limit string
 }
 
 func (g *leaseGroup) members() []*v1alpha1.ClusterLease { return slices.Concat(g.bound, g.waiting) }
@@ -128,7 +139,7 @@ func (g *gate) decide(group *leaseGroup) Wait {
 	}
 	cause = cmp.Or(g.limits.exceededNow(g.promised, group.waiting), g.delay(group))
 	if cause != "" {
-		g.next = append(g.next, group)
+		g.next, group.limit = append(g.next, group), cause
 		return Wait{
 			Reason: v1alpha1.ReasonWaitingForGroup, Message: "its group waits until earlier groups have their clusters: " + cause,
 		}

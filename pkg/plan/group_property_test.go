@@ -25,6 +25,8 @@ type groupSite struct {
 	leases, future   []*v1alpha1.ClusterLease
 	created          int
 	finished, failed int
+	// closed keeps future leases from being created.
+	closed bool
 }
 
 // newGroupSite has three pools that run into one kind of limit.
@@ -78,6 +80,9 @@ func (s *groupSite) facts() CircleFacts {
 // moves returns everything that can happen next.
 func (s *groupSite) moves(placements []Placement) (moves []func()) {
 	for n, l := range s.future {
+		if !s.mayCreate(l) {
+			continue
+		}
 		moves = append(moves, func() {
 			l.CreationTimestamp = *hostTime(0)
 			s.leases, s.future = append(s.leases, l), slices.Delete(s.future, n, n+1)
@@ -92,7 +97,12 @@ func (s *groupSite) moves(placements []Placement) (moves []func()) {
 	for _, pool := range s.pools {
 		moves = append(moves, s.movesOf(pool)...)
 	}
-	s.demand = HostDemand{Leases: s.leases, Pools: s.pools}
+	s.demand = HostDemand{Leases: s.leases, Pools: s.pools, Waiting: map[string][]WaitingLease{}}
+	for _, l := range s.leases {
+		if Waits(l) && !leasegroup.AwaitsAdmission(l) {
+			s.demand.Waiting[l.PoolName()] = append(s.demand.Waiting[l.PoolName()], WaitingLease{Lease: l}.InRun(s.leases))
+		}
+	}
 	if s.pools[0].Spec.Template.Host != nil && s.step(s.hosts, 0) > 0 {
 		moves = append(moves, func() { s.step(s.hosts, 1000) })
 	}
@@ -146,6 +156,8 @@ func (s *groupSite) movesOf(pool *v1alpha1.ClusterPool) (moves []func()) {
 			if hasHosts || pool.Spec.Template.Host == nil {
 				moves = append(moves, func() {
 					i.Spec.ClaimRef, l.Status.InstanceRef, l.Status.BoundTime = new(l.Claim()), new(i.Reference()), hostTime(0)
+					// No time passes here, so the allocator must not withhold hosts until this cluster's release.
+					i.Status.ReadyTime = new(metav1.NewTime(hostNow.Add(-maxLeaseWait)))
 				})
 			}
 		}
@@ -222,6 +234,123 @@ func (s *groupSite) play() string {
 		moves[s.random.IntN(len(moves))]()
 	}
 	return ""
+}
+
+// mix gives half of the runs a plain lease before their group, and makes some others declare no group.
+func (s *groupSite) mix() {
+	plain := map[runID]bool{}
+	for _, l := range slices.Clone(s.future) {
+		if strings.HasSuffix(l.Name, "-0") {
+			plain[runOf(l)] = s.random.IntN(6) == 0
+			if s.random.IntN(2) == 0 {
+				first := l.DeepCopy()
+				first.Name, first.UID, first.Spec.GroupSize = l.Name+"-plain", l.UID+"-plain", 0
+				first.Spec.PoolRef.Name = s.pools[s.random.IntN(3)].Name
+				s.future = append(s.future, first)
+			}
+		}
+		if plain[runOf(l)] {
+			l.Spec.GroupSize = 0
+		}
+	}
+	// A plain lease that no release would help waits for an administrator.
+	s.future = slices.DeleteFunc(s.future, func(l *v1alpha1.ClusterLease) bool {
+		return !leasegroup.IsMember(l) && len(s.facts().poolsFor(l)) == 0
+	})
+}
+
+// mayCreate lets a run create its plain leases before its group, which may or may not wait for their clusters.
+func (s *groupSite) mayCreate(l *v1alpha1.ClusterLease) bool {
+	comesFirst := func(other *v1alpha1.ClusterLease) bool {
+		return runOf(other) == runOf(l) && !leasegroup.IsMember(other)
+	}
+	early := leasegroup.IsMember(l) && slices.ContainsFunc(s.future, comesFirst)
+	return !s.closed && !early
+}
+
+// circle omits the runs that have yet to create a lease, as the controller omits those with a running task.
+func (s *groupSite) circle() *Circle {
+	facts := s.facts()
+	facts.Leases = slices.DeleteFunc(slices.Clone(s.leases), func(l *v1alpha1.ClusterLease) bool {
+		return slices.ContainsFunc(s.future, func(other *v1alpha1.ClusterLease) bool { return runOf(other) == runOf(l) })
+	})
+	return FindCircle(facts)
+}
+
+// move makes a random move, and reports whether there was one.
+func (s *groupSite) move() bool {
+	moves := s.moves(AdmitGroups(s.facts()))
+	if len(moves) > 0 {
+		moves[s.random.IntN(len(moves))]()
+	}
+	return len(moves) > 0
+}
+
+// settleRuns makes all moves that need no new lease.
+func (s *groupSite) settleRuns() {
+	s.closed = true
+	for s.move() {
+	}
+	s.closed = false
+}
+
+// playMixed returns the number of members that failed at the gate, and the first thing that is wrong.
+// Before it fails a lease, it lets all existing runs go as far as they can, which must not serve that lease.
+func (s *groupSite) playMixed() (atGate int, problem string) {
+	for len(s.leases)+len(s.future) > 0 {
+		circle := s.circle()
+		if circle == nil {
+			if !s.move() {
+				steps, messages := describe(AdmitGroups(s.facts()))
+				return atGate, "no run can go on, and no circle is found: " + steps + "\n" + messages
+			}
+			continue
+		}
+		s.settleRuns()
+		// A group that can never fit may fail meanwhile, which frees the plain lease of its run.
+		isDoomed := func(l *v1alpha1.ClusterLease) bool { return l.Status.BoundReason() == v1alpha1.ReasonGroupFailed }
+		failing := circle.Failing
+		if Holds(failing) && !slices.ContainsFunc(circle.Leases, isDoomed) {
+			return atGate, "lease " + failing.Name + " would have been served: " + circle.Message
+		}
+		if leasegroup.AwaitsAdmission(failing) && Waits(failing) {
+			atGate++
+		}
+		s.end(failing, func(l *v1alpha1.ClusterLease) bool { return runOf(l) == runOf(failing) })
+	}
+	return atGate, ""
+}
+
+func TestMixedRunsFailOnlyInAClosedCircle(t *testing.T) {
+	for limit, seeds := range map[string]uint64{"budget": 300, "maxSize": 300, "maxPerNamespace": 300, "hosts": 40} {
+		t.Run(limit, func(t *testing.T) {
+			total := 0
+			for seed := range seeds {
+				s := newGroupSite(rand.New(rand.NewPCG(seed, 0)), limit)
+				s.mix()
+				atGate, problem := s.playMixed()
+				if problem != "" {
+					t.Errorf("seed %d: %s", seed, problem)
+				}
+				total += atGate
+			}
+			if total == 0 {
+				t.Error("no circle went through the gate")
+			}
+		})
+	}
+}
+
+// With these seeds, free hosts would serve a member, but the allocator leaves them to another member.
+func TestMixedRunsWithWithheldHosts(t *testing.T) {
+	for _, seed := range []uint64{647, 730} {
+		s := newGroupSite(rand.New(rand.NewPCG(seed, 0)), "hosts")
+		s.mix()
+		_, problem := s.playMixed()
+		if problem != "" {
+			t.Errorf("seed %d: %s", seed, problem)
+		}
+	}
 }
 
 func TestGroupsOnFourHosts(t *testing.T) {

@@ -45,7 +45,7 @@ type Circle struct {
 	Unholdable []*v1alpha1.ClusterLease
 }
 
-// blockedRun has clusters and waits for more.
+// blockedRun waits for a cluster, and may have others.
 type blockedRun struct {
 	bound, waiting []*v1alpha1.ClusterLease
 	clusters       []*v1alpha1.ClusterInstance
@@ -53,6 +53,12 @@ type blockedRun struct {
 	place WaitingLease
 	// obstacles keep its leases from their pools, even if all other runs end.
 	obstacles []obstacle
+	// gateLimit is the limit under which its group waits for the groups of other stuck runs, or is empty.
+	gateLimit string
+	// withheld has the pools, by name, whose free hosts are left to the groups of stuck runs.
+	withheld map[string]*obstacle
+	// ended are the members of its group that have ended, which the gate counts too.
+	ended []*v1alpha1.ClusterLease
 }
 
 // obstacle is a limit that some clusters exhaust.
@@ -92,6 +98,7 @@ func (f CircleFacts) withoutAbsentHosts() CircleFacts {
 func (f CircleFacts) isWorthFailing(run *blockedRun, runs []*blockedRun) bool {
 	canFinish := func(other *blockedRun) bool {
 		alone := *other // isStuck overwrites the obstacles.
+		alone.gateLimit, alone.withheld = "", nil
 		return other != run && !f.isStuck(&alone, alone.clusters)
 	}
 	waited := f.Now.Sub(run.youngest().CreationTimestamp.Time)
@@ -100,17 +107,17 @@ func (f CircleFacts) isWorthFailing(run *blockedRun, runs []*blockedRun) bool {
 
 // findCircle returns nil unless mayFail accepts the run that would fail, among all that are stuck.
 func (f CircleFacts) findCircle(mayFail func(loser *blockedRun, stuck []*blockedRun) bool) *Circle {
-	runs := f.blockedRuns()
+	runs := slices.DeleteFunc(f.waitingRuns(), func(run *blockedRun) bool { return len(run.bound) == 0 })
 	for before := -1; len(runs) != before; {
 		before = len(runs)
-		var kept []*v1alpha1.ClusterInstance
-		for _, run := range runs {
-			kept = append(kept, run.clusters...)
-		}
+		kept := clustersOf(runs)
 		runs = slices.DeleteFunc(runs, func(run *blockedRun) bool { return !f.isStuck(run, kept) })
 	}
 	// A run that only waits for a circle is no part of it, and its failure would not help.
 	members := slices.DeleteFunc(slices.Clone(runs), func(run *blockedRun) bool { return !slices.Contains(run.awaits(runs), run) })
+	if len(members) == 0 {
+		runs, members = f.circleOfGroups()
+	}
 	if len(members) == 0 {
 		return nil
 	}
@@ -122,25 +129,37 @@ func (f CircleFacts) findCircle(mayFail func(loser *blockedRun, stuck []*blocked
 	}
 	circle := &Circle{Failing: loser.youngest(), Unholdable: loser.bound, Message: loser.explain(runs)}
 	for _, run := range runs {
-		circle.Leases = slices.Concat(circle.Leases, run.bound, run.waiting)
+		circle.Leases = append(circle.Leases, run.leases()...)
 	}
 	return circle
 }
 
-func (f CircleFacts) blockedRuns() (runs []*blockedRun) {
+func clustersOf(runs []*blockedRun) (clusters []*v1alpha1.ClusterInstance) {
+	for _, run := range runs {
+		clusters = append(clusters, run.clusters...)
+	}
+	return clusters
+}
+
+func (f CircleFacts) waitingRuns() (runs []*blockedRun) {
 	instances := map[types.UID]*v1alpha1.ClusterInstance{}
 	for _, i := range f.Instances {
 		instances[i.UID] = i
 	}
 	byID := map[runID]*blockedRun{}
 	for _, l := range slices.SortedFunc(slices.Values(f.Leases), compareLeaseAges) {
-		if !goesOn(l) || l.Spec.HolderRef == nil {
+		counts := goesOn(l) || leasegroup.IsMember(l)
+		if !counts || l.Spec.HolderRef == nil {
 			continue
 		}
 		run := byID[runOf(l)]
 		if run == nil {
 			run = &blockedRun{}
 			byID[runOf(l)], runs = run, append(runs, run)
+		}
+		if !goesOn(l) {
+			run.ended = append(run.ended, l)
+			continue
 		}
 		if Waits(l) {
 			run.waiting = append(run.waiting, l)
@@ -152,7 +171,7 @@ func (f CircleFacts) blockedRuns() (runs []*blockedRun) {
 			run.bound, run.clusters = append(run.bound, l), append(run.clusters, i)
 		}
 	}
-	runs = slices.DeleteFunc(runs, func(run *blockedRun) bool { return len(run.bound) == 0 || len(run.waiting) == 0 })
+	runs = slices.DeleteFunc(runs, func(run *blockedRun) bool { return len(run.waiting) == 0 })
 	for _, run := range runs {
 		l := run.youngest()
 		run.place = WaitingLease{Lease: l}.InRun(run.bound)
@@ -167,12 +186,18 @@ func (f CircleFacts) blockedRuns() (runs []*blockedRun) {
 func (f CircleFacts) isStuck(run *blockedRun, kept []*v1alpha1.ClusterInstance) bool {
 	run.obstacles = nil
 	for _, l := range run.waiting {
+		if run.gateLimit != "" && leasegroup.IsMember(l) {
+			continue
+		}
 		pools := f.poolsFor(l)
 		if len(pools) == 0 {
 			return false // it waits for an administrator, not for a run
 		}
 		for _, pool := range pools {
 			found := f.obstacle(l, pool, kept)
+			if found == nil && !f.hasUnclaimed(pool) {
+				found = run.withheld[pool.Name]
+			}
 			if found == nil {
 				return false
 			}
@@ -255,21 +280,22 @@ func (f CircleFacts) lackOfHosts(t *v1alpha1.HostTemplate, kept []*v1alpha1.Clus
 	if err != nil {
 		return nil
 	}
-	has := func(i *v1alpha1.ClusterInstance, h *v1alpha1.Host) bool {
-		return h.Spec.ConsumerRef != nil && h.Spec.ConsumerRef.UID == i.UID
-	}
 	standalone := slices.DeleteFunc(slices.Clone(f.Instances), func(i *v1alpha1.ClusterInstance) bool { return !i.Standalone() || !isLive(i) })
 	staying := slices.Concat(kept, standalone)
 	left := slices.DeleteFunc(slices.Clone(hosts), func(h *v1alpha1.Host) bool {
-		taken := servesMachine(h) || slices.ContainsFunc(staying, func(i *v1alpha1.ClusterInstance) bool { return has(i, h) })
+		taken := servesMachine(h) || slices.ContainsFunc(staying, func(i *v1alpha1.ClusterInstance) bool { return hasHost(i, h) })
 		return taken || cannotReturn(h)
 	})
 	if slices.ContainsFunc(left, isUnchecked) || newHostSupply(left).take(request.needs) != nil {
 		return nil
 	}
 	return &obstacle{tooFewHosts(inventory.Name), func(i *v1alpha1.ClusterInstance) bool {
-		return slices.ContainsFunc(hosts, func(h *v1alpha1.Host) bool { return has(i, h) && request.matches(h) })
+		return slices.ContainsFunc(hosts, func(h *v1alpha1.Host) bool { return hasHost(i, h) && request.matches(h) })
 	}}
+}
+
+func hasHost(i *v1alpha1.ClusterInstance, h *v1alpha1.Host) bool {
+	return h.Spec.ConsumerRef != nil && h.Spec.ConsumerRef.UID == i.UID
 }
 
 func servesMachine(h *v1alpha1.Host) bool {
@@ -304,15 +330,22 @@ func (b Budget) limitText(resource int) string {
 
 func (r *blockedRun) youngest() *v1alpha1.ClusterLease { return r.waiting[len(r.waiting)-1] }
 
+func (r *blockedRun) id() runID { return runOf(r.youngest()) }
+
+func (r *blockedRun) leases() []*v1alpha1.ClusterLease {
+	return slices.Concat(r.ended, r.bound, r.waiting)
+}
+
 func (r *blockedRun) hasLost() bool {
 	return slices.ContainsFunc(r.bound, func(l *v1alpha1.ClusterLease) bool { return l.Status.HoldRefusal() != "" })
 }
 
-// awaits returns the runs whose clusters r waits for, directly or not.
+// awaits returns the runs whose clusters or groups r waits for, directly or not.
 func (r *blockedRun) awaits(runs []*blockedRun) (awaited []*blockedRun) {
 	for todo := []*blockedRun{r}; len(todo) > 0; todo = todo[1:] {
 		for _, other := range runs {
 			inWay := slices.ContainsFunc(todo[0].obstacles, func(o obstacle) bool { return slices.ContainsFunc(other.clusters, o.uses) })
+			inWay = inWay || todo[0].awaitsGroupOf(other)
 			if inWay && !slices.Contains(awaited, other) {
 				awaited, todo = append(awaited, other), append(todo, other)
 			}
@@ -337,6 +370,11 @@ func (r *blockedRun) explain(runs []*blockedRun) string {
 		default:
 			others = append(others, "runs of other namespaces")
 		}
+	}
+	if r.gateLimit != "" {
+		return fmt.Sprintf("PipelineRun %s/%s keeps a cluster while its group waits for %s, which cannot go on before "+
+			"its release, so this lease fails: %s; to prevent this, give all acquire tasks of a run the same group-size",
+			l.Namespace, l.Spec.HolderRef.Name, nameSome(others), v1alpha1.Truncate(r.gateLimit, maxLimitsText))
 	}
 	for _, o := range r.obstacles {
 		limits = append(limits, o.text)

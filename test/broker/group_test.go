@@ -154,3 +154,66 @@ func TestARemoteLeaseThatTimesOutGetsNoAdviceForHandWrittenOnes(t *testing.T) {
 		}
 	})
 }
+
+// mixedRun has plain leases of 4 of the 16 cores. A test adds its group.
+func mixedRun(t *testing.T) (w *world, askForGroup func()) {
+	w = hubsAndSpokes(t, 16)
+	w.poolOfCores("large", 12, 1, 0)
+	w.poolOfCores("rare", 2, 1, 0)
+	w.poolOfCores("huge", 14, 1, 0)
+	w.poolOfCores("small", 2, 1, 0)
+	run := w.ofRun("mixed")
+	w.enqueue("plain", run, ofPool("rare"))
+	w.enqueue("second", run, ofPool("small"))
+	w.bound("second")
+	w.bound("plain")
+	return w, func() {
+		w.enqueue("mixed-hub", run, inGroupOf(2), ofPool("hub"))
+		w.enqueue("mixed-spoke", run, inGroupOf(2), ofPool("spoke"))
+	}
+}
+
+func TestACircleThroughTheGateCostsTheMixedRun(t *testing.T) {
+	t.Parallel()
+	for name, admit := range map[string]func(*world){
+		"the admitted group has a cluster": func(w *world) {
+			w.pair("two", "hub", "large")
+			w.bound("two-hub")
+		},
+		"it has none": func(w *world) {
+			w.pair("two", "rare", "huge")
+		},
+	} {
+		runInMemory(t, name, func(t *testing.T) {
+			w, askForGroup := mixedRun(t)
+			admit(w)
+			w.stillPending("two-spoke")
+			askForGroup()
+			w.reason("mixed-spoke", v1alpha1.ReasonDeadlock, w.namespace+"/two", "/budget allows 16", "group-size")
+			w.reason("mixed-hub", v1alpha1.ReasonGroupFailed, "Deadlock")
+			w.stillPending("two-spoke")
+			w.endHolder("mixed", corev1.ConditionFalse, pipelinev1.PipelineRunReasonFailed.String())
+			w.reason("plain", v1alpha1.ReasonHoldRefused, "deadlock")
+			w.bound("two-spoke")
+		})
+	}
+}
+
+func TestAMixedRunWaitsForAGroupThatCanFinish(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w, askForGroup := mixedRun(t)
+		w.poolOfCores("medium", 8, 1, 0)
+		w.enqueue("blocker", ofPool("medium"))
+		w.bound("blocker")
+		w.pair("two", "hub", "medium")
+		w.bound("two-hub")
+		askForGroup()
+		time.Sleep(15 * time.Minute)
+		w.reason("mixed-spoke", v1alpha1.ReasonWaitingForGroup, "earlier groups")
+		w.release("blocker")
+		w.bound("two-spoke")
+		w.endHolder("two", corev1.ConditionTrue, pipelinev1.PipelineRunReasonSuccessful.String())
+		w.bound("mixed-hub")
+		w.bound("mixed-spoke")
+	})
+}

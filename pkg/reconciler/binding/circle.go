@@ -58,19 +58,21 @@ func (r *Reconciler) runsWithSeveral(waiting []*v1alpha1.ClusterLease) (runs [][
 }
 
 // breakCircle fails one lease if the caches show runs that wait for each other, and the API server confirms that.
-func (r *Reconciler) breakCircle(ctx context.Context, namespace string, queue plan.QueueFacts, runs [][]*v1alpha1.ClusterLease) error {
+func (r *Reconciler) breakCircle(ctx context.Context, namespace string, runs [][]*v1alpha1.ClusterLease) error {
 	runs = slices.DeleteFunc(runs, func(leases []*v1alpha1.ClusterLease) bool {
 		isRemote := func(l *v1alpha1.ClusterLease) bool { return l.Spec.HolderRef == nil }
-		return slices.ContainsFunc(leases, isRemote) || !slices.ContainsFunc(leases, plan.Holds)
+		return slices.ContainsFunc(leases, isRemote)
 	})
-	if len(runs) == 0 {
+	if !slices.ContainsFunc(slices.Concat(runs...), plan.Holds) {
 		return nil
 	}
 	r.EnqueueAfter(placementKey(namespace), circlePause)
 	facts := r.cachedFacts(namespace)
-	facts.NamespaceLabels = queue.NamespaceLabels
+	facts.NamespaceLabels = map[string]map[string]string{}
 	for _, leases := range runs {
-		if !r.Holders.Works(leases[0], onlyWaiting(leases)) {
+		home, err := r.Namespaces.Get(leases[0].Namespace) // The queue omits the namespaces of groups that are not admitted.
+		if err == nil && !r.Holders.Works(leases[0], onlyWaiting(leases)) {
+			facts.NamespaceLabels[home.Name] = home.Labels
 			facts.Leases = append(facts.Leases, leases...)
 		}
 	}

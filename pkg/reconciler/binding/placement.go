@@ -136,7 +136,7 @@ func (r *Reconciler) place(ctx context.Context, namespace string) error {
 	for pool := range passes {
 		r.EnqueueAfter(types.NamespacedName{Namespace: namespace, Name: pool}, 0)
 	}
-	return errors.Join(err, groupErr, group.Wait(), r.tellUnmatched(ctx, facts, unmatched), r.breakCircle(ctx, namespace, facts, runs))
+	return errors.Join(err, groupErr, group.Wait(), r.tellUnmatched(ctx, facts, unmatched), r.breakCircle(ctx, namespace, runs))
 }
 
 // justTold reports whether a lease was told its position less than minimumStay ago.
