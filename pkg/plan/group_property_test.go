@@ -343,7 +343,7 @@ func TestMixedRunsFailOnlyInAClosedCircle(t *testing.T) {
 
 // With these seeds, free hosts would serve a member, but the allocator leaves them to another member.
 func TestMixedRunsWithWithheldHosts(t *testing.T) {
-	for _, seed := range []uint64{647, 730} {
+	for _, seed := range []uint64{68, 278, 647, 648, 730} {
 		s := newGroupSite(rand.New(rand.NewPCG(seed, 0)), "hosts")
 		s.mix()
 		_, problem := s.playMixed()

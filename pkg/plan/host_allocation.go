@@ -105,7 +105,10 @@ func (d HostDemand) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1
 		waiting = waiting[1:]
 	}
 	starved, kept := starvedRequest(waiting, supply.remaining(), hosts, newHostReleases(instances, d.Bound, machines, now))
-	if starved != nil && !next.reserve(starved, starved.needs, supply) {
+	unserved := starved != nil && !next.reserve(starved, starved.needs, supply)
+	// If the free hosts would do, the request has left them to the other members of a group, who must get them.
+	leftToGroup := unserved && supply.groups.restricts(starved) && canServe(kept, starved.needs)
+	if unserved && !leftToGroup {
 		supply.withhold(kept)
 		next.Withheld = cmp.Or(next.Withheld, withheldMessage(kept, starved.consumer))
 	}
