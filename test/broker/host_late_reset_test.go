@@ -52,6 +52,13 @@ func TestNoLateResetIsUnattended(t *testing.T) {
 	tekton := func(works bool) event {
 		return func(w *hostWorld) { w.tekton.Intercept(func(*pipelinev1.PipelineRun) bool { return !works }) }
 	}
+	queue := func(w *hostWorld) {
+		w.tekton.Intercept(func(run *pipelinev1.PipelineRun) bool {
+			run.Spec.Status = pipelinev1.PipelineRunSpecStatusPending
+			_, err := w.server.Tekton.TektonV1().PipelineRuns(w.namespace).Update(w.t.Context(), run, metav1.UpdateOptions{})
+			return err == nil
+		})
+	}
 	soon, late := wait(100*time.Minute), wait(2*time.Hour)
 	const unreachable, failed = v1alpha1.ReasonHostUnreachable, v1alpha1.ReasonResetFailed
 	for name, row := range map[string]struct {
@@ -69,6 +76,7 @@ func TestNoLateResetIsUnattended(t *testing.T) {
 		"the first reset is drained":   {[]event{block, release, drained(true), soon, unblock}, ""},
 		"the first reset is late":      {[]event{block, release, late, unblock}, failed},
 		"Tekton returns late":          {[]event{tekton(false), release, late, soon, tekton(true)}, failed},
+		"a queue holds it too long":    {[]event{queue, release, late, tekton(true)}, failed},
 		"an upgrade keeps a first one": {[]event{block, release, soon, upgrade, unblock}, ""},
 		"an upgrade adds no time":      {[]event{block, release, soon, upgrade, soon, unblock}, failed},
 	} {
@@ -92,6 +100,19 @@ func TestNoLateResetIsUnattended(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestDeletingAPausedHostStartsNoLateReset(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.leased(hostA)
+		w.edit(func(s *v1alpha1.HostInventorySpec) { s.Paused = true })
+		time.Sleep(time.Second)
+		w.release(job)
+		time.Sleep(3 * time.Hour)
+		w.deleteAll()
+		w.counted(hostA, 1, 0)
+	})
 }
 
 // An address can lead to another machine for a while, as with DHCP.

@@ -218,8 +218,8 @@ var runFaults = map[string]func(runKind, *runWorld){
 		if !k.repeats {
 			return
 		}
-		// The run keeps its place, and has its whole time once it is admitted.
-		run.after(pastAnyTimeout)
+		// The run keeps its place, and has its whole time once it is admitted. Only a reset has a limit, of two hours.
+		run.after(100 * time.Minute)
 		w.rest(time.Minute)
 		patchConditions(w.t, pipelinev1.SchemeGroupVersion.WithResource("pipelineruns"), run.Namespace, run.Name,
 			`{"type": "Succeeded", "status": "Unknown", "reason": "Running"}`,

@@ -63,7 +63,8 @@ func RequestTime(h *v1alpha1.Host, reason v1alpha1.Reason, now time.Time) *metav
 		return nil
 	}
 	requested := reset.Failure == nil && shown.ObservedGeneration <= reset.Generation
-	resumed := shown.Reason == string(v1alpha1.ReasonHostPaused) && mayClean(h, reason)
+	// A deleted Host is reset in spite of a pause, but nobody has resumed it.
+	resumed := shown.Reason == string(v1alpha1.ReasonHostPaused) && mayClean(h, reason) && h.DeletionTimestamp == nil
 	switch {
 	case requested || resumed:
 		return new(metav1.NewTime(now))

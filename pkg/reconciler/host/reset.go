@@ -30,7 +30,7 @@ func resetRunName(h *v1alpha1.Host) string {
 }
 
 // reset starts or follows the Host's reset run. When the run has ended, it returns the Host to save.
-// If overdue has a cause, it starts no run, and only lets a first reset finish that is already running.
+// If overdue has a cause, it starts no run. One that is running may finish, because its step checks the deadline.
 func (r *dependencies) reset(ctx context.Context, facts plan.HostFacts, overdue string) (*v1alpha1.Host, time.Duration, error) {
 	h := facts.Host
 	var report *hostjob.Report
@@ -51,7 +51,8 @@ func (r *dependencies) reset(ctx context.Context, facts plan.HostFacts, overdue 
 	}
 	next, err := driver.Drive(ctx, r.Clients, job, v1alpha1.RunStatus{Name: resetRunName(h)})
 	if err != nil || next.Step == plan.RunWait {
-		mayFinish := h.Spec.Reset.Failure == nil && next.Run != nil && next.Pending == ""
+		forbidden := h.Spec.Reset.Failure != nil && (h.Spec.Drain || h.Status.ResetRequestTime == nil)
+		mayFinish := !forbidden && next.Run != nil && next.Pending == ""
 		if overdue != "" && !mayFinish {
 			return hostreset.Stop(h, overdue), 0, nil
 		}
