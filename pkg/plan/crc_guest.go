@@ -67,13 +67,20 @@ var cameUp = []v1alpha1.Reason{v1alpha1.ReasonGuestStopped, v1alpha1.ReasonGuest
 
 // Recovering reports whether a VM may have rebooted since it was last healthy, so that
 // an answer of its API is not enough. A reboot from inside keeps the VMI and shows only
-// as missed probes; those do not count once a lessee may have changed the cluster.
+// as missed probes; those do not count once a user may have changed the cluster.
+// A setup Pipeline may have rebooted it too.
 func Recovering(i *v1alpha1.ClusterInstance, misses int) bool {
 	if i.VMIUID() == "" {
 		return false
 	}
-	spare := i.Spec.ClaimRef == nil && i.Status.ReadyTime != nil
-	return slices.Contains(cameUp, i.Status.ReachableReason()) || spare && (misses > 0 || !i.IsReady())
+	switch {
+	case slices.Contains(cameUp, i.Status.ReachableReason()):
+		return true
+	case i.Status.ReadyTime == nil:
+		return i.Status.SetupRun != nil
+	}
+	spare := i.Spec.ClaimRef == nil && !i.Standalone()
+	return spare && (misses > 0 || !i.IsReady())
 }
 
 // Guest decides.

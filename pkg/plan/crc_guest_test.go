@@ -59,7 +59,7 @@ func TestRecovering(t *testing.T) {
 		"a leased one that was unreachable": {vmi: "m1", claim: &v1alpha1.ClaimReference{}, reason: v1alpha1.ReasonGuestAPIUnreachable, misses: 3},
 		"a leased one that restarted":       {vmi: "m1", claim: &v1alpha1.ClaimReference{}, reason: v1alpha1.ReasonGuestRestarted, want: true},
 	} {
-		i := &v1alpha1.ClusterInstance{Spec: v1alpha1.ClusterInstanceSpec{ClaimRef: row.claim}}
+		i := &v1alpha1.ClusterInstance{Spec: v1alpha1.ClusterInstanceSpec{ClaimRef: row.claim, PoolRef: &v1alpha1.OwnerPool{UID: "pool"}}}
 		i.MarkMachine(row.vmi)
 		i.MarkProvisioned("4.22.7")
 		i.MarkReachable(metav1.Now())

@@ -73,7 +73,7 @@ type ProbePlan struct {
 	After   time.Duration
 }
 
-// Probe decides.
+// Probe decides. The controller treats the last three rows alike, and leaves the rest to health.Judge.
 //
 //	no probe in the last two intervals      undecided
 //	last probe good                         reachable

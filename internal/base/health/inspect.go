@@ -1,4 +1,5 @@
-// Package health compares the parts of a spare with what was healthy when it became Ready.
+// Package health compares the parts of a spare with what was healthy when it became Ready,
+// and decides when an unhealthy cluster is destroyed.
 package health
 
 import (
@@ -8,6 +9,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -18,6 +20,7 @@ const (
 	nodes            = "nodes"
 	apiServices      = "apiservices"
 	clusterOperators = "clusteroperators"
+	nodeLeases       = "nodeleases"
 	podsPrefix       = "pods/"
 )
 
@@ -36,7 +39,13 @@ type Component struct {
 }
 
 // Report has the components that could be read, by name.
-type Report struct{ Components map[string]Component }
+type Report struct {
+	Components map[string]Component
+	renewals   Renewals
+}
+
+// Lister decodes the response to a GET of the guest's API.
+type Lister func(ctx context.Context, path string, into *List) error
 
 // List has what Inspect reads of a list of any kind.
 type List struct{ Items []item }
@@ -47,7 +56,11 @@ type item struct {
 		DeletionTimestamp  *metav1.Time
 		OwnerReferences    []metav1.OwnerReference
 	}
-	Spec   struct{ Unschedulable bool }
+	Spec struct {
+		Unschedulable        bool
+		RenewTime            time.Time
+		LeaseDurationSeconds int32
+	}
 	Status struct {
 		Phase      corev1.PodPhase
 		Conditions []condition
@@ -69,8 +82,8 @@ var nodeProblems = []string{"MemoryPressure", "DiskPressure", "PIDPressure", "Ne
 
 const maxFaults = 3
 
-// Inspect lists each kind with get, which decodes the response to a GET of the guest's API. Its error wraps ErrList.
-func Inspect(ctx context.Context, get func(ctx context.Context, path string, into *List) error) (*Report, error) {
+// Inspect lists each kind with get. Its error wraps ErrList.
+func Inspect(ctx context.Context, get Lister) (*Report, error) {
 	report := &Report{Components: map[string]Component{}}
 	for _, k := range kinds {
 		var list List
@@ -94,6 +107,10 @@ func Inspect(ctx context.Context, get func(ctx context.Context, path string, int
 				report.add(name, fault)
 			}
 		}
+	}
+	err := report.readLeases(ctx, get)
+	if err != nil {
+		return nil, fmt.Errorf("%w: %w", ErrList, err)
 	}
 	return report, nil
 }

@@ -22,7 +22,7 @@ func (r *Report) Record() map[string]int32 {
 	record := map[string]int32{}
 	for _, name := range slices.Sorted(maps.Keys(r.Components)) { // pods come last
 		healthy := r.Components[name].Healthy
-		if healthy > 0 && len(record) < maxRecorded {
+		if healthy > 0 && len(record) < maxRecorded-1 { // RecordLeases may add one
 			record[name] = healthy
 		}
 	}
@@ -46,10 +46,20 @@ func (r *Report) Shortfall(record map[string]int32, autoscaled bool) string {
 		switch {
 		case !read || now.Healthy >= record[name]:
 		case len(now.Faults) > 0:
-			return redact.Text(printable.Line(strings.Join(now.Faults, "; ")))
+			return describe(now.Faults)
 		case name == nodes && !autoscaled:
 			return fmt.Sprintf("%d of its %d Nodes are left", now.Healthy, record[name])
 		}
 	}
 	return ""
 }
+
+// Unavailable names the APIServices and ClusterOperators that are not Available, or is empty. The report may be nil.
+func (r *Report) Unavailable() string {
+	if r == nil {
+		return ""
+	}
+	return describe(slices.Concat(r.Components[clusterOperators].Faults, r.Components[apiServices].Faults))
+}
+
+func describe(faults []string) string { return redact.Text(printable.Line(strings.Join(faults, "; "))) }

@@ -59,8 +59,8 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		pools: poolinformer.Get(ctx).Lister(), namespaces: namespaceinformer.Get(ctx).Lister(), runs: pipelineruninformer.Get(ctx).Lister(),
 		catalog: config.Catalog, access: config.Access, clock: config.Clock, budget: budget.New(ctx),
 		warnings: follow.NewWarnings(), metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
-		stopped: newTimes(),
-		turns:   clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
+		stopped: newTimes(), streaks: newStreaks(),
+		turns: clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
 	}
 	var impl *controller.Impl
 	r.useProviders(provider.Base{

@@ -105,6 +105,7 @@ func waitText(left []plan.Remnant) string {
 
 func (r *Reconciler) forget(i *v1alpha1.ClusterInstance) {
 	r.prober.Forget(keyOf(i))
+	r.streaks.forget(i.UID)
 	for _, t := range []*times{r.repaired, r.revoked, r.stopped, r.looked} {
 		t.forget(i.UID)
 	}

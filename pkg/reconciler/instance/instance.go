@@ -57,6 +57,7 @@ type Reconciler struct {
 	revoked  *times
 	stopped  *times
 	looked   *times
+	streaks  *streaks
 	turns    clocks.Turns
 }
 

@@ -51,11 +51,10 @@ type monitor struct {
 	i *v1alpha1.ClusterInstance
 }
 
-func (m monitor) Now() time.Time                     { return m.r.clock.Now() }
-func (m monitor) Unreachable() (time.Time, int, int) { return m.r.unreachable(m.i) }
-func (m monitor) ForgetProbes()                      { m.r.prober.Forget(keyOf(m.i)) }
-func (m monitor) PollInterval() time.Duration        { return m.r.repairPause(m.i) }
-func (m monitor) PollDue(every time.Duration) bool   { return m.r.looked.due(m.i.UID, m.Now(), every) }
-func (m monitor) PollFailed()                        { m.r.looked.forget(m.i.UID) }
+func (m monitor) Now() time.Time                   { return m.r.clock.Now() }
+func (m monitor) ForgetProbes()                    { m.r.prober.Forget(keyOf(m.i)) }
+func (m monitor) PollInterval() time.Duration      { return m.r.repairPause(m.i) }
+func (m monitor) PollDue(every time.Duration) bool { return m.r.looked.due(m.i.UID, m.Now(), every) }
+func (m monitor) PollFailed()                      { m.r.looked.forget(m.i.UID) }
 
 func (m monitor) Kubeconfig(ctx context.Context) ([]byte, error) { return m.r.kubeconfig(ctx, m.i) }

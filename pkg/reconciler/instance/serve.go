@@ -10,7 +10,6 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/base/health"
@@ -111,11 +110,14 @@ func (r *Reconciler) probe(i *v1alpha1.ClusterInstance, guest plan.GuestPlan) ti
 	result, _ := r.prober.Result(key, probed(i))
 	facts := r.probeFacts(i, result)
 	facts.Good, facts.Awaited = facts.Good && !guest.Down(), guest.Reason != "" && guest.Step != plan.GuestAils
-	facts.Down = guest.Step == plan.GuestStart || guest.Step == plan.GuestDown // one that ails may do so with all others
 	facts.Degraded = guest.Step == plan.GuestAils
-	if shortfall(i, result) != "" {
-		// The guest has reported the fault itself, so no further probe has to confirm it.
+	reported := facts.Degraded && result.Err == nil && guest.Reason != v1alpha1.ReasonBootstrapHostResetting
+	if reported || shortfall(i, result) != "" {
+		// The guest or its provider has reported the fault, so no further probe has to confirm it.
 		facts.Good, facts.Misses = false, math.MaxInt
+	}
+	if !i.IsReady() && result.Health.AwaitsRenewal(i.Status.HealthyAtReady) {
+		facts.Good = false
 	}
 	if errors.Is(result.Err, health.ErrList) {
 		facts.Misses++ // two such probes withhold a spare, which takes less than three minutes
@@ -123,15 +125,22 @@ func (r *Reconciler) probe(i *v1alpha1.ClusterInstance, guest plan.GuestPlan) ti
 	next := plan.Probe(facts, r.clock.Now())
 	r.applyProbe(i, next.Verdict, guest, result)
 	if next.Now && !i.IsFailed() {
-		r.prober.Request(key, r.target(i, plan.Recovering(i, result.Misses)))
+		target := r.target(i, plan.Recovering(i, result.Misses))
+		// A full probe deletes a namespace, which stays Terminating while an APIService is unavailable.
+		target.Full = target.Full && shortfall(i, result) == ""
+		r.prober.Request(key, target)
 	}
 	return next.After
 }
 
 // shortfall says which part of a spare was healthy when it became Ready and no longer is, or is empty.
+// A spare that its setup may have rebooted has no such record yet, so any unavailable operator counts.
 func shortfall(i *v1alpha1.ClusterInstance, result probe.Result) string {
 	if !provider.IsSpare(i) {
 		return ""
+	}
+	if i.Status.ReadyTime == nil && plan.Recovering(i, 0) {
+		return result.Health.Unavailable()
 	}
 	return result.Health.Shortfall(i.Status.HealthyAtReady, topology.Of(i.Spec.Type).Autoscaled)
 }
@@ -165,7 +174,10 @@ func (r *Reconciler) probeFacts(i *v1alpha1.ClusterInstance, result probe.Result
 		Ready: ready, Claimed: i.Spec.ClaimRef != nil, Probed: result.At, Misses: result.Misses, Guests: result.Guests,
 		Good: result.Err == nil && (result.Full || ready && !plan.Recovering(i, result.Misses)),
 	}
-	facts.UnreachableSince, facts.Peers, facts.Failing = r.unreachable(i)
+	c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable)
+	if c != nil && c.Status == metav1.ConditionFalse {
+		facts.UnreachableSince = c.LastTransitionTime.Time
+	}
 	if provider.IsSpare(i) && facts.Crowded() {
 		pool, _ := index.InstancesOfPool(r.turns.Found, i.Namespace+"/"+i.Spec.PoolRef.Name) // budget.New has added the index
 		facts.Ahead = plan.SparesAhead(i, pool)
@@ -173,78 +185,29 @@ func (r *Reconciler) probeFacts(i *v1alpha1.ClusterInstance, result probe.Result
 	return facts
 }
 
-// unreachable says since when the instance is, and how many of its pool are
-// there and fail; zeros while it is reachable.
-func (r *Reconciler) unreachable(i *v1alpha1.ClusterInstance) (since time.Time, peers, failing int) {
-	c := meta.FindStatusCondition(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable)
-	if c == nil || c.Status != metav1.ConditionFalse {
-		return since, 0, 0
-	}
-	peers, failing = r.peers(i)
-	return c.LastTransitionTime.Time, peers, failing
-}
-
-// peers counts what plan.ProbeFacts needs of the pool. A leased one that fails may
-// have been broken by its lessee, unless no other answers either.
-func (r *Reconciler) peers(i *v1alpha1.ClusterInstance) (all, failing int) {
-	leased := 0
-	if i.Standalone() {
-		return 1, 1
-	}
-	list, err := r.instances.ClusterInstances(i.Namespace).List(labels.Everything())
-	if err != nil {
-		return 0, 0
-	}
-	for _, peer := range list {
-		if peer.Spec.PoolRef == nil || peer.Spec.PoolRef.UID != i.Spec.PoolRef.UID ||
-			peer.DeletionTimestamp != nil || peer.IsFailed() || !peer.IsProvisioned() {
-			continue
-		}
-		all++
-		fails := meta.IsStatusConditionFalse(peer.Status.Conditions, v1alpha1.ConditionGuestAPIReachable)
-		if fails {
-			failing++
-		}
-		if fails && peer.Spec.ClaimRef != nil {
-			leased++
-		}
-	}
-	if failing < all {
-		return all - leased, failing - leased
-	}
-	return all, failing
-}
-
 func (r *Reconciler) applyProbe(i *v1alpha1.ClusterInstance, verdict plan.ProbeVerdict, guest plan.GuestPlan, result probe.Result) {
 	if guest.Step == plan.GuestAwait && errors.Is(result.Err, probe.ErrNotRecovered) {
 		i.MarkUnreachable(guest.Reason, r.unreachableText(i, result))
 	}
-	if guest.Reason != "" && (verdict == plan.ProbeUnreachable || verdict == plan.ProbeHeld) {
-		return // the machine's state says more, and was said
+	switch {
+	case verdict == plan.ProbeReachable:
+		r.streaks.forget(i.UID)
+		r.markHealthy(i, result)
+	case verdict != plan.ProbeUndecided && !errors.Is(result.Err, health.ErrNotProbed):
+		r.handleUnhealthy(i, guest, result)
 	}
-	reason := v1alpha1.ReasonGuestAPIUnreachable
-	outage := "unreachable, so replacement is suspended: check ingress and the network; "
-	if shortfall(i, result) != "" {
-		reason, outage = v1alpha1.ReasonGuestDegraded, "unhealthy, so replacement is suspended: "
-	}
-	switch verdict {
-	case plan.ProbeReachable:
-		neverReady := i.Status.ReadyTime == nil
-		i.MarkReachable(metav1.NewTime(r.clock.Now()))
-		if neverReady && i.IsReady() {
-			i.Status.HealthyAtReady = result.Health.Record()
+}
+
+func (r *Reconciler) markHealthy(i *v1alpha1.ClusterInstance, result probe.Result) {
+	neverReady := i.Status.ReadyTime == nil
+	i.MarkReachable(metav1.NewTime(r.clock.Now()))
+	if neverReady && i.IsReady() {
+		i.Status.HealthyAtReady = result.Health.Record()
+		if !i.Standalone() {
+			r.streaks.yielded.Remove(r.clock, string(i.Spec.PoolRef.UID))
 		}
-	case plan.ProbeUnreachable:
-		markUnreachable(i, reason, r.unreachableText(i, result))
-	case plan.ProbeHeld:
-		markUnreachable(i, v1alpha1.ReasonProbeHeld, "more than half of the pool is "+outage+r.unreachableText(i, result))
-	case plan.ProbeFailed:
-		text := r.unreachableText(i, result)
-		if guest.Down() {
-			reason, text = guest.Reason, guest.Message
-		}
-		r.markFailed(i, reason, v1alpha1.FailureStatus{Message: text})
 	}
+	result.Health.RecordLeases(i.Status.HealthyAtReady)
 }
 
 // markUnreachable keeps the first text: the error's words change from probe to
@@ -258,6 +221,9 @@ func markUnreachable(i *v1alpha1.ClusterInstance, reason v1alpha1.Reason, messag
 
 func (r *Reconciler) unreachableText(i *v1alpha1.ClusterInstance, result probe.Result) string {
 	cause := shortfall(i, result)
+	if cause != "" && i.Status.ReadyTime == nil {
+		return "waiting up to ten minutes for the cluster to settle after its setup: " + cause
+	}
 	if cause != "" {
 		return "the cluster is less healthy than when it became Ready: " + cause
 	}

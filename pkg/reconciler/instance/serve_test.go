@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	clocktesting "k8s.io/utils/clock/testing"
 
+	"opdev.io/guestcluster/internal/base/health"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -91,46 +92,22 @@ func TestAnswersOfAnotherStartDoNotCount(t *testing.T) {
 	}
 }
 
-// A lessee may break its own cluster; one outage silences leased and spare ones alike.
-func TestPeersOfASilentSpare(t *testing.T) {
-	const leased, silent = 1, 2
-	for name, row := range map[string]struct {
-		others       []int
-		all, failing int
-	}{
-		"alone":                             {nil, 1, 1},
-		"all are silent":                    {[]int{leased | silent, leased | silent}, 3, 3},
-		"a spare answers":                   {[]int{leased | silent, leased | silent, 0}, 2, 1},
-		"another lessee's answers":          {[]int{leased | silent, leased | silent, leased}, 2, 1},
-		"a spare answers, another does not": {[]int{silent, 0}, 3, 2},
-	} {
-		t.Run(name, func(t *testing.T) {
-			list := newIndexer()
-			var spare *v1alpha1.ClusterInstance
-			for n, kind := range append([]int{silent}, row.others...) {
-				i := provisioning()
-				i.Name, i.Spec.PoolRef = v1alpha1.InstanceName("p", int32(n)), &v1alpha1.OwnerPool{Name: "p", UID: "p"}
-				i.MarkProvisioned("4.19.3")
-				i.MarkReachable(metav1.NewTime(worldNow))
-				if kind&silent != 0 {
-					i.MarkUnreachable(v1alpha1.ReasonGuestAPIUnreachable, "refused")
-				}
-				if kind&leased != 0 {
-					i.Spec.ClaimRef = &v1alpha1.ClaimReference{LeaseName: "l"}
-				}
-				if err := list.Add(i); err != nil {
-					t.Fatal(err)
-				}
-				if n == 0 {
-					spare = i
-				}
-			}
-			w := newWorld(t, nil, nil)
-			w.instances = listers.NewClusterInstanceLister(list)
-			if all, failing := w.peers(spare); all != row.all || failing != row.failing {
-				t.Errorf("%d of %d fail, want %d of %d", failing, all, row.failing, row.all)
-			}
-		})
+// missProbes lets an instance miss a probe every minute, for long enough that it can fail.
+func missProbes(r *Reconciler, i *v1alpha1.ClusterInstance, guest plan.GuestPlan, result probe.Result) {
+	for minute := range time.Duration(12) {
+		result.At = worldNow.Add(minute * time.Minute)
+		r.clock, r.prober = clocktesting.NewFakeClock(result.At), oneResult{of: probed(i), result: result}
+		r.probe(i, guest)
+	}
+}
+
+func TestAProbeThatWasNotSentFailsNoInstance(t *testing.T) {
+	i := provisioning()
+	i.MarkProvisioned("")
+	w := newWorld(t, []runtime.Object{i}, nil)
+	missProbes(w.Reconciler, i, plan.GuestPlan{}, probe.Result{Err: health.ErrNotProbed, Misses: 3})
+	if i.IsFailed() {
+		t.Errorf("it has failed: %+v", i.Status.Failure)
 	}
 }
 
@@ -151,10 +128,14 @@ func TestPausedSparesAreHeldTogether(t *testing.T) {
 			}
 		}
 		w := newWorld(t, []runtime.Object{spare}, nil)
-		clock := clocktesting.NewFakeClock(time.Now().Add(time.Hour)) // conditions have real times
-		w.clock, w.instances = clock, listers.NewClusterInstanceLister(list)
-		w.prober = oneResult{of: probed(spare), result: probe.Result{At: clock.Now(), Err: errors.New("refused"), Misses: 99}}
-		w.probe(spare, plan.GuestPlan{Step: step, Reason: v1alpha1.ReasonGuestPaused})
+		pools := newIndexer()
+		err := pools.Add(&v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Namespace: spare.Namespace, Name: "p", UID: "p"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		w.pools, w.instances = listers.NewClusterPoolLister(pools), listers.NewClusterInstanceLister(list)
+		guest := plan.GuestPlan{Step: step, Reason: v1alpha1.ReasonGuestPaused}
+		missProbes(w.Reconciler, spare, guest, probe.Result{Err: errors.New("refused"), Misses: 99})
 		if spare.IsFailed() != want {
 			t.Errorf("step %d: replaced is %t, want %t", step, spare.IsFailed(), want)
 		}
@@ -167,9 +148,8 @@ func TestOneMissedProbeDoesNotFailAnInstanceThatWaitsForAReset(t *testing.T) {
 		i.MarkProvisioned("v1.36.3")
 		i.MarkUnreachable(v1alpha1.ReasonBootstrapHostResetting, "the Host is paused")
 		w := newWorld(t, []runtime.Object{i}, nil)
-		clock := clocktesting.NewFakeClock(time.Now().Add(time.Hour)) // conditions have real times
-		w.clock, w.prober = clock, oneResult{of: probed(i), result: probe.Result{At: clock.Now(), Err: errors.New("refused"), Misses: misses}}
-		w.probe(i, plan.GuestPlan{Step: plan.GuestAils, Reason: v1alpha1.ReasonBootstrapHostResetting})
+		guest := plan.GuestPlan{Step: plan.GuestAils, Reason: v1alpha1.ReasonBootstrapHostResetting}
+		missProbes(w.Reconciler, i, guest, probe.Result{Err: errors.New("refused"), Misses: misses})
 		if i.IsFailed() != want {
 			t.Errorf("after %d misses: failed is %t, want %t", misses, i.IsFailed(), want)
 		}

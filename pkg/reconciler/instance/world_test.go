@@ -71,7 +71,7 @@ func newWorld(t *testing.T, ours, children []runtime.Object) *world {
 		pools: listers.NewClusterPoolLister(w.cached), namespaces: corelisters.NewNamespaceLister(namespaces(t)),
 		runs: pipelinelisters.NewPipelineRunLister(newIndexer()), prober: noProbes{},
 		clock: clocktesting.NewFakeClock(worldNow), metrics: metrics.New(t.Context()), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
-		kinds: &kinds{}, stopped: newTimes(),
+		kinds: &kinds{}, stopped: newTimes(), streaks: newStreaks(),
 	}
 	w.useProviders(provider.Base{Bundles: listers.NewCRCBundleLister(newIndexer())})
 	return w

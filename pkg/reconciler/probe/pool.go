@@ -131,5 +131,7 @@ func (p *Pool) record(key types.NamespacedName, target *Target, next kept, repor
 	case !errors.Is(err, errUnknown):
 		misses++
 	}
-	p.results[key] = Result{UID: target.UID, At: p.options.Clock.Now(), Full: target.Full, Err: err, Health: report, Misses: misses}
+	now := p.options.Clock.Now()
+	renewals := report.CompareLeases(last.renewals, now)
+	p.results[key] = Result{UID: target.UID, At: now, Full: target.Full, Err: err, Health: report, Misses: misses, renewals: renewals}
 }

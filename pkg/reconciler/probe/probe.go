@@ -2,7 +2,6 @@ package probe
 
 import (
 	"context"
-	"errors"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -21,7 +20,7 @@ type Target struct {
 	ServerName string
 	// Full also makes a namespace in the guest and waits for its ServiceAccount.
 	Full bool
-	// Rebooted adds readiness, node Lease, APIServices and OpenShift's operators to a full probe.
+	// Rebooted adds readiness, the Node, its Lease and OpenShift's essential operators to a probe.
 	Rebooted bool
 	// Inspect also reads the health of the guest's parts.
 	Inspect bool
@@ -45,6 +44,8 @@ type Result struct {
 	Misses int
 	// Guests is how many have a result.
 	Guests int
+
+	renewals health.Renewals
 }
 
 // Prober probes in the background and remembers the newest result by key.
@@ -58,7 +59,7 @@ type Prober interface {
 }
 
 // errUnknown means that the probe says nothing about the guest.
-var errUnknown = errors.New("the probe did not run")
+var errUnknown = health.ErrNotProbed
 
 // Probe asks the guest at endpoint, with the credentials of a kubeconfig.
 func Probe(ctx context.Context, kubeconfig []byte, endpoint string, o Options, full bool) error {
@@ -84,13 +85,16 @@ func (t Target) ask(ctx context.Context, credentials *Credentials, o Options) (*
 }
 
 func (t Target) check(ctx context.Context, guest *guest) error {
-	if err := guest.version(ctx); err != nil || !t.Full {
+	if err := guest.version(ctx); err != nil {
 		return err
 	}
 	if t.Rebooted {
 		if err := guest.recovered(ctx); err != nil {
 			return err
 		}
+	}
+	if !t.Full {
+		return nil
 	}
 	return guest.controllers(ctx)
 }

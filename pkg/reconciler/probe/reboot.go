@@ -5,10 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 	"time"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+
+	"opdev.io/guestcluster/internal/base/health"
 )
 
 // leaseTimeout is twice the interval at which a kubelet renews its node Lease.
@@ -27,28 +30,43 @@ func (g *guest) recovered(ctx context.Context) error {
 	if err := g.awaitLeaseRenewal(ctx); err != nil {
 		return err
 	}
-	if err := g.available(ctx, "APIService", "/apis/apiregistration.k8s.io/v1/apiservices"); err != nil {
-		return err
+	for _, e := range essentials {
+		err := g.require(ctx, e)
+		if err != nil {
+			return err
+		}
 	}
-	return g.available(ctx, "ClusterOperator", "/apis/config.openshift.io/v1/clusteroperators")
+	return nil
 }
 
-func (g *guest) available(ctx context.Context, kind, path string) error {
+// essential names objects without which no OpenShift cluster works. Without names, all objects of the kind are essential.
+type essential struct {
+	kind, path, condition string
+	names                 []string
+}
+
+// essentials leave out what a user may turn off. A spare's own record of its health covers that.
+var essentials = []essential{
+	{"Node", "/api/v1/nodes", "Ready", nil},
+	{"APIService", "/apis/apiregistration.k8s.io/v1/apiservices", "Available", []string{"v1.route.openshift.io"}},
+	{"ClusterOperator", "/apis/config.openshift.io/v1/clusteroperators", "Available",
+		[]string{"dns", "etcd", "kube-apiserver", "network", "openshift-apiserver"}},
+}
+
+func (g *guest) require(ctx context.Context, e essential) error {
 	var list struct {
 		Items []struct {
 			Metadata struct{ Name string }
 			Status   struct{ Conditions []metav1.Condition }
 		}
 	}
-	if err := g.do(ctx, http.MethodGet, path, nil, &list); err != nil {
+	if err := g.do(ctx, http.MethodGet, e.path, nil, &list); err != nil {
 		return err
 	}
 	for _, item := range list.Items {
-		switch {
-		case !meta.IsStatusConditionTrue(item.Status.Conditions, "Available"):
-			return fmt.Errorf("%w: %s %.100s is not Available", ErrNotRecovered, kind, item.Metadata.Name)
-		case meta.IsStatusConditionTrue(item.Status.Conditions, "Degraded"):
-			return fmt.Errorf("%w: %s %.100s is Degraded", ErrNotRecovered, kind, item.Metadata.Name)
+		required := e.names == nil || slices.Contains(e.names, item.Metadata.Name)
+		if required && !meta.IsStatusConditionTrue(item.Status.Conditions, e.condition) {
+			return fmt.Errorf("%w: %s %.100s is not %s", ErrNotRecovered, e.kind, item.Metadata.Name, e.condition)
 		}
 	}
 	return nil
@@ -79,7 +97,7 @@ func (g *guest) lastRenewal(ctx context.Context) (last time.Time, err error) {
 	var list struct {
 		Items []struct{ Spec struct{ RenewTime time.Time } }
 	}
-	err = g.do(ctx, http.MethodGet, "/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases", nil, &list)
+	err = g.do(ctx, http.MethodGet, health.NodeLeasesPath, nil, &list)
 	for _, lease := range list.Items {
 		if lease.Spec.RenewTime.After(last) {
 			last = lease.Spec.RenewTime

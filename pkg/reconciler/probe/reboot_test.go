@@ -14,7 +14,7 @@ import (
 )
 
 // rebootedGuest is healthy but for one resource. Without a body, that one answers 500.
-type rebootedGuest struct{ resource, body string }
+type rebootedGuest struct{ resource, name, body string }
 
 func (g rebootedGuest) RoundTrip(r *http.Request) (*http.Response, error) {
 	w := httptest.NewRecorder()
@@ -22,23 +22,29 @@ func (g rebootedGuest) RoundTrip(r *http.Request) (*http.Response, error) {
 	case resource == g.resource && g.body == "":
 		w.WriteHeader(http.StatusInternalServerError)
 	case resource == g.resource:
-		fmt.Fprintf(w, `{"items": [{"metadata": {"name": "x"}, %s}]}`, g.body)
+		fmt.Fprintf(w, `{"items": [{"metadata": {"name": %q}, %s}]}`, g.name, g.body)
 	case resource == "leases": // renewed every 10 s, by a clock that is an hour behind
 		fmt.Fprintf(w, `{"items": [{"spec": {"renewTime": %q}}]}`, time.Now().Add(-time.Hour).Truncate(10*time.Second).Format(time.RFC3339))
 	default:
-		fmt.Fprint(w, `{"items": [{"status": {"conditions": [{"type": "Available", "status": "True"}]}}]}`)
+		fmt.Fprint(w, `{"items": [{"status": {"conditions": [{"type": "Available", "status": "True"},
+			{"type": "Ready", "status": "True"}]}}]}`)
 	}
 	return w.Result(), nil
 }
 
 func TestRecoveryAfterAReboot(t *testing.T) {
-	for want, api := range map[string]rebootedGuest{
-		"<nil>":                              {},
-		"GET /readyz: status 500":            {"readyz", ""},
-		"does not renew its node Lease":      {"leases", `"spec": {"renewTime": "2000-01-01T00:00:00.000000Z"}`},
-		"APIService x is not Available":      {"apiservices", `"status": {"conditions": [{"type": "Available", "status": "False"}]}`},
-		"ClusterOperator x is not Available": {"clusteroperators", `"status": {}`},
-		"ClusterOperator x is Degraded":      {"clusteroperators", `"status": {"conditions": [{"type": "Available", "status": "True"}, {"type": "Degraded", "status": "True"}]}`},
+	const degraded = `"status": {"conditions": [{"type": "Available", "status": "True"}, {"type": "Degraded", "status": "True"}]}`
+	const unavailable = `"status": {"conditions": [{"type": "Available", "status": "False"}]}`
+	const stale = `"spec": {"renewTime": "2000-01-01T00:00:00.000000Z"}`
+	for api, want := range map[rebootedGuest]string{
+		{}:                               "<nil>",
+		{"readyz", "", ""}:               "GET /readyz: status 500",
+		{"leases", "crc", stale}:         "does not renew its node Lease",
+		{"nodes", "crc", `"status": {}`}: "Node crc is not Ready",
+		{"apiservices", "v1.route.openshift.io", unavailable}: "APIService v1.route.openshift.io is not Available",
+		{"clusteroperators", "network", `"status": {}`}:       "ClusterOperator network is not Available",
+		{"clusteroperators", "network", degraded}:             "<nil>",
+		{"clusteroperators", "console", unavailable}:          "<nil>",
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			g := guest{client: &http.Client{Transport: api}, endpoint: exampleEndpoint, clock: clock.RealClock{}}

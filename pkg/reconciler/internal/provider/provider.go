@@ -117,9 +117,6 @@ const PollInterval = 3 * time.Minute
 // Monitor gives Sync the reconciler's view of one instance.
 type Monitor interface {
 	Now() time.Time
-	// Unreachable returns since when the API is unreachable, and how many instances
-	// of the pool exist and fail. All are zero while it is reachable.
-	Unreachable() (since time.Time, peers, failing int)
 	// Kubeconfig returns the accepted kubeconfig; nil if its Secret is gone.
 	Kubeconfig(context.Context) ([]byte, error)
 	// ForgetProbes discards the probe results so far.

@@ -35,8 +35,7 @@ func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m prov
 
 func (p *Provider) hostedFacts(ctx context.Context, i *v1alpha1.ClusterInstance, m provider.Monitor) (plan.HostedFacts, error) {
 	name := i.HostedClusterName()
-	facts := plan.HostedFacts{Name: name, Claimed: i.Spec.ClaimRef != nil, Ready: i.Status.ReadyTime != nil}
-	facts.Since, facts.Peers, facts.Failing = m.Unreachable()
+	facts := plan.HostedFacts{Name: name, Claimed: !provider.IsSpare(i)} // health.Judge decides how long it may be unhealthy
 	hosted, err := p.seeHosted(ctx, i, topology.HostedClusters)
 	if err != nil {
 		return facts, err

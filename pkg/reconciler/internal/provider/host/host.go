@@ -84,8 +84,7 @@ func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m prov
 	}
 	next, resetErr := p.resetBootstrapHost(ctx, i)
 	if next.Step == plan.GuestRuns {
-		since, peers, failing := m.Unreachable()
-		next = plan.HostControlPlanes(i, since, peers, failing, m.Now())
+		next = plan.HostControlPlanes(i, time.Time{}, 0, 0, m.Now()) // health.Judge decides how long that may last
 	}
 	return next, errors.Join(err, resetErr)
 }
