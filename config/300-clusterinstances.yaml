@@ -1720,7 +1720,7 @@ spec:
                   type: integer
                 description: |-
                   HealthyAtReady counts the healthy Nodes, APIServices, ClusterOperators and pods of kube-system at readyTime.
-                  A spare is withheld while it falls short of these.
+                  A spare is withheld while it falls short of these. The key nodeleases is added once a Node has been seen to renew its Lease.
                 maxProperties: 32
                 type: object
               host:

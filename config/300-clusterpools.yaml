@@ -1743,7 +1743,7 @@ spec:
                 type: string
               lastFailure:
                 description: LastFailure is the latest failure of an instance that
-                  never became Ready.
+                  never became Ready, or of a spare while consecutiveFailures is 0.
                 properties:
                   disrupted:
                     description: |-

@@ -39,7 +39,7 @@ type PoolInstance struct {
 	Claimed, Named bool
 	// Stale: was made from another template.
 	Stale bool
-	// Irreplaceable is set on a stale spare if its deletion would not provide hosts for its replacement.
+	// Irreplaceable is set on a stale or unhealthy spare if its deletion would not provide hosts for its replacement.
 	Irreplaceable bool
 	// Rejected is set on a stale spare that a waiting lease does not accept.
 	Rejected bool
@@ -127,7 +127,7 @@ type PoolPlan struct {
 //	leases wait, spares are held | create as if those were not there
 //	no free slot, Failed objects | delete as many of them as slots are wanted
 //	a failed guest is kept       | its slot is not for spares; delete it for a lease, or after keepFailed
-//	none of those, held spares   | delete one while nothing else provisions or goes
+//	none of those, held spares   | delete one for a lease, while nothing else provisions or goes
 //	more work than wanted, 2 min | delete free ones: beyond maxSize, not Ready, stale, newest first
 //	stale, rejected by a lease   | delete one, unless the lease gets an instance anyway
 //	stale, never Ready           | delete at once: what it waits for may never come
@@ -412,16 +412,18 @@ func (p *poolPlanner) vacate(slots int) {
 			held = append(held, i)
 		}
 	}
-	calm := p.provisioning == 0 && p.recentDeletion() == "" && len(p.plan.Create) == 0
-	if slots > 0 && calm && len(failed) == 0 && len(held) > 0 {
-		p.remove(held[0], "it is unreachable and its slot is needed")
-	}
 	slices.SortFunc(failed, func(a, b PoolInstance) int { return compareFailures(a.Failure, b.Failure) })
 	for _, i := range failed[:max(min(slots, len(failed)), 0)] {
 		p.remove(i, "it failed and its slot is needed")
 	}
 	if slots > len(failed) {
 		p.yieldKept()
+	}
+	idle := p.provisioning == 0 && p.recentDeletion() == ""
+	calm := idle && len(p.plan.Create)+len(p.plan.Delete) == 0
+	needed := slots > 0 && p.unserved() > p.available && len(held) > 0
+	if calm && needed {
+		p.remove(held[0], "it is unhealthy and a lease needs its slot")
 	}
 }
 

@@ -58,6 +58,9 @@ func (p *poolPlanner) breaker() {
 			last = s.LastFailure.Time.Time
 		}
 	}
+	if s.ConsecutiveFailures == 0 { // otherwise the backoff counts from the last failure
+		p.recordFailedSpare()
+	}
 	limit := int32(3)
 	if p.Spec.Provisioning != nil && p.Spec.Provisioning.RetryLimit > 0 {
 		limit = p.Spec.Provisioning.RetryLimit
@@ -69,6 +72,21 @@ func (p *poolPlanner) breaker() {
 	next := last.Add(backoff.Doubled(breakerBase, breakerMax, s.ConsecutiveFailures-limit))
 	s.NextAttemptTime = ptrTime(next)
 	p.lookAgain(next.Sub(p.now))
+}
+
+// recordFailedSpare keeps the cause for which a spare was replaced, which would be deleted with its instance.
+func (p *poolPlanner) recordFailedSpare() {
+	s := &p.plan.Status
+	for _, i := range p.Instances {
+		spare := i.wasReady() && !i.Claimed && !i.Foreign
+		ownFault := spare && i.Failure != nil && !i.Failure.Disrupted
+		if !ownFault || i.Failure.Time.After(p.now) {
+			continue
+		}
+		if s.LastFailure == nil || compareFailures(i.Failure, s.LastFailure) > 0 {
+			s.LastFailure = i.Failure
+		}
+	}
 }
 
 // notLaterThanNow mends the time that a wrong clock gave a failure: else no

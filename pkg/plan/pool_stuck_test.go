@@ -54,6 +54,7 @@ func TestPoolWorksAroundStuckInstances(t *testing.T) {
 			inSlot(0, deletingFor(time.Hour)), inSlot(1, deletingFor(time.Hour)), inSlot(2, ready, stale)), deleted: "pool-2"},
 		"an unreachable spare yields its slot beside it": {
 			facts: supply(full, inSlot(0, deletingFor(time.Hour)), inSlot(1, spared)).waiting(1), deleted: "pool-1"},
+		"but only to a lease": {facts: supply(full, inSlot(0, deletingFor(time.Hour)), inSlot(1, spared))},
 		"an unwanted instance stops waiting for hosts beside it": {
 			facts: supply(one, inSlot(0, deletingFor(time.Hour)), inSlot(1, ready), inSlot(2, waiter)), deleted: "pool-2"},
 		"a lease that cannot claim its instance delays no replacement": {

@@ -133,7 +133,7 @@ func TestPoolSupply(t *testing.T) {
 		"a lease does not wait for those that are held": {
 			facts: supply(func(s *spec) { s.WarmSpares, s.MinSize = 0, 2 }, inSlot(0, spared), inSlot(1, spared)).waiting(1), create: []int32{2}},
 		"one that is held makes room for a lease": {
-			facts: supply(full, inSlot(0, spared), inSlot(1, spared)).waiting(2), remove: []string{"pool-0: it is unreachable and its slot is needed"}},
+			facts: supply(full, inSlot(0, spared), inSlot(1, spared)).waiting(2), remove: []string{"pool-0: it is unhealthy and a lease needs its slot"}},
 		"one that is silent for less is not held": {
 			facts: supply(full, inSlot(0, recently), inSlot(1, recently)).waiting(2)},
 		"a free slot comes before the one that is held": {
@@ -425,7 +425,7 @@ func TestPoolBreaker(t *testing.T) {
 			facts: supply(nil, inSlot(0, failed, foreign)), want: outcome{Healthy: v1alpha1.ReasonProvisioningHealthy}},
 		"a cluster that was Ready and is lost says nothing of the next": {
 			facts: supply(nil, inSlot(0, failed, func(i *PoolInstance) { i.ReadyTime = ago(time.Hour) })),
-			want:  outcome{Healthy: v1alpha1.ReasonProvisioningHealthy}},
+			want:  outcome{Healthy: v1alpha1.ReasonProvisioningHealthy, Last: "uid-000"}},
 		"a failure of an object that is being deleted counts": {
 			facts: supply(nil, inSlot(0, failed, deleting)),
 			want:  outcome{Failures: 1, Healthy: v1alpha1.ReasonProvisioningHealthy, Last: "uid-000"}},

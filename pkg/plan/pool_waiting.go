@@ -46,10 +46,11 @@ func (p *poolPlanner) relieveStalled() {
 	if len(p.stalled) == 0 || len(p.plan.Delete) > 0 || p.recentDeletion() != "" {
 		return
 	}
+	expendable := func(i PoolInstance) bool { return p.isHeld(i) && !i.Irreplaceable }
 	if p.live-p.held > p.wanted {
 		p.remove(p.stalled[len(p.stalled)-1], "it is waiting for hosts and is no longer needed")
-	} else if n := slices.IndexFunc(p.Instances, p.isHeld); n >= 0 && p.progressing() == 0 && p.unserved() > p.available {
-		p.remove(p.Instances[n], "it is unreachable and a lease is waiting for hosts")
+	} else if n := slices.IndexFunc(p.Instances, expendable); n >= 0 && p.progressing() == 0 && p.unserved() > p.available {
+		p.remove(p.Instances[n], "it is unhealthy and a lease is waiting for hosts")
 	} else if n := slices.IndexFunc(p.Instances, yieldsHosts); n >= 0 && p.progressing() == 0 && p.Allowed.OK && !p.lacksHosts() {
 		p.remove(p.Instances[n], "its template is stale and a lease that selects labels that it lacks is waiting for hosts")
 	}

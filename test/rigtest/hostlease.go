@@ -46,7 +46,7 @@ func (p *ExamplePool) WaitBound(ctx context.Context, lease *v1alpha1.ClusterLeas
 		if err != nil {
 			return false, "", err
 		}
-		if failure := pool.Status.LastFailure; failure != nil {
+		if failure := pool.Status.LastFailure; failure != nil && pool.Status.ConsecutiveFailures > 0 {
 			return false, "", fmt.Errorf("provisioning %w: %s", ErrFailed, failure.Message)
 		}
 		live, err := client.ClusterLeases(lease.Namespace).Get(ctx, lease.Name, metav1.GetOptions{})

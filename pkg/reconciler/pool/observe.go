@@ -31,6 +31,7 @@ func (r *Reconciler) observe(pool *v1alpha1.ClusterPool, hash string, allowed v1
 	if allowed.OK {
 		r.markIrreplaceable(pool, facts.Instances)
 	}
+	r.protectUnhealthy(pool, facts.Instances)
 	if facts.Budget, err = r.budget.Plan(pool.Namespace); err != nil {
 		return facts, err
 	}

@@ -67,6 +67,9 @@ type Reconciler struct {
 	register sync.Once
 	registry provider.Registry
 
+	begin sync.Once
+	began time.Time
+
 	refusedRecords kit.Recent
 }
 

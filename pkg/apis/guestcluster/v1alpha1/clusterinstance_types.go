@@ -146,7 +146,7 @@ type ClusterInstanceStatus struct {
 	// +optional
 	ReadyTime *metav1.Time `json:"readyTime,omitempty"`
 	// HealthyAtReady counts the healthy Nodes, APIServices, ClusterOperators and pods of kube-system at readyTime.
-	// A spare is withheld while it falls short of these.
+	// A spare is withheld while it falls short of these. The key nodeleases is added once a Node has been seen to renew its Lease.
 	// +optional
 	// +kubebuilder:validation:MaxProperties=32
 	HealthyAtReady map[string]int32 `json:"healthyAtReady,omitempty"`

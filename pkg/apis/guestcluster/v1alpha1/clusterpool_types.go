@@ -274,7 +274,7 @@ type ClusterPoolStatus struct {
 	// SurplusSince is when the pool began to have more spares than it needs.
 	// +optional
 	SurplusSince *metav1.Time `json:"surplusSince,omitempty"`
-	// LastFailure is the latest failure of an instance that never became Ready.
+	// LastFailure is the latest failure of an instance that never became Ready, or of a spare while consecutiveFailures is 0.
 	// +optional
 	LastFailure *FailureStatus `json:"lastFailure,omitempty"`
 	// CountedFailures are the UIDs of existing failed instances that consecutiveFailures has already counted.
