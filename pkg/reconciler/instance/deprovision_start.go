@@ -21,14 +21,14 @@ func (r *Reconciler) buildDeprovision(ctx context.Context, i *v1alpha1.ClusterIn
 	if err := r.authorise(ctx, i); err != nil {
 		return nil, err
 	}
+	if err := driver.AwaitEnd(ctx, r.clients(), i.Namespace, i.UID, status.Run.Name, v1alpha1.ReasonDeprovisioning); err != nil {
+		return nil, err
+	}
 	for _, finalizer := range i.Finalizers {
 		// It would delete or orphan the new run.
 		if i.DeletionTimestamp != nil && (finalizer == metav1.FinalizerDeleteDependents || finalizer == metav1.FinalizerOrphanDependents) {
 			return nil, kit.Waitf(v1alpha1.ReasonDeprovisioning, "waiting for the end of garbage collection (finalizer %s)", finalizer)
 		}
-	}
-	if err := driver.AwaitEnd(ctx, r.clients(), i.Namespace, i.UID, status.Run.Name, v1alpha1.ReasonDeprovisioning); err != nil {
-		return nil, err
 	}
 	pipeline, tasks, err := r.catalog.Lookup(status.Pipeline)
 	if err != nil {

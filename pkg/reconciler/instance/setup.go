@@ -25,10 +25,8 @@ func (r *Reconciler) setUp(ctx context.Context, i *v1alpha1.ClusterInstance) (ti
 	case err != nil:
 	case next.Step == plan.RunAccept:
 		i.MarkSetupSucceeded()
-	case next.Reason == v1alpha1.ReasonSetupFailed:
-		r.failSetup(ctx, i, next)
 	case next.Step == plan.RunFail:
-		r.markFailed(i, next.Reason, next.Failure)
+		r.failSetup(ctx, i, next)
 	default:
 		i.MarkSetup(next.Status, next.Reason, next.Message)
 		if next.Step == plan.RunWait && next.Run != nil {

@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
 	"k8s.io/apimachinery/pkg/types"
@@ -113,10 +114,17 @@ func (b *Base) GuestPods(ctx context.Context, i *v1alpha1.ClusterInstance, label
 // IsSpare reports whether an instance is its pool's to judge. Any other is its user's to break.
 func IsSpare(i *v1alpha1.ClusterInstance) bool { return i.Spec.ClaimRef == nil && !i.Standalone() }
 
-// Evacuate fails a spare that has a pod with a label on a cordoned machine, if another machine could take that pod.
-// It reads the pods only if one of the given machines is cordoned.
+// Evacuate fails a spare that has a pod with a label on a cordoned machine, if another machine could take that pod
+// and the pool can create instances. It reads the pods only if one of the given machines is cordoned.
 func (b *Base) Evacuate(ctx context.Context, i *v1alpha1.ClusterInstance, label string, machines ...string) error {
 	if !IsSpare(i) || !slices.ContainsFunc(machines, b.Nodes.Cordoned) {
+		return nil
+	}
+	pool, err := b.Client.GuestclusterV1alpha1().ClusterPools(i.Namespace).Get(ctx, i.Spec.PoolRef.Name, metav1.GetOptions{})
+	if err != nil {
+		return fmt.Errorf("read pool %s: %w", i.Spec.PoolRef.Name, err)
+	}
+	if pool.Spec.Paused || !meta.IsStatusConditionTrue(pool.Status.Conditions, v1alpha1.ConditionReady) {
 		return nil
 	}
 	pods, err := b.GuestPods(ctx, i, label)

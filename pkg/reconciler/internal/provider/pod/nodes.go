@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -20,6 +21,9 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/claim"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 )
+
+// maxOverdue is how long an attempt waits for an old pod beyond its grace period. The pool then uses another slot.
+const maxOverdue = 2 * time.Minute
 
 // startNodes creates the pods of the current attempt. It replaces those of an
 // earlier one, whose step may have left them in any state.
@@ -46,6 +50,11 @@ func (p *Provider) startNodes(ctx context.Context, i *v1alpha1.ClusterInstance, 
 			continue
 		}
 		if why := p.rescue(ctx, i, live); why != "" {
+			if p.Clock.Since(live.DeletionTimestamp.Time) >= maxOverdue {
+				message := "the next attempt needs the name of node pod " + live.Name + " (" + why + ")"
+				p.FailDisrupted(i, v1alpha1.ReasonNodeLost, message)
+				return &kit.RefusedError{Reason: v1alpha1.ReasonNodeLost, Message: message}
+			}
 			ending = slices.Insert(ending, 0, live.Name+" ("+why+")")
 			continue
 		}
