@@ -19,6 +19,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
+	typed "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
 	"opdev.io/guestcluster/test/internal/server"
 )
@@ -35,6 +36,22 @@ func (w *world) auditWithBystanders() {
 	w.t.Helper()
 	w.audit()
 	w.bystanders()
+}
+
+// usersInstances tells the auditor which instances the test itself deletes.
+type usersInstances struct {
+	typed.ClusterInstanceInterface
+	recorder *broker.Recorder
+}
+
+func (u usersInstances) Delete(ctx context.Context, name string, options metav1.DeleteOptions) error {
+	i, err := u.Get(ctx, name, metav1.GetOptions{})
+	if err != nil {
+		return err
+	}
+	u.recorder.ByPerson(i.UID)
+	options.Preconditions = metav1.NewUIDPreconditions(string(i.UID))
+	return u.ClusterInstanceInterface.Delete(ctx, name, options)
 }
 
 // end requires that the writes stop, gives everything back, and requires that nothing is left.

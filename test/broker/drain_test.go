@@ -9,7 +9,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/utils/ptr"
@@ -23,10 +22,7 @@ import (
 func (w *world) addMachines(names ...string) {
 	w.t.Helper()
 	for _, name := range names {
-		node := &corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}}
-		node.Status.Conditions = []corev1.NodeCondition{{Type: corev1.NodeReady, Status: corev1.ConditionTrue}}
-		node.Status.Allocatable = corev1.ResourceList{"cpu": resource.MustParse("8"), "memory": resource.MustParse("32Gi")}
-		_, err := w.server.Kube.CoreV1().Nodes().Create(w.t.Context(), node, metav1.CreateOptions{})
+		_, err := w.server.Kube.CoreV1().Nodes().Create(w.t.Context(), broker.ReadyNode(name), metav1.CreateOptions{})
 		w.succeeds(err)
 	}
 }
@@ -134,6 +130,67 @@ func TestSpareLeavesACordonedMachine(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestCordonSparesWhatThePoolCannotReplace(t *testing.T) {
+	t.Parallel()
+	for name, patch := range map[string]string{
+		"it is paused":            `{"spec": {"paused": true}}`,
+		"its breaker is open":     `{"spec": {"maxSize": 2, "warmSpares": 2}}`,
+		"its Pipeline is missing": `{"spec": {"provisioning": {"pipeline": "missing"}}}`,
+	} {
+		runInMemory(t, name, func(t *testing.T) {
+			w, _ := spareOnMachineA["pod"](t)
+			spare := w.slot(0)
+			w.tekton.Script(always(broker.Act{Fail: true, ExitCode: 11}))
+			w.editPool(poolName, patch)
+			w.addMachines("a", "b")
+			time.Sleep(time.Minute)
+			w.cordon("a")
+			time.Sleep(5 * time.Minute)
+			w.survive(1, spare)
+		})
+	}
+}
+
+func TestLeaseIsServedBesideADeadMachine(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := podWorld{newWorld(t, always(broker.Act{Hang: true}))}
+		machines := broker.StartNodes(t, w.server, w.namespace, 4, "a", "b")
+		w.enable()
+		w.start()
+		w.podPool(0, "")
+		w.editPool(poolName, `{"spec": {"maxSize": 3}}`)
+		w.lease(job, nil)
+		w.runStarted()
+		w.tekton.Script(nil)
+		machines.Kill("a")
+		time.Sleep(8 * time.Minute)
+		w.bound(job)
+		w.failure(v1alpha1.ReasonNodeLost, "on node a", "only then delete its Node")
+		if !w.slot(0).Status.Failure.Disrupted {
+			t.Error("the failure counts against the template")
+		}
+	})
+}
+
+func TestClusterLostBeforeItsSetupTimesOutIsDisrupted(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := podWorld{newWorld(t, byAttempt(map[string]broker.Act{"setup-0": {Delay: time.Minute, TimeOut: true}}))}
+		w.enable()
+		w.applyManifest(broker.HookPipeline(w.namespace, "install"))
+		w.start()
+		w.podPool(1, "setup: {pipeline: install}")
+		w.editPool(poolName, `{"spec": {"provisioning": {"keepFailed": "1h"}}}`)
+		w.instanceCondition(poolName+"-0", v1alpha1.ConditionReady, v1alpha1.ReasonSetupRunning)
+		time.Sleep(time.Second)
+		w.tekton.Script(nil)
+		w.report(w.nodes("0")[1], "phase: Failed, "+preempted)
+		last := w.available(1).Status.LastFailure
+		if last == nil || !last.Disrupted {
+			t.Errorf("the pool has recorded %+v", last)
+		}
+	})
 }
 
 func TestSpareStaysWhileItsGoldenVolumeIsCordoned(t *testing.T) {

@@ -94,7 +94,8 @@ func newWorldOn(t testing.TB, s *server.Server, acts script) *world {
 // audit checks the invariants on every revision of the namespace when the test ends.
 func (w *world) audit() *broker.Recorder {
 	if w.recorder == nil {
-		w.recorder = broker.Record(w.t, w.server, w.namespace)
+		w.recorder = broker.Record(w.t, w.server, w.namespace, w.guests)
+		w.instances = usersInstances{w.instances, w.recorder}
 	}
 	return w.recorder
 }
@@ -116,6 +117,9 @@ func (w *world) start(wraps ...wrapper) *broker.Set {
 
 func (w *world) startSet(o broker.SetOptions, wraps ...wrapper) *broker.Set {
 	w.t.Helper()
+	if w.clock != nil && w.recorder != nil {
+		w.recorder.ClockJumps()
+	}
 	o.Guests, o.Clock, o.PullSecrets = w.guests, w.clock, w.pullSecrets
 	o.Wrap = func(next http.RoundTripper) http.RoundTripper {
 		for _, wrap := range wraps {

@@ -9,6 +9,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -37,6 +38,16 @@ type Audit struct {
 	Collected bool
 	// MostInstances is how many instances of one pool existed at a time.
 	MostInstances int
+	// Guests know when each cluster was truly unhealthy.
+	Guests *Guests
+	// ClockJumps is set if the controllers' clock is not the auditor's. A cause must then hold, but for no given time.
+	ClockJumps bool
+	// Causes counts the destroyed clusters and the resets by their cause.
+	Causes map[string]int
+
+	evidence
+	// now is the time of the current revision.
+	now time.Time
 
 	breaches  []string
 	number    uint64
@@ -79,6 +90,7 @@ func NewAudit() *Audit {
 		volumes: map[types.UID]*corev1.PersistentVolumeClaim{}, runs: map[string]run{}, claims: map[types.UID]v1alpha1.ClaimReference{},
 		served: map[types.UID]types.UID{}, bound: map[types.UID]types.UID{}, hosts: map[types.UID]*auditedHost{},
 		machines: map[types.UID]*infrav1.SSHMachine{},
+		evidence: newEvidence(), Guests: &Guests{}, Causes: map[string]int{},
 	}
 }
 
@@ -95,6 +107,9 @@ func (a *Audit) breach(format string, args ...any) {
 // See takes the next revision.
 func (a *Audit) See(r Revision) {
 	a.number = r.Number
+	if r.At.After(a.now) { // the watches of two kinds do not keep step
+		a.now = r.At
+	}
 	a.seeCredentials(r)
 	a.seeBystander(r)
 	var err error
@@ -109,6 +124,8 @@ func (a *Audit) See(r Revision) {
 		err = see(r, a.seeBundle)
 	case "hosts":
 		err = see(r, a.seeHost)
+	case "hostinventories":
+		err = see(r, a.seeInventory)
 	case "sshmachines":
 		err = see(r, a.seeMachine)
 	case "configmaps":
@@ -128,6 +145,7 @@ func (a *Audit) See(r Revision) {
 	default:
 		a.seeChild(r)
 	}
+	err = errors.Join(err, a.gather(r))
 	if err != nil {
 		a.breach("%s %s cannot be read: %v", r.Resource, r.Object.GetName(), err)
 	}
@@ -181,6 +199,7 @@ func (a *Audit) seeInstance(i *v1alpha1.ClusterInstance, gone bool) {
 	}
 	a.seeClaim(before, i)
 	a.seeReady(before, i)
+	a.seeDestruction(before, i)
 	if i.DeletionTimestamp != nil && (before == nil || before.DeletionTimestamp == nil) {
 		a.seeDeletion(i)
 	}
@@ -272,6 +291,7 @@ func (a *Audit) seeLease(l *v1alpha1.ClusterLease, gone bool) {
 		return
 	}
 	a.seeHold(a.leases[l.UID], l)
+	a.seeHeartbeat(a.leases[l.UID], l)
 	a.seeSelector(l)
 	a.leases[l.UID] = l
 	if served, ok := a.served[l.UID]; ok && l.Status.InstanceRef != nil && l.Status.InstanceRef.UID != served {

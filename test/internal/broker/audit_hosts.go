@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -23,6 +24,9 @@ type auditedHost struct {
 	// resets holds the job IDs of the reset runs; verified is set when one has passed.
 	resets   []string
 	verified bool
+	request  resetRequest
+	// paused is the start of its latest pause.
+	paused time.Time
 }
 
 // seeHost checks invariants 14, 15 and 17 on a write of a Host.
@@ -37,6 +41,7 @@ func (a *Audit) seeHost(h *v1alpha1.Host, gone bool) {
 		return
 	}
 	was, is, phase := known.Spec, h.Spec, known.Status.Phase
+	a.seeResetRequest(known, h)
 	known.Host = h
 	switch {
 	case is.ConsumerRef == nil || ptr.Equal(was.ConsumerRef, is.ConsumerRef):
@@ -146,6 +151,7 @@ func (a *Audit) seeHostRun(run *pipelinev1.PipelineRun, gone bool) {
 		a.breach("15: run %s resets Host %s without a request for its claim", run.Name, h.Name)
 		return
 	}
+	a.seeReset(h, job)
 	h.resets = append(h.resets, job.ID)
 	for key, other := range a.runs {
 		if strings.HasPrefix(key, string(h.Spec.Claim.ConsumerUID)+"/") && !other.ended && !other.gone {

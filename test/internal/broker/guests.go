@@ -43,6 +43,8 @@ const (
 type Guests struct {
 	// OperatorsDown leaves only the API servers running.
 	OperatorsDown atomic.Bool
+	// HaveNode gives each guest one Node.
+	HaveNode atomic.Bool
 	// Nodes serves the APIs that the controller of SSHMachines uses, if it is set.
 	Nodes atomic.Pointer[httputil.ReverseProxy]
 
@@ -51,7 +53,7 @@ type Guests struct {
 	dial   func(context.Context) (net.Conn, error)
 
 	mu     sync.Mutex
-	silent map[string]bool
+	faults []*guestFault
 	// responses has a response for some paths.
 	responses sync.Map
 }
@@ -88,7 +90,7 @@ func NewGuestsInMemory(t testing.TB) *Guests {
 func startGuests(t testing.TB, listener net.Listener, dial func(context.Context) (net.Conn, error)) *Guests {
 	t.Helper()
 	cert, ca := certificate(t, "*."+Domain)
-	g := &Guests{ca: ca, dial: dial, silent: map[string]bool{}}
+	g := &Guests{ca: ca, dial: dial}
 	g.server = &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.HandlerFunc(g.answer)}}
 	// Each probe has a handshake, so they leave out the post-quantum key exchange.
 	g.server.TLS = &tls.Config{Certificates: []tls.Certificate{cert}, GetCertificate: serviceCertificates(cert), CurvePreferences: []tls.CurveID{tls.X25519}}
@@ -104,24 +106,6 @@ func (g *Guests) Dial(ctx context.Context, _, _ string) (net.Conn, error) { retu
 // Address is where they answer.
 func (g *Guests) Address() string { return g.server.Listener.Addr().String() }
 
-// Silence makes the guests at hosts with the prefix answer, or not.
-func (g *Guests) Silence(prefix string, silent bool) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	g.silent[prefix] = silent
-}
-
-func (g *Guests) silenced(host string) bool {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-	for prefix, silent := range g.silent {
-		if silent && strings.HasPrefix(host, prefix) {
-			return true
-		}
-	}
-	return false
-}
-
 var usedByMachines = regexp.MustCompile(`^/api/v1/(nodes|persistentvolumes|namespaces/[^/]+/(events|persistentvolumeclaims))`)
 
 func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
@@ -130,7 +114,7 @@ func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
 	}
 	set, isSet := g.responses.Load(r.URL.Path)
 	switch {
-	case g.silenced(r.Host):
+	case g.Has(r.Host, Unreachable):
 		w.WriteHeader(http.StatusServiceUnavailable)
 	case r.URL.Path == "/readyz" && r.Header.Get("Authorization") == "": // public, through system:public-info-viewer
 	case r.Header.Get("Authorization") != "Bearer "+token(r.Host) && !(isService(r.TLS.ServerName) && r.Header.Get("Authorization") == "Bearer "+token(r.TLS.ServerName)):
@@ -140,6 +124,8 @@ func (g *Guests) answer(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, set.(response).body)
 	case usedByMachines.MatchString(r.URL.Path) && g.Nodes.Load() != nil:
 		g.Nodes.Load().ServeHTTP(w, r)
+	case r.URL.Path == "/api/v1/nodes" && g.HaveNode.Load():
+		g.listNode(w, r.Host)
 	case r.URL.Path == "/version":
 		fmt.Fprint(w, `{"gitVersion": "v1.32.5"}`)
 	case strings.HasSuffix(r.URL.Path, "/kube-node-lease/leases"):

@@ -30,6 +30,7 @@ var Kinds = []schema.GroupVersionResource{
 	{Version: "v1", Resource: "configmaps"}, {Group: "discovery.k8s.io", Version: "v1", Resource: "endpointslices"},
 	{Version: "v1", Resource: "secrets"}, {Version: "v1", Resource: "services"}, {Version: "v1", Resource: "serviceaccounts"},
 	{Version: "v1", Resource: "persistentvolumeclaims"}, {Version: "v1", Resource: "events"},
+	{Version: "v1", Resource: "pods"}, {Version: "v1", Resource: "nodes"}, {Version: "v1", Resource: "resourcequotas"},
 	{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "roles"},
 	{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "rolebindings"},
 	{Group: "route.openshift.io", Version: "v1", Resource: "routes"},
@@ -52,6 +53,8 @@ type Revision struct {
 	Object   *unstructured.Unstructured
 	// Gone: the write deleted the object; Object is its last state.
 	Gone bool
+	// At is when the revision was seen.
+	At time.Time
 }
 
 // History holds every revision of Kinds on one server, seen by watches of its
@@ -148,7 +151,7 @@ func (h *History) add(kind schema.GroupVersionResource, object *unstructured.Uns
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	namespace := object.GetNamespace()
-	h.revisions[namespace] = append(h.revisions[namespace], Revision{number, kind.Resource, object, gone})
+	h.revisions[namespace] = append(h.revisions[namespace], Revision{number, kind.Resource, object, gone, time.Now()})
 	if h.live[namespace] == nil {
 		h.live[namespace] = map[types.UID]uint64{}
 	}
@@ -228,7 +231,8 @@ func List(ctx context.Context, s *server.Server, kind schema.GroupVersionResourc
 func (h *History) lacks(ctx context.Context, namespace string) string {
 	present := map[types.UID]bool{}
 	for _, kind := range Kinds {
-		if kind.Resource == "crcbundles" && namespace != "" {
+		clusterScoped := kind.Resource == "crcbundles" || kind.Resource == "nodes"
+		if clusterScoped && namespace != "" {
 			continue
 		}
 		list, err := List(ctx, h.server, kind, namespace)

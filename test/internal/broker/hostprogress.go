@@ -40,7 +40,7 @@ func (p *Provisioner) hostJob(ctx context.Context, run *pipelinev1.PipelineRun) 
 
 // reportStages reports the stages of Act.Stages, or else those of a whole run.
 func (p *Provisioner) reportStages(ctx context.Context, run *pipelinev1.PipelineRun, act Act) error {
-	if p.lab.Load() == nil {
+	if p.labOf(run) == nil {
 		return nil
 	}
 	if act.Stages == nil {

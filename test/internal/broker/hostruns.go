@@ -44,6 +44,14 @@ spec:
 // UseLab simulates check-hosts, provision-host and reset-host on a Lab's machines.
 func (p *Provisioner) UseLab(l *Lab) { p.lab.Store(l) }
 
+// labOf returns the Lab if a run works on hosts, or else nil. Only those runs mount credentials.
+func (p *Provisioner) labOf(run *pipelinev1.PipelineRun) *Lab {
+	if len(run.Spec.Workspaces) == 0 {
+		return nil
+	}
+	return p.lab.Load()
+}
+
 // permitted fails where a real step would: without mounted credentials, or without access to the state ConfigMap.
 func (p *Provisioner) permitted(ctx context.Context, run *pipelinev1.PipelineRun, target hostjob.Target) error {
 	mounted := func(s corev1.VolumeProjection) bool { return s.Secret.Name == target.Credentials }
@@ -60,7 +68,7 @@ func (p *Provisioner) permitted(ctx context.Context, run *pipelinev1.PipelineRun
 // installHosts claims the machines of a provision-host run. It reads the run under
 // the Lab's lock, so a deleted run has no later effect, like a pod that has ended.
 func (p *Provisioner) installHosts(ctx context.Context, run *pipelinev1.PipelineRun) error {
-	lab := p.lab.Load()
+	lab := p.labOf(run)
 	if lab == nil {
 		return nil
 	}

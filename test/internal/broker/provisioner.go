@@ -33,6 +33,8 @@ import (
 type Act struct {
 	// Delay before anything happens.
 	Delay time.Duration
+	// Work is called after the delay. It may block, and its error fails the run.
+	Work func(context.Context, *pipelinev1.PipelineRun) error
 	// Hang: the run stays running.
 	Hang bool
 	// Fail: a step of task boot ends with ExitCode and says Message.
@@ -164,6 +166,12 @@ func (p *Provisioner) play(ctx context.Context, run *pipelinev1.PipelineRun, act
 	case <-ctx.Done():
 		return nil
 	case <-time.After(act.Delay):
+	}
+	if act.Work != nil {
+		err := act.Work(ctx, run)
+		if err != nil {
+			act.Fail, act.ExitCode, act.Message = true, runs.ExitInfrastructure, err.Error()
+		}
 	}
 	switch {
 	case act.Hang:

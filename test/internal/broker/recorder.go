@@ -17,17 +17,19 @@ import (
 
 // Recorder audits every revision of a namespace, by watches of its own.
 type Recorder struct {
-	history   *History
-	namespace string
-	persons   map[types.UID]bool
-	collected bool
-	done      bool
+	history    *History
+	namespace  string
+	persons    map[types.UID]bool
+	collected  bool
+	done       bool
+	guests     *Guests
+	clockJumps bool
 }
 
 // Record starts a Recorder; when the test ends it reports every breach.
-func Record(t testing.TB, s *server.Server, namespace string) *Recorder {
+func Record(t testing.TB, s *server.Server, namespace string, guests *Guests) *Recorder {
 	t.Helper()
-	r := &Recorder{history: HistoryOf(s), namespace: namespace, persons: map[types.UID]bool{}}
+	r := &Recorder{history: HistoryOf(s), namespace: namespace, guests: guests, persons: map[types.UID]bool{}}
 	t.Cleanup(func() { r.Report(t) })
 	return r
 }
@@ -37,6 +39,9 @@ func (r *Recorder) ByPerson(uid types.UID) { r.persons[uid] = true }
 
 // TwoAtOnce says that two processes write at once: see Audit.Collected.
 func (r *Recorder) TwoAtOnce() { r.collected = true }
+
+// ClockJumps says that the controllers have a clock of their own: see Audit.ClockJumps.
+func (r *Recorder) ClockJumps() { r.clockJumps = true }
 
 // Report waits for all that has happened and reports the breaches, once.
 func (r *Recorder) Report(t testing.TB) {
@@ -67,7 +72,11 @@ func (r *Recorder) ReportSeen(t testing.TB) {
 func (r *Recorder) Audit() *Audit {
 	audit := NewAudit()
 	audit.Persons, audit.Collected = r.persons, r.collected
-	for _, revision := range r.history.Revisions(r.namespace) {
+	audit.Guests, audit.ClockJumps = r.guests, r.clockJumps
+	all := slices.DeleteFunc(r.history.Revisions(metav1.NamespaceNone), func(r Revision) bool { return r.Resource != "nodes" })
+	all = append(all, r.history.Revisions(r.namespace)...)
+	slices.SortStableFunc(all, func(a, b Revision) int { return cmp.Compare(a.Number, b.Number) })
+	for _, revision := range all {
 		audit.See(revision)
 	}
 	return audit
