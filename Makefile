@@ -161,8 +161,8 @@ e2e: rig-hosts rig-pods rig-deploy ## run the end-to-end tests on the rig
 faults: ## inject a fault at every API write and watch event, then test the mutations; resumes as test-all does
 	hack/faults.sh
 
-soak: ## run random fault traces for SOAK, 10m by default
-	FAULTS=all SOAK=$(or $(SOAK),10m) go test -count=1 $(INTEGRATION) -timeout 24h -run TestFaultsInRandomTraces ./test/broker
+soak: ## run random fault traces for SOAK, 10m by default; SEED=N is the first seed
+	GOGC=400 SOAK=$(or $(SOAK),10m) go test -C test/broker -parallel 5 -timeout 24h -run TestFaultsInRandomTraces
 
 fuzz: ## run each fuzz target for TIME, 10m by default
 	TIME=$(or $(TIME),10m) hack/fuzz.sh

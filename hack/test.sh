@@ -105,6 +105,7 @@ stage_race() {
   # On several threads, the timers of a synctest bubble share the detector's state and crash it: https://go.dev/issue/78156
   local flags=(-race -cpu 1 -count=1 -parallel 4) code=0
   local elsewhere=('TestFaultAt*' TestMemory) # the detector's own memory would count against that test's limit
+  elsewhere+=(TestFaultsInRandomTraces/mixed) # they are too slow under the detector
   local -x CGO_ENABLED=1 GOGC=100 PATIENCE=10m
   half=.faults go_test "${flags[@]}" -run '^TestFaultAt' ./test/broker &
   local faults=$! # except starts further processes

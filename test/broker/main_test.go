@@ -56,8 +56,11 @@ func runInMemory(t *testing.T, name string, test func(*testing.T)) {
 	t.Run(name, func(t *testing.T) { inMemory(t, test) })
 }
 
-func inBubble(t *testing.T, test func(*testing.T)) {
-	watchdog := time.AfterFunc(broker.Patience, func() {
+func inBubble(t *testing.T, test func(*testing.T)) { inBubbleFor(t, broker.Patience, test) }
+
+// inBubbleFor ends the process if the test takes more real time than the limit.
+func inBubbleFor(t *testing.T, limit time.Duration, test func(*testing.T)) {
+	watchdog := time.AfterFunc(limit, func() {
 		debug.SetTraceback("all")
 		panic(t.Name() + " hangs: look for a goroutine in a bubble whose wait is not marked as durable")
 	})

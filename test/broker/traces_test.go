@@ -5,11 +5,14 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"runtime"
 	"slices"
+	"strconv"
 	"testing"
 	"time"
 
 	"github.com/anishathalye/porcupine"
+	"golang.org/x/sync/errgroup"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"pgregory.net/rapid"
@@ -21,6 +24,7 @@ import (
 // TestFaultsInRandomTraces plays random steps of users, runs and faults against one
 // or two pools and then wants rest, order and an audit without a breach. A failing
 // trace is shrunk; rapid prints its seed and how to repeat it.
+// The subtest "mixed" runs pools of several types under faults that last, from the seed in SEED.
 func TestFaultsInRandomTraces(t *testing.T) {
 	t.Parallel()
 	began := time.Now()
@@ -28,17 +32,44 @@ func TestFaultsInRandomTraces(t *testing.T) {
 	if err != nil {
 		t.Fatalf("SOAK is %q: use a duration such as 10m or 1h", os.Getenv("SOAK"))
 	}
+	t.Run("mixed", func(t *testing.T) { playMixedTraces(t, soak) })
 	for worker := range traceWorkers {
 		t.Run(fmt.Sprint("worker ", worker), func(t *testing.T) {
 			t.Parallel()
 			for {
 				rapid.Check(t, func(r *rapid.T) { rapid.SyncTest(r, trace(t)) })
-				if time.Since(began) > soak {
+				if time.Since(began) > soak/traceWorkers { // the mixed traces get most of a soak
 					return
 				}
 			}
 		})
 	}
+}
+
+// mixedSeeds is the number of mixed traces in a run without SOAK.
+const mixedSeeds = 12
+
+func playMixedTraces(t *testing.T, soak time.Duration) {
+	t.Parallel()
+	first, err := strconv.ParseUint(cmp.Or(os.Getenv("SEED"), "1"), 10, 64)
+	if err != nil {
+		t.Fatalf("SEED is %q: use a number", os.Getenv("SEED"))
+	}
+	end, totals := time.Now().Add(soak), &traceTotals{counts: map[string]int{}}
+	var running errgroup.Group
+	running.SetLimit(min(runtime.NumCPU(), traceWorkers))
+	for seed := first; seed < first+mixedSeeds || time.Now().Before(end); seed++ {
+		running.Go(func() error {
+			t.Run(fmt.Sprint(seed), func(t *testing.T) {
+				broker.Tried.Traces.Add(1)
+				t.Logf("to repeat it: SEED=%d go test ./test/broker -run '%s$'", seed, t.Name())
+				inBubbleFor(t, 10*broker.Patience, func(t *testing.T) { playMixedTrace(t, seed, totals) })
+			})
+			return nil
+		})
+	}
+	_ = running.Wait() // the subtests report their own failures
+	totals.print()
 }
 
 func trace(t *testing.T) func(*rapid.T) {
@@ -203,7 +234,6 @@ func (m *model) vanish(r *rapid.T) {
 		r.Skip("no instance")
 	}
 	i := list.Items[rapid.IntRange(0, len(list.Items)-1).Draw(r, "instance")]
-	m.w.recorder.ByPerson(i.UID)
 	_ = m.w.instances.Delete(context.Background(), i.Name, metav1.DeleteOptions{})
 }
 
