@@ -17,6 +17,9 @@ const budgetOfOneNode = `{apiVersion: v1, kind: ResourceQuota, metadata: {name: 
 // egressRange is reserved for documentation. Nothing connects to it.
 const egressRange = "192.0.2.0/24"
 
+// leasedPodClasses lists the PriorityClasses of the pods that an administrator's PodDisruptionBudget selects.
+const leasedPodClasses = `{.items[?(@.metadata.labels.guestcluster\.opdev\.io/leased=="true")].spec.priorityClassName}`
+
 // leasedPodClusterAndWaitingSelector keeps a cluster that takes the whole budget, and a lease
 // with a selector that waits for it. That lease gets the instance that the release created for it.
 func leasedPodClusterAndWaitingSelector(c *cluster) {
@@ -27,6 +30,7 @@ func leasedPodClusterAndWaitingSelector(c *cluster) {
 	pool.Pool.Labels = map[string]string{"tier": "small"}
 	pool.Pool.Spec.Template.Labels = map[string]v1alpha1.LabelValue{guestcluster.QueueLabel: "ci"}
 	pool.Pool.Spec.Template.Pod.AllowedEgressRanges = &[]string{egressRange}
+	pool.Pool.Spec.Template.PriorityClassName = c.createPriorityClass()
 	c.createPoolAndLease(&pool.ExamplePool)
 	c.onLeasedCluster("job", "create", "namespace", "before-upgrade")
 	c.apply(c.ci.Name, `{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterLease, metadata: {name: waiting},
@@ -46,11 +50,13 @@ func leasedPodClusterAndWaitingSelector(c *cluster) {
 		c.t.Errorf("the upgrade changed the node pods from %q to %q", before, after)
 	}
 	c.onLeasedCluster("job", "get", "namespace", "before-upgrade")
+	c.pools.Await("Pod", leasedPodClasses, pool.Pool.Spec.Template.PriorityClassName)
 	awaitWaiting()
 	c.plugin("release", "job")
 	c.ci.Await("ClusterLease/waiting", phase+" {.status.instanceRef.uid}", string(v1alpha1.LeaseBound)+" "+instance)
 	c.onLeasedCluster("waiting", "create", "namespace", "after-upgrade")
 	c.requireQueueAndEgress(second)
+	c.pools.Await("Pod", leasedPodClasses, pool.Pool.Spec.Template.PriorityClassName)
 	c.plugin("release", "waiting")
 	c.pools.Await("ClusterInstance", names, "")
 	if left := c.nodePods(); left != "" {
@@ -70,6 +76,14 @@ func (c *cluster) requireQueueAndEgress(instance string) {
 	if !slices.Contains(strings.Fields(ranges), egressRange) {
 		c.t.Errorf("the nodes may connect to %s, want also %s", ranges, egressRange)
 	}
+}
+
+// createPriorityClass returns the name of a class with the default priority, which preempts no other scenario's pod.
+func (c *cluster) createPriorityClass() string {
+	name := c.pools.Name
+	c.apply("", "{apiVersion: scheduling.k8s.io/v1, kind: PriorityClass, metadata: {name: "+name+"}, value: 0}")
+	c.t.Cleanup(func() { c.kubectl("delete", "priorityclass", name) })
+	return name
 }
 
 // nodePods lists the UIDs of the node pods and of their containers.

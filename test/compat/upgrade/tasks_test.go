@@ -16,9 +16,10 @@ const (
 )
 
 // crcSpare keeps a spare and its bundle. The release's Tasks lease the spare afterwards.
+// The template disables the catalogs, which its hash and the identity Secret must keep.
 func crcSpare(c *cluster) {
 	c.prepareOpenShift("crc")
-	c.applyExample("crc/pool.yaml")
+	c.applyExample("crc/pool.yaml", "vmCPURequest: 2", "vmCPURequest: 2\n    crc: {catalogs: None}")
 	c.pools.Await("ClusterPool/"+crcPool, "{.status.availableInstances}", "1")
 	c.awaitOthers()
 	bundles, spare := c.namespace(guestcluster.BundleNamespace), c.pools.Get("ClusterInstance/"+crcPool+"-0", uid)
