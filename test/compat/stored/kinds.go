@@ -26,19 +26,24 @@ const (
 
 	readyReason = `{.status.conditions[?(@.type=="Ready")].reason}`
 	boundReason = `{.status.conditions[?(@.type=="Bound")].reason}`
+
+	// KeptStatus is the JSONPath that says whether the guest of a failed instance is kept.
+	KeptStatus     = `{.status.conditions[?(@.type=="Kept")].status}`
+	admittedStatus = `{.status.conditions[?(@.type=="GroupAdmitted")].status}`
 )
 
 // kinds has owners before their dependents, which the garbage collector would otherwise delete during a restore.
 var kinds = []kind{
 	{bundleKind, ours, "crcbundles", "{.status.phase} {.status.sha256} {.status.goldenVolume} {.status.sshKeySecretRef}"},
 	{"HostInventory", ours, "hostinventories", "{.spec}"},
-	{"Host", ours, "hosts", "{.spec} {.status.phase} " + readyReason},
+	{"Host", ours, "hosts", "{.spec} {.status.phase} {.status.lastMachine} " + readyReason},
 	{"ClusterPool", ours, "clusterpools", "{.status.inputsHash} {.status.holdGrants} {.status.consecutiveFailures} " +
 		`{.status.conditions[?(@.type=="AllInstancesCurrent")].status}`},
 	{"ClusterInstance", ours, "clusterinstances", `{.metadata.annotations.guestcluster\.opdev\.io/template-hash} {.spec.claimRef} ` +
-		"{.status.phase} {.status.run.uid} {.status.readyTime} {.status.apiEndpoint}"},
+		"{.status.phase} {.status.run.uid} {.status.readyTime} {.status.apiEndpoint} " +
+		"{.status.healthyAtReady} {.status.failure} " + KeptStatus},
 	{"ClusterLease", ours, "clusterleases", "{.status.phase} {.status.poolRef} {.status.instanceRef} " +
-		"{.status.boundTime} {.status.effectiveTTL} {.status.heldUntil}"},
+		"{.status.boundTime} {.status.effectiveTTL} {.status.heldUntil} {.spec.groupSize} " + admittedStatus},
 	{"Cluster", clusterAPI, "clusters", ""},
 	{"Machine", clusterAPI, "machines", ""},
 	{"SSHCluster", infrastructure, "sshclusters", "{.spec.controlPlaneEndpoint} {.status.initialization} " + readyReason},

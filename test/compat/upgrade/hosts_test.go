@@ -5,6 +5,7 @@ package upgrade
 import (
 	"context"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -20,13 +21,16 @@ const (
 	// hostState prints the claim, the baseline, the journal and the kubelet's process ID.
 	hostState = "cd /var/lib/guestcluster && cat claim && md5sum baseline journal/*.entry && pidof kubelet"
 	// ownerSetup creates data in an add-on's directory, and two files that a cloud-config changes. ownerFiles prints them.
+	// Another add-on's directory is empty, which the baseline records too.
 	ownerSetup = `set -e
 install -D /etc/hostname /var/lib/longhorn/replicas/data
+mkdir /var/lib/rook
 echo owner >/etc/owner.conf
 useradd --create-home owner
 install -d -o owner -m 700 /home/owner/.ssh
 echo ssh-ed25519 AAAA owner | install -o owner -m 600 /dev/stdin /home/owner/.ssh/authorized_keys`
-	ownerFiles = "cat /var/lib/longhorn/replicas/data /etc/owner.conf /home/owner/.ssh/authorized_keys"
+	ownerFiles = "cat /var/lib/longhorn/replicas/data /etc/owner.conf /home/owner/.ssh/authorized_keys" +
+		" && ls /var/lib/rook"
 	// tenantFile is a change that a reset does not undo.
 	tenantFile = "/etc/cron.d/tenant"
 	// stallReset makes a reset wait at its first systemctl, while stallFile exists.
@@ -48,7 +52,7 @@ func leasedHostCluster(c *cluster) {
 	c.awaitOthers()
 	before := c.sh(pool.Machines[0], hostState)
 	c.record()
-	c.recordHost(pool, ownerSetup+"\n"+hostfiles.CreateLog)
+	c.recordHost(pool, pool.Machines[0], ownerSetup+"\n"+hostfiles.CreateLog)
 	c.sh(pool.Machines[0], hostfiles.RotateLog)
 
 	c.upgrade()
@@ -119,17 +123,18 @@ func (c *cluster) setUpAsOwner(host hosts.Host) (requireOwnerFiles func()) {
 	}
 }
 
-// recordHost saves the scenario's only host for the test in package recorded, if -record is set.
-func (c *cluster) recordHost(pool *rigtest.HostPool, ownerScript string) {
+// recordHost saves the scenario's only claimed host for the test in package recorded, if -record is set.
+func (c *cluster) recordHost(pool *rigtest.HostPool, host hosts.Host, ownerScript string) {
 	if !*record {
 		return
 	}
 	all, err := pool.Hosts(c.t.Context())
 	c.must(err)
+	all = slices.DeleteFunc(all, func(h v1alpha1.Host) bool { return h.Spec.Claim == nil })
 	state, err := c.head.Kube.CoreV1().ConfigMaps(c.pools.Name).Get(c.t.Context(), all[0].StateName(), metav1.GetOptions{})
 	c.must(err)
 	recording := hostfiles.Recording{Owner: ownerScript, Claim: *all[0].Spec.Claim, State: *state}
-	c.must(recording.Save(c.t.Context(), pool.Machines[0], filepath.Join("..", "hostfiles", "testdata", c.commit[:7], c.name+".json")))
+	c.must(recording.Save(c.t.Context(), host, filepath.Join("..", "hostfiles", "testdata", c.commit[:7], c.name+".json")))
 }
 
 // hostOf names the Host of one of the pool's test hosts.

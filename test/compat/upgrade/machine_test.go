@@ -10,16 +10,14 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/rig/hosts"
 )
 
 const (
-	ownerCRDs   = "test/compat/stored/testdata/owner-crds.yaml"
-	ownerObject = `{apiVersion: cluster.x-k8s.io/v1beta2, kind: %s, spec: %s,
-  metadata: {name: workload, labels: {cluster.x-k8s.io/cluster-name: workload, cluster.x-k8s.io/control-plane: ""}}}`
-	infrastructureObject = `{apiVersion: infrastructure.cluster.x-k8s.io/v1alpha1, kind: SSH%[1]s, spec: {inventoryRef: {name: lab}},
-  metadata: {name: workload, labels: {cluster.x-k8s.io/cluster-name: workload},
-    ownerReferences: [{apiVersion: cluster.x-k8s.io/v1beta2, kind: %[1]s, name: workload, uid: %[2]q}]}}`
+	ownerCRDs            = "test/compat/stored/testdata/owner-crds.yaml"
+	bootstrapped         = `{.status.conditions[?(@.type=="Bootstrapped")]`
 	clusterConfiguration = `apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
 controlPlaneEndpoint: "%s:443"
@@ -34,19 +32,22 @@ runcmd: ["kubeadm init --config /run/kubeadm/kubeadm.yaml --skip-phases=addon &&
 `
 )
 
-// runningMachine keeps an SSHMachine that runs a control plane behind its SSHCluster's
-// Route. The test does the part of Cluster API's controllers.
-func runningMachine(c *cluster) {
-	pool := c.startHosts(94)
-	host := pool.Machines[0]
-	requireOwnerFiles := c.setUpAsOwner(host)
+// runningAndFailedMachines keeps an SSHMachine that runs a control plane behind its SSHCluster's Route, and a
+// free Host on which another has failed. The test does the part of Cluster API's controllers.
+func runningAndFailedMachines(c *cluster) {
+	pool := c.startHosts(96, 97)
 	c.installOwnerCRDs()
-	c.createOwner("Cluster", "{infrastructureRef: {kind: SSHCluster, name: workload}}")
+	c.pools.CreateOwner("Cluster", "workload", "{infrastructureRef: {kind: SSHCluster, name: workload}}")
 	endpoint := c.pools.AwaitChange("SSHCluster/workload", "{.spec.controlPlaneEndpoint.host}", "")
 	c.pools.Patch("Cluster/workload", "{spec: {controlPlaneEndpoint: {host: "+endpoint+", port: 443}}, status: {initialization: {infrastructureProvisioned: true}}}")
+	failed, host := c.failMachine(), pool.Machines[0]
+	if failed == c.hostOf(pool, 0) {
+		host = pool.Machines[1]
+	}
+	requireOwnerFiles := c.setUpAsOwner(host)
 	c.createValue("bootstrap-data", bootstrapData(endpoint))
-	c.createOwner("Machine", "{clusterName: workload, version: "+hosts.KubernetesVersion+", bootstrap: {dataSecretName: bootstrap-data}}")
-	const bootstrapped = `{.status.conditions[?(@.type=="Bootstrapped")]`
+	c.pools.CreateOwner("Machine", "workload",
+		"{clusterName: workload, version: "+hosts.KubernetesVersion+", bootstrap: {dataSecretName: bootstrap-data}}")
 	if c.pools.AwaitChange("SSHMachine/workload", bootstrapped+".status}", "") != "True" {
 		c.t.Fatal(c.pools.Get("SSHMachine/workload", bootstrapped+".message}"))
 	}
@@ -55,9 +56,10 @@ func runningMachine(c *cluster) {
 	c.pools.Patch("Cluster/workload", "status: {initialization: {controlPlaneInitialized: true}}")
 	c.pools.Await("SSHMachine/workload", "{.status.initialization.provisioned}", "true")
 	c.awaitOthers()
+	c.recheck(failed)
 	before := c.sh(host, hostState)
 	c.record()
-	c.recordHost(pool, ownerSetup)
+	c.recordHost(pool, host, ownerSetup)
 
 	c.upgrade()
 	c.requireUntouched(host, before)
@@ -67,6 +69,8 @@ func runningMachine(c *cluster) {
 	}
 	c.pools.DeleteMachine("workload", func() { c.awaitClean(pool) })
 	requireOwnerFiles()
+	c.pools.RequireFailedHostAvoided(failed, hosts.KubernetesVersion)
+	c.pools.DeleteMachine("next", func() { c.awaitClean(pool) })
 }
 
 // installOwnerCRDs fails if Cluster API itself is installed, and deletes only its own CRDs.
@@ -81,10 +85,24 @@ func (c *cluster) installOwnerCRDs() {
 	c.kubectl("wait", "--for=condition=Established", "--filename", ownerCRDs)
 }
 
-// createOwner creates a Cluster or a Machine, and the SSHCluster or SSHMachine that it owns.
-func (c *cluster) createOwner(kind, spec string) {
-	c.apply(c.pools.Name, fmt.Sprintf(ownerObject, kind, spec))
-	c.apply(c.pools.Name, fmt.Sprintf(infrastructureObject, kind, c.pools.Get(kind+"/workload", uid)))
+// failMachine deletes a Machine whose bootstrap has failed, and returns its Host after the reset.
+func (c *cluster) failMachine() (host string) {
+	host = c.pools.CreateFailingMachine("failed", hosts.KubernetesVersion)
+	c.pools.Await("SSHMachine/failed", bootstrapped+".status}", "False")
+	c.pools.DeleteMachine("failed", func() { c.pools.Await(host, phase, string(v1alpha1.HostAvailable)) })
+	c.pools.Await(host, "{.status.lastMachine.failedBootstraps}", "1")
+	return host
+}
+
+// recheck postpones the periodic check of a free Host, whose run would count as a change by the upgrade.
+func (c *cluster) recheck(host string) {
+	const check = "{.status.lastCheck.id}"
+	last := c.pools.Get(host, check)
+	c.pools.Patch(host, "metadata: {annotations: {"+guestcluster.RecheckAnnotation+": now}}")
+	c.pools.AwaitChange(host, check, last)
+	c.pools.AwaitChange(host, check, "") // The annotation first clears the last check.
+	c.pools.Await(host, phase, string(v1alpha1.HostAvailable))
+	c.pools.Await("PipelineRun", `{.items[?(@.metadata.ownerReferences[0].kind=="HostInventory")].kind}`, "")
 }
 
 func (c *cluster) createValue(name, value string) {

@@ -14,9 +14,10 @@ type scenario func(*cluster)
 // scenarios are keyed by the name that their namespaces and recordings have.
 var scenarios = map[string]scenario{
 	"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight, "pod": leasedPodClusterAndWaitingSelector,
-	"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machine": runningMachine,
+	"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machines": runningAndFailedMachines,
 	"password": rejectedPassword, "labels": outdatedSpareWithLabels,
 	"finally": deferredReleaseAndEndedLease, "remote": remoteLease,
+	"health": spareWithBaseline, "group": admittedAndIncompleteGroups, "kept": keptGuest,
 }
 
 // TestUpgrade replaces the rig's installation by the newest release, and upgrades
