@@ -54,6 +54,9 @@ var continuations = map[string]continuation{
 	"4b11656/password": withholdPassword,
 	"af8a976/finally":  endRunsInFinally,
 	"af8a976/remote":   releaseRemoteLease,
+	"c0b44ec/group":    serveAdmittedGroup,
+	"c0b44ec/kept":     endKeeping,
+	"c0b44ec/machines": avoidFailedHost,
 }
 
 // TestStoredObjects restores what TestUpgrade recorded from releases, and starts the current controllers.
@@ -153,6 +156,28 @@ func finishResetAndRetry(pools, _ Namespace, _ *broker.Guests) {
 
 func deleteMachine(pools, _ Namespace, _ *broker.Guests) {
 	pools.DeleteMachine("workload", func() { finishReset(pools, "Host/"+pools.Get("Host", names)) })
+}
+
+func avoidFailedHost(pools, _ Namespace, _ *broker.Guests) {
+	used := "Host/" + pools.Get("SSHMachine/workload", "{.status.hostRef.name}")
+	failed := "Host/" + pools.Get("Host", `{.items[?(@.status.phase=="Available")].metadata.name}`)
+	version := pools.Get("Machine/workload", "{.spec.version}")
+	pools.DeleteMachine("workload", func() { finishReset(pools, used) })
+	pools.RequireFailedHostAvoided(failed, version)
+}
+
+func serveAdmittedGroup(pools, ci Namespace, guests *broker.Guests) {
+	broker.StartProvisioner(pools.T, shared, guests, pools.Name, nil)
+	ci.ServeAdmittedGroup()
+}
+
+func endKeeping(pools, _ Namespace, _ *broker.Guests) {
+	const deletion = "{.items[*].metadata.deletionTimestamp}"
+	if pools.Get("Pod", deletion) != "" {
+		pools.T.Fatal("the node pod of the kept guest is terminating")
+	}
+	pools.EndKeeping("pod-pool")
+	pools.AwaitChange("Pod", deletion, "") // No kubelet confirms the deletion here.
 }
 
 // releasePodCluster frees the budget, for which the lease with a selector and its instance wait.
