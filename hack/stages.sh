@@ -39,7 +39,7 @@ have_run() {
 are_declared() {
   local name
   for name; do
-    grep -qE "$(pattern "$name")" <(cut -d' ' -f2 "$results/declared") || no_such_test "$name" || return
+    grep -qE "$(pattern "${name%%/*}")" <(cut -d' ' -f2 "$results/declared") || no_such_test "$name" || return
   done
 }
 
