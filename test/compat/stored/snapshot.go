@@ -28,6 +28,8 @@ func (n Namespace) Snapshot() Snapshot {
 			if k.stable == "" || managedByKubernetes(&o) || n.expires(&o) {
 				continue
 			}
+			// A spare gains this entry whenever one of its Nodes is first seen to renew its Lease.
+			unstructured.RemoveNestedField(o.Object, "status", "healthyAtReady", "nodeleases")
 			fields := n.field(&o, k.stable)
 			if k.name == "Secret" {
 				fields = fmt.Sprintf("%x", sha256.Sum256([]byte(fields)))
