@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"flag"
 	"io"
+	"time"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -41,7 +42,7 @@ func (r resetter) Run(ctx context.Context) error {
 		r.Extend(sshhost.RebootTimeout)
 	}
 	return r.Report(ctx, job.ID, job.Host, func(ctx context.Context, host *sshhost.Host) (*sshhost.Facts, error) {
-		return host.Reset(ctx, r.Store, job, r.progress)
+		return host.Reset(ctx, r.Store, job, time.Now, r.progress)
 	})
 }
 

@@ -30,7 +30,7 @@ const (
 // Reset cleans the host as far as the claim file and the mode allow, verifies
 // it, reboots it if the policy says so, and removes the claim. It resumes after an interruption
 // at any point. It returns the facts whenever it could read them, and logs each difference.
-func (h *Host) Reset(ctx context.Context, store *Store, job hostjob.Reset, log io.Writer) (*Facts, error) {
+func (h *Host) Reset(ctx context.Context, store *Store, job hostjob.Reset, now func() time.Time, log io.Writer) (*Facts, error) {
 	if h.target.Claim == nil {
 		return nil, errNoClaim
 	}
@@ -38,7 +38,7 @@ func (h *Host) Reset(ctx context.Context, store *Store, job hostjob.Reset, log i
 	if err != nil {
 		return nil, err
 	}
-	r := &reset{Host: h, job: job, store: store, log: log, storedSize: len(text), stored: parseBaseline(text, *h.target.Claim)}
+	r := &reset{Host: h, job: job, now: now, store: store, log: log, storedSize: len(text), stored: parseBaseline(text, *h.target.Claim)}
 	if err = r.run(ctx); errors.Is(err, ErrFenced) {
 		err = h.lostRace(ctx)
 	}
@@ -50,6 +50,7 @@ type reset struct {
 	job   hostjob.Reset
 	store *Store
 	log   io.Writer
+	now   func() time.Time
 	// stored is the baseline that verification uses, or nil.
 	stored     *baseline
 	storedSize int
@@ -81,7 +82,7 @@ func (r *reset) run(ctx context.Context) error {
 			err = r.cleaner(before).lapsingRefusal(ctx)
 		}
 	case r.facts.hasClaimFile || force && r.stored != nil && !released:
-		if !r.job.MayClean(time.Now()) {
+		if !r.job.MayClean(r.now()) {
 			return sshconn.Problem(v1alpha1.ReasonResetFailed,
 				"the reset changed nothing, because it may no longer clean the host unattended. "+hostreset.Warning)
 		}
