@@ -67,9 +67,11 @@ func TestAuditFindsAMissingWriteOfAHost(t *testing.T) {
 		"delete":       "15: .* no consumer released it",
 		"release":      "15: .* did not release 1 hosts.* without a request",
 		"claim":        "17: run provision starts with 0 of 1",
+		"user":         "cause: instance i is destroyed",
 		"run gone":     "19: ",
 	} {
 		audit := NewAudit()
+		audit.Persons["i"] = omitted != "user"
 		for n, write := range writes {
 			if !slices.Contains(strings.Split(omitted, ","), names[n]) {
 				audit.See(write)
