@@ -147,7 +147,9 @@ func Pool(f PoolFacts, now time.Time) PoolPlan {
 	p.removeFailed()
 	p.keepOne()
 	p.followBudget()
-	if !f.Spec.Paused {
+	if f.Spec.Paused {
+		p.plan.Status.SurplusSince = nil
+	} else {
 		p.replaceStale()
 		p.scaleDown()
 		p.relieveStalled()

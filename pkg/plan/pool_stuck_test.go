@@ -159,3 +159,13 @@ func TestReplaceableSpares(t *testing.T) {
 		}
 	}
 }
+
+// The pool does not notice during a pause whether its surplus lasts.
+func TestAPauseRestartsTheTimeOfASurplus(t *testing.T) {
+	facts := supply(func(s *v1alpha1.ClusterPoolSpec) { s.Paused = true })
+	facts.Status.SurplusSince = ptrTime(ago(time.Minute))
+	since := Pool(facts, noon).Status.SurplusSince
+	if since != nil {
+		t.Errorf("the surplus still counts from %s", since)
+	}
+}
