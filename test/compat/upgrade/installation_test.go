@@ -5,6 +5,7 @@ package upgrade
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"testing"
@@ -81,8 +82,16 @@ func (i *installation) runAll(t *testing.T, scenarios map[string]scenario) {
 	i.prepared.Add(len(scenarios))
 	i.ready.Add(len(scenarios))
 	var all sync.WaitGroup
-	for name, play := range scenarios {
-		c := &cluster{installation: i, markPrepared: sync.OnceFunc(i.prepared.Done), markReady: sync.OnceFunc(i.ready.Done)}
+	// On two cores, more scenarios at once slow each other down until their clusters time out.
+	preparing := make(chan struct{}, 5)
+	prepared := func() {
+		<-preparing
+		i.prepared.Done()
+	}
+	for _, name := range slices.Sorted(maps.Keys(scenarios)) {
+		preparing <- struct{}{}
+		play := scenarios[name]
+		c := &cluster{installation: i, markPrepared: sync.OnceFunc(prepared), markReady: sync.OnceFunc(i.ready.Done)}
 		all.Go(func() {
 			defer c.leave() // if -run excludes the scenario
 			t.Run(name, func(t *testing.T) {
