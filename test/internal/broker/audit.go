@@ -291,7 +291,7 @@ func (a *Audit) seeLease(l *v1alpha1.ClusterLease, gone bool) {
 		return
 	}
 	a.seeHold(a.leases[l.UID], l)
-	a.seeHeartbeat(a.leases[l.UID], l)
+	a.seeTerm(a.leases[l.UID], l)
 	a.seeSelector(l)
 	a.leases[l.UID] = l
 	if served, ok := a.served[l.UID]; ok && l.Status.InstanceRef != nil && l.Status.InstanceRef.UID != served {

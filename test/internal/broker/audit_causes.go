@@ -123,14 +123,17 @@ func (a *Audit) leaseEnded(i *v1alpha1.ClusterInstance) bool {
 		return true
 	}
 	policy, bound := cmp.Or(a.specOf(i).Lease, &v1alpha1.LeasePolicy{}), l.Status.BoundTime.Time
-	expired := a.passed(bound, cmp.Or(l.Spec.TTL, policy.DefaultTTL)) || a.passed(bound, policy.MaxTTL)
+	expired := a.passed(bound, cmp.Or(a.ttls[l.UID], policy.DefaultTTL)) || a.passed(bound, policy.MaxTTL)
 	return expired || a.passed(a.heartbeats[l.UID], l.Spec.HeartbeatTimeout)
 }
 
-// seeHeartbeat ignores a renewal that comes after the lease has begun to end.
-func (a *Audit) seeHeartbeat(before, l *v1alpha1.ClusterLease) {
-	renewed := before == nil || !before.Spec.RenewTime.Equal(l.Spec.RenewTime)
-	if renewed && !l.Ending() {
+// seeTerm ignores a renewal or an extension that comes after the lease has begun to end.
+func (a *Audit) seeTerm(before, l *v1alpha1.ClusterLease) {
+	if l.Ending() {
+		return
+	}
+	a.ttls[l.UID] = l.Spec.TTL
+	if before == nil || !before.Spec.RenewTime.Equal(l.Spec.RenewTime) {
 		a.heartbeats[l.UID] = a.now
 	}
 }

@@ -70,6 +70,7 @@ type evidence struct {
 	activeRuns map[types.UID]bool
 	// heartbeats has the time at which each lease was created or last renewed.
 	heartbeats map[types.UID]time.Time
+	ttls       map[types.UID]*v1alpha1.Duration
 	// budget is the namespace's limit of cores, or nil.
 	budget *int64
 	// yielded is when each pool last lost an unhealthy spare to a lease.
@@ -81,7 +82,7 @@ func newEvidence() evidence {
 		facts: map[factOf]timeline{}, clusters: map[types.UID]*cluster{}, pods: map[types.UID]*corev1.Pod{},
 		everyInstance: map[types.UID]*v1alpha1.ClusterInstance{}, nodes: map[string]*corev1.Node{},
 		activeRuns: map[types.UID]bool{}, heartbeats: map[types.UID]time.Time{}, yielded: map[types.UID]time.Time{},
-		inventories: map[types.UID]*v1alpha1.HostInventory{},
+		inventories: map[types.UID]*v1alpha1.HostInventory{}, ttls: map[types.UID]*v1alpha1.Duration{},
 	}
 }
 
