@@ -3,7 +3,6 @@ package health
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 )
 
@@ -52,8 +51,7 @@ func (r *Report) CompareLeases(earlier Renewals, now time.Time) Renewals {
 		r.add(nodeLeases, "")
 		return r.renewals
 	case now.Sub(earlier.since) > max(r.renewals.duration, minLeaseDuration):
-		r.add(nodeLeases, fmt.Sprintf("no Node has renewed its Lease for %s: the cluster may refuse writes, "+
-			"as when etcd is full", now.Sub(earlier.since).Round(time.Second)))
+		r.add(nodeLeases, "no Node has renewed its Lease in time: the cluster may refuse writes, as when etcd is full")
 	}
 	return earlier
 }

@@ -21,7 +21,8 @@ const (
 	// Warning ends the message of a reset that now needs an administrator.
 	Warning = "The host runs its old cluster until you recover it. That deletes the cluster, and all files " +
 		"created since the claim in Kubernetes' directories, also your own: in /etc/kubernetes, /var/lib/etcd, " +
-		"/var/lib/containerd, local volumes and others. It also empties the inventory's emptyDirectories"
+		"/var/lib/containerd, local volumes and others. It also empties any emptyDirectories of the inventory. " +
+		"Move your files first"
 	// maxCause leaves room in a condition for the Warning and a command.
 	maxCause = 340
 )
@@ -101,10 +102,10 @@ func Overdue(h *v1alpha1.Host, reason v1alpha1.Reason, now time.Time) string {
 func Stop(h *v1alpha1.Host, why string) *v1alpha1.Host {
 	h = h.DeepCopy()
 	shown := cmp.Or(meta.FindStatusCondition(h.Status.Conditions, v1alpha1.ConditionReady), &metav1.Condition{})
-	unstarted := &v1alpha1.HostProblem{Reason: v1alpha1.ReasonResetFailed, Message: "last state: " + shown.Message}
+	unstarted := &v1alpha1.HostProblem{Reason: v1alpha1.ReasonResetFailed, Message: shown.Message}
 	failure := cmp.Or(h.Spec.Reset.Failure, unstarted)
 	cause := v1alpha1.Truncate(failure.Message, maxCause)
-	failure.Message = fmt.Sprintf("the reset is no longer tried, because %s (%s). %s", why, cause, Warning)
+	failure.Message = fmt.Sprintf("the reset is no longer tried, because %s (last state: %s). %s", why, cause, Warning)
 	h.Spec.Reset.Failure, h.Spec.Reset.Attempt = failure, MaxAttempts
 	return h
 }
