@@ -46,7 +46,7 @@ func (f HostFacts) explain(p *v1alpha1.HostProblem) string {
 	}
 	if f.awaitsConnection() {
 		return fmt.Sprintf("%s. The reset is repeated until the host answers, but not after %s. To try now: %s",
-			p.Message, f.resetDeadline().UTC().Format(time.RFC3339), recoverCommand(f.Host))
+			p.Message, hostreset.Deadline(f.Host).UTC().Format(time.RFC3339), recoverCommand(f.Host))
 	}
 	return f.withRemedy(p)
 }
@@ -71,15 +71,11 @@ func (f HostFacts) NextReset(now time.Time) (time.Duration, bool) {
 	case hostreset.Overdue(h, reset.Failure.Reason, now) != "":
 		return 0, false
 	}
-	return min(after, f.resetDeadline().Sub(now)), true
+	return min(after, hostreset.Deadline(f.Host).Sub(now)), true
 }
 
 func (f HostFacts) awaitsConnection() bool {
 	return hostreset.AwaitsConnection(f.Host) && f.Host.Status.ResetRequestTime != nil
-}
-
-func (f HostFacts) resetDeadline() time.Time {
-	return f.Host.Status.ResetRequestTime.Add(hostreset.Limit)
 }
 
 // postponeReset keeps the host's own claim, because only a verified reset may remove it (invariant 15).

@@ -76,6 +76,9 @@ func RequestTime(h *v1alpha1.Host, reason v1alpha1.Reason, now time.Time) *metav
 	return recorded
 }
 
+// Deadline is when the Limit ends for a Host that has a status.resetRequestTime.
+func Deadline(h *v1alpha1.Host) time.Time { return h.Status.ResetRequestTime.Add(Limit) }
+
 // mayClean reports whether a Host with this reason gets runs that delete files.
 func mayClean(h *v1alpha1.Host, reason v1alpha1.Reason) bool {
 	repeated := reason == v1alpha1.ReasonHostUnreachable && AwaitsConnection(h)

@@ -76,7 +76,7 @@ func (r *dependencies) buildReset(ctx context.Context, facts plan.HostFacts) (*p
 		VerifyOnly: hostreset.MetAnotherClaim(h.Spec.Reset, h.Spec.Reset.Failure),
 	}
 	if !job.VerifyOnly {
-		job.Deadline = h.Status.ResetRequestTime.Add(hostreset.Limit)
+		job.Deadline = hostreset.Deadline(h)
 	}
 	last := h.Status.LastMachine
 	if last != nil && last.UID == h.Spec.Claim.ConsumerUID {
