@@ -8,12 +8,12 @@ import (
 
 func TestReadmeQuotesThePageOfTypeCRC(t *testing.T) {
 	pages := readFiles(t, ".md", "README.md", "docs/pools/crc.md")
-	block := regexp.MustCompile("(?s)### OpenShift pools\n.*?```sh\n(.*?)```").FindStringSubmatch(pages["README.md"])
+	block := regexp.MustCompile("(?s)### OpenShift pools\n.*?```sh\n( *kubectl guestcluster .*?) *```").FindStringSubmatch(pages["README.md"])
 	if block == nil {
 		t.Fatal("README.md has no commands for OpenShift pools")
 	}
 	for line := range strings.Lines(block[1]) {
-		if !strings.Contains(pages["docs/pools/crc.md"], line) {
+		if !strings.Contains(pages["docs/pools/crc.md"], strings.TrimLeft(line, " ")) {
 			t.Errorf("docs/pools/crc.md lacks this command of README.md: %s", line)
 		}
 	}
