@@ -1,4 +1,4 @@
-# Save as .github/workflows/e2e.yml. See README.md for the prerequisites.
+# Save as .github/workflows/e2e.yml.
 name: e2e
 on: push
 permissions:
@@ -9,8 +9,21 @@ jobs:
     timeout-minutes: 120
     steps:
       - uses: actions/checkout@v4
-      # Replace OWNER/REPO with Guestcluster's repository, and the tag with one of its releases.
-      - uses: OWNER/REPO@v0.1.0
+        with:
+          repository: OWNER/REPO # Guestcluster's repository
+          ref: COMMIT # the full hash of the commit that you installed
+          path: guestcluster-source
+      - uses: actions/setup-go@v5
+        with:
+          go-version: 1.26.x
+          check-latest: true
+          cache: false # a self-hosted runner keeps Go's cache
+      - name: Build the plugin
+        run: |
+          GOWORK=off CGO_ENABLED=0 go build -C guestcluster-source -o "$RUNNER_TEMP/bin/" ./cmd/kubectl-guestcluster
+          echo "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
+          rm -rf guestcluster-source
+      - uses: actions/checkout@v4
       - name: Write the management cluster's kubeconfig
         env:
           CONTENT: ${{ secrets.GUESTCLUSTER_KUBECONFIG }}

@@ -2,6 +2,7 @@ package main
 
 import (
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"regexp"
@@ -99,6 +100,7 @@ func excerpt(snippet, file string) bool {
 
 func TestSnippetsComeFromExamples(t *testing.T) {
 	examples := readFiles(t, ".yaml", "examples", "config")
+	maps.Copy(examples, readFiles(t, ".yml", "examples"))
 	for name, page := range readFiles(t, ".md", "README.md", "docs") {
 		for _, match := range snippet.FindAllStringSubmatch(page, -1) {
 			found := false
