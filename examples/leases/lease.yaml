@@ -4,7 +4,7 @@ metadata:
   generateName: mine-
   namespace: ci
 spec:
-  poolRef: {name: crc-pool, namespace: clusters}
+  poolRef: {name: okd-pool, namespace: clusters}
   ttl: 2h
-  acquireTimeout: 20m
+  acquireTimeout: 50m
   requestedBy: me

@@ -11,7 +11,7 @@ spec:
         retries: 2
         timeout: 55m0s
         params:
-          - {name: pool, value: crc-pool}
+          - {name: pool, value: okd-pool}
           - {name: pool-namespace, value: clusters}
           - {name: ttl, value: 1h}
       - name: test

@@ -31,7 +31,7 @@ func forQuickstart(text, ns string) string {
 		"value: quickstart}", "value: "+poolName+"}, {name: pool-namespace, value: clusters}",
 		"registry.k8s.io/kubectl:v1.36.3", rig.GuestImage)
 	text = quickstart.Replace(text)
-	return regexp.MustCompile(` ci\b`).ReplaceAllString(strings.ReplaceAll(text, "crc-pool", poolName), " "+ns)
+	return regexp.MustCompile(` ci\b`).ReplaceAllString(strings.ReplaceAll(text, "okd-pool", poolName), " "+ns)
 }
 
 func runScript(t *testing.T, dir, script string) {
@@ -69,7 +69,7 @@ func documentedPipelineRuns(t *testing.T) {
 	if logs := podLogs(t, ns); !strings.Contains(logs, "kube-system ") {
 		t.Errorf("the test has not listed the namespaces:\n%s", logs)
 	}
-	run := runPipeline(t, ns, "with-a-volume", strings.Replace(example(t, "leases/pipelinerun.yaml", ns), "namespace: ci}", "}", 1))
+	run := runPipeline(t, ns, "with-a-volume", leaseDocs(t, "Lease OKD on OpenShift", "yaml", ns))
 	if !waitRun(t, ns, run.Name).IsSuccessful() || !strings.Contains(podLogs(t, ns), "  namespace: default\n") {
 		t.Errorf("the ConfigMap was not created in default:\n%s", podLogs(t, ns))
 	}
