@@ -16,6 +16,9 @@ import (
 
 var typeCRC = regexp.MustCompile(`\btype"?: *"?crc\b`)
 
+// A code block of a page is a document too.
+var documentBoundary = regexp.MustCompile("(?m)^ *(---|```.*)$")
+
 // The release's files and the demo use these examples.
 func TestCRCExamplesLimitWhoReachesTheAPI(t *testing.T) {
 	repository, pools := os.DirFS("../.."), 0
@@ -24,14 +27,14 @@ func TestCRCExamplesLimitWhoReachesTheAPI(t *testing.T) {
 			return err
 		}
 		text, err := fs.ReadFile(repository, file)
-		for document := range strings.SplitSeq(string(text), "\n---\n") {
+		for _, document := range documentBoundary.Split(string(text), -1) {
 			if path.Ext(file) == ".go" || !typeCRC.MatchString(document) {
 				continue
 			}
 			pools++
 			var pool v1alpha1.ClusterPool
 			if err := yaml.Unmarshal([]byte(document), &pool); err != nil || pool.Spec.Type != v1alpha1.TypeCRC {
-				t.Errorf("%s shows type crc outside a manifest: link to an example instead", file)
+				t.Errorf("%s shows type crc outside a manifest: print a whole pool, or link to an example", file)
 				continue
 			}
 			exposure := v1alpha1.ExposureRoute
