@@ -146,7 +146,7 @@ test: $(call rig_for,$(STAGES)) ## run the default tier of tests, which needs no
 test-e2e: $(call rig_for,$(E2E_STAGES)) ## start the rig and run a lease of each type and the main tests of hosts; needs root
 	STAGES="$(E2E_STAGES)" hack/test.sh
 
-test-all: $(ALL_RIG) ## run all test stages that have not passed with their inputs, with slow tests, fuzzing and the race detector; AFRESH=1 repeats all
+test-all: $(ALL_RIG) ## run every test, also with the race detector; takes hours
 	STAGES="$(STAGES)" hack/test.sh all
 
 ##@ Test one area
@@ -162,7 +162,7 @@ test-install: rig-up ## install from a release and from a clone, run both quicks
 e2e: rig-hosts rig-pods rig-deploy ## run the end-to-end tests on the rig
 	$(TOOL) gotestsum --format-hide-empty-pkg -- -count=1 -p 1 -parallel 6 $(E2E) -timeout 90m ./test/conformance ./test/e2e/...
 
-faults: ## inject a fault at every API write and watch event, then test the mutations; resumes as test-all does
+faults: ## inject a fault at every API write and watch event, then test the mutations; STAGES="a b" selects stages
 	hack/faults.sh
 
 soak: ## run random fault traces for SOAK, 10m by default; SEED=N is the first seed

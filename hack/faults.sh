@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
 # Injects every fault of test/broker, and tests the mutations.
-# It resumes as make test-all does, and the last line sums up.
+# STAGES="a b" runs only those stages, and the last line sums up.
 # Arguments go to one run of go test instead: hack/faults.sh -run X
 # shellcheck disable=SC2034 # hack/stages.sh reads tier, and only and except read the lists by name
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
 source hack/test-env.sh
 
-tier=faults
+tier=faults target=faults
 stages=(processes traces others)
 processes=(TestRealController) traces=(TestFaultsInRandomTraces) calls=(TestFaultAtEveryWrite) events=(TestFaultAtEveryEvent)
 others=(TestFaultScenariosOnTheRealServer TestAPIContractOnTheRealServer TestAPIContractInMemory)
@@ -22,10 +22,6 @@ prove() {
   return "$code"
 }
 
-# tested_code is what every stage but the mutations depends on.
-tested_code() { built -test -tags integration ./test/broker && control_plane && manifests && built ./cmd/controller; }
-for name in "${stages[@]}"; do eval "reads_$name() { tested_code; }"; done
-
 stage_processes() { PATIENCE=5m prove only processes; }
 stage_traces() { prove only traces; }
 stage_others() { PARALLEL=${PARALLEL:-12} prove only others; }
@@ -38,7 +34,6 @@ in_parts() {
   local n
   for ((n = 1; n <= $2; n++)); do
     eval "stage_$1-$n() { part_$1 $n $2; }"
-    [ "$1" = mutations ] || eval "reads_$1-$n() { tested_code; }"
     stages+=("$1-$n")
   done
 }
@@ -65,7 +60,7 @@ last_lines() {
 }
 
 if [ $# -gt 0 ]; then
-  arguments=("$@") STAGES=selected
+  arguments=("$@") STAGES=selected target=''
   stage_selected() {
     prove go_test "${arguments[@]}" || return
     [[ ${arguments[*]} != */* ]] || grep -qE '"Test":"[^"]*/' "$results/$stage.json" ||

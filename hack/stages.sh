@@ -1,10 +1,9 @@
 # shellcheck shell=bash
+# shellcheck disable=SC2154 # The caller sets tier and target.
 # Sourced by hack/test.sh and hack/faults.sh: runs their stages, selects tests and reports. Stage NAME has these functions:
 #   prepare_NAME  optional: installs or deploys what the stage needs
 #   stage_NAME    runs the tests, and leaves its results in files named $results/$stage.*
-#   reads_NAME    optional: lists the stage's inputs with the functions of hack/inputs.sh; without it, all code counts
-source hack/inputs.sh
-source hack/records.sh
+# The caller sets tier, and sets target to the make target that runs the tier.
 
 # go_test ARGS... runs go test for the current stage and fails if no test ran. make verify runs go vet.
 # A second go_test of one stage sets half, to keep its results apart.
@@ -126,47 +125,48 @@ run_stage() {
   return "$code"
 }
 
-# show STAGES... prints lines of a stage's name and either a folder with the arguments of go test, or an input. Tabs separate them.
+# show STAGES... prints a line for each call of go test: the stage, the folder and the arguments, separated by tabs.
 show() {
   local stage
+  [ "$SHOW" = tests ] || { echo "test: SHOW is '$SHOW': use SHOW=tests" >&2; return 2; }
   for stage; do
-    case $SHOW,${records:+recorded} in
-    tests,*) ! grep -qE '\b(go_test|only|except)\b' <(declare -f "stage_$stage") || instead_of_tests print_arguments ;;
-    inputs,recorded) inputs | cut -sf2 | sort -u | sed "s/^/$stage\t/" ;;
-    *) echo "test: SHOW is '$SHOW': use SHOW=tests, or SHOW=inputs with tier all in a git checkout" >&2; return 2 ;;
-    esac || return
+    grep -qE '\b(go_test|only|except)\b' <(declare -f "stage_$stage") || continue
+    instead_of_tests print_arguments || return
   done
 }
 
 print_arguments() (IFS=$'\t' && echo "$stage$IFS$PWD$IFS$*")
 
-# run_stages ALL... runs the stages that STAGES names, or else all. Every tier but the default one resumes.
-# The caller's function last_lines sums up.
+# finish also runs after an interrupt.
+finish() {
+  local remaining=("${failed[@]}" "${pending[@]}")
+  rm -rf "$results"
+  if [ ${#remaining[@]} -gt 0 ] && [ -n "$target" ]; then
+    echo "test: to run the stages that have not passed: make $target STAGES=\"${remaining[*]}\"" >&2
+  fi
+}
+
+# run_stages ALL... runs the stages that STAGES names, or else all. The caller's function last_lines sums up.
 run_stages() {
-  local stage selected=("$@") failed='' code=0
+  local stage selected=("$@") finished=()
   [ -z "${STAGES:-}" ] || read -ra selected <<<"$STAGES"
   for stage in "${selected[@]:-}"; do
     declare -F "stage_$stage" >/dev/null || { echo "test: unknown stage '$stage': choose from $(all_stages | xargs)" >&2; return 2; }
   done
-  results=$(mktemp -d)
-  trap 'rm -rf "$results"' EXIT
-  records=
-  [ "$tier" = default ] || open_records "${selected[@]}" || return
+  results=$(mktemp -d) failed=() pending=()
+  trap finish EXIT
+  trap 'exit 130' INT # go test handles an interrupt, after which bash would start the next stage.
   [ -z "${SHOW:-}" ] || { show "${selected[@]}"; return; }
   gotestsum=$(go tool -modfile=hack/tools.mod -n gotestsum) || return
   declared_tests >"$results/declared"
+  pending=("${selected[@]}")
   for stage in "${selected[@]}"; do
     echo "== $stage"
-    if [ -n "$records" ]; then
-      resume run_stage || failed+=" $stage"
-    else
-      run_stage || failed+=" $stage"
-    fi
+    run_stage || failed+=("$stage")
+    finished+=("$stage") pending=("${pending[@]:1}")
     cat "$results/$stage.line"
   done
-  report "${selected[@]}"
-  [ -z "$records" ] || report_tree "$@" || [ -n "${STAGES:-}" ] || code=1
+  report "${finished[@]}"
   last_lines
-  [ -z "$failed" ] || { echo "test: failed in:$failed" >&2; return 1; }
-  return "$code"
+  [ ${#failed[@]} -eq 0 ] || { echo "test: failed in: ${failed[*]}" >&2; return 1; }
 }

@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
 # Runs the stages of a test tier: hack/test.sh [default|all].
-# STAGES="a b" runs only those stages. Otherwise tier all skips those that have passed with
-# the same inputs, unless AFRESH=1. The last line counts the tests.
-# SHOW=tests prints the arguments of each stage's go test instead, and SHOW=inputs the files that it depends on.
+# STAGES="a b" runs only those stages. The last line counts the tests.
+# SHOW=tests prints the arguments of each stage's go test instead.
 # shellcheck disable=SC2034 # only and except read the lists by name
 set -uo pipefail
 cd "$(dirname "$0")/.." || exit
@@ -14,6 +13,8 @@ default) stages=(unit promql apiserver faults upgrade) ;;
 all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi capispecs e2e versions remote plain install kind drain operator olm upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
+target=test-$tier
+[ "$tier" != default ] || target='test'
 
 # make test sets PREFER_READY, unless its stages use the rig's Kubernetes.
 if [ -n "${PREFER_READY:-}" ] && [ -n "${KUBEBUILDER_ASSETS:-}" ]; then
@@ -61,35 +62,21 @@ prepare_unit() { hack/need.sh jq qemu-img:qemu-utils ssh:openssh-client ignition
 stage_unit() {
   local flags=(-p $(($(nproc) + 1)) -tags integration)
   [ "$tier" = default ] || flags+=(-count=1) # Go's cache does not know what the programs of a test have read
-  go_test "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/bench/queue ./test/wear ./test/compat ./test/hostconformance
+  go_test "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/bench/queue ./test/wear ./test/compat ./test/hostconformance ./test/stages
 }
-# Its tests search the manual, the sources and the untagged tests, and follow links to any file.
-reads_unit() { tested && file_names && entries | grep -vFf <(tagged_tests); }
 
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
-reads_fuzz() {
-  local packages
-  mapfile -t packages < <(grep -rl --include='*_test.go' '^func Fuzz' ./pkg ./internal | xargs dirname | sort -u)
-  built -test -tags integration "${packages[@]}" && manifests && files hack/fuzz.sh
-}
 
 stage_promql() { (cd test/promql && go_test -vet= ./...); } # a module of its own, which make verify does not vet
-reads_promql() { tested && files config/monitoring test/broker/testdata/metrics.txt; }
 
 stage_release() { (cd hack/release && go_test -count=1 -tags integration ./...); } # a module of its own
-reads_release() { tested && manifests && shipped hack LICENSE; }
 
 stage_compat() { go_test -count=1 -tags integration ./test/compat/static; }
-reads_compat() { tested && manifests && shipped pkg internal cmd Makefile test/rig/rig.mk && files 'test/compat/(testdata|static)' test/broker/testdata/metrics.txt; }
 
 # apiserver and faults have the same tags and flags, so they share compiled packages.
 stage_apiserver() {
   local others=('TestFault*' 'TestRealController*' "${slow_broker[@]}" "${slow_cli[@]}")
   except others -count=1 -p 3 -parallel 12 -tags integration ./test/broker/... ./test/cli/... ./test/cel ./test/bootstrap ./test/diagnostics
-}
-reads_apiserver() {
-  tested && control_plane && manifests && built ./cmd/controller ./cmd/kubectl-guestcluster ./cmd/cluster-bootstrap &&
-    files 'pkg/steps/.*/testdata' docs/operate/security.md test/promql
 }
 
 stage_faults() {
@@ -97,7 +84,6 @@ stage_faults() {
   [ "$tier" = default ] || packages+=(./test/faults/memory ./test/bench/bind)
   except slow -run '^TestFault|^TestRealController|^TestMemoryWith|^TestReconcilesPerBind' -count=1 -p 3 -parallel 12 -tags integration "${packages[@]}"
 }
-reads_faults() { tested && control_plane && manifests && built ./cmd/controller && files 'pkg/steps/.*/testdata' test/promql; }
 
 # The compilation comes first, so that the stage's two processes share it.
 prepare_race() { hack/need.sh gcc /usr/include/stdlib.h:libc6-dev && CGO_ENABLED=1 go build -race ./pkg/reconciler/... ./test/internal/broker ./test/internal/memoryapi; }
@@ -114,7 +100,6 @@ stage_race() {
   [ ! -f "$results/race.faults.json" ] || cat "$results/race.faults.json" >>"$results/race.json"
   return "$code"
 }
-reads_race() { tested && manifests && shipped pkg internal cmd && files 'pkg/steps/.*/testdata' docs/reference/reasons.md; }
 
 # Only in tier all does upgrade need the rig.
 prepare_upgrade() { [ "$tier" = default ] || make -s -o rig-up rig-pods; }
@@ -125,7 +110,6 @@ stage_upgrade() {
     go_test -count=1 -p 1 -parallel 7 -tags integration,e2e ./test/compat/stored ./pkg/steps/internal/hosttests/recorded ./test/compat/upgrade
   fi
 }
-reads_upgrade() { tested && deployed && files test/compat/hostfiles/testdata; }
 
 # Stages for which the Makefile starts the rig: RIG_STAGES.
 
@@ -133,16 +117,13 @@ prepare_rig() { hack/need.sh qemu-img:qemu-utils zstd xz:xz-utils; }
 stage_rig() {
   local packages
   mapfile -t packages < <(declared_tests | cut -d' ' -f1 | grep ^test/rig/ | grep -vx test/rig/hosts | sort -u) # stage hosts has that one
-  except operator_tests -count=1 -tags integration,e2e "${packages[@]/#/./}" ./test/stages ./test/demo
+  except operator_tests -count=1 -tags integration,e2e "${packages[@]/#/./}" ./test/demo
 }
-reads_rig() { tested && rig && shipped 'hack/[^/]*\.sh' 'hack/tekton-bundle/.*' 'examples/remote/.*' 'tasks/lessee/.*'; }
 
 prepare_network() { hack/need.sh ip:iproute2 iptables nft:nftables; }
 stage_network() { go_test -count=1 -tags integration,e2e ./test/podnetwork ./internal/host/podnode; }
-reads_network() { tested; }
 
 stage_guests() { go_test -count=1 -tags integration,e2e ./test/crc/...; }
-reads_guests() { tested && rig; }
 
 prepare_hosts() { [ "$tier" = default ] || { hack/need.sh ipset sysctl:procps && make -s -o rig-up rig-pods && hack/rig-deploy.sh; }; }
 stage_hosts() {
@@ -150,29 +131,23 @@ stage_hosts() {
   [ "$tier" = all ] || packages=(./pkg/steps/internal/hosttests)
   only default_hosts -count=1 -p 1 -tags integration,e2e "${packages[@]}"
 }
-reads_hosts() { tested && deployed && built ./cmd/cluster-bootstrap && files internal/host/cloudconfig/testdata; }
 
 prepare_vm() { hack/need.sh qemu-system-x86_64:qemu-system-x86 mkfs.ext4:e2fsprogs && hack/rig-deploy.sh; }
 stage_vm() { go_test -count=1 -tags integration,e2e ./test/vm; }
-reads_vm() { tested && deployed; }
 
 # The stage starts a second rig, from which it fills the disk of its kernel.
 prepare_cgroupv2() { hack/need.sh mkfs.ext4:e2fsprogs && hack/raise-limits.sh vm.max_map_count=1048576 && make -s rig; }
 stage_cgroupv2() { go_test -count=1 -tags integration,e2e ./test/cgroupv2; }
-reads_cgroupv2() { tested && deployed && files test/broker/testdata/metrics.txt; }
 
 prepare_conformance() { hack/rig-deploy.sh; }
 stage_conformance() { go_test -count=1 -parallel 6 -tags integration,e2e ./test/conformance; }
-reads_conformance() { tested && deployed; }
 
 prepare_capi() { hack/rig-deploy.sh; }
 stage_capi() { go_test -count=1 -tags integration,e2e ./test/capi; }
-reads_capi() { tested && deployed; }
 
 # The specs are a module of their own, which the test compiles.
 prepare_capispecs() { hack/rig-deploy.sh; }
 stage_capispecs() { go_test -count=1 -tags integration,e2e ./test/capispecs; }
-reads_capispecs() { tested && deployed && files test/capispecs/suite test/broker/testdata/metrics.txt; }
 
 prepare_e2e() { { [ "$tier" = default ] || hack/need.sh ipset; } && make -s -o rig-up rig-pods && hack/rig-deploy.sh; }
 stage_e2e() {
@@ -180,42 +155,30 @@ stage_e2e() {
   [ "$tier" = default ] || overlap=false
   only default_e2e -count=1 -parallel 6 -tags integration,e2e ./test/e2e -overlap=$overlap
 }
-reads_e2e() { tested && deployed && files docs/use/tekton.md test/crc/testdata; }
 
 prepare_versions() { hack/rig-deploy.sh; }
 stage_versions() { go_test -count=1 -tags integration,e2e ./test/versions; }
-reads_versions() { tested && deployed && files test/broker/testdata/metrics.txt; }
 
 prepare_remote() { hack/need.sh curl && make -s -o rig-up rig-remote && hack/rig-deploy.sh; }
 stage_remote() { go_test -count=1 -tags integration,e2e ./test/remote; }
-reads_remote() { tested && deployed; }
 
 prepare_plain() { hack/rig-deploy.sh; }
 stage_plain() { only default_plain -count=1 -parallel 3 -tags integration,e2e ./test/plain; }
-reads_plain() { tested && deployed; }
 
 prepare_install() { hack/need.sh git; }
 stage_install() { except olm_tests -count=1 -tags integration,e2e ./test/install; }
-reads_install() {
-  tested && deployed && files 'docs/(start/quickstart.*|install/.*|operate/security).md' README.md LICENSE &&
-    tree=HEAD shipped cmd internal pkg config tasks pipelines examples hack test/rig Makefile .ko.yaml 'go.(mod|sum)' # it also installs a clone
-}
 
 prepare_kind() { hack/need.sh curl && make -s -o rig-up rig-pods kubectl-guestcluster && hack/rig-deploy.sh; }
 stage_kind() { go_test -count=1 -tags integration,e2e ./test/kind; }
-reads_kind() { tested && deployed && files README.md docs/start/quickstart.md; }
 
 prepare_drain() { go list -export ./cmd/controller ./cmd/steps >/dev/null; } # ko runs in the rig, which cannot download modules
 stage_drain() { go_test -count=1 -tags integration,e2e ./test/drain; }
-reads_drain() { tested && deployed && files README.md docs/operate/drain.md; }
 
 prepare_operator() { make -s -o rig-up rig-operator && hack/rig-deploy.sh; }
 stage_operator() { only operator_tests -count=1 -tags integration,e2e ./test/demo; }
-reads_operator() { tested && deployed; }
 
 prepare_olm() { make -s -o rig-up rig-olm-prepare; }
 stage_olm() { only olm_tests -count=1 -tags integration,e2e ./test/install; }
-reads_olm() { tested && deployed && files 'docs/(start/quickstart.*|install/.*|operate/security).md' LICENSE; }
 
 last_lines() { count_tests "$results/finished"; }
 

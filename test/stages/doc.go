@@ -1,2 +1,2 @@
-// Package stages tests how hack/stages.sh runs and resumes the stages of make test-all and make faults.
+// Package stages tests how hack/stages.sh runs the stages of the test tiers and of make faults.
 package stages

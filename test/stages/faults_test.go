@@ -12,7 +12,7 @@ grep -oE 'Test\w+' <<<"$*" | sed 's/.*/{"Test":"&"}/' >"$2"
 echo 1 2 3 4 >>"$FAULTS_TRIED"
 [ "${FAULTS_PART:-}" != "${BREAK:-none}" ] || { echo '{"Output":"    world_test.go:1: invariant broken 3"}' >>"$2"; exit 1; }`
 
-func TestFaultsSumUpAcrossRuns(t *testing.T) {
+func TestFaultsSumUpAcrossStages(t *testing.T) {
 	c := newCheckout(t)
 	c.copy("hack/faults.sh", "hack/test-env.sh")
 	c.write("bin/go", "#!/bin/sh\necho gotestsum")
@@ -22,9 +22,8 @@ func TestFaultsSumUpAcrossRuns(t *testing.T) {
 		c.write("test/faults/mutations/"+name+".patch", "")
 	}
 	c.expect(1, "BREAK=2/7 hack/faults.sh", "processes traces others calls1 calls2 calls3 calls4 calls5 calls6 calls7 events1 events2 events3",
-		"not yet passed: calls-2\n", " 1 violations; mutations caught 3/3\n")
-	c.expect(0, "hack/faults.sh", "calls2",
-		"have passed\n52 faults of real processes\nfaults: 13 crash points, 26 watch points, 39 random traces, 0 violations; mutations caught 3/3\n$")
+		`make faults STAGES="calls-2"\n`, "\n52 faults of real processes\n",
+		"faults: 13 crash points, 26 watch points, 39 random traces, 1 violations; mutations caught 3/3\n")
 	c.expect(0, "STAGES='bundles guests' hack/faults.sh", "bundles guests", "faults: 2 crash points")
 	c.expect(1, "hack/faults.sh -run TestOne/typo", "selected", "no subtest matches")
 	c.expect(0, "hack/faults.sh -run TestOne", "selected", "faults: 1 crash points")

@@ -18,8 +18,8 @@ func TestRaceWaitsForBothProcesses(t *testing.T) {
 	c.write("hack/need.sh", "#!/bin/sh")
 	c.write("bin/go", "#!/bin/sh\n[ $1 != tool ] || echo gotestsum")
 	c.write("bin/gotestsum", slowFaults)
-	c.write("a/a_test.go", "func TestFaultAtAll(t *testing.T)\nfunc TestMemory(t *testing.T)\n")
-	c.sh(0, "rm -rf .git") // without records, no stage's inputs are listed
+	c.write("a/a_test.go", "func TestFaultAtAll(t *testing.T)\nfunc TestMemory(t *testing.T)\n"+
+		"func TestFaultsInRandomTraces(t *testing.T)\n")
 	c.expect(0, "FAULTS_STATUS=0 STAGES=race hack/test.sh all", "", "ok: 2 passed")
 	c.expect(1, "FAULTS_STATUS=1 STAGES=race hack/test.sh all", "", "failed in: race")
 }

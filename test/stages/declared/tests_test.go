@@ -19,15 +19,14 @@ var testFunction = regexp.MustCompile(`(?m)^func ((?:Test|Fuzz)\w*)\(\w+ \*testi
 
 // outsideStages has the command that runs a file's tests, and the file in which that command stands.
 var outsideStages = map[string]struct{ command, file string }{
-	"test/conformance/kubevirt_test.go":   {"$(ALL_TAGS) -timeout 40m ./test/conformance", "Makefile"},
-	"test/capispecs/suite/suite_test.go":  {`"suite", "go", "test", "-c"`, "test/capispecs/specs_test.go"},
-	"test/stages/declared/tests_test.go":  {"./test/stages/declared", "hack/verify.sh"},
-	"test/stages/declared/inputs_test.go": {"./test/stages/declared", "hack/verify.sh"},
+	"test/conformance/kubevirt_test.go":  {"$(ALL_TAGS) -timeout 40m ./test/conformance", "Makefile"},
+	"test/capispecs/suite/suite_test.go": {`"suite", "go", "test", "-c"`, "test/capispecs/specs_test.go"},
+	"test/stages/declared/tests_test.go": {"./test/stages/declared", "hack/verify.sh"},
 }
 
 func TestAStageRunsEveryTest(t *testing.T) {
 	runs := map[string][]goTest{} // by file
-	for _, fields := range show(t, "tests") {
+	for _, fields := range show(t) {
 		run := goTest{dir: fields[1], args: fields[2:]}
 		for _, file := range run.files(t) {
 			runs[file] = append(runs[file], run)
@@ -85,8 +84,8 @@ func (g goTest) files(t *testing.T) (files []string) {
 }
 
 // show returns the fields of each line that hack/test.sh prints for tier all. The first is the stage.
-func show(t *testing.T, what string) (rows [][]string) {
-	for _, line := range lines(t, "env", "STAGES=", "SHOW="+what, "hack/test.sh", "all") {
+func show(t *testing.T) (rows [][]string) {
+	for _, line := range lines(t, "env", "STAGES=", "SHOW=tests", "hack/test.sh", "all") {
 		rows = append(rows, strings.Split(line, "\t"))
 	}
 	return rows
