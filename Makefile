@@ -49,10 +49,11 @@ cluster-bootstrap: ## build bin/cluster-bootstrap, for an OpenShift bootstrap no
 	GOOS=linux go build -ldflags "-s -w -X opdev.io/guestcluster/internal/version.version=$$(git describe --tags --always --dirty 2>/dev/null)" -o bin/ ./cmd/cluster-bootstrap
 
 .PHONY: cross-build
-cross-build: ## compile the released programs for each platform of a release; the first run takes minutes for each
+cross-build: ## compile the released programs for each platform of a release, and run go vet for macOS; the first run takes minutes for each platform
 	for arch in amd64 arm64; do GOOS=linux GOARCH=$$arch go build -o /dev/null ./cmd/... ./examples/... || exit; done
 	for platform in darwin/amd64 darwin/arm64 windows/amd64; do \
 		GOOS=$${platform%/*} GOARCH=$${platform#*/} go build -o /dev/null ./cmd/kubectl-guestcluster || exit; done
+	GOOS=darwin GOARCH=arm64 go vet ./...
 
 ##@ Install
 
@@ -100,10 +101,9 @@ generate: ## regenerate clients, deep copies, CRDs and docs/reference
 fmt: ## format the sources
 	gofmt -w $$(git ls-files '*.go')
 
-lint: ## run gofmt, go vet (also for macOS) and staticcheck
+lint: ## run gofmt, go vet and staticcheck
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "lint: run make fmt"; exit 1; }
 	go vet $(ALL_TAGS) ./...
-	GOOS=darwin GOARCH=arm64 go vet ./...
 	@# Our test doubles are deprecated only for other modules. Any other finding is printed, and fails the target.
 	set -o pipefail; $(TOOL) staticcheck -fail all,-SA1019 $(ALL_TAGS) $$(go list $(ALL_TAGS) ./... | grep -v /pkg/client/) | \
 		{ ! grep -v "is deprecated: This is a test double of Guestcluster's own tests"; }

@@ -5,7 +5,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/.."
 source hack/release-source.sh
-export GOFLAGS="-buildvcs=false -trimpath" CGO_ENABLED=0 LC_ALL=C # those of hack/release.sh, which has compiled the tool
+export GOFLAGS="-buildvcs=false -trimpath -gcflags=all=-dwarf=false -ldflags=-s" CGO_ENABLED=0 LC_ALL=C
 
 refuse() { echo "publish: $*" >&2; exit 2; }
 

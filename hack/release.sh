@@ -4,7 +4,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 source hack/progress.sh
 source hack/release-source.sh
-export GOFLAGS="-buildvcs=false -trimpath" CGO_ENABLED=0 LC_ALL=C
+export GOFLAGS="-buildvcs=false -trimpath -gcflags=all=-dwarf=false -ldflags=-s" CGO_ENABLED=0 LC_ALL=C
 umask 022
 
 supported="linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64"

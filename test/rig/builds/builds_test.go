@@ -28,6 +28,7 @@ func TestVersionsAreTheModules(t *testing.T) {
 func TestAllBuildsHaveTheSameFlags(t *testing.T) {
 	for file, want := range map[string]string{
 		"Makefile": "GOFLAGS := " + GoFlags + "\n", "hack/test-env.sh": "GOFLAGS:-" + GoFlags + "}", "DEVELOPMENT.md": `GOFLAGS="` + GoFlags + `"`,
+		"hack/release.sh": `GOFLAGS="` + GoFlags + `"`, "hack/publish.sh": `GOFLAGS="` + GoFlags + `"`,
 	} {
 		text, err := os.ReadFile("../../../" + file)
 		if err != nil || !strings.Contains(string(text), want) {
