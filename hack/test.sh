@@ -10,7 +10,7 @@ source hack/test-env.sh
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults upgrade) ;;
-all) stages=(unit fuzz promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi capispecs e2e versions remote plain install kind drain operator olm upgrade) ;;
+all) stages=(unit promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi capispecs e2e versions remote plain install kind drain operator olm upgrade) ;;
 *) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
 esac
 target=test-$tier
@@ -65,6 +65,7 @@ stage_unit() {
   go_test "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/bench/queue ./test/wear ./test/compat ./test/hostconformance ./test/stages
 }
 
+# No tier has this stage, because its result is random. Stage unit runs the seeds.
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
 
 stage_promql() { (cd test/promql && go_test -vet= ./...); } # a module of its own, which make verify does not vet

@@ -15,7 +15,7 @@ jobs:
       fail-fast: false
       matrix:
         stages:
-          - unit fuzz promql release compat apiserver faults race
+          - unit promql release compat apiserver faults race
           - rig guests network hosts conformance
           - vm cgroupv2
           - capi capispecs versions

@@ -22,6 +22,8 @@ import (
 // The README prints an excerpt of the manual's run.
 func TestDocumentedRunsSurviveMishaps(t *testing.T) {
 	ns := documentedNamespace(t)
+	// These two depend on the documented finally task. everyWayARunEnds covers the other endings.
+	selected := []string{"a failed acquire", "a cancel with finally"}
 	for name, manifest := range map[string]string{
 		"the printed run":  leaseDocs(t, "Lease from a pipeline", "yaml", ns),
 		"with a workspace": forQuickstart(example(t, "leases/workspace-run.yaml", ns), ns),
@@ -29,7 +31,9 @@ func TestDocumentedRunsSurviveMishaps(t *testing.T) {
 		// This image has a shell and kubectl.
 		manifest = strings.ReplaceAll(manifest, rig.GuestImage, "ghcr.io/fluxcd/flux-cli:v2.7.2")
 		for _, mishap := range manual.Mishaps() {
-			t.Run(name+"/"+mishap.Name, func(t *testing.T) { survives(t, manifest, mishap) })
+			if slices.Contains(selected, mishap.Name) {
+				t.Run(name+"/"+mishap.Name, func(t *testing.T) { survives(t, manifest, mishap) })
+			}
 		}
 	}
 }

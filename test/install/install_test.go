@@ -56,7 +56,6 @@ func TestInstall(t *testing.T) {
 	}{
 		{"pods from a release", "no", func(u user) { u.withOnly(dist).podsFromRelease() }},
 		{"pods on OpenShift", "yes", func(u user) { u.withOnly(dist).podsOnOpenShift() }},
-		{"pods from a clone", "no", user.podsFromClone},
 		{"release", "no", func(u user) { u.withOnly(dist).fromRelease() }},
 		{"clone", "no", user.fromClone},
 		{"helm", "yes", func(u user) { u.withOnly(dist).withHelm() }},

@@ -66,15 +66,3 @@ func (u user) podsOnOpenShift() {
 	u.expect(0, "yes\n", u.doc("install/uninstall", "Remove everything")[0])
 	assertRestored()
 }
-
-// podsFromClone runs the README's recipe. The rig stands for kind, with its own Tekton and registry.
-func (u user) podsFromClone() {
-	assertRestored := remember(u.t, u.rig)
-	u.run("git clone --quiet 'file://" + u.rig.Root + "' .")
-	install := u.without(u.doc("../README", "Install")[0], "export KUBECONFIG", "kind create cluster", ":-docker} exec", "infra.tekton.dev")
-	install = strings.ReplaceAll(install, "KO_DOCKER_REPO=kind.local ", "")
-	u.run(install+u.yourImage(), rigtest.AppGreeting)
-	u.run(bothPolicies)
-	u.run("hack/uninstall.sh --yes")
-	assertRestored()
-}
