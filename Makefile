@@ -119,7 +119,7 @@ vulncheck: ## report known vulnerabilities that the shipped programs can reach; 
 
 ##@ Test, by tier
 
-# STAGES="unit faults" runs only those stages of test, test-e2e or test-all. These need the rig, as does upgrade in test-all.
+# STAGES="unit faults" runs only those stages of a tier. These need the rig, as does upgrade in test-release and test-all.
 STAGES ?=
 RIG_STAGES := rig guests network hosts vm conformance capi capispecs e2e versions remote plain install kind drain operator olm
 E2E_STAGES := $(or $(STAGES),hosts e2e plain)
@@ -130,12 +130,12 @@ ALL_RIG := $(if $(filter $(RIG_STAGES) upgrade,$(or $(STAGES),upgrade)),rig-host
 unit: ## run the tests that need no cluster
 	@hack/unit.sh
 
-.PHONY: test-e2e test-all test-compat
-test test-e2e test-all test-compat e2e: KUBEVIRT := played
-test test-e2e test-all test-compat e2e: TEKTON := go.mod
-test test-e2e test-all test-compat e2e: OPENSHIFT := yes
+.PHONY: test-e2e test-release test-all test-compat
+test test-e2e test-release test-all test-compat e2e: KUBEVIRT := played
+test test-e2e test-release test-all test-compat e2e: TEKTON := go.mod
+test test-e2e test-release test-all test-compat e2e: OPENSHIFT := yes
 # These compile the pinned Kubernetes, and replace a rig that make demo has started with another.
-ifneq ($(filter test-all test-compat test-install conformance,$(MAKECMDGOALS)),)
+ifneq ($(filter test-release test-all test-compat test-install conformance,$(MAKECMDGOALS)),)
 override KUBERNETES_PROGRAMS := compile
 export KUBERNETES_PROGRAMS
 RIG_REPLACE := --replace
@@ -145,6 +145,9 @@ test: $(call rig_for,$(STAGES)) ## run the default tier of tests, which needs no
 
 test-e2e: $(call rig_for,$(E2E_STAGES)) ## start the rig and run a lease of each type and the main tests of hosts; needs root
 	STAGES="$(E2E_STAGES)" hack/test.sh
+
+test-release: $(ALL_RIG) ## decide a release: run each artifact and type once, and the upgrade; stops at the first failure; deletes all pools on the rig
+	STAGES="$(STAGES)" hack/test.sh release
 
 test-all: $(ALL_RIG) ## run every test, also with the race detector; takes hours
 	STAGES="$(STAGES)" hack/test.sh all
@@ -201,7 +204,7 @@ test-tekton: rig-deploy ## test leases on the oldest supported Tekton, or TEKTON
 	$(TOOL) gotestsum --format testname -- -count=1 -parallel 6 $(E2E) -timeout 60m \
 		-run '^TestCRC$$/^a_pipeline|^TestLeases$$|^TestKilledPods$$|^TestReleaseNeedsNoTekton$$' ./test/e2e
 
-.PHONY: test-readme readme-tools in-debian ci-runner ci-low-inotify ci-trial-tag
+.PHONY: test-readme readme-tools in-debian ci-runner ci-low-inotify ci-trial-tag ci-weekly-result
 test-readme: ## run the README's installation and an image on this machine's Docker and kind; NODE_IMAGE and GUEST_IMAGE replace its node image
 	@PATH="$$PWD/bin/tools:$$PATH" hack/ci/test-readme.sh
 
@@ -295,6 +298,9 @@ ci-runner: ## free disk space and prepare the kernel of a GitHub-hosted runner
 ci-low-inotify: ## lower a GitHub-hosted runner's limit of inotify instances to the kernel's default
 	@[ "$$RUNNER_ENVIRONMENT" = github-hosted ] || { echo "ci-low-inotify: this runs only on a GitHub-hosted runner" >&2; exit 2; }
 	sudo sysctl -w fs.inotify.max_user_instances=128
+
+ci-weekly-result: ## fail if the last run of the workflow test-all on main has failed; needs gh
+	@hack/ci/weekly-result.sh
 
 ci-trial-tag: ## tag the checkout of a GitHub-hosted runner as VERSION, for the trial of a release
 	@[ "$$RUNNER_ENVIRONMENT" = github-hosted ] || { echo "ci-trial-tag: this runs only on a GitHub-hosted runner" >&2; exit 2; }

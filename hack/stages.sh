@@ -8,6 +8,7 @@
 # go_test ARGS... runs go test for the current stage and fails if no test ran. make verify runs go vet.
 # A second go_test of one stage sets half, to keep its results apart.
 go_test() {
+  [ "$tier" != release ] || set -- -failfast "$@"
   "$gotestsum" --format pkgname --format-hide-empty-pkg --jsonfile "$results/$stage${half:-}.json" -- -vet=off -timeout 90m "$@" || return
   grep -q '"Test":' "$results/$stage${half:-}.json" || { echo "test: stage $stage ran no test: correct hack/test.sh" >&2; return 1; }
 }
@@ -97,7 +98,7 @@ report() { # the selected stages
   cat "$results"/*.tests >"$results/finished"
   echo "== slowest tests"
   LC_ALL=C sort -k2,2nr "$results/finished" | awk 'NR <= 10 { printf "%6.1fs  %s %s\n", $2, $3, $4 }'
-  if [ -z "${STAGES:-}" ] && [ "$tier" != faults ]; then
+  if [ -z "${STAGES:-}" ] && [[ $tier == default || $tier == all ]]; then
     echo "== left out (DEVELOPMENT.md lists the targets that run them)"
     all_stages | grep -vxFf <(printf '%s\n' "$@") | xargs -r echo stages:
     left_out
@@ -165,6 +166,9 @@ run_stages() {
     run_stage || failed+=("$stage")
     finished+=("$stage") pending=("${pending[@]:1}")
     cat "$results/$stage.line"
+    if [ "$tier" = release ] && [ ${#failed[@]} -gt 0 ]; then
+      break
+    fi
   done
   report "${finished[@]}"
   last_lines

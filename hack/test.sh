@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the stages of a test tier: hack/test.sh [default|all].
+# Runs the stages of a test tier: hack/test.sh [default|release|all].
 # STAGES="a b" runs only those stages. The last line counts the tests.
 # SHOW=tests prints the arguments of each stage's go test instead.
 # shellcheck disable=SC2034 # only and except read the lists by name
@@ -10,8 +10,12 @@ source hack/test-env.sh
 tier=${1:-default}
 case $tier in
 default) stages=(unit promql apiserver faults upgrade) ;;
+release) stages=(
+  verify unit promql apiserver faults release
+  guests network conformance hosts e2e plain capi remote install kind olm upgrade
+) ;;
 all) stages=(unit promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi capispecs e2e versions remote plain install kind drain operator olm upgrade) ;;
-*) echo "test: unknown tier '$tier': use default or all" >&2; exit 2 ;;
+*) echo "test: unknown tier '$tier': use default, release or all" >&2; exit 2 ;;
 esac
 target=test-$tier
 [ "$tier" != default ] || target='test'
@@ -26,7 +30,7 @@ fi
 unset PREFER_READY
 
 # make test-e2e runs only these tests of the stages e2e, hosts and plain: full names, as go test -v prints them.
-default_e2e=(
+e2e_tests=(
   'TestCRC/a_pipeline_tests_on_a_leased_guest,_and_nothing_is_left'
   TestHostedClusters/a_leased_hosted_cluster_tells_what_ails_it
   TestHostLease
@@ -38,25 +42,52 @@ default_e2e=(
   TestOtherTasksRunInTheCINamespace
   TestMetricsAreServed
 )
-default_hosts=(
+hosts_tests=(
   TestClaimIsExclusiveAndFollowsTheBaseline
   TestResetFencesEarlierCommands
   TestCommandThatAResetEndsIsFenced
   TestResetRestoresTheHost
   TestResetDeletesNothingThroughMountsOrLinks
 )
-default_plain=(TestPlainKubernetes/custom)
-# make test leaves out these top-level tests of test/broker.
+plain_tests=(TestPlainKubernetes/custom)
+# make test and make test-release leave out these top-level tests of test/broker.
 slow_broker=(TestEveryDeniedWriteByType)
 slow_cli=(TestKilledRunLosesItsLease TestStatusWith5000Leases)
 slow_faults=('TestRealController*')
-[ "$tier" = default ] || default_e2e=() default_hosts=() default_plain=() slow_broker=() slow_cli=() slow_faults=()
+[ "$tier" != all ] || e2e_tests=() hosts_tests=() plain_tests=() slow_broker=() slow_cli=() slow_faults=()
+# make test-release runs each shipped artifact and each type once, and the guards against losing data.
+capi_tests=() remote_tests=() install_tests=()
+if [ "$tier" = release ]; then
+  hosts_tests+=(
+    TestResetLosesNothingOfTheOwner
+    TestForeignHostsStayUntouched
+    TestCheckHostKeys
+    TestWrongPasswordLocksNoAccount
+  )
+  e2e_tests+=(TestHostPivotAndPowerCut)
+  capi_tests=(
+    TestClusterAPI/create_a_cluster_with_Cluster_API_installed_after_the_controller_started
+    TestClusterAPI/delete_the_cluster
+    TestClusterAPI/clusterctl_generate_provider_keeps_the_components
+  )
+  remote_tests=(TestRemote/the_example)
+  install_tests=(
+    TestInstall/cluster-bootstrap
+    TestInstall/pods_from_a_release
+    TestInstall/release
+    TestInstall/helm
+    TestUninstallGuards
+    TestDeletingTheManifestsLosesNothing
+  )
+fi
 # Stage olm has these tests of test/install, whose helpers it needs.
 olm_tests=(TestOLM)
 # Stage operator has these tests of test/demo, which compile operator-sdk.
 operator_tests=(TestOperatorDemo)
 
 # Stages that need no rig.
+
+stage_verify() { hack/verify.sh; }
 
 prepare_unit() { hack/need.sh jq qemu-img:qemu-utils ssh:openssh-client ignition-validate:ignition; }
 stage_unit() {
@@ -82,7 +113,7 @@ stage_apiserver() {
 
 stage_faults() {
   local slow=("${slow_broker[@]}" "${slow_faults[@]}") packages=(./test/broker)
-  [ "$tier" = default ] || packages+=(./test/faults/memory ./test/bench/bind)
+  [ "$tier" != all ] || packages+=(./test/faults/memory ./test/bench/bind)
   except slow -run '^TestFault|^TestRealController|^TestMemoryWith|^TestReconcilesPerBind' -count=1 -p 3 -parallel 12 -tags integration "${packages[@]}"
 }
 
@@ -102,7 +133,7 @@ stage_race() {
   return "$code"
 }
 
-# Only in tier all does upgrade need the rig.
+# In the default tier, upgrade needs no rig.
 prepare_upgrade() { [ "$tier" = default ] || make -s -o rig-up rig-pods; }
 stage_upgrade() {
   if [ "$tier" = default ]; then
@@ -130,7 +161,7 @@ prepare_hosts() { [ "$tier" = default ] || { hack/need.sh ipset sysctl:procps &&
 stage_hosts() {
   local packages=(./test/rig/hosts ./test/internal/inspect ./pkg/steps/internal/hosttests ./pkg/steps/internal/podtests ./test/bootstrap)
   [ "$tier" = all ] || packages=(./pkg/steps/internal/hosttests)
-  only default_hosts -count=1 -p 1 -tags integration,e2e "${packages[@]}"
+  only hosts_tests -count=1 -p 1 -tags integration,e2e "${packages[@]}"
 }
 
 prepare_vm() { hack/need.sh qemu-system-x86_64:qemu-system-x86 mkfs.ext4:e2fsprogs && hack/rig-deploy.sh; }
@@ -144,7 +175,7 @@ prepare_conformance() { hack/rig-deploy.sh; }
 stage_conformance() { go_test -count=1 -parallel 6 -tags integration,e2e ./test/conformance; }
 
 prepare_capi() { hack/rig-deploy.sh; }
-stage_capi() { go_test -count=1 -tags integration,e2e ./test/capi; }
+stage_capi() { only capi_tests -count=1 -tags integration,e2e ./test/capi; }
 
 # The specs are a module of their own, which the test compiles.
 prepare_capispecs() { hack/rig-deploy.sh; }
@@ -153,21 +184,23 @@ stage_capispecs() { go_test -count=1 -tags integration,e2e ./test/capispecs; }
 prepare_e2e() { { [ "$tier" = default ] || hack/need.sh ipset; } && make -s -o rig-up rig-pods && hack/rig-deploy.sh; }
 stage_e2e() {
   local overlap=true
-  [ "$tier" = default ] || overlap=false
-  only default_e2e -count=1 -parallel 6 -tags integration,e2e ./test/e2e -overlap=$overlap
+  [ "$tier" != all ] || overlap=false
+  only e2e_tests -count=1 -parallel 6 -tags integration,e2e ./test/e2e -overlap=$overlap
 }
 
 prepare_versions() { hack/rig-deploy.sh; }
 stage_versions() { go_test -count=1 -tags integration,e2e ./test/versions; }
 
 prepare_remote() { hack/need.sh curl && make -s -o rig-up rig-remote && hack/rig-deploy.sh; }
-stage_remote() { go_test -count=1 -tags integration,e2e ./test/remote; }
+stage_remote() { only remote_tests -count=1 -tags integration,e2e ./test/remote; }
 
 prepare_plain() { hack/rig-deploy.sh; }
-stage_plain() { only default_plain -count=1 -parallel 3 -tags integration,e2e ./test/plain; }
+stage_plain() { only plain_tests -count=1 -parallel 3 -tags integration,e2e ./test/plain; }
 
 prepare_install() { hack/need.sh git; }
-stage_install() { except olm_tests -count=1 -tags integration,e2e ./test/install; }
+stage_install() {
+  only install_tests -skip "$(pattern "${olm_tests[@]}")" -count=1 -tags integration,e2e ./test/install
+}
 
 prepare_kind() { hack/need.sh curl && make -s -o rig-up rig-pods kubectl-guestcluster && hack/rig-deploy.sh; }
 stage_kind() { go_test -count=1 -tags integration,e2e ./test/kind; }

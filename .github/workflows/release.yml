@@ -8,8 +8,46 @@ permissions:
 concurrency:
   group: release-${{ github.ref }}
 jobs:
+  weekly:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 10
+    permissions:
+      contents: read
+      actions: read
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+        with:
+          persist-credentials: false
+      - run: make ci-weekly-result
+        env:
+          GH_TOKEN: ${{ github.token }}
   test:
-    uses: ./.github/workflows/test.yml
+    name: make ${{ matrix.target }}
+    needs: weekly
+    runs-on: ubuntu-24.04
+    timeout-minutes: 360 # the limit of a GitHub-hosted runner
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-release, vulncheck, cross-build]
+    steps:
+      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+        with:
+          fetch-depth: 0 # the compatibility checks need the commits of the releases
+          persist-credentials: false
+      - run: make ci-runner
+      - run: make in-debian
+        env:
+          TARGETS: ${{ matrix.target }}
+          TIME_LIMIT: 330m # a job that reaches its own timeout uploads no logs
+      - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        if: failure()
+        with:
+          name: rig-logs-${{ matrix.target }}
+          path: .cache/ci-logs
+          include-hidden-files: true
+          if-no-files-found: ignore
+          retention-days: 14
   trial:
     if: ${{ github.event_name == 'workflow_dispatch' }}
     runs-on: ubuntu-24.04

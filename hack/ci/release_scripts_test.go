@@ -59,6 +59,23 @@ func TestCrossBuildCoversTheRelease(t *testing.T) {
 	}
 }
 
+func TestAKnownWeeklyFailureBlocksARelease(t *testing.T) {
+	for conclusions, blocks := range map[string]bool{ // The newest run is the first.
+		`[]`:                           false,
+		`["success", "failure"]`:       false,
+		`["failure", "success"]`:       true,
+		`["", "cancelled", "failure"]`: true,
+		`no answer`:                    true,
+	} {
+		m := newMachine(t)
+		m.stub("gh", `for filter; do :; done; echo '`+conclusions+`' | jq -r "map({conclusion: ., url: 1}) | $filter"`)
+		out, err := m.makeTarget("ci-weekly-result")
+		if (err != nil) != blocks {
+			t.Errorf("%s: got %v: %s", conclusions, err, out)
+		}
+	}
+}
+
 func TestInotifyIsLoweredOnlyOnAHostedRunner(t *testing.T) {
 	m := newMachine(t)
 	out, err := m.makeTarget("ci-low-inotify", "RUNNER_ENVIRONMENT=self-hosted")

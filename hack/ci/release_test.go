@@ -59,6 +59,18 @@ func TestTrialBuildsAReleaseAndCannotPublish(t *testing.T) {
 	}
 }
 
+func TestATagWaitsForTheGateAndTheWeeklyResult(t *testing.T) {
+	jobs := readWorkflow(t, "release.yml").Jobs
+	gate := jobs[jobs["release"].Needs]
+	if !slices.Contains(gate.Strategy.Matrix.Target, "test-release") {
+		t.Errorf("a release waits only for %v", gate.Strategy.Matrix.Target)
+	}
+	before := outline(jobs[gate.Needs].Steps)
+	if !strings.Contains(before, "make ci-weekly-result\n") {
+		t.Errorf("the steps before the gate are:\n%s", before)
+	}
+}
+
 func TestReleaseIsAttestedBeforeItIsPublished(t *testing.T) {
 	job := readWorkflow(t, "release.yml").Jobs["release"]
 	const want = "make release\nmake publish-packages\nactions/attest\nmake publish\n"

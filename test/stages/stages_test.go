@@ -114,6 +114,12 @@ func TestTheRemainingStagesArePrinted(t *testing.T) {
 	c.expect(143, `DURING_rig='kill $$'`+all+" || exit", "unit rig", `make test-all STAGES="rig install"\n`)
 }
 
+func TestAReleaseStopsAtTheFirstFailure(t *testing.T) {
+	c := newCheckout(t)
+	c.expect(1, "DURING_rig=false bash tier.sh release", "unit rig", `make test-release STAGES="rig install"\n$`)
+	c.expect(0, "bash tier.sh release", every, `\ninstall +0m\d\ds .* ok.*\ntotal `)
+}
+
 func TestAFailedPreparationFailsItsStage(t *testing.T) {
 	newCheckout(t).expect(1, "BEFORE_rig=false"+all, "unit install", "failed in: rig\n")
 }
