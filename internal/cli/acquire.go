@@ -23,7 +23,7 @@ func newAcquireCommand(o *cmdutil.Options) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "acquire (--pool POOL | --selector LABELS)",
 		Short: "Lease a cluster and keep it",
-		Long: `Lease a cluster, wait until it is bound, and print the name of the lease.
+		Long: `Lease a cluster, wait until the lease is bound, and print the name of the lease.
 
 The lease lasts until it is released or its ttl is over. If acquire fails or is
 interrupted, it releases the lease. For a single command, prefer run.`,

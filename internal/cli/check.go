@@ -27,8 +27,8 @@ func newCheckCommand(o *cmdutil.Options) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "check",
 		Short: "Check the prerequisites of the cluster and a namespace",
-		Long: `Check the prerequisites of what a namespace uses, and print the commands that fix
-them. Nothing is changed. The exit status is 1 if a check fails.`,
+		Long: `Check that a namespace has what its pools and leases need, and print the command that
+fixes each problem. Nothing is changed. The exit status is 1 if a check fails.`,
 		Example: `  # Before creating the first crc pool
   kubectl guestcluster check -n clusters --type crc
 
@@ -43,9 +43,9 @@ them. Nothing is changed. The exit status is 1 if a check fails.`,
 	}
 	command.Flags().StringSliceVar(&s.types, "type", nil, "Also check for pools of these types: "+strings.Join(cmdutil.ClusterTypes, ", "))
 	command.Flags().StringVar(&s.preset, "preset", "", "Also check for a crc pool with this crcPreset: openshift or okd")
-	command.Flags().BoolVar(&s.ci, "ci", false, "Also check the namespace for CI")
+	command.Flags().BoolVar(&s.ci, "ci", false, "Also check that pipelines in the namespace can lease clusters")
 	command.Flags().StringSliceVar(&s.pools, "pool", nil, "Also check that these pools ([NAMESPACE/]NAME) accept the namespace's leases")
-	command.Flags().BoolVar(&s.strict, "strict", false, "Exit with 1 on warn and unknown too")
+	command.Flags().BoolVar(&s.strict, "strict", false, "Also exit with 1 if a check has the result warn or unknown")
 	cmdutil.CompleteFlag(command, "type", cobra.FixedCompletions(cmdutil.ClusterTypes, cobra.ShellCompDirectiveNoFileComp))
 	cmdutil.CompleteFlag(command, "preset", cobra.FixedCompletions([]string{string(v1alpha1.PresetOpenShift), string(v1alpha1.PresetOKD)}, cobra.ShellCompDirectiveNoFileComp))
 	cmdutil.CompleteFlag(command, "pool", o.CompleteNames("clusterpools"))

@@ -36,16 +36,16 @@ func newCIKubeconfigCommand(o *cmdutil.Options) *cobra.Command {
 	s := &ciKubeconfigOptions{Options: o, duration: cmdutil.DurationFlag{Duration: 30 * 24 * time.Hour}}
 	command := &cobra.Command{
 		Use:   "ci-kubeconfig",
-		Short: "Write a kubeconfig with which CI outside this cluster can lease",
+		Short: "Write a kubeconfig that lets an external CI service lease clusters",
 		Long: `Write a kubeconfig for the ServiceAccount guestcluster-ci, which init --ci creates,
 and print when its token expires. The API server may shorten the duration.
 
 The account can manage every lease, and get every Secret and TaskRun, in its namespace.
-So give each tenant a namespace of its own. The command refuses a namespace that has
-pools or is enabled for them, because its Secrets open all their clusters.
+So give each team its own namespace. The command refuses a namespace that has pools or
+is prepared for pools, because the Secrets there give access to all of the pools' clusters.
 
-The file has the address and the CA of your own connection. If CI needs others,
-pass --server and --certificate-authority.`,
+The file has the address and the CA of your own connection. If your CI service reaches
+the API server at another address, pass --server and --certificate-authority.`,
 		Example: `  kubectl guestcluster init --ci team-a --allow-pool clusters/crc-pool
   kubectl guestcluster ci-kubeconfig -n team-a --duration 90d`,
 		Args:              cmdutil.NoArguments,

@@ -31,8 +31,9 @@ The cluster's Secrets are not read. A broken cluster gives a partial result, and
 summary.txt says what is missing. The lease is not changed.
 
 With pool/NAME, write a bug report instead: versions, check, describe, the logs of the
-pool's steps and of the controller, and what was gathered of failed guests. It reads
-the steps' Secrets to hide their values, and omits a log if it cannot.`,
+pool's steps and of the controller, and the diagnostics of clusters that failed to provision.
+The values of the steps' Secrets are hidden in the logs. If you may not read a step's
+Secrets, the report omits the log of that step.`,
 		Example: `  kubectl guestcluster diagnostics dev -n ci --dir artifacts --timeout 30s
   kubectl guestcluster diagnostics pool/crc-pool -n clusters`,
 		Args:              cmdutil.OneLease,

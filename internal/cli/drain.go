@@ -15,9 +15,9 @@ func newDrainCommand(o *cmdutil.Options) *cobra.Command {
 		Long: `Take hosts out of service, and wait until they are reset and can be changed. HOST is the name
 or the address of a Host, or NAMESPACE/NAME.
 
-A drained host gets no new cluster. A lease on it continues to its end. A pool's cluster without
-a lease is deleted, and the pool replaces it on other hosts. A Machine, or an instance without a
-pool, stays until you delete it.
+A drained host gets no new cluster. A leased cluster stays on the host until the lease ends. A
+cluster without a lease is deleted, and its pool builds another on other hosts. A Cluster API
+Machine, or an instance without a pool, stays until you delete it.
 
 The exit status is 1 if a host is not drained, for example because its reset failed.`,
 		Example: `  # Update a host

@@ -16,10 +16,11 @@ func newExtendCommand(o *cmdutil.Options) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "extend LEASE (--by DURATION | --ttl DURATION)",
 		Short: "Postpone the expiry of a lease",
-		Long: `Postpone the expiry of a bound lease, or the end of its hold. Neither is ever shortened.
+		Long: `Postpone the expiry of a bound lease. If the lease is held after a failed test, postpone
+the end of the hold. extend never shortens a lease or a hold.
 
-If the pool's maxTTL or maxHold allows only a part of the time, extend warns. If it
-allows none, extend fails.`,
+If the pool's maxTTL or maxHold allows only a part of the time, extend warns. If the pool
+allows no more time, extend fails.`,
 		Example: `  # Two more hours
   kubectl guestcluster extend dev -n ci --by 2h
 

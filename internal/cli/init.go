@@ -29,19 +29,21 @@ func newInitCommand(o *cmdutil.Options) *cobra.Command {
 	s := &initOptions{Options: o}
 	command := &cobra.Command{
 		Use:   "init (--pools NAMESPACE | --ci NAMESPACE | --from-kind FILE)",
-		Short: "Prepare a namespace for pools or for CI, or print a pool for kind's configuration",
-		Long: `Create a namespace if needed, and opt it in to pools or to CI. Labels and RoleBinding
-subjects that others added are kept. Repeat --ci after an upgrade to update the Tasks.
+		Short: "Prepare a namespace for pools or for CI, or convert a kind configuration to a pool",
+		Long: `Prepare a namespace to contain pools (--pools), or to lease clusters from pools (--ci).
+A missing namespace is created. Labels and RoleBinding subjects that others added are kept.
+Repeat --ci after an upgrade to update the Tasks.
 
-The steps of types crc and hcp, and of a Pipeline that names a ClusterRole, get permissions
-that the namespace's editors can use too. --type and --pipeline allow those in the namespace.
+The steps that provision the types crc and hcp need extra permissions, as does a Pipeline that
+names a ClusterRole. Everyone who can edit the namespace could use these permissions too, so
+you must allow them with --type or --pipeline.
 
---type pod is for trusted jobs only. It lets the namespace run privileged pods, so every
-lessee, and whoever can create pods there, is root on the management cluster's nodes.
+--type pod is for trusted jobs only. It lets the namespace run privileged pods, so anyone
+who leases a cluster or creates pods there is root on the management cluster's nodes.
 
---from-kind prints a pool of type pod for a configuration of kind, and a ConfigMap with the
-files that it mounts. It needs no cluster and changes nothing. What a pool cannot have is
-named on stderr and in comments, and the exit status is still 0.`,
+--from-kind converts a kind configuration file. It prints a pool of type pod, and a ConfigMap
+with the files that the configuration mounts. It needs no cluster and changes nothing. Settings
+that pools do not support are listed on stderr and in comments, and the exit status is still 0.`,
 		Example: `  kubectl guestcluster init --pools clusters --type crc
   kubectl guestcluster init --pools clusters --pipeline single-pod-kubernetes
   kubectl guestcluster init --ci ci --allow-pool clusters/crc-pool
@@ -49,7 +51,7 @@ named on stderr and in comments, and the exit status is still 0.`,
   # Print the manifests instead of applying them
   kubectl guestcluster init --ci ci --dry-run > ci.yaml
 
-  # Create the pool for a configuration of kind
+  # Create a pool from a kind configuration file
   kubectl guestcluster init --from-kind kind.yaml -n pod-clusters | kubectl apply -f -`,
 		Args:              cmdutil.NoArguments,
 		ValidArgsFunction: cobra.NoFileCompletions,
@@ -57,7 +59,7 @@ named on stderr and in comments, and the exit status is still 0.`,
 	}
 	command.Flags().StringVar(&s.request.Pools, "pools", "", "Let the controller create instances in this `namespace`")
 	command.Flags().StringSliceVar(&s.types, "type", nil, "Allow pools of these types in the namespace of --pools; only crc, hcp and pod need it")
-	command.Flags().StringSliceVar(&s.request.Pipelines, "pipeline", nil, "Allow the step roles of these Pipelines in the namespace of --pools")
+	command.Flags().StringSliceVar(&s.request.Pipelines, "pipeline", nil, "Allow the ClusterRoles that these Pipelines name in the namespace of --pools")
 	command.Flags().StringVar(&s.request.CI, "ci", "", "Install the ServiceAccounts, RoleBindings and Tasks for leasing in this `namespace`")
 	command.Flags().StringSliceVar(&s.allow, "allow-pool", nil, "Add the CI namespace to allowedNamespaces of these pools ([NAMESPACE/]NAME)")
 	command.Flags().BoolVar(&s.request.DryRun, "dry-run", false, "Print the manifests and change nothing")

@@ -29,7 +29,7 @@ const maxPoolName = 40
 type fromKindFlags struct{ file, image, name string }
 
 func (f *fromKindFlags) addFlags(command *cobra.Command) {
-	command.Flags().StringVar(&f.file, "from-kind", "", "Print a pool of type pod for this `file` of kind, or - for standard input")
+	command.Flags().StringVar(&f.file, "from-kind", "", "Print a pool of type pod for this kind configuration `file`, or - for standard input")
 	command.Flags().StringVar(&f.image, "image", "", "Node image for --from-kind, as kind's --image (default: the configuration's, or the quickstart's)")
 	command.Flags().StringVar(&f.name, "name", "", "Name of the pool for --from-kind (default: the configuration's, or kind)")
 }

@@ -15,10 +15,11 @@ const loadHelp = `Put images on every node of a leased cluster of type pod or ho
 
 An ARCHIVE is the output of docker save, an OCI archive or an OCI directory, and -
 is standard input. It may be compressed with gzip, zstd, xz or bzip2. An IMAGE is
-read from its registry, with the login of docker or podman. If the registry lacks it
-or cannot be reached, it is read from Docker or podman. docker-daemon:IMAGE reads
-only Docker, and containers-storage:IMAGE only podman. Write NAME=ARCHIVE or
-NAME=IMAGE to choose the name that pods use.
+read from its registry, with the login of docker or podman. If the registry lacks
+the image or cannot be reached, the image is read from your local Docker or podman.
+
+docker-daemon:IMAGE reads only from Docker, and containers-storage:IMAGE only from
+podman. Write NAME=ARCHIVE or NAME=IMAGE to choose the name that pods use.
 
 Layers that a node has are not sent. A pod pulls the tag latest again unless it
 sets imagePullPolicy, so prefer another tag.`

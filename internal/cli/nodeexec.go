@@ -23,7 +23,7 @@ const nodeExecHelp = `Run a command as root on a node of a leased cluster of typ
 does on a node of kind. Flags go before NODE.
 
 NODE is the name of a Node, or the name that kind would give it, such as
-kind-control-plane or kind-worker2. Inside run, the lease is that of run.
+kind-control-plane or kind-worker2. Inside the command of run, you can omit --lease.
 
 The command may restart the kubelet or containerd. If it leaves one of them stopped,
 only a user who may exec in the node pods of a pool of type pod can reach the node again.

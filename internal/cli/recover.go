@@ -13,13 +13,16 @@ func newRecoverCommand(o *cmdutil.Options) *cobra.Command {
 	r := &maintain.Options{Options: o, Timeout: cmdutil.DurationFlag{Duration: 30 * time.Minute}}
 	command := &cobra.Command{
 		Use:   "recover (HOST... | --all)",
-		Short: "Show why hosts are out of service, and return them to it",
+		Short: "Show why hosts are out of service, and put them back in service",
 		Long: `Show why hosts are Quarantined or Unavailable, repeat their reset or check, and wait for
 the result. HOST is the name or the address of a Host, or NAMESPACE/NAME. A named host that
 is Available, but not suitable for every role, is checked again too.
 
---accept and --force-reset need named hosts and a confirmation: type yes, or pass the IDs
-that --dry-run prints to --confirm. A host whose differences change meanwhile stays Quarantined.
+A host is Quarantined if a reset could not restore the state that the host had before its
+cluster was installed. recover lists the differences. Repair them, or keep them with --accept.
+
+--accept and --force-reset need named hosts and a confirmation. Type yes, or pass --confirm with
+the IDs that --dry-run prints. If the differences change meanwhile, the host stays Quarantined.
 
 The exit status is 1 if a host is left out of service. --all skips paused and drained hosts.`,
 		Example: `  # After repairing the hosts
@@ -42,7 +45,7 @@ The exit status is 1 if a host is left out of service. --all skips paused and dr
 	flags.BoolVar(&r.Request.All, "all", false, "Retry every Quarantined and Unavailable host of the namespace")
 	flags.BoolVarP(&r.AllNamespaces, "all-namespaces", "A", false, "With --all, retry the hosts of all namespaces")
 	flags.BoolVar(&r.Request.Accept, "accept", false, "Keep the differences that are shown, or accept a reinstalled host")
-	flags.BoolVar(&r.Request.ForceReset, "force-reset", false, "Destroy a cluster that Guestcluster installed and no consumer released")
+	flags.BoolVar(&r.Request.ForceReset, "force-reset", false, "Destroy a cluster that Guestcluster installed, and that no instance or Machine has released")
 	flags.StringSliceVar(&r.Request.Fingerprints, "accept-host-key", nil, "Pin a changed host key that has one of these `fingerprints`")
 	flags.StringSliceVar(&r.Confirmed, "confirm", nil, "Confirm these `IDs` instead of asking")
 	flags.BoolVar(&r.DryRun, "dry-run", false, "Show the causes and actions, and change nothing")

@@ -8,24 +8,30 @@ import (
 )
 
 const runHelp = `Lease a cluster, run a command against it, and release it. With --lease, use the cluster
-of an existing lease instead, such as a kept or held one, and leave the lease as it is.
+of an existing lease instead, and do not release it. That may be a lease from acquire, or
+a lease that --hold-on-failure has held.
 
 The command inherits stdin, stdout and stderr. KUBECONFIG names a private, writable
 file that is deleted afterwards. GUESTCLUSTER_* variables describe the lease.
-Inside the command, this plugin reaches the management cluster as run does.
+If the command calls kubectl guestcluster, that call still goes to the management cluster.
 
-With --kind, the command's PATH has a kind that uses leased clusters. Its create cluster
-takes the leased cluster, or leases another, and refuses one that differs from --config
-or --image, unless --kind-accept names the difference. Its delete cluster keeps the lease
-until the next create cluster or the command's end. At its end, run removes its contexts
-from your kubeconfigs.
+With --kind, run puts Guestcluster's replacement for the program kind on the command's PATH:
+  kind create cluster  takes the leased cluster, or leases another if that one is taken.
+                       It fails if the cluster differs from --config or --image, unless
+                       --kind-accept names the difference.
+  kind delete cluster  keeps the lease until the next create cluster or the command's end.
+When the command ends, run removes the contexts of these clusters from your kubeconfigs.
+
+Some suites download the real kind, and then test a local cluster instead of the leased
+one. Pass --kind-required to catch this mistake.
 
 Ctrl-C, SIGTERM and SIGHUP reach the command, and the lease is released when it exits.
 If this process is killed, the controller ends the lease after --heartbeat-timeout.
 
 The exit status is the command's, or:
   125    no cluster was leased, --load failed, the lease ended while the command ran,
-         or the command passed on a cluster of another kind, or with --kind-required on none
+         the command passed on a cluster that the real kind created, or it passed
+         under --kind-required without calling Guestcluster's kind create cluster
   126    the command cannot be executed
   127    the command was not found
   128+N  signal N ended the command or the wait for a cluster`

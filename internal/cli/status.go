@@ -28,9 +28,11 @@ func newStatusCommand(o *cmdutil.Options) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "status",
 		Short: "Show pools, leases, the queue and hosts",
-		Long: `Show the pools, leases and hosts of a namespace, the pools that its leases name,
-and the leases that other namespaces have on its pools. For all namespaces, or one
-with a crc pool, also show the CRCBundles, their size and which of them are unused.`,
+		Long: `Show the pools, leases and hosts of a namespace. Pools and leases of other namespaces
+are included if they serve this namespace's leases, or use this namespace's pools.
+
+With --all-namespaces, or if the namespace has a crc pool, also show the size of each
+CRCBundle and whether it is in use.`,
 		Example: `  # Follow the leases of a CI namespace
   kubectl guestcluster status -n ci --watch
 

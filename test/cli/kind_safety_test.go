@@ -80,7 +80,7 @@ func TestAPassWithAnotherKindIsNoPass(t *testing.T) {
 	w.kind("--pool p --kind-create kind", "kind get clusters; "+otherKind).exits(125, "kind-e2e")
 	w.kind("--pool p --kind-create kind", "kubectl config set-context kind-viewer --cluster kind-kind").exits(0)
 	w.kind("--pool p", otherKind+"exit 3").exits(3, "kind-e2e")
-	w.kind("--pool p", otherKind+"kind create cluster").exits(0, "another kind created", "kind-e2e")
+	w.kind("--pool p", otherKind+"kind create cluster").exits(0, "the real kind created", "kind-e2e")
 	w.expectNoLiveLease()
 }
 

@@ -57,7 +57,7 @@ func (r *Runner) executeWithKind(ctx context.Context) (status int, err error) {
 	stopWatching()
 	stopServing()
 	if server.used && other != "" {
-		r.Printf("warning: a part of the command did not run on a lease: another kind created its cluster %s", other)
+		r.Printf("warning: a part of the command did not run on a lease: the real kind created its cluster %s", other)
 	}
 	if err != nil || server.used {
 		return status, err
@@ -92,9 +92,9 @@ func (r *Runner) reportUnused(status int, other string) error {
 	const cureForNone = "If it expects a cluster to exist, use --kind-create NAME"
 	switch {
 	case other != "" && status == 0:
-		return fmt.Errorf("the command has passed, but not on the lease: another kind created its cluster %s. %s", other, cure)
+		return fmt.Errorf("the command has passed, but not on the lease: the real kind created its cluster %s. %s", other, cure)
 	case other != "":
-		r.Printf("warning: the command did not run on the lease: another kind created its cluster %s. %s", other, cure)
+		r.Printf("warning: the command did not run on the lease: the real kind created its cluster %s. %s", other, cure)
 	case r.kind.create != "":
 	case r.kind.required && status == 0:
 		return fmt.Errorf("the command has passed, but %s. %s. %s instead of --kind-required", unused, cure, cureForNone)

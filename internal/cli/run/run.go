@@ -75,7 +75,7 @@ func (r *Runner) AddFlags(o *cmdutil.Options, command *cobra.Command) {
 	r.kind.addFlags(command)
 	flags := command.Flags()
 	flags.SetInterspersed(false)
-	flags.StringVar(&r.existing, "lease", "", "Use this bound lease, as NAME or NAMESPACE/NAME, and leave it as it is")
+	flags.StringVar(&r.existing, "lease", "", "Use this bound lease, as NAME or NAMESPACE/NAME, and do not release it")
 	cmdutil.CompleteFlag(command, "lease", o.CompleteNames("clusterleases"))
 	flags.StringArrayVar(&r.load.Args, "load", nil, "Put this `archive or image` on the nodes before the command runs, as load does; may be repeated")
 	flags.BoolVar(&r.load.PlainHTTP, "load-plain-http", false, "Allow registries without TLS for --load")
