@@ -19,7 +19,8 @@ spec:
         description: "Its circuit breaker is open. kubectl get cpool -n {{ $labels.pool_namespace }} {{ $labels.pool }} -o yaml: status.lastFailure names the run, task and step."
     - alert: GuestclusterLeasesWait
       expr: |
-        max by (pool_namespace, pool) (guestcluster_leases{phase="Pending", pool!="(unknown)"}) > 0
+        max by (pool_namespace, pool) (guestcluster_leases{phase="Pending", pool!="(unknown)"})
+        > max by (pool_namespace, pool) (guestcluster_pool_refused_leases)
         unless max by (pool_namespace, pool) (guestcluster_pool_starting) > 0
         unless max by (pool_namespace, pool) (increase(guestcluster_lease_wait_seconds_count[30m])) > 0
         unless max by (pool_namespace, pool) (guestcluster_lease_wait_seconds_count unless guestcluster_lease_wait_seconds_count offset 30m)
@@ -30,13 +31,13 @@ spec:
         summary: Leases of pool {{ $labels.pool_namespace }}/{{ $labels.pool }} are pending and none was bound in 30 minutes.
         description: "kubectl get clease -A: the REASON column shows the cause."
     - alert: GuestclusterLeasesWithoutPool
-      expr: max(guestcluster_leases{phase="Pending", pool="(unknown)"}) > 0
+      expr: max(guestcluster_leases{phase="Pending", pool="(unknown)"} or guestcluster_pool_refused_leases) > 0
       for: 30m
       labels:
         severity: info
       annotations:
-        summary: Leases wait for a pool that does not exist, or that nothing matches.
-        description: "kubectl get clease -A: look for the reasons PoolNotFound and NoMatchingPool."
+        summary: Leases wait for a pool that does not exist, or that they may not use.
+        description: "kubectl get clease -A: look for the reasons PoolNotFound, NoMatchingPool, NamespaceNotAllowed and AccessMissing."
     - alert: GuestclusterPoolNotReady
       expr: |
         max by (pool_namespace, pool) (guestcluster_pool_blocked) > 0
@@ -50,7 +51,8 @@ spec:
     - alert: GuestclusterSparesUnhealthy
       expr: |
         sum_over_time(max by (pool_namespace, pool) (guestcluster_pool_withheld_instances)[1h:1m])
-        > clamp_min(sum_over_time(max by (pool_namespace, pool) (guestcluster_pool_available_instances)[1h:1m]), 15)
+        > sum_over_time(max by (pool_namespace, pool) (guestcluster_pool_available_instances)[1h:1m])
+        and sum_over_time(max by (pool_namespace, pool) (guestcluster_pool_withheld_instances)[3h:1m]) > 15
         and max by (pool_namespace, pool) (guestcluster_pool_active) > 0
       for: 10m
       labels:
@@ -73,7 +75,7 @@ spec:
         severity: warning
       annotations:
         summary: A Guestcluster controller cannot watch {{ $labels.resource }}, so it misses their changes.
-        description: "kubectl logs -n guestcluster-system deployment/guestcluster-controller. If the log has no error, the API server may be overloaded and answer with 429."
+        description: "kubectl logs -n guestcluster-system -l app.kubernetes.io/name=guestcluster-controller --prefix --tail=100. If the log has no error, the API server may be overloaded and answer with 429."
     - alert: GuestclusterPoolAtCapacity
       expr: |
         sum by (pool_namespace, pool) (max by (pool_namespace, pool, phase) (guestcluster_instances))

@@ -13,7 +13,7 @@ import (
 )
 
 // alwaysWatched captures the resources whose informers run for as long as the controller does.
-var alwaysWatched = regexp.MustCompile(`/(?:apis/(?:guestcluster\.opdev\.io|tekton\.dev)/.*/([a-z]+)|api/v1/(namespaces))$`)
+var alwaysWatched = regexp.MustCompile(`/(?:apis/(?:guestcluster\.opdev\.io|tekton\.dev)/.*/([a-z]+)|api/v1/(namespaces|nodes|resourcequotas))$`)
 
 type watchesKey struct{}
 

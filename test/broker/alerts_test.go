@@ -31,6 +31,30 @@ func withoutPipeline(spares int32, paused bool) func(*testing.T) {
 	}
 }
 
+func onOneHost(spares, hostsEach int32) func(*testing.T) {
+	return func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.inventory(hostA)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			*s = broker.HostPool(spares, hostsEach)
+			s.WarmSpares = spares
+		})
+	}
+}
+
+// withBundle creates a crc pool, and writes the status of its bundle in place of the bundle controller.
+func withBundle(reason v1alpha1.Reason) func(*testing.T) {
+	return func(t *testing.T) {
+		b, w := newBundleWorld(t, nil), newCRCWorld(t, nil)
+		bundle := b.create(nil)
+		bundle.MarkWaiting(reason, "waiting")
+		_, err := b.bundles.UpdateStatus(t.Context(), bundle, metav1.UpdateOptions{})
+		w.succeeds(err)
+		w.start()
+		w.pool(b.pool)
+	}
+}
+
 // situations have the one alert that must fire, if any, and the minute by which the manual promises it.
 var situations = map[string]struct {
 	begin  func(*testing.T)
@@ -51,6 +75,35 @@ var situations = map[string]struct {
 		w.pool(func(s *v1alpha1.ClusterPoolSpec) { s.Paused = true })
 		w.lease(job, nil)
 	}, "GuestclusterLeasesWait", 30},
+	"a stranger leases from a healthy pool": {func(t *testing.T) {
+		w := newWorld(t, nil)
+		w.startSet(broker.SetOptions{})
+		w.pool(size(2, 1))
+		lease := &v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: job}}
+		lease.Spec.PoolRef = v1alpha1.PoolReference{Namespace: w.namespace, Name: poolName}
+		strangers := w.server.Guest.GuestclusterV1alpha1().ClusterLeases(newWorld(t, nil).namespace)
+		_, err := strangers.Create(t.Context(), lease, metav1.CreateOptions{})
+		w.succeeds(err)
+	}, "GuestclusterLeasesWithoutPool", 30},
+	"the inventory has too few hosts": {onOneHost(1, 2), "GuestclusterPoolNotReady", 15},
+	"all hosts are in use":            {begin: onOneHost(2, 1)},
+	"a bundle is being prepared":      {begin: withBundle(v1alpha1.ReasonBundlePreparing)},
+	"a bundle cannot be prepared":     {withBundle(v1alpha1.ReasonPipelineNotFound), "GuestclusterPoolNotReady", 15},
+	"slow spares become unhealthy": {func(t *testing.T) {
+		w := running(t, always(broker.Act{Delay: 45 * time.Minute}))
+		w.guests.HaveNode.Store(true)
+		w.pool(size(1, 1))
+		time.Sleep(45 * time.Minute)
+		go func() {
+			for range 75 {
+				time.Sleep(time.Minute)
+				spare := w.slot(0)
+				if spare.IsReady() {
+					w.guests.Break(broker.GuestHost(spare), broker.Degraded)
+				}
+			}
+		}()
+	}, "GuestclusterSparesUnhealthy", 79},
 	"one spare is replaced": {begin: func(t *testing.T) {
 		w, spares := staggeredSpares(t, 1, 1)
 		w.guests.Break(broker.GuestHost(spares[0]), broker.Degraded)
