@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	tektonfake "github.com/tektoncd/pipeline/pkg/client/clientset/versioned/fake"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/runtime"
 	kubefake "k8s.io/client-go/kubernetes/fake"
 	clienttesting "k8s.io/client-go/testing"
 )
@@ -81,5 +83,21 @@ func TestRunsShareTheirWarnings(t *testing.T) {
 	lists := slices.DeleteFunc(kube.Actions(), func(a clienttesting.Action) bool { return !a.Matches("list", "events") })
 	if len(lists) != 2 {
 		t.Errorf("%d lists of Events for two namespaces", len(lists))
+	}
+}
+
+func TestConcurrentRunsShareOneListOfWarnings(t *testing.T) {
+	kube, warnings := kubefake.NewSimpleClientset(), NewWarnings()
+	kube.PrependReactor("list", "events", func(clienttesting.Action) (bool, runtime.Object, error) {
+		time.Sleep(50 * time.Millisecond)
+		return false, nil, nil
+	})
+	var runs sync.WaitGroup
+	for range 8 {
+		runs.Go(func() { _, _ = warnings.list(t.Context(), kube, "a") })
+	}
+	runs.Wait()
+	if len(kube.Actions()) != 1 {
+		t.Errorf("%d lists of Events for one namespace", len(kube.Actions()))
 	}
 }
