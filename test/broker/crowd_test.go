@@ -74,6 +74,15 @@ func TestAnUnusedAPIBlocksNoCluster(t *testing.T) {
 			broker.Gone[*v1alpha1.ClusterInstance](t, w.instances, i)
 		})
 	}
+	runInMemory(t, "hcp", func(t *testing.T) { // This type always needs Routes.
+		w := newHCPWorld(t, nil)
+		w.start(unavailable(`security.openshift.io|x-k8s.io|` + others))
+		w.pool(hcpPool(0, nil))
+		w.lease(job, nil)
+		i := w.boundInstance(job)
+		w.release(job)
+		broker.Gone[*v1alpha1.ClusterInstance](t, w.instances, i)
+	})
 	runInMemory(t, "Cluster API", func(t *testing.T) {
 		w := newCAPIWorld(t, nil)
 		w.start(unavailable(`openshift.io|kubevirt.io|` + others))
@@ -82,13 +91,18 @@ func TestAnUnusedAPIBlocksNoCluster(t *testing.T) {
 	})
 }
 
+func (w *world) setNodeAddress(name, address string) {
+	patch := []byte(`{"status": {"addresses": [{"type": "InternalIP", "address": "` + address + `"}]}}`)
+	nodes := w.server.Kube.CoreV1().Nodes()
+	_, err := nodes.Patch(w.t.Context(), name, types.MergePatchType, patch, metav1.PatchOptions{}, "status")
+	w.succeeds(err)
+}
+
 func TestNodePortsShareOneListOfNodes(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w, lists := newWorld(t, always(broker.Act{Hang: true})), &atomic.Int32{}
 		w.addMachines("a")
-		address := []byte(`{"status": {"addresses": [{"type": "InternalIP", "address": "198.51.100.20"}]}}`)
-		_, err := w.server.Kube.CoreV1().Nodes().Patch(t.Context(), "a", types.MergePatchType, address, metav1.PatchOptions{}, "status")
-		w.succeeds(err)
+		w.setNodeAddress("a", "198.51.100.20")
 		w.start(countRequests(lists, func(r *http.Request) bool { return r.URL.Path == "/api/v1/nodes" && !r.URL.Query().Has("watch") }))
 		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
 			exposed(v1alpha1.ExposureNodePort, "")(s)
@@ -98,6 +112,41 @@ func TestNodePortsShareOneListOfNodes(t *testing.T) {
 		endpoint := w.slot(2).Status.APIEndpoint
 		if lists.Load() > 1 || !strings.Contains(endpoint, "198.51.100.20") {
 			t.Errorf("the nodes were listed %d times, and an endpoint is %q: %s", lists.Load(), endpoint, readyText(w.slot(2)))
+		}
+	})
+}
+
+func TestAStaleCacheOfNodesLosesNoEndpoint(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		w.addMachines("a", "b")
+		w.setNodeAddress("a", "198.51.100.20")
+		first := w.start()
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			exposed(v1alpha1.ExposureNodePort, "")(s)
+			s.MaxSize, s.WarmSpares = 1, 1
+		})
+		w.available(1)
+		spare := w.slot(0)
+		first.Stop()
+		w.setNodeAddress("b", "198.51.100.21")
+		w.start(hookRequests(func(r *http.Request) *http.Response {
+			fillsTheCache := r.URL.Query().Has("watch") || r.URL.Query().Has("resourceVersion")
+			if r.URL.Path == "/api/v1/nodes" && fillsTheCache {
+				r.URL.RawQuery += "&fieldSelector=metadata.name%3Db"
+			}
+			return nil
+		}))
+		w.guests.Break("", broker.Unreachable)
+		time.Sleep(6 * time.Minute)
+		survives := func() bool { return w.slot(0).UID == spare.UID && !w.slot(0).IsFailed() }
+		if !survives() {
+			t.Fatalf("the spare has failed, although its node exists: %s", readyText(w.slot(0)))
+		}
+		w.setNodeAddress("a", "198.51.100.22")
+		time.Sleep(3 * time.Minute)
+		if survives() {
+			t.Error("the spare has outlived its address")
 		}
 	})
 }

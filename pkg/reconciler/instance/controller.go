@@ -65,7 +65,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	var impl *controller.Impl
 	r.useProviders(provider.Base{
 		Hosts: hostclient.From(ctx), Bundles: bundleinformer.Get(ctx).Lister(), Exposure: expose.SettingsFrom(ctx),
-		Nodes: cordon.Watch(ctx, r.kube, func() { r.enqueueSpares(impl) }),
+		Nodes: cordon.From(ctx),
 		Wake:  func(key types.NamespacedName) { impl.EnqueueKey(key) },
 		Readyz: readyz.New(ctx, config.Dial, func(i metav1.Object) {
 			r.repaired.forget(i.GetUID())
@@ -98,6 +98,7 @@ func watch(ctx context.Context, impl *controller.Impl, r *Reconciler) {
 	}))
 	r.budget.WatchInstances(ctx, impl.EnqueueKey)
 	kit.WatchRuns(ctx, impl, v1alpha1.Kind("ClusterInstance"))
+	cordon.From(ctx).OnCordon(ctx, func() { r.enqueueSpares(impl) })
 	kit.Handle(ctx, leaseinformer.Get(ctx).Informer(), leaseHandler(impl.EnqueueKey))
 	kit.Handle(ctx, poolinformer.Get(ctx).Informer(), index.Gone(func(obj any) {
 		if pool, ok := obj.(*v1alpha1.ClusterPool); ok {

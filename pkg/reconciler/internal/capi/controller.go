@@ -68,7 +68,7 @@ func NewClusterController(ctx context.Context) *controller.Impl {
 	r := &clusterAPI{Runner: hostrun.New(ctx)}
 	impl := kit.NewImpl(ctx, "guestcluster-ssh-cluster", r.CAPI.SSHClusters.Informer, r.reconcileCluster)
 	r.network = expose.Client{Settings: expose.SettingsFrom(ctx), Kube: r.Kube, Dynamic: dynamicclient.Get(ctx), Clock: r.Clock,
-		Repairs: kit.NewRepairs(r.Clock), Nodes: cordon.Watch(ctx, r.Kube, func() {})}
+		Repairs: kit.NewRepairs(r.Clock), Nodes: cordon.From(ctx)}
 	r.readyz = readyz.New(ctx, r.network.Dial, func(c metav1.Object) { impl.EnqueueKey(cache.MetaObjectToName(c).AsNamespacedName()) })
 	enqueue := func(namespace, cluster string) {
 		for _, c := range r.CAPI.SSHClusters.In(namespace) {

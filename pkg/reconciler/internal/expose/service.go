@@ -3,6 +3,7 @@ package expose
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"net/url"
 	"slices"
@@ -37,7 +38,7 @@ func (t Target) Reserve(ctx context.Context) (string, error) {
 	if live.DeletionTimestamp != nil { // its address is about to be released
 		return "", kit.Waitf(v1alpha1.ReasonEndpointPending, "waiting for the deletion of Service %s, to recreate it", live.Name)
 	}
-	endpoints, err := t.endpoints(ctx, live)
+	endpoints, err := t.endpoints(ctx, live, t.Nodes.List)
 	if err != nil {
 		return "", err
 	}
@@ -53,7 +54,18 @@ func (t Target) EnsureAPIService(ctx context.Context) error {
 	if check := t.Type == v1alpha1.ExposureLoadBalancer || (t.Type == v1alpha1.ExposureNodePort && t.CheckNode); err != nil || !check {
 		return err
 	}
-	endpoints, err := t.endpoints(ctx, live)
+	err = t.checkEndpoint(ctx, live, t.Nodes.List)
+	_, destroys := errors.AsType[*kit.RefusedError](err)
+	if destroys { // The cache of nodes may be stale.
+		return t.checkEndpoint(ctx, live, t.Nodes.Live)
+	}
+	return err
+}
+
+type nodeLister func(context.Context) ([]corev1.Node, error)
+
+func (t Target) checkEndpoint(ctx context.Context, live *corev1.Service, listNodes nodeLister) error {
+	endpoints, err := t.endpoints(ctx, live, listNodes)
 	if err != nil || slices.Contains(endpoints, t.Endpoint) {
 		return err
 	}
@@ -118,10 +130,10 @@ func (t Target) EnsureService(ctx context.Context, want *corev1.Service) (*corev
 }
 
 // endpoints returns the URLs of a NodePort or LoadBalancer Service, or a WaitError if it has none.
-func (t Target) endpoints(ctx context.Context, service *corev1.Service) (endpoints []string, err error) {
+func (t Target) endpoints(ctx context.Context, service *corev1.Service, listNodes nodeLister) (endpoints []string, err error) {
 	var nodes []corev1.Node
 	if t.Type == v1alpha1.ExposureNodePort && t.Address == "" {
-		if nodes, err = t.Nodes.List(ctx); err != nil {
+		if nodes, err = listNodes(ctx); err != nil {
 			return nil, fmt.Errorf("list nodes, because %s.exposure.address is not set: %w", t.Field, err)
 		}
 	}
