@@ -209,7 +209,7 @@ func TellWait(lease *v1alpha1.ClusterLease, w Wait, now time.Time) (tell bool, l
 	if s.QueuePositionTime == nil {
 		return true, 0
 	}
-	age, interval := now.Sub(s.QueuePositionTime.Time), queueIntervalAt(w.Position)
+	age, interval := now.Sub(s.QueuePositionTime.Time), queueIntervalAt(min(s.QueuePosition, w.Position))
 	if age >= 0 && age < interval { // the clock may have been set back
 		return false, interval - age
 	}

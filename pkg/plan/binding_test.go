@@ -327,6 +327,7 @@ func TestTellWait(t *testing.T) {
 		"a new reason is told at once":              {lease: said(second, time.Second), wait: other, tell: true},
 		"a pause is told at once at any position":   {lease: said(second, 0), wait: Wait{Reason: v1alpha1.ReasonPoolPaused, Position: 500}, tell: true},
 		"a lease that reaches the front is told":    {lease: said(Wait{Reason: first.Reason, Position: 500}, QueueInterval), wait: first, tell: true},
+		"a lease that leaves the front is told":     {lease: said(first, QueueInterval), wait: Wait{Reason: first.Reason, Position: 500}, tell: true},
 		"the same is not told again":                {lease: said(second, time.Hour), wait: second},
 		"a new position waits for its interval":     {lease: said(second, 10*time.Second), wait: first, later: 20 * time.Second},
 		"a new position is told after its interval": {lease: said(second, QueueInterval), wait: first, tell: true},

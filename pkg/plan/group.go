@@ -140,9 +140,12 @@ func (g *gate) decide(group *leaseGroup) Wait {
 	cause = cmp.Or(g.limits.exceededNow(g.promised, group.waiting), g.delay(group))
 	if cause != "" {
 		g.next, group.limit = append(g.next, group), cause
-		return Wait{
-			Reason: v1alpha1.ReasonWaitingForGroup, Message: "its group waits until earlier groups have their clusters: " + cause,
+		message := "its group waits until earlier groups have their clusters"
+		// The limit can change with each admission, which would rewrite the status of every group that names it.
+		if len(g.next) <= queueFront {
+			message += ": " + cause
 		}
+		return Wait{Reason: v1alpha1.ReasonWaitingForGroup, Message: message}
 	}
 	g.promised, g.admitted = append(g.promised, group.waiting...), append(g.admitted, group)
 	return Wait{}

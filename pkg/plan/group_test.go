@@ -108,6 +108,17 @@ func TestAdmitGroups(t *testing.T) {
 	}
 }
 
+func TestOnlyTheFirstWaitingGroupsNameTheirLimit(t *testing.T) {
+	w := coreBudget(2).pool("p", 1)
+	for _, run := range "abcdefghijklmn" {
+		w.group(string(run), 2)
+	}
+	_, messages := describe(AdmitGroups(w.circleFacts()))
+	if strings.Count(messages, "have their clusters: ") != 2*queueFront {
+		t.Errorf("want a limit for the leases of %d groups, got:\n%s", queueFront, messages)
+	}
+}
+
 func TestAGroupWithoutAccessBlocksNoOther(t *testing.T) {
 	facts := coreBudget(2).pool("p", 1).group("a", 2, inNamespace("other")).group("b", 2).circleFacts()
 	facts.AccessMissing = map[string]string{"other": "no RoleBinding"}

@@ -2,6 +2,7 @@ package plan
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -180,13 +181,13 @@ func (s *scheduler) enter(l *v1alpha1.ClusterLease, pools []*poolQueue, current 
 }
 
 func (s *scheduler) enterSelecting(l *v1alpha1.ClusterLease) {
-	if selectorProblem(l) != "" || WaitedTooLong(l, nil, s.now) {
+	pools, valid := s.matching(l)
+	if !valid || WaitedTooLong(l, nil, s.now) {
 		return // the lease controller ends it
 	}
 	refuse := func(reason v1alpha1.Reason, message string) {
 		s.plan.Placements = append(s.plan.Placements, Placement{Lease: l, Wait: Wait{Reason: reason, Message: message}})
 	}
-	pools := s.matching(l)
 	n := slices.IndexFunc(pools, func(q *poolQueue) bool { return q.Pool.Name == l.PoolName() })
 	switch {
 	case len(pools) == 0:
@@ -206,15 +207,19 @@ func (s *scheduler) allowed(l *v1alpha1.ClusterLease) []*poolQueue {
 	})
 }
 
-func (s *scheduler) matching(l *v1alpha1.ClusterLease) []*poolQueue {
-	key := l.Namespace + " " + poolselector.String(l.Spec.PoolSelector)
+// matching compiles each distinct selector only once, because that is the costliest part of a lease's entry.
+func (s *scheduler) matching(l *v1alpha1.ClusterLease) (pools []*poolQueue, valid bool) {
+	key := fmt.Sprintf("%s %q", l.Namespace, *l.Spec.PoolSelector)
 	pools, known := s.matches[key]
 	if !known {
-		selector, _ := poolselector.Compile(l.Spec.PoolSelector) // selectorProblem has seen it
+		selector, err := poolselector.Compile(l.Spec.PoolSelector)
+		if err != nil {
+			return nil, false
+		}
 		pools = slices.DeleteFunc(s.allowed(l), func(q *poolQueue) bool { return !selector.Matches(q.labels) })
 		s.matches[key] = pools
 	}
-	return pools
+	return pools, true
 }
 
 func (s *scheduler) decide(e *entry) {

@@ -69,11 +69,14 @@ type room struct {
 	waits   map[types.UID]string
 	lacking amount
 	needy   string
+
+	messages map[shortfall]string
 }
 
 func newRoom(b Budget, now time.Time) *room {
 	return &room{budget: b, now: now, promised: newTimeline(b), certain: newTimeline(b), hopeful: newTimeline(b),
-		runEnds: map[runID]time.Duration{}, runSizes: map[runID]amount{}, waits: map[types.UID]string{}}
+		runEnds: map[runID]time.Duration{}, runSizes: map[runID]amount{}, waits: map[types.UID]string{},
+		messages: map[shortfall]string{}}
 }
 
 func (r *room) countLeaving(i *v1alpha1.ClusterInstance) { r.used = r.used.plus(usedBy(i)) }
@@ -186,17 +189,34 @@ func (r *room) shortage(req request) string {
 		return ""
 	}
 	if !r.isPossible(req.size) {
-		return r.budget.shortage(r.permanent, req.size,
+		return r.explain(r.permanent, req.size,
 			"the spares of paused pools, standalone instances or stuck deletions use it, and no release helps: ask the pools' owner to delete them or to raise the quota")
 	}
 	n := r.promised.conflict(req.size, req.from, req.until())
 	if n >= 0 {
-		return r.budget.shortage(r.promised.steps[n].taken, req.size, raiseBudget)
+		return r.explain(r.promised.steps[n].taken, req.size, raiseBudget)
 	}
 	if r.delays(req.size, req.from, req.until()) {
-		return r.budget.shortage(r.budget.limits, req.size, "what is free is reserved for an earlier lease, which only a lease with a shorter TTL can pass")
+		return r.explain(r.budget.limits, req.size, "what is free is reserved for an earlier lease, which only a lease with a shorter TTL can pass")
 	}
 	return ""
+}
+
+// shortfall has the arguments of Budget.shortage.
+type shortfall struct {
+	taken, size amount
+	advice      string
+}
+
+// explain formats each message once, because most leases of a long queue get the same one.
+func (r *room) explain(taken, size amount, advice string) string {
+	key := shortfall{taken, size, advice}
+	message, known := r.messages[key]
+	if !known {
+		message = r.budget.shortage(taken, size, advice)
+		r.messages[key] = message
+	}
+	return message
 }
 
 // admit starts a request, now or when its pool can. i is its instance, or nil if the pool has yet to create that.

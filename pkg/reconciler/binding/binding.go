@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/api/equality"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -19,6 +18,7 @@ import (
 	"k8s.io/client-go/tools/cache"
 	"k8s.io/client-go/tools/record"
 	"k8s.io/utils/clock"
+	"k8s.io/utils/ptr"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/reconciler"
 
@@ -382,7 +382,9 @@ func (r *Reconciler) tellQueue(ctx context.Context, pool *v1alpha1.ClusterPool, 
 		if progress != "" && wait.Reason == v1alpha1.ReasonWaitingForCapacity {
 			wait.Message += "; " + progress
 		}
-		group.Go(func() error { return r.tell(ctx, w.Lease, wait) })
+		if r.isDue(w.Lease, w.Lease.PoolName(), wait) {
+			group.Go(func() error { return r.tell(ctx, w.Lease, wait) })
+		}
 	}
 	return group.Wait()
 }
@@ -408,22 +410,13 @@ func (r *Reconciler) tell(ctx context.Context, cached *v1alpha1.ClusterLease, wa
 
 // tellIn also moves a lease with a selector to a pool, or to none.
 func (r *Reconciler) tellIn(ctx context.Context, cached *v1alpha1.ClusterLease, poolName string, wait plan.Wait) error {
-	if r.told.Has(cached) {
+	if !r.isDue(cached, poolName, wait) {
 		return nil
 	}
-	now := r.Clock.Now()
 	lease := cached.DeepCopy()
 	lease.MarkPool(poolName)
 	r.markLimits(lease)
-	tell, later := plan.TellWait(cached, wait, now)
-	tell = tell || !equality.Semantic.DeepEqual(cached.Status, lease.Status)
-	if later > 0 {
-		r.EnqueueAfter(types.NamespacedName{Namespace: cached.PoolNamespace(), Name: poolName}, later)
-	}
-	if !tell {
-		return nil
-	}
-	lease.MarkWaiting(wait.Reason, wait.Message, wait.Position, metav1.NewTime(now))
+	lease.MarkWaiting(wait.Reason, wait.Message, wait.Position, metav1.NewTime(r.Clock.Now()))
 	if err := claim.WriteStatus(ctx, r.Client, cached, lease); err != nil {
 		return r.dropLeaseConflict(lease, err)
 	}
@@ -432,6 +425,26 @@ func (r *Reconciler) tellIn(ctx context.Context, cached *v1alpha1.ClusterLease, 
 		r.Events.Event(lease, eventType(wait.Reason), string(wait.Reason), wait.Message)
 	}
 	return nil
+}
+
+// isDue reports whether a lease's status must be written now. If it is due later, the pool is enqueued for then.
+// Each pass calls it for every waiting lease, so it avoids a deep copy and reflection.
+func (r *Reconciler) isDue(cached *v1alpha1.ClusterLease, poolName string, wait plan.Wait) bool {
+	if r.told.Has(cached) {
+		return false
+	}
+	due, later := plan.TellWait(cached, wait, r.Clock.Now())
+	if later > 0 {
+		r.EnqueueAfter(types.NamespacedName{Namespace: cached.PoolNamespace(), Name: poolName}, later)
+	}
+	marked := *cached // The next two calls only replace pointers.
+	marked.MarkPool(poolName)
+	r.markLimits(&marked)
+	was, is := &cached.Status, &marked.Status
+	samePlace := ptr.Equal(was.PoolRef, is.PoolRef) && ptr.Equal(was.EffectivePriority, is.EffectivePriority)
+	sameLimits := ptr.Equal(was.EffectiveTTL, is.EffectiveTTL) &&
+		ptr.Equal(was.EffectiveAcquireTimeout, is.EffectiveAcquireTimeout)
+	return due || !samePlace || !sameLimits
 }
 
 func (r *Reconciler) markLimits(l *v1alpha1.ClusterLease) {

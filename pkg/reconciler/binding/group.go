@@ -50,7 +50,7 @@ func (r *Reconciler) admitGroups(ctx context.Context, namespace string) ([]*v1al
 	for _, p := range placements {
 		if needsConfirmation(p) { // Decisions are stored in their order.
 			errs = append(errs, r.placeMember(ctx, p))
-		} else {
+		} else if r.isDue(p.Lease, p.Lease.PoolName(), p.Wait) {
 			reports.Go(func() error { return r.placeMember(ctx, p) })
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
-	"k8s.io/client-go/tools/cache"
 	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	namespaceinformer "knative.dev/pkg/client/injection/kube/informers/core/v1/namespace"
 	"knative.dev/pkg/configmap"
@@ -76,13 +75,8 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 		impl.EnqueueKeyAfter(key, wait)
 	}
 	kit.WatchOwn[*v1alpha1.ClusterPool](ctx, pools.Informer(), impl, soon)
-	handlers := map[cache.SharedIndexInformer]func(any){
-		instances.Informer(): index.EnqueuePoolOfInstance(soon),
-		leases.Informer():    index.EnqueuePoolOfLease(soon),
-	}
-	for informer, handle := range handlers {
-		kit.Handle(ctx, informer, index.HandleAll(handle))
-	}
+	kit.Handle(ctx, instances.Informer(), index.HandleAll(index.EnqueuePoolOfInstance(soon)))
+	kit.Handle(ctx, leases.Informer(), index.HandleUnless(kit.SameDemand, index.EnqueuePoolOfLease(soon)))
 	r.budget.WatchPools(ctx, soon)
 	r.budget.WatchLimits(ctx, soon)
 	kit.WatchNamespaces(ctx, impl, pools.Informer())

@@ -72,7 +72,9 @@ func (k *Keeper) watch(ctx context.Context, changed func(namespace string, share
 	})
 	kit.Watch(ctx, instanceinformer.Get(ctx).Informer(), func(i *v1alpha1.ClusterInstance) { ifBudgeted(i.Namespace, batchInterval) })
 	kit.Watch(ctx, poolinformer.Get(ctx).Informer(), func(p *v1alpha1.ClusterPool) { ifBudgeted(p.Namespace, batchInterval) })
-	kit.Watch(ctx, leaseinformer.Get(ctx).Informer(), func(l *v1alpha1.ClusterLease) { ifBudgeted(l.PoolNamespace(), batchInterval) })
+	kit.WatchUnless(ctx, leaseinformer.Get(ctx).Informer(), kit.SameDemand, func(l *v1alpha1.ClusterLease) {
+		ifBudgeted(l.PoolNamespace(), batchInterval)
+	})
 	go func() {
 		for namespace, stopped := queue.Get(); !stopped; namespace, stopped = queue.Get() {
 			if shares, err := k.Plan(namespace); err != nil {

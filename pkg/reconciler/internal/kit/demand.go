@@ -56,3 +56,11 @@ func (d Demand) Counts(pool *v1alpha1.ClusterPool, l *v1alpha1.ClusterLease) boo
 	namespace, err := d.Namespaces.Get(l.Namespace)
 	return err == nil && plan.NamespaceAllowed(pool, l.Namespace, namespace.Labels).OK
 }
+
+// SameDemand reports whether an update only told a lease more about its wait for the same pool's capacity.
+// Neither a pool's size nor a budget depends on such an update.
+func SameDemand(before, after *v1alpha1.ClusterLease) bool {
+	stillWaits := leasereason.Capacity.Describes(before) && leasereason.Capacity.Describes(after)
+	samePool := before.PoolName() == after.PoolName()
+	return stillWaits && samePool && index.OnlyStatusChanged(before, after)
+}

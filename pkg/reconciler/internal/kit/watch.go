@@ -37,6 +37,13 @@ func Watch[T metav1.Object](ctx context.Context, informer cache.SharedIndexInfor
 	Handle(ctx, informer, index.HandleAll(typed(handle)))
 }
 
+// WatchUnless is Watch without the updates for which needless returns true.
+func WatchUnless[T metav1.Object](
+	ctx context.Context, informer cache.SharedIndexInformer, needless func(before, after T) bool, handle func(T),
+) {
+	Handle(ctx, informer, index.HandleUnless(needless, typed(handle)))
+}
+
 // WatchBoth is Watch, but passes both versions of an update: what depended on the old one must be reconciled too.
 func WatchBoth[T metav1.Object](ctx context.Context, informer cache.SharedIndexInformer, handle func(T)) {
 	one := typed(handle)
