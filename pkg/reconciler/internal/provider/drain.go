@@ -94,7 +94,8 @@ func explainUnmarked(i *v1alpha1.ClusterInstance, err error) string {
 	if i.Spec.Type != v1alpha1.TypeCRC || !denial.BySCC(text) {
 		return text
 	}
-	return fmt.Sprintf("to let the controller label the VM's pod, run: kubectl apply -n %s -f examples/drain/launcher-scc.yaml; %s",
+	return fmt.Sprintf("to let the controller label the VM's pod, run: kubectl apply -n %s -f examples/drain/launcher-scc.yaml"+
+		" # The refusal was: %s",
 		i.Namespace, v1alpha1.Truncate(text, 600))
 }
 
