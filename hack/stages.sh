@@ -129,6 +129,7 @@ run_stage() {
 # show STAGES... prints a line for each call of go test: the stage, the folder and the arguments, separated by tabs.
 show() {
   local stage
+  [ "$SHOW" != inputs ] || { echo "test: every stage always runs, so none lists its inputs" >&2; return 0; }
   [ "$SHOW" = tests ] || { echo "test: SHOW is '$SHOW': use SHOW=tests" >&2; return 2; }
   for stage; do
     grep -qE '\b(go_test|only|except)\b' <(declare -f "stage_$stage") || continue

@@ -60,18 +60,20 @@ func TestCrossBuildCoversTheRelease(t *testing.T) {
 }
 
 func TestAKnownWeeklyFailureBlocksARelease(t *testing.T) {
-	for conclusions, blocks := range map[string]bool{ // The newest run is the first.
-		`[]`:                           false,
-		`["success", "failure"]`:       false,
-		`["failure", "success"]`:       true,
-		`["", "cancelled", "failure"]`: true,
-		`no answer`:                    true,
+	const passed, failed = `{"conclusion": "success"}`, `{"conclusion": "failure"}`
+	const running, repeated = `{"conclusion": "", "attempt": 1}`, `{"conclusion": "", "attempt": 2}`
+	for runs, blocks := range map[string]bool{ // The newest run is the first.
+		"":                        false,
+		running + passed + failed: false,
+		running + failed + passed: true,
+		repeated + passed:         true,
+		"no answer":               true,
 	} {
 		m := newMachine(t)
-		m.stub("gh", `for filter; do :; done; echo '`+conclusions+`' | jq -r "map({conclusion: ., url: 1}) | $filter"`)
+		m.stub("gh", `for filter; do :; done; echo '`+runs+`' | jq -sr "map(.url = 1) | $filter"`)
 		out, err := m.makeTarget("ci-weekly-result")
 		if (err != nil) != blocks {
-			t.Errorf("%s: got %v: %s", conclusions, err, out)
+			t.Errorf("%s: got %v: %s", runs, err, out)
 		}
 	}
 }

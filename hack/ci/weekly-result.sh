@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Fails if the newest run of the workflow test-all on main has failed. Unfinished and cancelled runs do not count.
+# Fails unless the newest finished run of the workflow test-all on main has passed, or there is none.
 set -euo pipefail
 
-failed=$(gh run list --workflow test-all.yml --branch main --json conclusion,url \
-  --jq 'map(select(.conclusion != "" and .conclusion != "cancelled"))[:1][] | select(.conclusion != "success") | .url')
+# A run whose failed jobs are being repeated has no conclusion, and still counts as failed.
+failed=$(gh run list --workflow test-all.yml --branch main --json attempt,conclusion,url \
+  --jq 'map(select(.conclusion != "" or .attempt > 1))[:1][] | select(.conclusion != "success") | .url')
 if [ -n "$failed" ]; then
-  echo "weekly-result: the weekly tests have failed: $failed" >&2
+  echo "weekly-result: the weekly tests have not passed: $failed" >&2
   echo "Fix the failure on main, and run them again before you release: gh workflow run test-all.yml" >&2
   exit 1
 fi

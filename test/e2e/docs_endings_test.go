@@ -23,17 +23,20 @@ import (
 func TestDocumentedRunsSurviveMishaps(t *testing.T) {
 	ns := documentedNamespace(t)
 	// These two depend on the documented finally task. everyWayARunEnds covers the other endings.
-	selected := []string{"a failed acquire", "a cancel with finally"}
+	mishaps := slices.DeleteFunc(manual.Mishaps(), func(m manual.Mishap) bool {
+		return m.Name != "a failed acquire" && m.Name != "a cancel with finally"
+	})
+	if len(mishaps) != 2 {
+		t.Fatalf("found %d of the two mishaps", len(mishaps))
+	}
 	for name, manifest := range map[string]string{
 		"the printed run":  leaseDocs(t, "Lease from a pipeline", "yaml", ns),
 		"with a workspace": forQuickstart(example(t, "leases/workspace-run.yaml", ns), ns),
 	} {
 		// This image has a shell and kubectl.
 		manifest = strings.ReplaceAll(manifest, rig.GuestImage, "ghcr.io/fluxcd/flux-cli:v2.7.2")
-		for _, mishap := range manual.Mishaps() {
-			if slices.Contains(selected, mishap.Name) {
-				t.Run(name+"/"+mishap.Name, func(t *testing.T) { survives(t, manifest, mishap) })
-			}
+		for _, mishap := range mishaps {
+			t.Run(name+"/"+mishap.Name, func(t *testing.T) { survives(t, manifest, mishap) })
 		}
 	}
 }

@@ -146,6 +146,7 @@ func (u user) fromClone() {
 	u.run("kubectl wait -n guestcluster-quickstart pipelinerun --all --for=condition=Succeeded --timeout=0")
 	u.runPipeline("examples/quickstart/first")
 	u.run("kubectl apply -f examples/crc/namespace.yaml -f examples/ci-namespace.yaml; kubectl apply -n ci -f tasks/lessee")
+	u.run("make quickstart-pods ON=")
 	u.run("make undeploy ON=", boundLease, `namespace "guestcluster-system" deleted`, `namespace "guestcluster-bundles" deleted`)
 	// make undeploy leaves the opt-ins.
 	u.run("hack/uninstall.sh --yes", "RoleBinding clusters/guestcluster-namespace", "Task ci/acquire-cluster", "namespace/clusters unlabeled")

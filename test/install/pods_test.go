@@ -51,6 +51,7 @@ func (u user) podsFromRelease() {
 	u.run(u.doc("install/manifests", "Install the plugin")[0])
 	u.run(u.doc("start/quickstart", "Run a command")[0], readyNode)
 	u.run(u.yourImage(), "Loaded docker.io/library/app:dev on 1 node", rigtest.AppGreeting)
+	u.run("kubectl apply -n guestcluster-pods -f lessee-tasks.yaml", "acquire-cluster")
 	if first := u.runPodsPipeline(); first == u.runPodsPipeline() {
 		u.t.Errorf("the repeat gave the run %s again", first)
 	}
