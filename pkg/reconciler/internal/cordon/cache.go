@@ -16,10 +16,12 @@ import (
 	"k8s.io/client-go/kubernetes"
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/client-go/tools/cache"
+	"k8s.io/utils/clock"
 	kubeclient "knative.dev/pkg/client/injection/kube/client"
 	"knative.dev/pkg/injection"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 )
 
@@ -34,6 +36,7 @@ const (
 // Until the nodes are listed, and for a nil Nodes, none is cordoned.
 type Nodes struct {
 	kube     kubernetes.Interface
+	clock    clock.PassiveClock
 	informer cache.SharedIndexInformer
 	// start starts the informer once, and returns when that was.
 	start   func() time.Time
@@ -54,9 +57,9 @@ func From(ctx context.Context) *Nodes { return ctx.Value(nodesKey{}).(*Nodes) }
 func newNodes(ctx context.Context, kube kubernetes.Interface) *Nodes {
 	informer := coreinformers.NewNodeInformer(kube, 0, cache.Indexers{})
 	_ = informer.SetTransform(trim) // It fails only after the start.
-	return &Nodes{kube: kube, informer: informer, start: sync.OnceValue(func() time.Time {
+	return &Nodes{kube: kube, clock: clocks.From(ctx), informer: informer, start: sync.OnceValue(func() time.Time {
 		go informer.RunWithContext(ctx)
-		return time.Now()
+		return clocks.From(ctx).Now()
 	})}
 }
 
@@ -83,7 +86,7 @@ func (n *Nodes) List(ctx context.Context) ([]corev1.Node, error) {
 	if n == nil {
 		return nil, pending
 	}
-	pending.Denied = time.Since(n.start()) > slowList
+	pending.Denied = n.clock.Since(n.start()) > slowList
 	synced := func(context.Context) (bool, error) { return n.informer.HasSynced(), nil }
 	err := wait.PollUntilContextTimeout(ctx, 10*time.Millisecond, firstList, true, synced)
 	if err != nil {
