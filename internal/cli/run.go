@@ -30,8 +30,8 @@ If this process is killed, the controller ends the lease after --heartbeat-timeo
 
 The exit status is the command's, or:
   125    no cluster was leased, --load failed, the lease ended while the command ran,
-         the command passed on a cluster that the real kind created, or it passed
-         under --kind-required without calling Guestcluster's kind create cluster
+         the command passed but used only clusters of the real kind, or it passed
+         under --kind-required without getting a cluster from Guestcluster's kind
   126    the command cannot be executed
   127    the command was not found
   128+N  signal N ended the command or the wait for a cluster`

@@ -32,7 +32,7 @@ type kindFlags struct {
 
 func (f *kindFlags) addFlags(command *cobra.Command) {
 	command.Flags().BoolVar(&f.enabled, "kind", false, "Put a replacement for kind, which uses leased clusters, on the command's PATH")
-	command.Flags().BoolVar(&f.required, "kind-required", false, "Exit with 125 if the command passes without calling Guestcluster's kind create cluster")
+	command.Flags().BoolVar(&f.required, "kind-required", false, "Exit with 125 if the command passes without getting a cluster from Guestcluster's kind")
 	command.Flags().StringSliceVar(&f.accept, "kind-accept", nil, "Let kind create cluster accept the differences with these `names`, such as version,workers")
 	command.Flags().BoolVar(&f.make, "kind-make", false, "Set make's variable KIND to Guestcluster's kind, for a Makefile that downloads the real kind")
 	command.Flags().StringVar(&f.create, "kind-create", "", "Run kind create cluster with this `name` first, for a command that expects a cluster")
