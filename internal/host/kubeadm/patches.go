@@ -17,6 +17,8 @@ import (
 	"opdev.io/guestcluster/internal/base/manifest"
 )
 
+const defaultDNSDomain = "cluster.local"
+
 const (
 	initKind    = "InitConfiguration"
 	joinKind    = "JoinConfiguration"
@@ -61,6 +63,10 @@ var kinds = map[string]struct {
 
 func (c *Cluster) setPatches(text string) error {
 	c.patches, c.flags = map[string][][]byte{}, map[string]map[string]flagList{}
+	if text == "" { // Each plan of hosts comes here for each template, and most templates have no patches.
+		c.DNSDomain = defaultDNSDomain
+		return nil
+	}
 	return c.addPatches(text, nil)
 }
 
@@ -92,7 +98,7 @@ func (c *Cluster) addPatches(text string, nodeKinds []string) error {
 	if err != nil {
 		return manifest.Explain(err)
 	}
-	c.DNSDomain = cmp.Or(patched.Networking.DNSDomain, "cluster.local")
+	c.DNSDomain = cmp.Or(patched.Networking.DNSDomain, defaultDNSDomain)
 	if len(validation.IsDNS1123Subdomain(c.DNSDomain)) > 0 {
 		return fmt.Errorf("networking.dnsDomain %q is not a DNS name", c.DNSDomain)
 	}
