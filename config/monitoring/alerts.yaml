@@ -28,8 +28,8 @@ spec:
       labels:
         severity: warning
       annotations:
-        summary: Leases of pool {{ $labels.pool_namespace }}/{{ $labels.pool }} are pending and none was bound in 30 minutes.
-        description: "kubectl get clease -A: the REASON column shows the cause."
+        summary: Leases of pool {{ $labels.pool_namespace }}/{{ $labels.pool }} have waited for 30 minutes, and none was bound in the last hour.
+        description: "The REASON column shows the cause. Run: kubectl get clease -A"
     - alert: GuestclusterLeasesWithoutPool
       expr: max(guestcluster_leases{phase="Pending", pool="(unknown)"} or guestcluster_pool_refused_leases) > 0
       for: 30m
@@ -37,7 +37,7 @@ spec:
         severity: info
       annotations:
         summary: Leases wait for a pool that does not exist, or that they may not use.
-        description: "kubectl get clease -A: look for the reasons PoolNotFound, NoMatchingPool, NamespaceNotAllowed and AccessMissing."
+        description: "Look for the reasons PoolNotFound, NoMatchingPool, NamespaceNotAllowed and AccessMissing. Run: kubectl get clease -A"
     - alert: GuestclusterPoolNotReady
       expr: |
         max by (pool_namespace, pool) (guestcluster_pool_blocked) > 0
@@ -47,7 +47,7 @@ spec:
         severity: warning
       annotations:
         summary: Pool {{ $labels.pool_namespace }}/{{ $labels.pool }} is not Ready.
-        description: "kubectl describe cpool -n {{ $labels.pool_namespace }} {{ $labels.pool }}: the condition Ready names the cause."
+        description: "The condition Ready names the cause. Run: kubectl describe cpool -n {{ $labels.pool_namespace }} {{ $labels.pool }}"
     - alert: GuestclusterSparesUnhealthy
       expr: |
         sum_over_time(max by (pool_namespace, pool) (guestcluster_pool_withheld_instances)[1h:1m])
@@ -59,7 +59,7 @@ spec:
         severity: warning
       annotations:
         summary: Pool {{ $labels.pool_namespace }}/{{ $labels.pool }} has had more unhealthy spares than available ones in the last hour.
-        description: "kubectl guestcluster describe pool/{{ $labels.pool }} -n {{ $labels.pool_namespace }}: its instances and its last failure name the cause."
+        description: "The pool's instances and last failure name the cause. Run: kubectl guestcluster describe pool/{{ $labels.pool }} -n {{ $labels.pool_namespace }}"
     - alert: GuestclusterDeletionStuck
       expr: max by (pool_namespace, pool) (guestcluster_longest_deletion_seconds) > 3600
       for: 5m
@@ -67,7 +67,7 @@ spec:
         severity: warning
       annotations:
         summary: An instance of pool {{ $labels.pool_namespace }}/{{ $labels.pool }} has been terminating for an hour.
-        description: "kubectl describe cinst -n {{ $labels.pool_namespace }}: the condition Deleting or the finalizers show what it waits for."
+        description: "The condition Deleting or the finalizers show what it waits for. Run: kubectl describe cinst -n {{ $labels.pool_namespace }}"
     - alert: GuestclusterCacheStale
       expr: min by (resource) (guestcluster_open_watches) == 0
       for: 5m
@@ -75,7 +75,7 @@ spec:
         severity: warning
       annotations:
         summary: A Guestcluster controller cannot watch {{ $labels.resource }}, so it misses their changes.
-        description: "kubectl logs -n guestcluster-system -l app.kubernetes.io/name=guestcluster-controller --prefix --tail=100. If the log has no error, the API server may be overloaded and answer with 429."
+        description: "If the log has no error, the API server may be overloaded and answer with 429. Run: kubectl logs -n guestcluster-system -l app.kubernetes.io/name=guestcluster-controller --prefix --tail=100"
     - alert: GuestclusterPoolAtCapacity
       expr: |
         sum by (pool_namespace, pool) (max by (pool_namespace, pool, phase) (guestcluster_instances))
