@@ -13,7 +13,7 @@ a lease that --hold-on-failure has held.
 
 The command inherits stdin, stdout and stderr. KUBECONFIG names a private, writable
 file that is deleted afterwards. GUESTCLUSTER_* variables describe the lease.
-If the command calls kubectl guestcluster, that call still goes to the management cluster.
+If the command calls this plugin, that call still goes to the management cluster.
 
 With --kind, run puts Guestcluster's replacement for the program kind on the command's PATH:
   kind create cluster  takes the leased cluster, or leases another if that one is taken.
