@@ -45,7 +45,7 @@ func (u user) addLogin(namespaces string) {
 func (u user) leaseWithLogin() {
 	u.run("kubectl apply -f examples/quickstart/100-namespace.yaml")
 	u.addLogin("guestcluster-quickstart")
-	u.run(strings.Replace(u.doc("install/registry", loginHeading)[2], "pipeline -n ci", "quickstart -n guestcluster-quickstart", 1))
+	u.run(strings.ReplaceAll(u.doc("install/registry", loginHeading)[2], "pipeline -n ci", "quickstart -n guestcluster-quickstart"))
 	u.run(u.without(u.doc(unprivileged, "Get a kubeconfig")[0], "release.yaml"))
 	u.runPipeline(".")
 }
