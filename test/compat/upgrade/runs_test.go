@@ -108,7 +108,8 @@ func remoteLease(c *cluster) {
 	c.pools.Await("ClusterInstance", names, "")
 
 	c.kubectl("delete", "pipelinerun", "remote", "--namespace", tenant.Name)
-	tenant.Await("Secret", names, managementSecret) // The copy of the lease's Secret is deleted with the run.
+	// The copy of the lease's Secret is deleted with the run. OpenShift gives each ServiceAccount a registry login.
+	tenant.Await("Secret", `{.items[?(@.type!="kubernetes.io/dockercfg")].metadata.name}`, managementSecret)
 }
 
 // prepareTenant creates a namespace with the release's Tasks and Role, and a kubeconfig for the CI namespace.
