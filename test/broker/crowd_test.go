@@ -36,6 +36,12 @@ func TestAnUnusedAPIBlocksNoCluster(t *testing.T) {
 	const others = `open-cluster-management.io|metrics.k8s.io`
 	const all = `openshift.io|kubevirt.io|x-k8s.io|` + others
 	const inCluster = `{"spec": {"template": {"exposure": {"type": "ClusterIP"}}}}`
+	leaseAndRelease := func(w *world) {
+		w.lease(job, nil)
+		i := w.boundInstance(job)
+		w.release(job)
+		broker.Gone[*v1alpha1.ClusterInstance](w.t, w.instances, i)
+	}
 	for name, start := range map[string]func(*testing.T) *world{
 		"custom": func(t *testing.T) *world {
 			w := newWorld(t, nil)
@@ -68,20 +74,14 @@ func TestAnUnusedAPIBlocksNoCluster(t *testing.T) {
 			w := start(t)
 			w.editPool(poolName, inCluster)
 			time.Sleep(time.Second)
-			w.lease(job, nil)
-			i := w.boundInstance(job)
-			w.release(job)
-			broker.Gone[*v1alpha1.ClusterInstance](t, w.instances, i)
+			leaseAndRelease(w)
 		})
 	}
 	runInMemory(t, "hcp", func(t *testing.T) { // This type always needs Routes.
 		w := newHCPWorld(t, nil)
 		w.start(unavailable(`security.openshift.io|x-k8s.io|` + others))
 		w.pool(hcpPool(0, nil))
-		w.lease(job, nil)
-		i := w.boundInstance(job)
-		w.release(job)
-		broker.Gone[*v1alpha1.ClusterInstance](t, w.instances, i)
+		leaseAndRelease(w.world)
 	})
 	runInMemory(t, "Cluster API", func(t *testing.T) {
 		w := newCAPIWorld(t, nil)
