@@ -31,7 +31,9 @@ func TestCheckReportsExternalClustersWithoutAnInstance(t *testing.T) {
 	saveState(current)
 	const lostUID = "0f6b1c52-6f0e-4a39-9d57-3c1d1a7e5b42"
 	// A step's Secret that the garbage collector has not deleted yet holds no state.
+	// The finalizer keeps that Secret, because this server's garbage collector deletes it at once.
 	f.apply("apiVersion: v1, kind: Secret, metadata: {namespace: $NS, name: of-a-step, labels: {"+guestcluster.InstanceUIDLabel+": "+lostUID+"}, "+
+		"finalizers: [example.com/keep], "+
 		"ownerReferences: [{"+ours+"kind: ClusterInstance, name: p-0, uid: "+lostUID+"}]}", "")
 	f.match(f.report("-n $NS"), "pass +External clusters", "not Secret (of-a-step|.*-state)")
 
