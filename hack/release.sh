@@ -47,13 +47,13 @@ check_settings() {
 # Bash ignores set -e inside a stage, so these functions chain their commands.
 
 build_tools() {
-  go build -v -ldflags=-s -o "$work/" ./hack/tekton-bundle ./hack/clusterctl-layout &&
-    go build -C hack/release -v -ldflags=-s -o "$work/release" .
+  go build -v -o "$work/" ./hack/tekton-bundle ./hack/clusterctl-layout &&
+    go build -C hack/release -v -o "$work/release" .
 }
 
 prepare_rig() {
   { "$rig" exec -- true || make -s rig-up; } &&
-    go build -ldflags=-s -o "$work/" ./test/rig/cmd/baseindex &&
+    go build -o "$work/" ./test/rig/cmd/baseindex &&
     "$rig" exec -- "$work/baseindex" >"$work/base"
 }
 
@@ -119,7 +119,7 @@ fi
 
 if [ -n "$repository" ]; then
   on=(env) ko=$work/ko repository=${repository%/}
-  stage "compile ko" go build -C test/rig/third_party/ko -v -ldflags=-s -o "$ko" github.com/google/ko
+  stage "compile ko" go build -C test/rig/third_party/ko -v -o "$ko" github.com/google/ko
 else
   echo "release: KO_DOCKER_REPO is not set, so the images are pushed to the test rig's registry. Only the rig can install this release."
   stage "prepare the rig's registry" prepare_rig
