@@ -73,6 +73,9 @@ if [ "$tier" = release ]; then
   remote_tests=(TestRemote/the_example)
   install_tests=(
     TestInstall/cluster-bootstrap
+    TestInstall/krew
+    TestInstall/clusterctl
+    TestInstall/Tekton_bundle
     TestInstall/pods_from_a_release
     TestInstall/release
     TestInstall/helm

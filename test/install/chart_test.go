@@ -31,11 +31,16 @@ func helmProgram(t *testing.T) string {
 	if path := os.Getenv("HELM"); path != "" {
 		return path
 	}
+	return compiledProgram(t, builds.Helm)
+}
+
+// compiledProgram returns the path of one of the rig's programs, and compiles it if the cache lacks it.
+func compiledProgram(t *testing.T, program builds.Program) string {
 	builder, err := builds.New()
 	must(t, err)
-	dir, err := builder.Ensure(t.Context(), builds.Helm)
+	dir, err := builder.Ensure(t.Context(), program)
 	must(t, err)
-	return filepath.Join(dir, builds.Helm.Name)
+	return filepath.Join(dir, program.Name)
 }
 
 func replaceInFile(t *testing.T, name, old, replacement string) {

@@ -50,6 +50,10 @@ func TestInstall(t *testing.T) {
 	maintainer(t).run("make release VERSION=v0.1.0 PLATFORMS=linux/amd64")
 	t.Cleanup(func() { maintainer(t).run(resetRig + "yes") })
 	t.Run("cluster-bootstrap", func(t *testing.T) { maintainer(t).runReleasedBootstrap() })
+	reader := func(t *testing.T) user { return newUser(t, rig).withOnly(dist, "cat", "grep", "sort") }
+	t.Run("krew", func(t *testing.T) { reader(t).installWithKrew() })
+	t.Run("clusterctl", func(t *testing.T) { reader(t).generateWithClusterctl() })
+	t.Run("Tekton bundle", func(t *testing.T) { reader(t).resolveTektonBundle() })
 	for _, c := range []struct {
 		name, openShift string
 		scenario        func(user)

@@ -63,6 +63,11 @@ var Ko = Program{Name: "ko", Module: "third_party/ko", Package: "github.com/goog
 // Helm installs the release's chart.
 var Helm = Program{Name: "helm", Module: "third_party/helm", Package: "helm.sh/helm/v4/cmd/helm", Flags: []string{"-ldflags=-s -w"}}
 
+// Krew installs the release's kubectl plugin.
+var Krew = Program{
+	Name: "krew", Module: "third_party/krew", Package: "sigs.k8s.io/krew/cmd/krew", Flags: []string{"-ldflags=-s -w"},
+}
+
 // Containerd and Shim are the container runtime.
 var (
 	Containerd = containerd("containerd")
