@@ -123,9 +123,11 @@ vulncheck: ## report known vulnerabilities that the shipped programs can reach; 
 STAGES ?=
 RIG_STAGES := rig guests network hosts vm conformance capi capispecs e2e versions remote plain install kind drain operator olm
 E2E_STAGES := $(or $(STAGES),hosts e2e plain)
+# With SHOW no test runs, so the rig is left alone.
+START_RIG := $(if $(SHOW),,rig-hosts)
 # rig_for is the target that starts the rig, if a stage of its argument needs it.
-rig_for = $(if $(filter $(RIG_STAGES),$(1)),rig-hosts)
-ALL_RIG := $(if $(filter $(RIG_STAGES) upgrade,$(or $(STAGES),upgrade)),rig-hosts)
+rig_for = $(if $(filter $(RIG_STAGES),$(1)),$(START_RIG))
+ALL_RIG := $(if $(filter $(RIG_STAGES) upgrade,$(or $(STAGES),upgrade)),$(START_RIG))
 
 unit: ## run the tests that need no cluster
 	@hack/unit.sh
@@ -149,7 +151,7 @@ test-e2e: $(call rig_for,$(E2E_STAGES)) ## start the rig and run a lease of each
 test-release: $(ALL_RIG) ## decide a release: run each artifact and type once, and the upgrade; stops at the first failure; deletes all pools on the rig
 	STAGES="$(STAGES)" hack/test.sh release
 
-test-all: $(ALL_RIG) ## run every test, also with the race detector; takes hours
+test-all: $(ALL_RIG) ## run all tests of every stage, also with the race detector; takes hours; deletes all pools on the rig
 	STAGES="$(STAGES)" hack/test.sh all
 
 ##@ Test one area

@@ -151,9 +151,9 @@ finish() {
 # run_stages ALL... runs the stages that STAGES names, or else all. The caller's function last_lines sums up.
 run_stages() {
   local stage selected=("$@") finished=()
-  [ -z "${STAGES:-}" ] || read -ra selected <<<"$STAGES"
+  [ -z "${STAGES:-}" ] || read -ra selected <<<"${STAGES//$'\n'/ }"
   for stage in "${selected[@]:-}"; do
-    declare -F "stage_$stage" >/dev/null || { echo "test: unknown stage '$stage': choose from $(all_stages | xargs)" >&2; return 2; }
+    declare -F "stage_$stage" >/dev/null || { echo "test: unknown stage '$stage': choose from $(all_stages | xargs), separated by spaces" >&2; return 2; }
   done
   results=$(mktemp -d) failed=() pending=()
   trap finish EXIT

@@ -102,7 +102,7 @@ stage_unit() {
 # No tier has this stage, because its result is random. Stage unit runs the seeds.
 stage_fuzz() { TIME=5s hack/fuzz.sh; }
 
-stage_promql() { (cd test/promql && go_test -vet= ./...); } # a module of its own, which make verify does not vet
+stage_promql() { (cd test/promql && go_test -count=1 -vet= ./...); } # a module of its own, which make verify does not vet
 
 stage_release() { (cd hack/release && go_test -count=1 -tags integration ./...); } # a module of its own
 

@@ -129,3 +129,22 @@ func TestUnusualStarts(t *testing.T) {
 	c.expect(2, "STAGES=rigs"+all, "", "unknown stage 'rigs': choose from install rig unit")
 	c.expect(2, "SHOW=all"+all, "", "use SHOW=tests")
 }
+
+func TestStagesMayBeOnSeveralLines(t *testing.T) {
+	newCheckout(t).expect(0, `STAGES=$'unit\ninstall\n'`+all, "unit install")
+}
+
+// Go's cache of test results ignores files outside a test's module, and files that other programs read for the test.
+func TestNoCachedResultDecidesARelease(t *testing.T) {
+	for _, tier := range []string{"release", "all"} {
+		out, err := exec.CommandContext(t.Context(), "env", "SHOW=tests", "STAGES=", "../../hack/test.sh", tier).Output()
+		if err != nil || len(out) == 0 {
+			t.Fatalf("tier %s lists no tests: %v", tier, err)
+		}
+		for line := range strings.Lines(string(out)) {
+			if !strings.Contains(line, "\t-count=1") {
+				t.Errorf("tier %s may reuse a result: %s", tier, line)
+			}
+		}
+	}
+}
