@@ -7,7 +7,8 @@ failed=$(gh run list --workflow test-all.yml --branch main --json attempt,conclu
   --jq 'map(select(.conclusion != "" or .attempt > 1))[:1][] | select(.conclusion != "success") | .url')
 if [ -n "$failed" ]; then
   echo "weekly-result: the weekly tests have not passed: $failed" >&2
-  echo "Fix the failure on main, and run them again before you release: gh workflow run test-all.yml" >&2
+  echo "If they are running again, wait for the result." >&2
+  echo "Otherwise fix the failure on main, and run them again before you release: gh workflow run test-all.yml" >&2
   exit 1
 fi
 echo "weekly-result: no failure of the weekly tests is known"
