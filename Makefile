@@ -120,14 +120,20 @@ vulncheck: ## report known vulnerabilities that the shipped programs can reach; 
 ##@ Test, by tier
 
 # STAGES="unit faults" runs only those stages of a tier. These need the rig, as does upgrade in test-release and test-all.
-STAGES ?=
+override STAGES := $(strip $(STAGES))
+export STAGES
 RIG_STAGES := rig guests network hosts vm conformance capi capispecs e2e versions remote plain install kind drain operator olm
 E2E_STAGES := $(or $(STAGES),hosts e2e plain)
 # With SHOW no test runs, so the rig is left alone.
-START_RIG := $(if $(SHOW),,rig-hosts)
+START_RIG := $(if $(SHOW),,.check-stages rig-hosts)
 # rig_for is the target that starts the rig, if a stage of its argument needs it.
 rig_for = $(if $(filter $(RIG_STAGES),$(1)),$(START_RIG))
 ALL_RIG := $(if $(filter $(RIG_STAGES) upgrade,$(or $(STAGES),upgrade)),$(START_RIG))
+
+# Starting the rig takes minutes and may replace a running one, so an unknown stage is refused first.
+.PHONY: .check-stages
+.check-stages:
+	@SHOW=tests hack/test.sh all >/dev/null
 
 unit: ## run the tests that need no cluster
 	@hack/unit.sh

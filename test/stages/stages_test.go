@@ -131,7 +131,24 @@ func TestUnusualStarts(t *testing.T) {
 }
 
 func TestStagesMayBeOnSeveralLines(t *testing.T) {
-	newCheckout(t).expect(0, `STAGES=$'unit\ninstall\n'`+all, "unit install")
+	c := newCheckout(t)
+	c.copy("Makefile")
+	c.write("test/rig/rig.mk", "rig-hosts:")
+	c.write("hack/test.sh", "#!/bin/bash\n"+tier)
+	c.write("hack/faults.sh", "#!/bin/bash\n"+all)
+	const stages = `STAGES=$'unit\ninstall\n'`
+	for _, command := range []string{stages + all, "make test-all " + stages, "make faults " + stages} {
+		c.expect(0, command, "unit install")
+	}
+}
+
+func TestAnUnknownStageDoesNotStartTheRig(t *testing.T) {
+	c := newCheckout(t)
+	c.copy("Makefile", "hack/test.sh", "hack/test-env.sh")
+	c.write("test/rig/rig.mk", "rig-hosts: ; @echo ran rig")
+	for _, target := range []string{"test", "test-e2e", "test-release", "test-all", "test-compat"} {
+		c.expect(2, "make STAGES='hosts instal' "+target, "", "unknown stage 'instal'")
+	}
 }
 
 // Go's cache of test results ignores files outside a test's module, and files that other programs read for the test.
