@@ -3,18 +3,14 @@
 package install
 
 import (
-	"net/http"
+	"path/filepath"
 	"strings"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-containerregistry/pkg/authn"
-	"github.com/google/go-containerregistry/pkg/v1/remote"
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	"github.com/tektoncd/pipeline/pkg/resolution/resolver/bundle"
 	"sigs.k8s.io/yaml"
 
 	"opdev.io/guestcluster/test/rig/builds"
-	"opdev.io/guestcluster/test/rig/confine"
 )
 
 // installWithKrew installs the plugin from the release's krew manifest and archive, and runs it.
@@ -47,19 +43,15 @@ func (u user) generateWithClusterctl() {
 // resolveTektonBundle reads each Task from the release's bundle with the code of Tekton's bundles resolver.
 // The stage remote runs the Tasks of such a bundle.
 func (u user) resolveTektonBundle() {
-	// The resolver always uses the default transport, and the registry is reachable only in the rig's network.
-	original := remote.DefaultTransport
-	remote.DefaultTransport = &http.Transport{DialContext: confine.DefaultState().Dial}
-	defer func() { remote.DefaultTransport = original }()
+	resolver := filepath.Join(u.dir, "resolvetask")
+	inRepository(u.t).run("go build -o '" + resolver + "' ./test/install/resolvetask")
 
 	reference := strings.TrimSpace(u.run("cat tekton-bundle.txt", "@sha256:"))
 	for _, name := range []string{"acquire-cluster", "release-cluster", "load-image"} {
-		request := bundle.RequestOptions{Bundle: reference, EntryName: name, Kind: "task"}
-		entry, err := bundle.GetEntry(u.t.Context(), authn.NewMultiKeychain(), request)
-		must(u.t, err)
+		resolved := u.run("./resolvetask " + reference + " " + name)
 		var want, got pipelinev1.Task
 		must(u.t, yaml.UnmarshalStrict([]byte(u.run("cat "+name+".yaml", "name: "+name)), &want))
-		must(u.t, yaml.UnmarshalStrict(entry.Data(), &got))
+		must(u.t, yaml.UnmarshalStrict([]byte(resolved), &got))
 		diff := cmp.Diff(want, got)
 		if diff != "" {
 			u.t.Errorf("the bundle's Task differs from %s.yaml (-want +got):\n%s", name, diff)
