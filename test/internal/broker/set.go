@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"sync"
 	"testing"
+	"time"
 
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
@@ -105,6 +106,9 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	set := &Set{cancel: cancel, done: make(chan struct{})}
 	t.Cleanup(set.Stop)
+	// An informer that may not list its objects would otherwise retry until the whole package times out.
+	deadline := time.AfterFunc(Patience, cancel)
+	defer deadline.Stop()
 	ctx = logging.WithLogger(ctx, cmp.Or(o.Log, newLog(t)))
 	if o.Namespace != "" {
 		ctx = injection.WithNamespaceScope(ctx, o.Namespace)
