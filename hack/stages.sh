@@ -121,6 +121,10 @@ run_stage() {
   read -ra after < <(cpu_ticks)
   printf -v outcome '%3d%% idle  %s' $((100 * (after[0] - before[0]) / (after[1] - before[1] + 1))) "$outcome"
   finished_tests >"$results/$stage.tests"
+  # A compile error, a crash or a timeout reports no failed test, so the stage itself counts as one.
+  if [ "$code" -ne 0 ] && ! grep -q '^fail ' "$results/$stage.tests"; then
+    echo "fail 0 stage $stage" >>"$results/$stage.tests"
+  fi
   [ ! -s "$results/$stage.tests" ] || outcome+=": $(count_tests "$results/$stage.tests")"
   print_time "$stage" $((SECONDS - began)) "$outcome" >"$results/$stage.line"
   return "$code"

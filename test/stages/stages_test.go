@@ -120,6 +120,13 @@ func TestAReleaseStopsAtTheFirstFailure(t *testing.T) {
 	c.expect(0, "bash tier.sh release", every, `\ninstall +0m\d\ds .* ok.*\ntotal `)
 }
 
+// A compile error, a crash or a timeout fails a stage without a result for any failed test.
+func TestAFailedStageCountsAtLeastOneFailure(t *testing.T) {
+	c := newCheckout(t)
+	c.expect(1, "DURING_rig=false"+all, every, "\n3 passed, 1 failed, 0 skipped\n")
+	c.expect(1, `DURING_rig='sed -i s/pass/fail/ $results/rig.json; false'`+all, every, "\n2 passed, 1 failed, 0 skipped\n")
+}
+
 func TestAFailedPreparationFailsItsStage(t *testing.T) {
 	newCheckout(t).expect(1, "BEFORE_rig=false"+all, "unit install", "failed in: rig\n")
 }
