@@ -106,9 +106,6 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 	ctx, cancel := context.WithCancel(context.Background())
 	set := &Set{cancel: cancel, done: make(chan struct{})}
 	t.Cleanup(set.Stop)
-	// An informer that may not list its objects would otherwise retry until the whole package times out.
-	deadline := time.AfterFunc(Patience, cancel)
-	defer deadline.Stop()
 	ctx = logging.WithLogger(ctx, cmp.Or(o.Log, newLog(t)))
 	if o.Namespace != "" {
 		ctx = injection.WithNamespaceScope(ctx, o.Namespace)
@@ -127,6 +124,9 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 	}
 	set.Catalog = catalog.FromContext(ctx)
 	ctx = controller.WithEventRecorder(ctx, newRecorder(ctx, config))
+	// An informer that may not list its objects would otherwise retry until the whole package times out.
+	deadline := time.AfterFunc(Patience, cancel)
+	defer deadline.Stop()
 	return set, set.run(ctx, config, o.controllers())
 }
 
