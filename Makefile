@@ -120,7 +120,8 @@ vulncheck: ## report known vulnerabilities that the shipped programs can reach; 
 ##@ Test, by tier
 
 # STAGES="unit faults" runs only those stages of a tier. These need the rig, as does upgrade in test-release and test-all.
-override STAGES := $(strip $(STAGES))
+# Line breaks become spaces. A value of only spaces is kept, so that it is refused and does not select every stage.
+override STAGES := $(or $(strip $(STAGES)),$(STAGES))
 export STAGES
 RIG_STAGES := rig guests network hosts vm conformance capi capispecs e2e versions remote plain install kind drain operator olm
 E2E_STAGES := $(or $(STAGES),hosts e2e plain)

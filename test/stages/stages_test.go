@@ -155,6 +155,7 @@ func TestAnUnknownStageDoesNotStartTheRig(t *testing.T) {
 	c.write("test/rig/rig.mk", "rig-hosts: ; @echo ran rig")
 	for _, target := range []string{"test", "test-e2e", "test-release", "test-all", "test-compat"} {
 		c.expect(2, "make STAGES='hosts instal' "+target, "", "unknown stage 'instal'")
+		c.expect(2, "STAGES=' ' make "+target, "", "unknown stage ''")
 	}
 }
 
