@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"golang.org/x/crypto/ssh"
+	"k8s.io/client-go/util/cert"
 
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -31,7 +32,7 @@ func newIdentity(hosts []string, addresses []net.IP, in Inputs, now time.Time) (
 		return nil, fmt.Errorf("generate SSH key pair: %w", err)
 	}
 	admin := leaf(now, pkix.Name{CommonName: "system:admin", Organization: []string{"system:masters"}}, x509.ExtKeyUsageClientAuth)
-	if err := issue(data, "guestcluster-admin", guestcluster.AdminCAKey, now, keyPair{admin, guestcluster.AdminCertKey, guestcluster.AdminKeyKey}); err != nil {
+	if err := issue(data, topology.AdminCAName, guestcluster.AdminCAKey, now, keyPair{admin, guestcluster.AdminCertKey, guestcluster.AdminKeyKey}); err != nil {
 		return nil, fmt.Errorf("generate admin certificate: %w", err)
 	}
 	serving := leaf(now, pkix.Name{CommonName: "guestcluster-api"}, x509.ExtKeyUsageServerAuth)
@@ -100,12 +101,17 @@ func issue(data map[string][]byte, caName, caEntry string, now time.Time, pairs 
 	if data[caEntry], err = sign(root, root, &caKey.PublicKey, caKey); err != nil {
 		return err
 	}
+	// Only the signed certificate has the key identifier, which strict verifiers require each leaf to repeat.
+	signed, err := cert.ParseCertsPEM(data[caEntry])
+	if err != nil {
+		return err
+	}
 	for _, pair := range pairs {
 		key, err := newKey()
 		if err != nil {
 			return err
 		}
-		if data[pair.cert], err = sign(pair.template, root, &key.PublicKey, caKey); err != nil {
+		if data[pair.cert], err = sign(pair.template, signed[0], &key.PublicKey, caKey); err != nil {
 			return err
 		}
 		der, err := x509.MarshalPKCS8PrivateKey(key)
