@@ -10,8 +10,10 @@ import (
 	"path/filepath"
 
 	api "k8s.io/client-go/tools/clientcmd/api/v1"
+	"k8s.io/client-go/util/keyutil"
 
 	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -42,6 +44,7 @@ func (o *Options) readIdentity() (*identity, error) {
 		}
 		*into = raw
 	}
+	id.adminKey = withAlgorithmInLabel(id.adminCert, id.adminKey)
 	password, err := os.ReadFile(filepath.Join(o.IdentityDir, guestcluster.KubeadminPasswordKey))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, step.InfraError("read identity: %w", err)
@@ -51,6 +54,20 @@ func (o *Options) readIdentity() (*identity, error) {
 		return nil, step.InfraError("read identity: %w", err)
 	}
 	return id, nil
+}
+
+// withAlgorithmInLabel converts a key that the controller has generated from PKCS #8 to the PEM type EC PRIVATE KEY.
+// Java's fabric8 takes the algorithm from that label, and assumes RSA if it names none. Any other key is unchanged.
+func withAlgorithmInLabel(certificate, key []byte) []byte {
+	pair, err := tls.X509KeyPair(certificate, key)
+	if err != nil || pair.Leaf.Issuer.CommonName != topology.AdminCAName {
+		return key
+	}
+	converted, err := keyutil.MarshalPrivateKeyToPEM(pair.PrivateKey)
+	if err != nil {
+		return key
+	}
+	return converted
 }
 
 // tlsConfig trusts the guest's serving CA alone and presents the admin.

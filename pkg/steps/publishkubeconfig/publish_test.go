@@ -50,8 +50,13 @@ type bench struct {
 }
 
 func newBench(t *testing.T, guest http.Handler) *bench {
+	return newBenchWithAdmin(t, guest, "guestcluster-admin")
+}
+
+// newBenchWithAdmin takes the name of the CA that has issued the administrator's certificate.
+func newBenchWithAdmin(t *testing.T, guest http.Handler, issuer string) *bench {
 	b := &bench{T: t, api: fakeapi.Start(t), out: &bytes.Buffer{}, dir: t.TempDir()}
-	address := b.serveGuest(guest)
+	address := b.serveGuest(guest, issuer)
 	secrets, err := kube.NewSecrets(b.api.Config(), "clusters")
 	if err != nil {
 		t.Fatal(err)
@@ -70,9 +75,9 @@ func newBench(t *testing.T, guest http.Handler) *bench {
 }
 
 // serveGuest makes an identity and serves the guest API with it.
-func (b *bench) serveGuest(handler http.Handler) string {
+func (b *bench) serveGuest(handler http.Handler, issuer string) string {
 	servingCert, servingKey := b.selfSigned(host)
-	adminCert, adminKey := b.selfSigned("admin")
+	adminCert, adminKey := b.selfSigned(issuer)
 	for key, value := range map[string][]byte{
 		guestcluster.ServingCAKey: servingCert, guestcluster.AdminCertKey: adminCert, guestcluster.AdminKeyKey: adminKey,
 	} {
