@@ -28,6 +28,10 @@ func TestAnEndedKubeconfigFailsWithItsMessage(t *testing.T) {
 	if config.Proxy == nil {
 		t.Fatal("a proxy from the environment would answer, and hide the message")
 	}
+	proxy, err := config.Proxy(nil)
+	if err != nil || proxy.Port() == "" {
+		t.Errorf("the proxy is %v (%v); without a port, fabric8 complains of that and hides the message", proxy, err)
+	}
 	_, err = discovery.NewDiscoveryClientForConfigOrDie(config).ServerVersion()
 	const want = "lookup lease-ci-run-0123456789-has-ended-InstanceLost-step-boot-exit-code-1.invalid: no such host"
 	if err == nil || !strings.Contains(err.Error(), want) {
