@@ -29,7 +29,7 @@ func TestWhatOpenShiftTolerates(t *testing.T) {
 		"kind appears twice":                   {files: files{"manifests/a": a + b}, created: "b"},
 		"manifests/directive: document 1":      {files: files{"manifests/directive": "%YAML 1.1\n---\n" + a}, created: "a"},
 		`ConfigMap has apiVersion ""`:          {files: files{"manifests/a": "kind: ConfigMap\nmetadata: {name: a}"}, created: "a"},
-		"metadata.labels has a boolean":        {files: files{"manifests/a": a, "manifests/b": object("ConfigMap", "a, labels: {b: true}")}, created: "a"},
+		"has a boolean; write a string":        {files: files{"manifests/a": a, "manifests/b": object("ConfigMap", "a, labels: {b: true}")}, created: "a"},
 		"bootstrap-manifests/b: duplicate Pod": {files: files{"bootstrap-manifests/b": object("Pod", "api")}},
 		"bootstrap-manifests/b is not a":       {files: files{"bootstrap-manifests/b": a}},
 		"bootstrap-manifests/c is not a":       {files: files{"bootstrap-manifests/c": object("Pod", "c") + "---\n" + object("Pod", "d")}},

@@ -82,8 +82,11 @@ func Explain(err error) error {
 
 // describeMismatch takes a decoder's names for a field, the JSON value in it, and the Go type or kind that it needs.
 func describeMismatch(field, found, goType string) string {
-	// The path also has the names of structs.
-	path := slices.DeleteFunc(strings.Split(field, "."), func(name string) bool { return name == "" || unicode.IsUpper(rune(name[0])) })
+	// The path also has the names of structs. Its last name is the field, which a user may have capitalized.
+	names := strings.Split(field, ".")
+	last := names[len(names)-1]
+	isStruct := func(name string) bool { return name == "" || unicode.IsUpper(rune(name[0])) }
+	path := append(slices.DeleteFunc(names[:len(names)-1], isStruct), last)
 	found = cmp.Or(map[string]string{"array": "list", "object": "map", "bool": "boolean"}[found], found)
 	return fmt.Sprintf("%s has a %s; write %s", cmp.Or(strings.Join(path, "."), "a field"), found, formOf(goType))
 }

@@ -16,6 +16,15 @@ var messages = map[string]string{
 		`strict decoding error: unknown field "maxPod"`: `error: KubeletConfiguration: unknown field "maxPod"`,
 }
 
+// From Go 1.27, the decoder reports a field as the user has spelled it, so it can look like the name of a struct.
+func TestTheLastNameOfAPathIsKept(t *testing.T) {
+	got := describeMismatch("apiServer.ControlPlaneComponent.ExtraArgs", "object", "slice")
+	const want = "apiServer.ExtraArgs has a map; write a list"
+	if got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestPlainMessages(t *testing.T) {
 	for message, want := range messages {
 		if got := Plain(message); got != want {

@@ -120,7 +120,7 @@ var wrongPatches = map[string]string{
 	clusterDoc + "apiServer: {extraArgs: {'': a}}":                  "a flag without a name",
 	clusterDoc + "apiServer: {extraArgs: {v: 1.40}}\ndns: {v: 1.4}": "extraArgs.v is read as the number 1.4, which the patches write as 1.4 and 1.40; write it in quotes",
 	clusterDoc + "apiServer: {certSANs: a.example.com}":             "write a list, with each item a string",
-	clusterDoc + "apiServer: {ExtraArgs: {v: 4}}":                   "apiServer.extraArgs has a map; write a list",
+	clusterDoc + "apiServer: {ExtraArgs: {v: 4}}":                   "Args has a map; write a list", // Go 1.27 keeps the user's spelling.
 	clusterDoc + "apiServer: {timeoutForControlPlane: 600}":         "timeoutForControlPlane is 600; write a duration",
 	joinDoc + "discovery: {timeout: 1m, file: {}}":                  "discovery of JoinConfiguration is managed",
 	kubeletDoc + "maxPods: '200'":                                   `maxPods is "200"; write a whole number, without quotes`,

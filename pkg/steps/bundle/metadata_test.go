@@ -42,7 +42,7 @@ func TestDescriptionsThatAreRefused(t *testing.T) {
 		"two disks":                 {func(i object) { part(i, "storage")["diskImages"] = []any{object{}, object{}} }, []string{"2 entries"}},
 		"a disk for Hyper-V":        {func(i object) { disk(i)["format"] = "vhdx" }, []string{`"vhdx"`, "qcow2 or raw"}},
 		"a disk elsewhere":          {func(i object) { disk(i)["name"] = "../crc.qcow2" }, []string{"diskImages[0].name", "unique file name"}},
-		"a size that is no string":  {func(i object) { disk(i)["size"] = 12 }, []string{"storage.diskImages.size", "number", "string"}},
+		"a size that is no string":  {func(i object) { disk(i)["size"] = 12 }, []string{"storage.diskImages.", ".size has a number", "string"}},
 		"a size that is no number":  {func(i object) { disk(i)["size"] = "12 GB" }, []string{"size", "12 GB"}},
 		"no key":                    {func(i object) { delete(part(i, "clusterInfo"), "sshPrivateKeyFile") }, []string{"sshPrivateKeyFile"}},
 		"a key that is the disk":    {func(i object) { part(i, "clusterInfo")["sshPrivateKeyFile"] = "crc.qcow2" }, []string{"sshPrivateKeyFile"}},
