@@ -38,7 +38,7 @@ func names(t *v1alpha1.PodTemplate) (all []string) {
 func setNodes(c *kubeadm.Cluster, t *v1alpha1.PodTemplate) error {
 	for _, gate := range slices.Sorted(maps.Keys(ptr.Deref(t.FeatureGates, nil))) {
 		if !gateName.MatchString(gate) {
-			return fmt.Errorf("featureGates: %.80q is not the name of a feature gate; write one such as DynamicResourceAllocation", gate)
+			return fmt.Errorf("featureGates: %.80q is not the name of a feature gate; write one such as ContextualLogging", gate)
 		}
 	}
 	if t.TaintControlPlane && t.Workers == 0 {
