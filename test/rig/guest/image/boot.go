@@ -68,7 +68,9 @@ apt-get -qq update # the lists may be of another day than the mirror
 version=$(apt-cache depends --important "$1" | sed -n 's/^ *Depends: \(linux-image-\)/\1/p')
 apt-get -qq -o APT::Sandbox::User=root download "$version" systemd-boot-efi
 for package in *.deb; do dpkg-deb --extract "$package" .; done
+[ -e lib ] || ln -s usr/lib lib # Debian 13 has the modules below /usr, and compresses them.
 mv lib/modules/* modules; mkdir -p lib/modules; mv modules lib/modules/1.0; mv boot/vmlinuz-* linux
+find lib/modules/1.0 -name '*.ko.xz' -exec xz --decompress {} +
 depmod --basedir . 1.0`
 	return b.run(ctx, "sh", "-euc", script, tree, kernel)
 }

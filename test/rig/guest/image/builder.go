@@ -58,6 +58,7 @@ func (b *builder) path(kind, key, suffix string) string {
 var tools = map[string]string{
 	"/usr/sbin/debootstrap": "debootstrap", "/usr/sbin/mkfs.xfs": "xfsprogs", "/usr/sbin/sfdisk": "fdisk",
 	"/usr/bin/ssh-keygen": "openssh-client", "/usr/bin/mcopy": "mtools", "/usr/sbin/modprobe": "kmod", "/usr/bin/cpio": "cpio",
+	"/usr/bin/xz": "xz-utils",
 }
 
 func (b *builder) install(ctx context.Context) error {
