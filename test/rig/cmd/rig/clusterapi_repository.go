@@ -25,7 +25,7 @@ const capiRepository = "clusterctl"
 type capiProvider struct{ label, dir, prefix string }
 
 var capiProviders = []capiProvider{
-	{"cluster-api", ".", "capi"},
+	{"cluster-api", "core", "capi"},
 	{"bootstrap-kubeadm", "bootstrap/kubeadm", "capi-kubeadm-bootstrap"},
 	{"control-plane-kubeadm", "controlplane/kubeadm", "capi-kubeadm-control-plane"},
 }
