@@ -15,6 +15,7 @@ var Releases = []string{
 	"4b11656d6ff6a5389ff31cc6efbf5f154d17cf44",
 	"af8a976c7a1368a3d63e21bcaa0c9218c3f28a71",
 	"c0b44ec926acbf97155e83bdadefe6d34bff4c9d",
+	"3f5d5bf8b317cb8b6724761fc2a9481f65be0270",
 }
 
 // Export writes the files of a release from a repository into an existing folder.

@@ -82,9 +82,15 @@ func resetInFlightAndQuarantine(c *cluster) {
 	c.pools.Await("ClusterInstance", names, "")
 	c.pools.Await(resetting, phase, string(v1alpha1.HostResetting))
 	run := c.pools.RunOf(resetting)
+	const requestTimes = "{.items[*].status.resetRequestTime}"
+	requested := c.pools.Get("Host", requestTimes)
 	c.record()
 
 	c.upgrade()
+	after := c.pools.Get("Host", requestTimes)
+	if after != requested || len(strings.Fields(requested)) != len(pool.Machines) {
+		c.t.Errorf("the times of the resets' requests were %q and are %q, want one unchanged time for each Host", requested, after)
+	}
 	c.sh(pool.Machines[1], "rm "+stallFile)
 	c.pools.Await(resetting, phase, string(v1alpha1.HostAvailable))
 	if got := c.pools.Get(resetting, "{.status.lastCheck.id}"); got != run {

@@ -21,11 +21,16 @@ func crcSpare(c *cluster) {
 	c.prepareOpenShift("crc")
 	c.applyExample("crc/pool.yaml", "vmCPURequest: 2", "vmCPURequest: 2\n    crc: {catalogs: None}")
 	c.pools.Await("ClusterPool/"+crcPool, "{.status.availableInstances}", "1")
+	const requiresRenewals = "{.status.healthyAtReady.nodeleases}"
+	c.pools.Await("ClusterInstance/"+crcPool+"-0", requiresRenewals, "1")
 	c.awaitOthers()
 	bundles, spare := c.namespace(guestcluster.BundleNamespace), c.pools.Get("ClusterInstance/"+crcPool+"-0", uid)
 	c.record(bundles)
 
 	c.upgrade(bundles)
+	if c.pools.Get("ClusterInstance/"+crcPool+"-0", requiresRenewals) != "1" {
+		c.t.Error("the spare no longer requires its Node to renew its Lease")
+	}
 	c.pools.Patch("ClusterPool/"+crcPool, "spec: {paused: true}")
 	c.startCIRun(crcPool)
 	c.awaitCIRun(spare)
