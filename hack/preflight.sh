@@ -8,6 +8,8 @@ elif ! grep -qsx ID=debian "${OS_RELEASE:-/etc/os-release}" && ! apt-cache show 
   problem="needs Debian's kernel package linux-image-cloud-amd64 for its guests, and this system does not offer it"
 elif [ "$(id -u)" != 0 ]; then
   problem="needs root, because it runs a kubelet and installs packages"
+elif ! unshare --mount --net --pid --fork true 2>/dev/null; then
+  problem="creates namespaces, which root may not do here: it needs a VM or a privileged container"
 else
   command -v go >/dev/null && exit
   echo "Go is not on PATH: install it from https://go.dev/dl" >&2
@@ -17,7 +19,7 @@ cat >&2 <<EOF
 The test cluster $problem.
 Use a Debian machine or VM as root. These work here:
   go test ./...              the tests that need only Go, as does make unit
-  make test                  those, and the tests on a real API server; on Linux with user namespaces, without root
+  make test                  those, and the tests on a real API server; on Linux, without root
   docs/start/quickstart.md   a first lease on any cluster with Tekton, such as kind
 EOF
 exit 2

@@ -25,6 +25,15 @@ func TestPreflightNeedsDebiansKernelPackage(t *testing.T) {
 	}
 }
 
+func TestDemoRefusesAnUnprivilegedContainerBeforeCompiling(t *testing.T) {
+	programs := debianRoot("exit 9", "exit 9")
+	programs["unshare"] = "exit 1"
+	out, status := shell(t, "hack/demo.sh pod", programs)
+	if status != 2 || !regexp.MustCompile(`^The test cluster creates namespaces.*privileged container`).MatchString(out) {
+		t.Errorf("status %d, output:\n%s", status, out)
+	}
+}
+
 func TestNeedInstallsOnlyWhatIsMissingAndOnlyAsRoot(t *testing.T) {
 	const (
 		twoMissing = "present absent:its-package /no/such/file:headers"

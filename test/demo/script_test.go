@@ -44,7 +44,7 @@ func TestDemoRefusesBeforeCompiling(t *testing.T) {
 		{"Linux x86_64", "0", "hcp okd", `use TOPOLOGY=crc with PRESET`},
 	} {
 		out, status := shell(t, "hack/demo.sh "+tt.topology, map[string]string{
-			"uname": "echo " + tt.system, "id": "echo " + tt.user, "apt-get": "exit 9", "go": "exit 9"})
+			"uname": "echo " + tt.system, "id": "echo " + tt.user, "unshare": "true", "apt-get": "exit 9", "go": "exit 9"})
 		if status != 2 || !regexp.MustCompile(tt.want).MatchString(out) {
 			t.Errorf("%+v: status %d, output:\n%s", tt, status, out)
 		}
@@ -94,5 +94,8 @@ func TestCompilerUsesOnlySpareMemory(t *testing.T) {
 
 // debianRoot returns programs that pass hack/preflight.sh, with these scripts as make and go.
 func debianRoot(makeScript, goScript string) map[string]string {
-	return map[string]string{"uname": "echo Linux x86_64", "id": "echo 0", "apt-get": "exit 9", "make": makeScript, "go": goScript}
+	return map[string]string{
+		"uname": "echo Linux x86_64", "id": "echo 0", "unshare": "true", "apt-get": "exit 9",
+		"make": makeScript, "go": goScript,
+	}
 }
