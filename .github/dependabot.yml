@@ -19,3 +19,9 @@ updates:
     groups:
       modules:
         patterns: ["*"]
+    # Their minor releases can require a newer Go, which would block the whole group. They are updated by hand.
+    ignore:
+      - dependency-name: k8s.io/*
+        update-types: ["version-update:semver-minor"]
+      - dependency-name: github.com/tektoncd/*
+        update-types: ["version-update:semver-minor"]

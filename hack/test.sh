@@ -14,7 +14,7 @@ release) stages=(
   verify unit promql apiserver faults release
   guests network conformance hosts e2e plain capi remote install kind olm upgrade
 ) ;;
-all) stages=(unit promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi capispecs e2e versions remote plain install kind drain operator olm upgrade) ;;
+all) stages=(unit promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi capispecs e2e versions clients remote plain install kind drain operator olm upgrade) ;;
 *) echo "test: unknown tier '$tier': use default, release or all" >&2; exit 2 ;;
 esac
 target=test-$tier
@@ -87,16 +87,26 @@ fi
 olm_tests=(TestOLM)
 # Stage operator has these tests of test/demo, which compile operator-sdk.
 operator_tests=(TestOperatorDemo)
+# These tests of stage unit mount file systems in a user namespace, which Ubuntu and Docker deny by default.
+user_namespace_tests=(TestResetAgainstARandomOwner TestVolumesWithoutRoom)
+
+# Only a developer's make test adapts to the machine. CI and the larger tiers fail instead.
+may_leave_out() { [ "$tier" = default ] && [ -z "${CI:-}" ]; }
 
 # Stages that need no rig.
 
 stage_verify() { hack/verify.sh; }
 
-prepare_unit() { hack/need.sh jq qemu-img:qemu-utils ssh:openssh-client ignition-validate:ignition; }
+prepare_unit() { hack/need.sh jq openssl qemu-img:qemu-utils ssh:openssh-client ignition-validate:ignition; }
 stage_unit() {
   local flags=(-p $(($(nproc) + 1)) -tags integration)
   [ "$tier" = default ] || flags+=(-count=1) # Go's cache does not know what the programs of a test have read
-  go_test "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/bench/queue ./test/wear ./test/compat ./test/hostconformance ./test/stages
+  local without=()
+  if may_leave_out && ! unshare --map-root-user --mount --net --pid --fork --mount-proc true 2>/dev/null; then
+    without=("${user_namespace_tests[@]}")
+    echo "test: this system allows no user namespaces, so these tests are left out: ${without[*]}" >&2
+  fi
+  except without "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/bench/queue ./test/wear ./test/compat ./test/hostconformance ./test/stages
 }
 
 # No tier has this stage, because its result is random. Stage unit runs the seeds.
@@ -193,6 +203,9 @@ stage_e2e() {
 
 prepare_versions() { hack/rig-deploy.sh; }
 stage_versions() { go_test -count=1 -tags integration,e2e ./test/versions; }
+
+prepare_clients() { make -s -o rig-up rig-pods kubectl-guestcluster && hack/rig-deploy.sh; }
+stage_clients() { go_test -count=1 -tags integration,e2e ./test/clients; }
 
 prepare_remote() { hack/need.sh curl && make -s -o rig-up rig-remote && hack/rig-deploy.sh; }
 stage_remote() { only remote_tests -count=1 -tags integration,e2e ./test/remote; }

@@ -49,7 +49,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
       - run: make readme-tools
       # GitHub's image raises the limit of inotify instances. The README must do that itself.

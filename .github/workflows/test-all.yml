@@ -21,13 +21,13 @@ jobs:
           - capi capispecs versions
           - e2e remote plain upgrade
           - install kind drain
-          - operator olm
+          - operator olm clients
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with:
           fetch-depth: 0 # the stages compat and upgrade need the commits of the releases
           persist-credentials: false
-      # The stages versions and capispecs get their Kubernetes from conda-forge.
+      # The stages versions, capispecs and clients get their programs from conda-forge.
       - uses: mamba-org/setup-micromamba@d7c9bd84e824b79d2af72a2d4196c7f4300d3476 # v3.0.0
         with:
           init-shell: none

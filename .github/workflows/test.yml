@@ -10,13 +10,17 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 jobs:
   test:
-    name: make ${{ matrix.target }}
+    name: make ${{ matrix.target }} on ${{ matrix.image }}
     runs-on: ubuntu-24.04
     timeout-minutes: 120
     strategy:
       fail-fast: false
       matrix:
         target: [verify, test, test-e2e, vulncheck, cross-build]
+        image: [1.27-bookworm]
+        include: # the README's two commands, with the oldest Go and with the newest Debian
+          - {target: demo test, image: 1.26-bookworm}
+          - {target: demo test, image: 1.27-trixie}
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with:
@@ -26,10 +30,11 @@ jobs:
       - run: make in-debian
         env:
           TARGETS: ${{ matrix.target }}
+          GO_IMAGE_TAG: ${{ matrix.image }}
       - uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         if: failure()
         with:
-          name: rig-logs-${{ matrix.target }}
+          name: rig-logs-${{ strategy.job-index }}
           path: .cache/ci-logs
           include-hidden-files: true
           if-no-files-found: ignore

@@ -135,6 +135,7 @@ func TestInDebian(t *testing.T) {
 		t.Errorf("the container's failure is lost: %s", out)
 	}
 	m.expect("^docker run --rm .*--privileged .*/checkout:/source:ro .*/source/hack/ci/debian-entrypoint.sh /sys/fs/cgroup /source /logs verify test\n$")
+	m.expect("--env CI .*golang:1.27-bookworm ")
 	m.write("checkout/.git", "gitdir: elsewhere")
 	if out, err := m.run(exec.Command(script, "verify")); err == nil || !strings.Contains(out, "linked work tree") {
 		t.Errorf("in a work tree, got %v: %s", err, out)

@@ -11,6 +11,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/test/rig/confine"
 	"opdev.io/guestcluster/test/rig/hosts"
 )
 
@@ -25,6 +26,19 @@ type ExamplePool struct {
 	rig *Rig
 	// folder is below examples/, and its files name the namespace original.
 	folder, original string
+}
+
+// ExamplePool reads the pool.yaml of a folder of examples/ whose namespace is clusters. The pool gets another name,
+// and no spares. It creates nothing.
+func (r *Rig) ExamplePool(folder, name string) (*ExamplePool, error) {
+	p := &ExamplePool{
+		Namespace: exampleNamespace, Lab: &hosts.Lab{State: confine.State(r.state)}, Timeout: 25 * time.Minute,
+		rig: r, folder: folder, original: exampleNamespace,
+	}
+	err := p.decode("pool.yaml", &p.Pool)
+	p.Pool.Name = name
+	p.Pool.Spec.MinSize, p.Pool.Spec.WarmSpares, p.Pool.Spec.MaxConcurrent = 0, 0, 1
+	return p, err
 }
 
 func (p *ExamplePool) example(file string) (string, error) {

@@ -173,3 +173,26 @@ func TestNoCachedResultDecidesARelease(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyADevelopersRunLeavesOutTheTestsThatNeedUserNamespaces(t *testing.T) {
+	c := newCheckout(t)
+	c.copy("hack/test.sh", "hack/test-env.sh")
+	const names = "TestResetAgainstARandomOwner TestVolumesWithoutRoom"
+	for name, tt := range map[string]struct {
+		unshare, command string
+		leftOut          bool
+	}{
+		"with user namespaces": {"true", "hack/test.sh", false},
+		"without them":         {"false", "hack/test.sh", true},
+		"in CI":                {"false", "CI=true hack/test.sh", false},
+		"before a release":     {"false", "hack/test.sh release", false},
+		"in the weekly run":    {"false", "hack/test.sh all", false},
+	} {
+		c.write("bin/unshare", "#!/bin/sh\n"+tt.unshare)
+		out := c.sh(0, "SHOW=tests STAGES=unit "+tt.command)
+		skipped := strings.Contains(out, "-skip\t^TestResetAgainstARandomOwner$|^TestVolumesWithoutRoom$\t")
+		if skipped != tt.leftOut || strings.Contains(out, names) != tt.leftOut {
+			t.Errorf("%s: %s", name, out)
+		}
+	}
+}
