@@ -79,7 +79,8 @@ func TestClientsShowWhyALeaseHasEnded(t *testing.T) {
 func (s suite) inRig(t *testing.T, config []byte) []string {
 	file := filepath.Join(t.TempDir(), "kubeconfig")
 	noError(t, os.WriteFile(file, config, 0o600))
-	return []string{s.Program(), "exec", "--", "env", "KUBECONFIG=" + file}
+	// A pod has this search domain, which completes the name of a Service.
+	return []string{s.Program(), "exec", "--", "env", "LOCALDOMAIN=cluster.local", "KUBECONFIG=" + file}
 }
 
 // underRun returns the start of a command line that uses a lease outside the rig, so that run forwards a port.
