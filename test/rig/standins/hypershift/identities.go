@@ -12,6 +12,7 @@ import (
 	"strconv"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/client-go/util/keyutil"
 
 	"opdev.io/guestcluster/test/rig/controlplane"
 	"opdev.io/guestcluster/test/rig/guest/certs"
@@ -57,10 +58,25 @@ func identify(plan controlplane.Plan, c *hostedCluster, at endpoint, rotation st
 		ids.Ensure(endpointIdentity, published),
 		signer.Ensure(admin, pki.Subject{User: "system:admin", Groups: []string{"system:masters"}}),
 		trust(clientsFile(plan), ids.CertFile(), signer.CertFile()))
+	err = errors.Join(err, nameAlgorithm(ids.File(admin+".key")))
 	if err != nil {
 		return nil, err
 	}
 	return ids.Kubeconfig(admin, "https://"+net.JoinHostPort(at.Host, strconv.FormatInt(at.Port, 10)))
+}
+
+// nameAlgorithm rewrites a key so that its PEM label names its algorithm, as those of HyperShift do.
+// Upstream: openshift/hypershift, support/certs/tls.go, PrivateKeyToPem.
+func nameAlgorithm(file string) error {
+	key, err := keyutil.PrivateKeyFromFile(file)
+	if err != nil {
+		return err
+	}
+	encoded, err := keyutil.MarshalPrivateKeyToPEM(key)
+	if err != nil {
+		return err
+	}
+	return replace(file, encoded)
 }
 
 // trust joins authorities in one file.
