@@ -21,6 +21,7 @@ var (
 	// preamble precedes the cause in the API server's decoding errors. That of a patch repeats the whole object.
 	preamble = regexp.MustCompile(`\w+ in version "\w+" cannot be handled as a \w+: |strict decoding error: |` +
 		`(?:\S* ?"" is invalid: )?patch: Invalid value: "(?:[^"\\]|\\.)*": `)
+	listIndex   = regexp.MustCompile(`^\d+$`)
 	kubeadmKind = regexp.MustCompile(`error unmarshaling configuration schema\.GroupVersionKind\{[^}]*Kind:\\?"(\w+)\\?"\}`)
 	// goValue starts a value that an API server prints in Go's syntax, as those before 1.34 do.
 	goValue = regexp.MustCompile(`value(: )(?:[&(]|\[\][\w*]|map\[|\w+\.[A-Z])`)
@@ -66,6 +67,9 @@ func afterValue(text string) string {
 	return ""
 }
 
+// pointerEscapes undoes the escaping of a JSON Pointer, which Go 1.27 leaves in the path of a field.
+var pointerEscapes = strings.NewReplacer("~1", "/", "~0", "~")
+
 // Explain rewrites an error of a JSON decoder, so that it names the field and the form to write.
 func Explain(err error) error {
 	wrong, ok := errors.AsType[*json.UnmarshalTypeError](err)
@@ -77,16 +81,21 @@ func Explain(err error) error {
 		wanted = "[]uint8"
 	}
 	found, _, _ := strings.Cut(wrong.Value, " ")
-	return errors.New(describeMismatch(wrong.Field, found, wanted))
+	return errors.New(describeMismatch(pointerEscapes.Replace(wrong.Field), found, wanted))
 }
 
 // describeMismatch takes a decoder's names for a field, the JSON value in it, and the Go type or kind that it needs.
 func describeMismatch(field, found, goType string) string {
-	// The path also has the names of structs. Its last name is the field, which a user may have capitalized.
+	var path []string
 	names := strings.Split(field, ".")
-	last := names[len(names)-1]
-	isStruct := func(name string) bool { return name == "" || unicode.IsUpper(rune(name[0])) }
-	path := append(slices.DeleteFunc(names[:len(names)-1], isStruct), last)
+	for n, name := range names {
+		// The path also has the names of structs. A user may have capitalized its last name, or that of a list.
+		isField := n == len(names)-1 || listIndex.MatchString(names[n+1])
+		capitalized := name == "" || unicode.IsUpper(rune(name[0]))
+		if isField || !capitalized {
+			path = append(path, name)
+		}
+	}
 	found = cmp.Or(map[string]string{"array": "list", "object": "map", "bool": "boolean"}[found], found)
 	return fmt.Sprintf("%s has a %s; write %s", cmp.Or(strings.Join(path, "."), "a field"), found, formOf(goType))
 }

@@ -1,6 +1,10 @@
 package manifest
 
-import "testing"
+import (
+	"encoding/json"
+	"reflect"
+	"testing"
+)
 
 var messages = map[string]string{
 	`cannot restore slice from map`: "a field has a value of the wrong type; write a list",
@@ -16,12 +20,18 @@ var messages = map[string]string{
 		`strict decoding error: unknown field "maxPod"`: `error: KubeletConfiguration: unknown field "maxPod"`,
 }
 
-// From Go 1.27, the decoder reports a field as the user has spelled it, so it can look like the name of a struct.
-func TestTheLastNameOfAPathIsKept(t *testing.T) {
-	got := describeMismatch("apiServer.ControlPlaneComponent.ExtraArgs", "object", "slice")
-	const want = "apiServer.ExtraArgs has a map; write a list"
-	if got != want {
-		t.Errorf("got %q, want %q", got, want)
+// From Go 1.27, the decoder reports a field as the user has spelled it, with map keys and list indices.
+func TestAPathHasTheNamesThatTheUserWrote(t *testing.T) {
+	for field, path := range map[string]string{
+		"apiServer.ControlPlaneComponent.ExtraArgs":  "apiServer.ExtraArgs",
+		"apiServer.ExtraArgs.0.name":                 "apiServer.ExtraArgs.0.name",
+		"metadata.labels.app.kubernetes.io~1version": "metadata.labels.app.kubernetes.io/version",
+	} {
+		got := Explain(&json.UnmarshalTypeError{Field: field, Value: "number", Type: reflect.TypeFor[string]()}).Error()
+		want := path + " has a number; write a string, in quotes"
+		if got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
 	}
 }
 
