@@ -3,6 +3,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -94,7 +95,8 @@ func (r *rig) variables() []string {
 		// The module proxy is out of reach inside; modules come from the cache.
 		"GOPROXY=off",
 		"GOFLAGS=" + builds.GoFlags,
-		"GOTOOLCHAIN=local",
+		// ko uses the Go that has compiled everything else.
+		"GOTOOLCHAIN=" + cmp.Or(os.Getenv("GOTOOLCHAIN"), "local"),
 	}
 }
 
