@@ -87,8 +87,8 @@ fi
 olm_tests=(TestOLM)
 # Stage operator has these tests of test/demo, which compile operator-sdk.
 operator_tests=(TestOperatorDemo)
-# These tests of stage unit mount file systems in a user namespace, which Ubuntu and Docker deny by default.
-user_namespace_tests=(TestResetAgainstARandomOwner TestVolumesWithoutRoom)
+# These tests of stage unit need a user namespace, which Ubuntu and Docker deny by default.
+user_namespace_tests=(TestAnyUserCanEnterACell TestResetAgainstARandomOwner TestVolumesWithoutRoom)
 
 # Only a developer's make test adapts to the machine. CI and the larger tiers fail instead.
 may_leave_out() { [ "$tier" = default ] && [ -z "${CI:-}" ]; }

@@ -177,7 +177,7 @@ func TestNoCachedResultDecidesARelease(t *testing.T) {
 func TestOnlyADevelopersRunLeavesOutTheTestsThatNeedUserNamespaces(t *testing.T) {
 	c := newCheckout(t)
 	c.copy("hack/test.sh", "hack/test-env.sh")
-	const names = "TestResetAgainstARandomOwner TestVolumesWithoutRoom"
+	const names = "TestAnyUserCanEnterACell TestResetAgainstARandomOwner TestVolumesWithoutRoom"
 	for name, tt := range map[string]struct {
 		unshare, command string
 		leftOut          bool
@@ -190,7 +190,7 @@ func TestOnlyADevelopersRunLeavesOutTheTestsThatNeedUserNamespaces(t *testing.T)
 	} {
 		c.write("bin/unshare", "#!/bin/sh\n"+tt.unshare)
 		out := c.sh(0, "SHOW=tests STAGES=unit "+tt.command)
-		skipped := strings.Contains(out, "-skip\t^TestResetAgainstARandomOwner$|^TestVolumesWithoutRoom$\t")
+		skipped := strings.Contains(out, "-skip\t^"+strings.ReplaceAll(names, " ", "$|^")+"$\t")
 		if skipped != tt.leftOut || strings.Contains(out, names) != tt.leftOut {
 			t.Errorf("%s: %s", name, out)
 		}
