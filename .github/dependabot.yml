@@ -23,5 +23,7 @@ updates:
     ignore:
       - dependency-name: k8s.io/*
         update-types: ["version-update:semver-minor"]
+      - dependency-name: kubevirt.io/*
+        update-types: ["version-update:semver-minor"]
       - dependency-name: github.com/tektoncd/*
         update-types: ["version-update:semver-minor"]
