@@ -274,9 +274,12 @@ func untilEnd(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) time.Duration
 
 // EffectiveTTL is the lease's ttl or the pool's default, capped by the pool's
 // maximum, which also holds for leases that name none; nil for no limit.
-// A ttl that is added to a bound lease never shortens the one in force.
+// Only that maximum shortens the TTL that a bound lease has been granted.
 func EffectiveTTL(l *v1alpha1.ClusterLease, policy *v1alpha1.LeasePolicy) *v1alpha1.Duration {
 	ttl := l.Spec.TTL
+	if ttl == nil && policy != nil {
+		ttl = policy.DefaultTTL
+	}
 	if granted := l.Status.EffectiveTTL; l.Status.BoundTime != nil && ttl != nil && granted != nil && granted.Duration.Duration > ttl.Duration.Duration {
 		ttl = granted
 	}
@@ -285,9 +288,6 @@ func EffectiveTTL(l *v1alpha1.ClusterLease, policy *v1alpha1.LeasePolicy) *v1alp
 			return l.Status.EffectiveTTL
 		}
 		return ttl
-	}
-	if ttl == nil {
-		ttl = policy.DefaultTTL
 	}
 	if policy.MaxTTL != nil && (ttl == nil || ttl.Duration.Duration > policy.MaxTTL.Duration.Duration) {
 		return policy.MaxTTL

@@ -31,9 +31,13 @@ func TestTTLOfABoundLeaseStaysBetweenGrantAndMaximum(t *testing.T) {
 		l, policy := newLease(boundFor(0)), &v1alpha1.LeasePolicy{DefaultTTL: hours(), MaxTTL: hours()}
 		granted := EffectiveTTL(l, policy)
 		l.MarkTTL(granted)
-		l.Spec.TTL = hours()
+		if random.IntN(2) == 0 {
+			l.Spec.TTL = hours()
+		} else {
+			policy.DefaultTTL = hours()
+		}
 		if got := EffectiveTTL(l, policy).Seconds(); got < granted.Seconds() || got > policy.MaxTTL.Seconds() {
-			t.Fatalf("ttl %s after %s with maxTTL %s gives %.0fs", l.Spec.TTL, granted, policy.MaxTTL, got)
+			t.Fatalf("ttl %v, default %s after %s with maxTTL %s gives %.0fs", l.Spec.TTL, policy.DefaultTTL, granted, policy.MaxTTL, got)
 		}
 	}
 }
