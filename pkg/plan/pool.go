@@ -135,6 +135,7 @@ type PoolPlan struct {
 //	more work than wanted, 2 min | delete free ones: beyond maxSize, not Ready, stale, newest first
 //	stale, rejected by a lease   | delete one, unless the lease gets an instance anyway
 //	stale, never Ready           | delete at once: what it waits for may never come
+//	no replacement can start     | Recreate withholds a Ready spare, and keeps it until spareMaxAge
 //	stale or over-age spares     | Recreate: stale ones at once; else one at a time while nothing waits or is missing
 //	waiting for hosts, 5 min     | delays no replacement or creation; deleted if not wanted
 //	no hosts for a replacement   | keep the spare until spareMaxAge; likewise in a full pool with two stuck deletions
@@ -288,9 +289,9 @@ func (p *poolPlanner) replaceStale() {
 		}
 		overAge := p.overAge(i)
 		switch {
-		case p.withheld(i) && (!p.lacksHosts() || overAge):
+		case p.withheld(i) && (p.canCreate() || overAge):
 			p.remove(i, "its template is stale and updateStrategy is Recreate")
-		case i.Rejected && p.Allowed.OK && !p.lacksHosts() && p.unserved() > p.provisioning && p.live >= p.wanted && len(p.plan.Delete) == 0:
+		case i.Rejected && p.canCreate() && p.unserved() > p.provisioning && p.live >= p.wanted && len(p.plan.Delete) == 0:
 			p.remove(i, "its template is stale and a lease selects labels that it lacks")
 		case i.Stale && !i.wasReady():
 			p.remove(i, "its template is stale and it was never Ready")
@@ -342,6 +343,9 @@ func (p *poolPlanner) scaleDown() {
 		if i.free() {
 			idle = append(idle, i)
 		}
+	}
+	if p.plan.Schedules.Reason == v1alpha1.ReasonInvalidSchedule {
+		working = 0 // The schedule that has the typing error may want these spares.
 	}
 	excess := max(working, beyond)
 	if excess <= 0 || len(idle) == 0 {
@@ -425,7 +429,8 @@ func (p *poolPlanner) vacate(slots int) {
 	if slots > len(failed) {
 		p.yieldKept()
 	}
-	idle := p.provisioning == 0 && p.recentDeletion() == ""
+	// A terminating instance is about to free a slot, however slow its teardown is.
+	idle := p.provisioning == 0 && int(p.plan.Status.TerminatingInstances) == p.stuckDeletions
 	calm := idle && len(p.plan.Create)+len(p.plan.Delete) == 0
 	needed := slots > 0 && p.unserved() > p.available && len(held) > 0
 	if calm && needed {
@@ -477,6 +482,11 @@ func (p *poolPlanner) verdicts() {
 		if p.delay != "" {
 			p.plan.Current.Message += "; replacement waits because " + quote(p.delay)
 		}
+	}
+	// Spares cannot be compared with an invalid template, or with invalid inputs such as an inventory's settings.
+	invalid := templateIsUnusable(p.Allowed.Reason) || p.Allowed.Reason == v1alpha1.ReasonInvalidHostTemplate
+	if invalid && stale == 0 {
+		p.plan.Current = p.Allowed
 	}
 }
 

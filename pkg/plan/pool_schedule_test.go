@@ -72,6 +72,18 @@ func TestInvalidScheduleLeavesTheBaseValues(t *testing.T) {
 	}
 }
 
+func TestInvalidScheduleCostsNoSpareWithinMaxSize(t *testing.T) {
+	facts := scheduled(spareSchedule("day", "0 25 * * *", time.Hour, 4)).surplusFor(time.Hour)
+	facts.Instances = []PoolInstance{inSlot(0, ready), inSlot(1, ready), inSlot(2, ready), inSlot(3, ready)}
+	for maxSize, want := range map[int32]int{4: 0, 3: 1} {
+		facts.Spec.MaxSize = maxSize
+		deleted := Pool(facts, noon).Delete
+		if len(deleted) != want {
+			t.Errorf("with maxSize %d it deletes %v, want %d spares", maxSize, deleted, want)
+		}
+	}
+}
+
 // What the status announces must happen: nothing until nextChangeTime, and then Next.
 func TestAnnouncedChangesHappen(t *testing.T) {
 	zones := []string{"", "Europe/Berlin", "America/Santiago", "Australia/Lord_Howe"}

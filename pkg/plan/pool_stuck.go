@@ -52,6 +52,9 @@ func (p *poolPlanner) first(matches func(PoolInstance) bool) (name string) {
 // lacksHosts reports whether too few usable hosts match the template.
 func (p *poolPlanner) lacksHosts() bool { return p.Allowed.Reason == v1alpha1.ReasonWaitingForHosts }
 
+// canCreate is false if the pool knows that no instance of its template can start, as after a typing error.
+func (p *poolPlanner) canCreate() bool { return p.Allowed.OK && !p.lacksHosts() && p.TooLarge == "" }
+
 // replacementDelay says why no Ready spare is replaced now; empty if one can be. A pool that
 // is short waits for its last replacement: a template that cannot work must not cost the spares that do.
 func (p *poolPlanner) replacementDelay() string {
@@ -83,6 +86,8 @@ func (p *poolPlanner) whyKept(i PoolInstance) string {
 	switch {
 	case p.lacksHosts():
 		return "the pool cannot create instances: " + p.Allowed.Message
+	case p.TooLarge != "":
+		return p.TooLarge
 	case i.Irreplaceable:
 		return "the hosts that the template selects are in use"
 	case p.Budget.Irreplaceable[i.UID] != "":

@@ -88,6 +88,28 @@ func (f PoolFacts) forbidden() PoolFacts {
 	return f
 }
 
+func (f PoolFacts) tooLarge() PoolFacts {
+	f.TooLarge = "one instance needs more than the budget"
+	return f
+}
+
+func deletedSince(age time.Duration) func(*PoolInstance) {
+	return func(i *PoolInstance) { i.DeletionTime = ago(age) }
+}
+
+func TestNoInstanceIsCurrentWithAnUnusableTemplate(t *testing.T) {
+	for _, reason := range []v1alpha1.Reason{
+		v1alpha1.ReasonInvalidTemplate, v1alpha1.ReasonLimitRangeExceeded, v1alpha1.ReasonInvalidHostTemplate,
+	} {
+		facts := supply(nil, inSlot(0, ready), inSlot(1, ready))
+		facts.Allowed = v1alpha1.Verdict{Reason: reason, Message: "template.memory is wrong"}
+		got := Pool(facts, noon).Current
+		if got != facts.Allowed {
+			t.Errorf("got %+v, want %+v", got, facts.Allowed)
+		}
+	}
+}
+
 const (
 	whySurplus  = "the pool has more spares than it needs"
 	whyStale    = "its template is stale"
@@ -211,6 +233,20 @@ func TestPoolSupply(t *testing.T) {
 		"a stale spare that is replaced is not also counted as surplus": {
 			facts:  supply(func(s *spec) { oneSpare(s); recreate(s) }, inSlot(0, ready), inSlot(1, ready, stale)).surplusFor(time.Hour),
 			remove: []string{"pool-1: " + whyRecreate}},
+		"Recreate keeps Ready spares while the pool can create none": {
+			facts:  supply(recreate, inSlot(0, ready, stale), inSlot(1, stale)).forbidden(),
+			remove: []string{"pool-1: its template is stale and it was never Ready"}},
+		"Recreate keeps them while the template exceeds the whole budget": {
+			facts: supply(recreate, inSlot(0, ready, stale), inSlot(1, ready, stale)).tooLarge()},
+		"Recreate keeps them only until spareMaxAge": {
+			facts: supply(func(s *spec) { recreate(s); s.SpareMaxAge = span(time.Hour) },
+				inSlot(0, ready, stale), inSlot(1, readySince(time.Minute), stale)).forbidden(),
+			remove: []string{"pool-0: " + whyRecreate}},
+		"a lease waits for the slot of a slow teardown, and costs no second spare": {
+			facts: supply(full, inSlot(0, spared), inSlot(1, spared, deletedSince(29*time.Minute))).waiting(1)},
+		"it does not wait for a teardown that is stuck": {
+			facts:  supply(full, inSlot(0, spared), inSlot(1, spared, deletedSince(30*time.Minute))).waiting(1),
+			remove: []string{"pool-0: it is unhealthy and a lease needs its slot"}},
 		"a lowered maxSize is not exceeded while old instances go": {
 			facts: supply(smaller, inSlot(3, claimed), inSlot(4, claimed), inSlot(0, ready, deleting)).waiting(2)},
 

@@ -51,7 +51,7 @@ func (p *poolPlanner) relieveStalled() {
 		p.remove(p.stalled[len(p.stalled)-1], "it is waiting for hosts and is no longer needed")
 	} else if n := slices.IndexFunc(p.Instances, expendable); n >= 0 && p.progressing() == 0 && p.unserved() > p.available {
 		p.remove(p.Instances[n], "it is unhealthy and a lease is waiting for hosts")
-	} else if n := slices.IndexFunc(p.Instances, yieldsHosts); n >= 0 && p.progressing() == 0 && p.Allowed.OK && !p.lacksHosts() {
+	} else if n := slices.IndexFunc(p.Instances, yieldsHosts); n >= 0 && p.progressing() == 0 && p.canCreate() {
 		p.remove(p.Instances[n], "its template is stale and a lease that selects labels that it lacks is waiting for hosts")
 	}
 }

@@ -3,7 +3,6 @@ package plan
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	"k8s.io/apimachinery/pkg/api/resource"
@@ -53,9 +52,12 @@ func InventoryTemplate(inventory *v1alpha1.HostInventory) *v1alpha1.ChildTemplat
 // Only the condition shows invalid egress settings, which may depend on a ConfigMap, and a size that a LimitRange refuses.
 func keepsSpares(pool *v1alpha1.ClusterPool) bool {
 	c := meta.FindStatusCondition(pool.Status.Conditions, v1alpha1.ConditionProvisioningAllowed)
-	unusable := []v1alpha1.Reason{v1alpha1.ReasonInvalidTemplate, v1alpha1.ReasonLimitRangeExceeded}
-	reported := c != nil && slices.Contains(unusable, v1alpha1.Reason(c.Reason)) && c.ObservedGeneration == pool.Generation
+	reported := c != nil && templateIsUnusable(v1alpha1.Reason(c.Reason)) && c.ObservedGeneration == pool.Generation
 	return reported || TemplateProblem(pool.Spec.Type, &pool.Spec.Template) != ""
+}
+
+func templateIsUnusable(reason v1alpha1.Reason) bool {
+	return reason == v1alpha1.ReasonInvalidTemplate || reason == v1alpha1.ReasonLimitRangeExceeded
 }
 
 // unusedFieldProblem covers the fields that no CEL rule ties to a type.
