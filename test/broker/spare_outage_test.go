@@ -107,6 +107,32 @@ func TestALeaseCostsOneSpareWhileAllHostsAreDown(t *testing.T) {
 	})
 }
 
+func TestAHostThatFailsItsVerificationDoesNotProtectDegradedSpares(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.guests.HaveNode.Store(true)
+		w.inventory(hostA)
+		w.hostPool(4, 1)
+		w.lease("first", nil)
+		w.bound("first")
+		w.lab.Change(hostA, func(m *broker.Machine) { m.Leftover = "package tenant" })
+		w.list(hostA, hostB, hostC)
+		w.editPool(poolName, `{"spec": {"warmSpares": 2}}`)
+		w.available(2)
+		spares := []*v1alpha1.ClusterInstance{w.slot(1), w.slot(2)}
+		for _, i := range spares {
+			w.guests.Break(broker.GuestHost(i), broker.Degraded)
+		}
+		time.Sleep(15 * time.Minute)
+		w.deleteLease("first")
+		time.Sleep(time.Minute)
+		w.lease(job, nil)
+		time.Sleep(6 * time.Minute)
+		w.bound(job)
+		w.survive(1, spares...)
+	})
+}
+
 func TestDegradedSparesOfABusyPoolAreHeld(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w, all := staggeredSpares(t, 4, 4)

@@ -4,6 +4,8 @@ import (
 	"slices"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/meta"
+
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -23,25 +25,53 @@ func (r *Reconciler) protectUnhealthy(pool *v1alpha1.ClusterPool, instances []pl
 	}
 }
 
-// awaitsReset reports whether a host of the pool's inventory was released after some time, and is not free yet.
-// That host may yet serve the lease. If it is down, the hosts of the other unhealthy spares probably are too.
+// allocationTime is ample for the allocator to give a free host to an instance that waits for it.
+const allocationTime = time.Minute
+
+// awaitsReset reports whether a host of the pool's inventory was released after some time, and may yet serve the lease.
+// If that host is down, the hosts of the other unhealthy spares probably are too.
 func (r *Reconciler) awaitsReset(pool *v1alpha1.ClusterPool, since time.Time) bool {
 	template := pool.Spec.Template.Host
 	if template == nil {
 		return false
 	}
 	return slices.ContainsFunc(r.hosts.HostsOf(pool.Namespace, template.InventoryRef.Name), func(h *v1alpha1.Host) bool {
-		ref, released := h.Spec.ConsumerRef, h.Status.ResetRequestTime
-		if h.Spec.Reset != nil {
-			unrecorded := h.Status.Phase == v1alpha1.HostInUse
-			return unrecorded || (released != nil && released.After(since))
+		switch {
+		case h.Spec.Reset != nil:
+			return isResetDue(h, since)
+		case h.Spec.ConsumerRef != nil:
+			return r.changesConsumer(h)
 		}
-		ofInstance := ref != nil && ref.Kind == "ClusterInstance" && h.Status.Phase == v1alpha1.HostInUse
-		if !ofInstance {
-			return false
+		ready := meta.FindStatusCondition(h.Status.Conditions, v1alpha1.ConditionReady)
+		available := ready != nil && h.Status.Phase == v1alpha1.HostAvailable
+		if available && r.Clock.Since(ready.LastTransitionTime.Time) < allocationTime {
+			r.EnqueueAfter(pool, allocationTime)
+			return true
 		}
-		// The cache of instances can show a deletion before that of Hosts shows the release.
-		cached, exists, _ := r.Instances.GetByKey(h.Namespace + "/" + ref.Name)
-		return !exists || cached.(*v1alpha1.ClusterInstance).UID != ref.UID
+		return h.Status.Phase == v1alpha1.HostResetting
 	})
+}
+
+// isResetDue reports whether a reset that was requested after some time is under way, or has not reached its host.
+// One that has failed in another way needs an administrator, and says nothing of the other hosts.
+func isResetDue(h *v1alpha1.Host, since time.Time) bool {
+	failure, released := h.Spec.Reset.Failure, h.Status.ResetRequestTime
+	if failure != nil && failure.Reason != v1alpha1.ReasonHostUnreachable {
+		return false
+	}
+	unrecorded := h.Status.Phase == v1alpha1.HostInUse
+	return unrecorded || (released != nil && released.After(since))
+}
+
+// changesConsumer reports whether the caches disagree about a host's instance, which is gone or still waits for hosts.
+func (r *Reconciler) changesConsumer(h *v1alpha1.Host) bool {
+	ref := h.Spec.ConsumerRef
+	if ref.Kind != "ClusterInstance" {
+		return false
+	}
+	cached, exists, _ := r.Instances.GetByKey(h.Namespace + "/" + ref.Name)
+	if !exists || cached.(*v1alpha1.ClusterInstance).UID != ref.UID {
+		return h.Status.Phase == v1alpha1.HostInUse
+	}
+	return cached.(*v1alpha1.ClusterInstance).Status.ReadyReason() == v1alpha1.ReasonWaitingForHosts
 }
