@@ -43,6 +43,14 @@ func TestClusterMustRecoverFromItsSetup(t *testing.T) {
 			t.Errorf("its record is %v", w.slot(0).Status.HealthyAtReady)
 		}
 	})
+	runInMemory(t, "the API restarts at the end of the wait", func(t *testing.T) {
+		w, spare := rebootedBySetup(t, "console")
+		time.Sleep(8*time.Minute + 45*time.Second)
+		time.AfterFunc(45*time.Second, w.guests.Break("", broker.Unreachable))
+		time.Sleep(time.Minute)
+		w.survive(1, spare)
+		w.available(1)
+	})
 	runInMemory(t, "an operator is turned off", func(t *testing.T) {
 		w, spare := rebootedBySetup(t, "console")
 		// Each namespace would stay Terminating if the operator has an APIService, so no further probe may need one.

@@ -25,6 +25,9 @@ const recentFailure = 2 * time.Minute
 // yieldInterval is how long a pool keeps its other degraded spares if the room of one has not helped.
 const yieldInterval = time.Hour
 
+// restartMisses is how many probes a new instance misses in two minutes, in which its API server can restart.
+const restartMisses = 24
+
 // streaks remembers the failed probes of each instance.
 type streaks struct {
 	mu sync.Mutex
@@ -113,6 +116,9 @@ func (r *Reconciler) healthFacts(i *v1alpha1.ClusterInstance, guest plan.GuestPl
 		Suspended: i.Status.ReachableReason() == v1alpha1.ReasonProbeHeld,
 	}
 	if i.Status.ReadyTime == nil {
+		// The time has mostly gone into waiting for operators after the setup, so a short gap decides nothing.
+		restarting := result.Err != nil && result.Misses < restartMisses
+		facts.Protected = restarting && i.Spec.Template.Setup != nil
 		return facts
 	}
 	if !provider.IsSpare(i) {
