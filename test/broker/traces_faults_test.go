@@ -23,9 +23,15 @@ const (
 	longestFault = 48 * time.Hour
 	forever      = 100 * longestFault
 
-	networkOutage  = "network outage"
-	failingRuns    = "failing runs"
-	controllerDown = "controller down"
+	networkOutage   = "network outage"
+	failingRuns     = "failing runs"
+	controllerDown  = "controller down"
+	degradedPool    = "degraded pool"
+	degradedCluster = "degraded cluster"
+	fadingOutage    = "fading outage"
+	deadHost        = "dead host"
+	pausedPool      = "pause"
+	brokenEdit      = "broken edit"
 )
 
 // faultKinds says what each kind of fault can hit, and how it begins. Beginning returns the function that ends it.
@@ -35,13 +41,15 @@ var faultKinds = map[string]struct {
 }{
 	networkOutage:         {everything, breakGuests(broker.Unreachable)},
 	"unreachable cluster": {readyGuests, breakGuests(broker.Unreachable)},
-	"degraded cluster":    {readyGuests, breakGuests(broker.Degraded)},
-	"degraded pool": {everyPool, func(m *mixedTrace, pool string) func() {
+	degradedCluster:       {readyGuests, breakGuests(broker.Degraded)},
+	degradedPool: {everyPool, func(m *mixedTrace, pool string) func() {
 		return m.breakWhere(broker.Degraded, func(i *v1alpha1.ClusterInstance) bool {
 			return i.Spec.PoolRef.Name == pool && i.Status.ReadyTime != nil
 		})
 	}},
-	"pause": {everyPool, func(m *mixedTrace, pool string) func() {
+	fadingOutage: {everyPool, (*mixedTrace).fade},
+	brokenEdit:   {everyPool, (*mixedTrace).mistype},
+	pausedPool: {everyPool, func(m *mixedTrace, pool string) func() {
 		m.editPool(pool, `{"spec": {"paused": true}}`)
 		return func() { m.editPool(pool, `{"spec": {"paused": false}}`) }
 	}},
@@ -51,7 +59,7 @@ var faultKinds = map[string]struct {
 		return m.machines.Cordon(name)
 	}},
 	"dead machine": {busyMachines, (*mixedTrace).killMachine},
-	"dead host":    {everyHost, (*mixedTrace).killHost},
+	deadHost:       {everyHost, (*mixedTrace).killHost},
 	"host drain": {everyHost, func(m *mixedTrace, address string) func() {
 		m.patchHost(address, `{"spec": {"drain": true}}`)
 		return func() { m.patchHost(address, `{"spec": {"drain": false}}`) }
@@ -62,7 +70,7 @@ var faultKinds = map[string]struct {
 	}},
 	controllerDown: {everything, func(m *mixedTrace, _ string) func() {
 		m.set.Stop()
-		return func() { m.set = m.start() }
+		return m.restart
 	}},
 }
 
@@ -81,9 +89,13 @@ func busyMachines(m *mixedTrace) []string {
 	return names
 }
 
+// everyHost names each host once, and several times more if it has a cluster.
 func everyHost(m *mixedTrace) (addresses []string) {
 	for _, h := range m.snapshot().hosts {
 		addresses = append(addresses, h.Spec.Address)
+		if h.Spec.Claim != nil {
+			addresses = append(addresses, slices.Repeat([]string{h.Spec.Address}, 3)...)
+		}
 	}
 	return addresses
 }
@@ -97,10 +109,13 @@ func readyGuests(m *mixedTrace) (hosts []string) {
 	return hosts
 }
 
-// inject begins a fault of some kind, unless its target already has that fault.
 func (m *mixedTrace) inject(kind string) {
-	length := pick(m, time.Second, 30*time.Second, 4*time.Minute, 12*time.Minute, 15*time.Minute, 20*time.Minute,
-		20*time.Minute, 40*time.Minute, time.Hour, 3*time.Hour, longestFault, forever)
+	m.injectFor(kind, pick(m, time.Second, 30*time.Second, 4*time.Minute, 12*time.Minute, 15*time.Minute, 20*time.Minute,
+		20*time.Minute, 40*time.Minute, time.Hour, 3*time.Hour, longestFault, forever))
+}
+
+// injectFor begins a fault of some kind, unless its target already has that fault.
+func (m *mixedTrace) injectFor(kind string, length time.Duration) {
 	// The number of draws must not depend on what the controllers have done.
 	targets, choice := faultKinds[kind].targets(m), m.random.Int()
 	if len(targets) == 0 {

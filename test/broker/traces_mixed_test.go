@@ -7,6 +7,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -40,12 +41,17 @@ type mixedTrace struct {
 	counts   map[string]int
 }
 
-var tracedHosts = []string{hostA, hostB, hostC}
+var (
+	tracedHosts = []string{hostA, hostB, hostC}
+	strategies  = []v1alpha1.UpdateStrategy{v1alpha1.UpdateOnReplenish, v1alpha1.UpdateRecreate}
+)
 
 const (
-	traceSteps = 30
+	traceSteps = 26
 	// aftermath is how long a trace goes on without a new fault.
 	aftermath = time.Hour
+	// teardown is how long a cluster of type custom takes to be deprovisioned.
+	teardown = 10 * time.Minute
 )
 
 func pick[T comparable](m *mixedTrace, choices ...T) T { return choices[m.random.IntN(len(choices))] }
@@ -55,6 +61,8 @@ func playMixedTrace(t *testing.T, seed uint64, totals *traceTotals) {
 	m := newMixedTrace(t, seed)
 	began := time.Now()
 	defer func() { totals.add(m.counts) }()
+	m.open(openings[seed%uint64(len(openings))])
+	m.addPools()
 	kinds := slices.Sorted(maps.Keys(faultKinds))
 	m.random.Shuffle(len(kinds), func(a, b int) { kinds[a], kinds[b] = kinds[b], kinds[a] })
 	kinds = kinds[:pick(m, 2, 3, 5, 8)]
@@ -97,21 +105,33 @@ func newMixedTrace(t *testing.T, seed uint64) *mixedTrace {
 	podWorld{m.world}.enable()
 	m.guests.HaveNode.Store(true)
 	m.machines = broker.StartNodes(t, m.server, m.namespace, pick(m, 1, 4, 4), "a", "b", "c")
-	m.tekton.Script(always(broker.Act{Work: m.provision}))
+	m.tekton.Script(func(_, attempt string) broker.Act {
+		if strings.HasPrefix(attempt, "deprovision-") {
+			return broker.Act{Delay: teardown}
+		}
+		return broker.Act{Work: m.provision}
+	})
 	m.cores = pick(m, 0, 0, 3, 6)
 	if m.cores > 0 {
 		m.budget(m.cores)
 	}
 	m.set = m.start()
 	m.inventory(tracedHosts...)
-	m.addPool(v1alpha1.TypePod)
-	for range pick(m, 0, 1, 2) {
-		m.addPool(pick(m, v1alpha1.TypeHost, v1alpha1.TypeHost, v1alpha1.TypePod, v1alpha1.TypeCustom))
-	}
 	return m
 }
 
-func (m *mixedTrace) addPool(kind v1alpha1.ClusterType) {
+// addPools gives the trace up to three pools, with that of its opening.
+func (m *mixedTrace) addPools() {
+	if len(m.poolNames) == 0 {
+		m.addPool(v1alpha1.TypePod, nil)
+	}
+	for range pick(m, 0, 1, 2) {
+		m.addPool(pick(m, v1alpha1.TypeHost, v1alpha1.TypeHost, v1alpha1.TypePod, v1alpha1.TypePod, v1alpha1.TypeCustom), nil)
+	}
+}
+
+// addPool draws a pool of some type. If edit is not nil, it changes the spec first.
+func (m *mixedTrace) addPool(kind v1alpha1.ClusterType, edit func(*v1alpha1.ClusterPoolSpec)) {
 	spec := broker.HostPool(pick[int32](m, 2, 3, 5), 1)
 	spec.Type, spec.WarmSpares, spec.MaxConcurrent = kind, m.random.Int32N(spec.MaxSize+1), pick[int32](m, 1, 3)
 	spec.Provisioning = &v1alpha1.Provisioning{KeepFailed: pick(m, nil, duration(time.Hour))}
@@ -120,7 +140,11 @@ func (m *mixedTrace) addPool(kind v1alpha1.ClusterType) {
 		spec.Template = v1alpha1.ClusterTemplate{Cores: 1, Pod: &v1alpha1.PodTemplate{Image: "example.org/node:v1"}}
 	case v1alpha1.TypeCustom:
 		spec.Template = v1alpha1.ClusterTemplate{Cores: 1}
-		spec.Provisioning = &v1alpha1.Provisioning{Pipeline: broker.Pipeline}
+		spec.Provisioning = &v1alpha1.Provisioning{Pipeline: broker.Pipeline, DeprovisionPipeline: broker.DeprovisionPipeline}
+	}
+	spec.UpdateStrategy = pick(m, strategies...)
+	if edit != nil {
+		edit(&spec)
 	}
 	pool := &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: m.newName(string(kind))}, Spec: spec}
 	m.wrote(m.pools.Create(m.t.Context(), pool, metav1.CreateOptions{}))
@@ -137,8 +161,10 @@ func (m *mixedTrace) newName(prefix string) string {
 func (m *mixedTrace) log(step string) { m.t.Log(time.Now().Format(time.Stamp), step) }
 
 // requestClusters creates a lease, or a group of two.
-func (m *mixedTrace) requestClusters() {
-	members, run := pick[int32](m, 1, 1, 1, 1, 2), m.newName("run")
+func (m *mixedTrace) requestClusters() { m.requestGroup(pick[int32](m, 1, 1, 1, 1, 2)) }
+
+func (m *mixedTrace) requestGroup(members int32) {
+	run := m.newName("run")
 	holder := m.holder(run)
 	for n := range members {
 		l := m.lease(fmt.Sprint(run, "-", n), func(s *v1alpha1.ClusterLeaseSpec) {
@@ -155,7 +181,9 @@ func (m *mixedTrace) requestClusters() {
 
 // administer does something that is no fault.
 func (m *mixedTrace) administer() {
-	pool, action := pick(m, m.poolNames...), pick(m, "scale", "template", "budget", "recover", "restart")
+	pool := pick(m, m.poolNames...)
+	action := pick(m, "scale", "scale", "template", "template", "undo", "strategy", "budget", "recover", "restart")
+	m.counts["action: "+action]++
 	m.log(action + " " + pool)
 	switch action {
 	case "scale":
@@ -163,6 +191,12 @@ func (m *mixedTrace) administer() {
 	case "template":
 		m.editPool(pool, fmt.Sprintf(`{"spec": {"template": {"labels": {"revision": %q}}}}`, m.newName("r")))
 		delete(m.starving, pool) // the pool deletes what it is provisioning
+	case "undo":
+		m.editPool(pool, `{"spec": {"template": {"labels": null}}}`)
+		delete(m.starving, pool)
+	case "strategy":
+		m.editPool(pool, fmt.Sprintf(`{"spec": {"updateStrategy": %q}}`, pick(m, strategies...)))
+		delete(m.starving, pool)
 	case "budget":
 		if m.cores > 0 {
 			m.cores = pick(m, 2, 3, 6)
@@ -173,10 +207,16 @@ func (m *mixedTrace) administer() {
 	case "restart":
 		if !m.has(controllerDown) {
 			m.set.Stop()
-			m.set = m.start()
-			clear(m.starving)
+			m.restart()
 		}
 	}
+}
+
+// restart starts the controllers after they were stopped.
+func (m *mixedTrace) restart() {
+	m.recorder.ControllersStart()
+	m.set = m.start()
+	clear(m.starving)
 }
 
 func (m *mixedTrace) recoverHosts() {
@@ -213,6 +253,8 @@ func (m *mixedTrace) finish() {
 	for cause, n := range audit.Causes {
 		m.counts["cause: "+cause] += n
 	}
+	m.tekton.Script(nil)
+	m.pass(teardown)
 	m.deleteAll()
 }
 

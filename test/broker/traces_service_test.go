@@ -7,6 +7,7 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
+	"k8s.io/apimachinery/pkg/api/equality"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
@@ -89,7 +90,19 @@ func (m *mixedTrace) requireService() {
 	}
 }
 
+// bound adds a teardown while one is under way, because a lease may need its slot or its part of the budget.
 func (s traceState) bound(p v1alpha1.ClusterPool) time.Duration {
+	tearsDown := slices.ContainsFunc(s.instances, func(i v1alpha1.ClusterInstance) bool {
+		ending := i.DeletionTimestamp != nil || i.IsFailed()
+		return ending && i.Spec.Type == v1alpha1.TypeCustom
+	})
+	if tearsDown {
+		return s.boundWithoutTeardown(p) + teardown
+	}
+	return s.boundWithoutTeardown(p)
+}
+
+func (s traceState) boundWithoutTeardown(p v1alpha1.ClusterPool) time.Duration {
 	withheld := slices.ContainsFunc(s.instances, func(i v1alpha1.ClusterInstance) bool {
 		return i.Spec.PoolRef.UID == p.UID && meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable)
 	})
@@ -130,13 +143,16 @@ func (s traceState) has(i v1alpha1.ClusterInstance, fault broker.GuestFault) boo
 func (s traceState) hasSoundSpare(p v1alpha1.ClusterPool) bool {
 	return slices.ContainsFunc(s.instances, func(i v1alpha1.ClusterInstance) bool {
 		broken := s.has(i, broker.Unreachable) || s.has(i, broker.Degraded)
-		return isSpareOf(p, i) && !broken
+		outdated := !equality.Semantic.DeepEqual(p.Spec.Template, i.Spec.Template)
+		withheld := broken || (outdated && p.Spec.UpdateStrategy == v1alpha1.UpdateRecreate)
+		return isSpareOf(p, i) && !withheld
 	})
 }
 
 // capacity counts the clusters that a pool could create for its leases, after deleting what must give way to them.
 func (s traceState) capacity(p v1alpha1.ClusterPool) int {
-	cannotCreate := p.Spec.Paused || s.trace.has(networkOutage) || s.trace.has(failingRuns)
+	stopped := p.Spec.Paused || p.Annotations[broker.BrokenAnnotation] != ""
+	cannotCreate := stopped || s.trace.has(networkOutage) || s.trace.has(failingRuns)
 	if cannotCreate || s.awaitsStep(p) {
 		return 0
 	}
@@ -223,8 +239,11 @@ func (s traceState) budgetRoom(p v1alpha1.ClusterPool) int {
 
 // usableHosts counts those that work and need no administrator, unless a lease or another pool has them.
 func (s traceState) usableHosts(p v1alpha1.ClusterPool) (usable int) {
-	// An unhealthy spare may keep its host while another host awaits its reset.
-	resetting := slices.ContainsFunc(s.hosts, func(h v1alpha1.Host) bool { return h.Spec.Reset != nil })
+	// An unhealthy spare may keep its host while another host has not been reached by its reset.
+	resetting := slices.ContainsFunc(s.hosts, func(h v1alpha1.Host) bool {
+		reset := h.Spec.Reset
+		return reset != nil && (reset.Failure == nil || reset.Failure.Reason == v1alpha1.ReasonHostUnreachable)
+	})
 	for _, h := range s.hosts {
 		off := s.trace.lab.Machine(h.Spec.Address).Problem != nil
 		out := off || h.Spec.Drain || h.Status.Phase == v1alpha1.HostQuarantined

@@ -42,6 +42,8 @@ type Audit struct {
 	Guests *Guests
 	// ClockJumps is set if the controllers' clock is not the auditor's. A cause must then hold, but for no given time.
 	ClockJumps bool
+	// Starts has the times at which controllers have started.
+	Starts []time.Time
 	// Causes counts the destroyed clusters and the resets by their cause.
 	Causes map[string]int
 
@@ -79,6 +81,9 @@ type run struct {
 
 // BystanderLabel is on objects of tests that the product must never touch.
 const BystanderLabel = "test/bystander"
+
+// BrokenAnnotation is on a pool for as long as a test has given it a spec with which it can create no instance.
+const BrokenAnnotation = "test/broken"
 
 // NewAudit knows nothing yet.
 func NewAudit() *Audit {

@@ -270,10 +270,11 @@ func (a *Audit) unhealthyInTheWay(i *v1alpha1.ClusterInstance) bool {
 	offersRoom := answers || i.Spec.Template.Host != nil
 	lacksRoom := offersRoom && a.facts[factOf{cannotProvision, pool}].within(detectionTime, a.now)
 	inTheWay := wanted && (lacksRoom || a.holds(isFull, pool))
-	alone := a.Collected || a.now.Sub(a.yielded[pool]) > lag
-	a.yielded[pool] = a.now
-	evident := alone && a.unhealthy(i, probeGap)
-	return inTheWay && evident
+	if !inTheWay || !a.unhealthy(i, probeGap) {
+		return false
+	}
+	a.countYield(i)
+	return true
 }
 
 func (a *Audit) surplus(i *v1alpha1.ClusterInstance) bool {
@@ -285,7 +286,11 @@ func (a *Audit) surplus(i *v1alpha1.ClusterInstance) bool {
 func (a *Audit) outdated(i *v1alpha1.ClusterInstance) bool {
 	spec := a.specOf(i)
 	old := i.Status.ReadyTime != nil && a.passed(i.Status.ReadyTime.Time, spec.SpareMaxAge)
-	outdated := old || a.clusters[i.UID].inputsChanged || !equality.Semantic.DeepEqual(spec.Template, i.Spec.Template)
+	template := spec.Template
+	if i.Status.ReadyTime != nil {
+		template = a.soundTemplates[poolUID(i)] // A broken edit outdates no Ready spare.
+	}
+	outdated := old || a.clusters[i.UID].inputsChanged || !equality.Semantic.DeepEqual(template, i.Spec.Template)
 	return a.replaceable(i) && outdated
 }
 

@@ -74,16 +74,19 @@ type evidence struct {
 	ttls       map[types.UID]*v1alpha1.Duration
 	// budget is the namespace's limit of cores, or nil.
 	budget *int64
-	// yielded is when each pool last lost an unhealthy spare to a lease.
-	yielded map[types.UID]time.Time
+	// yields has the last unhealthy spare that each pool has lost to a lease.
+	yields map[shortage]yield
+	// soundTemplates has the last template of each pool that its owner has not broken.
+	soundTemplates map[types.UID]v1alpha1.ClusterTemplate
 }
 
 func newEvidence() evidence {
 	return evidence{
 		facts: map[factOf]timeline{}, clusters: map[types.UID]*cluster{}, pods: map[types.UID]*corev1.Pod{},
 		everyInstance: map[types.UID]*v1alpha1.ClusterInstance{}, nodes: map[string]*corev1.Node{},
-		activeRuns: map[types.UID]bool{}, heartbeats: map[types.UID]time.Time{}, yielded: map[types.UID]time.Time{},
+		activeRuns: map[types.UID]bool{}, heartbeats: map[types.UID]time.Time{}, yields: map[shortage]yield{},
 		inventories: map[types.UID]*v1alpha1.HostInventory{}, ttls: map[types.UID]*v1alpha1.Duration{},
+		soundTemplates: map[types.UID]v1alpha1.ClusterTemplate{},
 	}
 }
 
@@ -244,7 +247,10 @@ func (a *Audit) notePool(p *v1alpha1.ClusterPool) {
 			available++
 		}
 	}
-	waiting := a.waitingFor(p)
+	if p.Annotations[BrokenAnnotation] == "" {
+		a.soundTemplates[p.UID] = p.Spec.Template
+	}
+	waiting := int32(len(a.unservedBy(p)))
 	wanted := min(max(p.Spec.MinSize, leased+waiting+p.Spec.WarmSpares), p.Spec.MaxSize)
 	a.note(hasSurplus, p.UID, serving > wanted || live > p.Spec.MaxSize)
 	a.note(hasUnservedLease, p.UID, waiting > available)
@@ -277,28 +283,31 @@ func IsQueued(l *v1alpha1.ClusterLease) bool {
 	return waits && admitted
 }
 
-func (a *Audit) waitingFor(p *v1alpha1.ClusterPool) (n int32) {
+func (a *Audit) unservedBy(p *v1alpha1.ClusterPool) (leases []types.UID) {
 	for _, l := range a.leases {
 		unserved := IsQueued(l) && a.served[l.UID] == ""
 		if unserved && l.PoolName() == p.Name {
-			n++
+			leases = append(leases, l.UID)
 		}
 	}
-	return n
+	return leases
 }
 
-// wantedCores adds up the clusters that exist, and a new one for each lease that waits.
+// wantedCores adds up the clusters that exist, and a new one for each lease that waits and has a slot.
 func (a *Audit) wantedCores() (cores int64) {
 	size := func(t v1alpha1.ClusterTemplate) int64 {
 		return int64(t.Cores * (cmp.Or(t.Pod, &v1alpha1.PodTemplate{}).Workers + 1))
 	}
+	started := map[types.UID]int{}
 	for _, i := range a.instances {
 		if a.clusters[i.UID] != nil || len(a.podsOf(i)) > 0 {
 			cores += size(i.Spec.Template)
+			started[poolUID(i)]++
 		}
 	}
 	for _, p := range a.pools {
-		cores += int64(a.waitingFor(p)) * size(p.Spec.Template)
+		slots := max(int(p.Spec.MaxSize)-started[p.UID], 0)
+		cores += int64(min(len(a.unservedBy(p)), slots)) * size(p.Spec.Template)
 	}
 	return cores
 }

@@ -24,6 +24,7 @@ type Recorder struct {
 	done       bool
 	guests     *Guests
 	clockJumps bool
+	starts     []time.Time
 }
 
 // Record starts a Recorder; when the test ends it reports every breach.
@@ -42,6 +43,9 @@ func (r *Recorder) TwoAtOnce() { r.collected = true }
 
 // ClockJumps says that the controllers have a clock of their own: see Audit.ClockJumps.
 func (r *Recorder) ClockJumps() { r.clockJumps = true }
+
+// ControllersStart records a start of the controllers: see Audit.Starts.
+func (r *Recorder) ControllersStart() { r.starts = append(r.starts, time.Now()) }
 
 // Report waits for all that has happened and reports the breaches, once.
 func (r *Recorder) Report(t testing.TB) {
@@ -72,7 +76,7 @@ func (r *Recorder) ReportSeen(t testing.TB) {
 func (r *Recorder) Audit() *Audit {
 	audit := NewAudit()
 	audit.Persons, audit.Collected = r.persons, r.collected
-	audit.Guests, audit.ClockJumps = r.guests, r.clockJumps
+	audit.Guests, audit.ClockJumps, audit.Starts = r.guests, r.clockJumps, r.starts
 	all := slices.DeleteFunc(r.history.Revisions(metav1.NamespaceNone), func(r Revision) bool { return r.Resource != "nodes" })
 	all = append(all, r.history.Revisions(r.namespace)...)
 	slices.SortStableFunc(all, func(a, b Revision) int { return cmp.Compare(a.Number, b.Number) })
