@@ -133,6 +133,26 @@ func TestAHostThatFailsItsVerificationDoesNotProtectDegradedSpares(t *testing.T)
 	})
 }
 
+func TestALeaseCostsTwoSparesIfEveryHostFailsItsVerification(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.guests.HaveNode.Store(true)
+		w.inventory(hostA, hostB, hostC)
+		w.hostPool(4, 1)
+		w.editPool(poolName, `{"spec": {"warmSpares": 3}}`)
+		w.available(3)
+		spares := []*v1alpha1.ClusterInstance{w.slot(0), w.slot(1), w.slot(2)}
+		w.guests.Break("", broker.Degraded)
+		for _, address := range []string{hostA, hostB, hostC} {
+			w.lab.Change(address, func(m *broker.Machine) { m.Leftover = "package tenant" })
+		}
+		time.Sleep(15 * time.Minute)
+		w.lease(job, nil)
+		time.Sleep(20 * time.Minute)
+		w.survive(1, spares...)
+	})
+}
+
 func TestDegradedSparesOfABusyPoolAreHeld(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w, all := staggeredSpares(t, 4, 4)

@@ -35,10 +35,16 @@ func (r *Reconciler) awaitsReset(pool *v1alpha1.ClusterPool, since time.Time) bo
 	if template == nil {
 		return false
 	}
+	dirty := 0
 	return slices.ContainsFunc(r.hosts.HostsOf(pool.Namespace, template.InventoryRef.Name), func(h *v1alpha1.Host) bool {
 		switch {
+		case h.Spec.Reset != nil && !releasedAfter(h, since):
+			return false
+		case h.Spec.Reset != nil && failedVerification(h):
+			dirty++ // One such host says nothing of the others. Two suggest that every reset would end like that.
+			return dirty > 1
 		case h.Spec.Reset != nil:
-			return isResetDue(h, since)
+			return true
 		case h.Spec.ConsumerRef != nil:
 			return r.changesConsumer(h)
 		}
@@ -52,15 +58,14 @@ func (r *Reconciler) awaitsReset(pool *v1alpha1.ClusterPool, since time.Time) bo
 	})
 }
 
-// isResetDue reports whether a reset that was requested after some time is under way, or has not reached its host.
-// One that has failed in another way needs an administrator, and says nothing of the other hosts.
-func isResetDue(h *v1alpha1.Host, since time.Time) bool {
-	failure, released := h.Spec.Reset.Failure, h.Status.ResetRequestTime
-	if failure != nil && failure.Reason != v1alpha1.ReasonHostUnreachable {
-		return false
-	}
-	unrecorded := h.Status.Phase == v1alpha1.HostInUse
+func releasedAfter(h *v1alpha1.Host, since time.Time) bool {
+	unrecorded, released := h.Status.Phase == v1alpha1.HostInUse, h.Status.ResetRequestTime
 	return unrecorded || (released != nil && released.After(since))
+}
+
+func failedVerification(h *v1alpha1.Host) bool {
+	failure := h.Spec.Reset.Failure
+	return failure != nil && failure.Reason == v1alpha1.ReasonVerificationFailed
 }
 
 // changesConsumer reports whether the caches disagree about a host's instance, which is gone or still waits for hosts.
