@@ -95,6 +95,8 @@ type PoolFacts struct {
 	SizeInBudget *int32
 	// TooLarge says why the whole budget is too small for one instance; empty if it is not.
 	TooLarge string
+	// InputsUnusable is set while a Secret that each new instance needs is missing or invalid.
+	InputsUnusable bool
 }
 
 // Deletion is one unclaimed instance to delete, guarded by UID and resourceVersion.
@@ -484,7 +486,8 @@ func (p *poolPlanner) verdicts() {
 		}
 	}
 	// Spares cannot be compared with an invalid template, or with invalid inputs such as an inventory's settings.
-	invalid := templateIsUnusable(p.Allowed.Reason) || p.Allowed.Reason == v1alpha1.ReasonInvalidHostTemplate
+	others := []v1alpha1.Reason{v1alpha1.ReasonInvalidHostTemplate, v1alpha1.ReasonPipelineInvalid}
+	invalid := templateIsUnusable(p.Allowed.Reason) || slices.Contains(others, p.Allowed.Reason)
 	if invalid && stale == 0 {
 		p.plan.Current = p.Allowed
 	}

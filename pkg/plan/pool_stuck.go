@@ -53,7 +53,18 @@ func (p *poolPlanner) first(matches func(PoolInstance) bool) (name string) {
 func (p *poolPlanner) lacksHosts() bool { return p.Allowed.Reason == v1alpha1.ReasonWaitingForHosts }
 
 // canCreate is false if the pool knows that no instance of its template can start, as after a typing error.
-func (p *poolPlanner) canCreate() bool { return p.Allowed.OK && !p.lacksHosts() && p.TooLarge == "" }
+func (p *poolPlanner) canCreate() bool { return p.Allowed.OK && p.obstacle() == "" }
+
+// obstacle says why no instance could start although the pool may create one, or is empty.
+func (p *poolPlanner) obstacle() string {
+	switch {
+	case p.lacksHosts():
+		return "the pool cannot create instances: " + p.Allowed.Message
+	case p.InputsUnusable:
+		return "the template's pull secret or SSH key is missing or invalid"
+	}
+	return p.TooLarge
+}
 
 // replacementDelay says why no Ready spare is replaced now; empty if one can be. A pool that
 // is short waits for its last replacement: a template that cannot work must not cost the spares that do.
@@ -84,10 +95,8 @@ func (p *poolPlanner) replacementDelay() string {
 // whyKept says why an outdated spare is kept: nothing could take its place. It does not apply beyond spareMaxAge.
 func (p *poolPlanner) whyKept(i PoolInstance) string {
 	switch {
-	case p.lacksHosts():
-		return "the pool cannot create instances: " + p.Allowed.Message
-	case p.TooLarge != "":
-		return p.TooLarge
+	case p.obstacle() != "":
+		return p.obstacle()
 	case i.Irreplaceable:
 		return "the hosts that the template selects are in use"
 	case p.Budget.Irreplaceable[i.UID] != "":

@@ -100,6 +100,7 @@ func deletedSince(age time.Duration) func(*PoolInstance) {
 func TestNoInstanceIsCurrentWithAnUnusableTemplate(t *testing.T) {
 	for _, reason := range []v1alpha1.Reason{
 		v1alpha1.ReasonInvalidTemplate, v1alpha1.ReasonLimitRangeExceeded, v1alpha1.ReasonInvalidHostTemplate,
+		v1alpha1.ReasonPipelineInvalid,
 	} {
 		facts := supply(nil, inSlot(0, ready), inSlot(1, ready))
 		facts.Allowed = v1alpha1.Verdict{Reason: reason, Message: "template.memory is wrong"}

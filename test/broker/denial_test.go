@@ -133,6 +133,25 @@ func TestDeniedByQuotaOfZeroInstances(t *testing.T) {
 	w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
 }
 
+func TestRecreateKeepsTheSparesWhileTheirReplacementsAreDenied(t *testing.T) {
+	t.Parallel()
+	w := running(t, nil)
+	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+		size(1, 1)(s)
+		s.UpdateStrategy = v1alpha1.UpdateRecreate
+	})
+	w.available(1)
+	spare := w.slot(0)
+	w.set.Stop()
+	gated(w, metav1.StatusReasonForbidden, "<CREATE clusterinstances>")
+	w.editPool(poolName, `{"spec": {"template": {"labels": {"team": "unknown"}}}}`)
+	w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonRequestRefused, "CREATE clusterinstances")
+	w.editPool(poolName, `{"spec": {"template": {"labels": null}}}`)
+	w.available(1)
+	w.survive(1, spare)
+	w.giveBack()
+}
+
 // gatedWithClock also returns a function that advances the clock and enqueues the lease.
 func gatedWithClock(t *testing.T, acts script, pattern string) (*gatedWorld, func(time.Duration)) {
 	w, clock := newWorld(t, acts), clocktesting.NewFakeClock(time.Now())

@@ -40,6 +40,25 @@ func TestInvalidTemplateHarmsNoSpare(t *testing.T) {
 	})
 }
 
+func TestUndoingAMisspeltPullSecretBringsTheSpareBack(t *testing.T) {
+	for _, strategy := range strategies {
+		runInMemory(t, string(strategy), func(t *testing.T) {
+			w := runningCRC(t, nil)
+			w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+				crcPool(1)(s)
+				s.UpdateStrategy, s.Template.PullSecretRef = strategy, nil
+			})
+			spare := w.ready("pool-0")
+			w.editPool(poolName, `{"spec": {"template": {"pullSecretRef": {"name": "pul-secret"}}}}`)
+			w.poolCondition(v1alpha1.ConditionAllInstancesCurrent, v1alpha1.ReasonStaleInstances, "pull secret")
+			w.editPool(poolName, `{"spec": {"template": {"pullSecretRef": null}}}`)
+			w.poolCondition(v1alpha1.ConditionAllInstancesCurrent, v1alpha1.ReasonAllCurrent)
+			w.available(1)
+			w.survive(1, spare)
+		})
+	}
+}
+
 func TestInvalidEgressHarmsNoSpare(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := runningCRC(t, nil)

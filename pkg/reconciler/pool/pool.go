@@ -102,6 +102,14 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 		return err
 	}
 	prepareErr := r.prepare(ctx, pool, &facts.Allowed) // what else the pool must do does not wait for it
+	facts.InputsUnusable = allowed.OK && !hashIsCurrent
+	err = r.tryReplacement(ctx, pool, facts, hash)
+	if denial.Is(err) {
+		facts.Allowed = refused(cached, err)
+		r.EnqueueAfter(pool, denial.RetryInterval)
+	} else if err != nil {
+		return fmt.Errorf("try to create an instance: %w", err)
+	}
 	next := plan.Pool(facts, r.Clock.Now())
 	if next.LookAgain > 0 {
 		r.EnqueueAfter(pool, next.LookAgain)

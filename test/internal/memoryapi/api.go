@@ -116,8 +116,9 @@ func (r request) isDryRun() bool { return r.URL.Query().Has("dryRun") }
 
 // unsupported names the part of a request that would be misunderstood.
 func (r request) unsupported() string {
-	if r.isDryRun() && (r.Method != http.MethodPatch || r.isApply()) {
-		return "dryRun except for a patch"
+	canBeDry := r.Method == http.MethodPost || (r.Method == http.MethodPatch && !r.isApply())
+	if r.isDryRun() && !canBeDry {
+		return "dryRun except for a creation or a patch"
 	}
 	for _, option := range []string{"sendInitialEvents", "continue"} {
 		if r.URL.Query().Has(option) {

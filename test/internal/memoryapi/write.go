@@ -84,6 +84,9 @@ func (a *API) create(k *kind, r request) ([]byte, error) {
 	if err := a.completeBuiltIn(k, object); err != nil {
 		return nil, err
 	}
+	if r.isDryRun() {
+		return encode(object), nil
+	}
 	return a.store(k, watch.Added, object, nil), nil
 }
 
