@@ -14,12 +14,12 @@ import (
 	"time"
 
 	"github.com/distribution/reference"
-	"github.com/google/go-containerregistry/pkg/authn"
 	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 
+	"opdev.io/guestcluster/internal/base/logins"
 	"opdev.io/guestcluster/pkg/redact"
 )
 
@@ -60,7 +60,7 @@ func readRegistry(ctx context.Context, sources *Sources, source string, report R
 	if sources.Engine == EngineNever {
 		r.advice = ". If the image is only in your Docker or podman, load the output of docker save " + source
 	}
-	if r.puller, err = remote.NewPuller(remote.WithAuthFromKeychain(authn.DefaultKeychain), remote.WithTransport(trip), remote.WithUserAgent("guestcluster")); err != nil {
+	if r.puller, err = remote.NewPuller(remote.WithAuthFromKeychain(logins.Keychain{}), remote.WithTransport(trip), remote.WithUserAgent("guestcluster")); err != nil {
 		return nil, err
 	}
 	root, err := r.puller.Get(ctx, ref)

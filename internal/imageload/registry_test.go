@@ -75,7 +75,8 @@ func TestRegistry(t *testing.T) {
 	setLogins(t, "")
 	wantError(t, w.load(r.sources(repository+":1")), "team/app:1: .*denied access.*docker login "+r.host+".*docker save")
 
-	setLogins(t, fmt.Sprintf(`%q:{"auth":%q}`, r.host, base64.StdEncoding.EncodeToString([]byte("ci:secret"))))
+	setLogins(t, fmt.Sprintf(`%q:{"username":"other","password":"other"},%q:{"auth":%[3]q},%[4]q:{"auth":%[3]q}`,
+		r.host, r.host+"/team", base64.StdEncoding.EncodeToString([]byte("ci:secret")), r.host+"/one"))
 	wantError(t, w.load(r.sources(repository+":2")), "team/app:2: "+r.host+" has no such image")
 	wantError(t, w.load(r.sources(repository+".tra")), "app.tra: no archive or OCI directory has this name, so it was read as the image "+repository+".tra:latest: .*has no such image")
 	wantError(t, w.load(Sources{Args: []string{repository + ":1"}}), "SSL_CERT_FILE")

@@ -24,6 +24,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 	"github.com/google/go-containerregistry/pkg/v1/remote/transport"
 
+	"opdev.io/guestcluster/internal/base/logins"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -85,7 +86,7 @@ func (m *Mirror) openImage(ctx context.Context) (Stream, error) {
 // login returns a transport that the registry lets read. Credentials come from
 // $DOCKER_CONFIG/config.json, if that is there.
 func (m *Mirror) login(ctx context.Context, ref name.Reference) (http.RoundTripper, error) {
-	auth, err := authn.Resolve(ctx, authn.DefaultKeychain, ref.Context())
+	auth, err := authn.Resolve(ctx, logins.Keychain{}, ref.Context())
 	if err != nil {
 		return nil, step.UserError("Secret pull-secret: %w", err)
 	}

@@ -9,7 +9,6 @@ import (
 	"log"
 	"maps"
 	"net/http"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -317,9 +316,9 @@ func TestAPullSecretOpensTheRegistry(t *testing.T) {
 	t.Setenv("DOCKER_CONFIG", dir)
 	_, _, err := b.download()
 	wants(t, err, step.ExitUser, "Secret pull-secret")
-	if err := os.WriteFile(filepath.Join(dir, "config.json"), []byte(`{"auths":{"mirror.example.com":{"auth":"bWU6c2VzYW1l"}}}`), 0o600); err != nil {
-		t.Fatal(err)
-	}
+	b.save(filepath.Join(dir, "config.json"), `{"auths": {
+		"mirror.example.com": {"username": "other", "password": "other"},
+		"mirror.example.com/crcont": {"auth": "bWU6c2VzYW1l"}}}`)
 	if _, _, err := b.download(); err != nil {
 		t.Error(err)
 	}
