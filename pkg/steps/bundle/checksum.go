@@ -64,19 +64,33 @@ type checksumList struct {
 	foreignHost string
 }
 
-// chooseList reads the signed list, or the plain one if a user's server has none.
-func (m *Mirror) chooseList(ctx context.Context) (checksumList, error) {
-	list, err := m.readList(ctx, signatureOf(m.Source.listURL()))
-	switch {
-	case list.signed != nil, err != nil && step.ExitCode(err) != step.ExitUser:
-		return list, err
-	case !m.Source.needsSignature():
-		return m.readList(ctx, m.Source.listURL())
-	case err == nil:
-		err = fmt.Errorf("%s is not a signed message", list.url)
-	}
-	return list, step.UserError("the public mirror's signed list of checksums cannot be read (%w): set the bundle's sha256", err)
+// chooseList reads the signed list, or the plain one if a user's server has none. Each try starts with the signed
+// list, because an outage that has just ended may have hidden it.
+func (m *Mirror) chooseList(ctx context.Context) (list checksumList, err error) {
+	tries := 0
+	err = step.Retry(ctx, m.Pause, m.Progress, func(ctx context.Context) (err error) {
+		list, err = m.tryLists(ctx)
+		return bounded(&tries, err)
+	})
+	return list, err
 }
+
+func (m *Mirror) tryLists(ctx context.Context) (checksumList, error) {
+	list, err := m.readList(ctx, signatureOf(m.Source.listURL()), checksumList.isSigned)
+	_, wrong := errors.AsType[wrongResponse](err)
+	refused, required := step.ExitCode(err) == step.ExitUser, m.Source.needsSignature()
+	switch {
+	case required && refused:
+		return list, step.UserError("the public mirror's signed list of checksums cannot be read (%w): set the bundle's sha256", err)
+	case required, !wrong && !refused:
+		return list, err
+	}
+	return m.readList(ctx, m.Source.listURL(), func(plain checksumList) bool {
+		return plain.isSigned() || isList(plain.text, m.Source.fileName())
+	})
+}
+
+func (l checksumList) isSigned() bool { return l.signed != nil }
 
 // digest leaves the checksum to that of the image, which binds the bundle: its
 // author gave it, or the registry tells it for a tag.
@@ -94,30 +108,31 @@ func (m *Mirror) digest() (Checksum, error) {
 	return Checksum{Origin: guestcluster.OriginUnsigned}, nil
 }
 
-// readList reads a list, trying again a bounded number of times.
-func (m *Mirror) readList(ctx context.Context, url string) (checksumList, error) {
+// readList requests a list once. Content that is not the expected kind of list is a wrongResponse.
+func (m *Mirror) readList(ctx context.Context, url string, expected func(checksumList) bool) (checksumList, error) {
 	list := checksumList{url: url}
-	var content []byte
-	tries := 0
-	err := step.Retry(ctx, m.Pause, m.Progress, func(ctx context.Context) error {
-		ctx, cancel := context.WithCancel(ctx)
-		defer cancel()
-		response, err := m.get(ctx, url, 0, "")
-		if err == nil {
-			list.foreignHost = m.foreignHost(response)
-			body := watch(response.Body, cancel, m.Now)
-			defer body.close()
-			content, err = io.ReadAll(io.LimitReader(body, maxList+1))
-		}
-		return bounded(&tries, err)
-	})
-	if err == nil && len(content) > maxList {
-		err = step.UserError("%s: larger than %d bytes: not a list of checksums", url, maxList)
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	response, err := m.get(ctx, url, 0, "")
+	if err != nil {
+		return list, err
+	}
+	body := watch(response.Body, cancel, m.Now)
+	defer body.close()
+	content, err := io.ReadAll(io.LimitReader(body, maxList+1))
+	if err != nil {
+		return list, fmt.Errorf("%s: download interrupted: %w", url, err)
+	}
+	if len(content) > maxList && !isPage(content) {
+		return list, step.UserError("%s: larger than %d bytes: not a list of checksums", url, maxList)
 	}
 	content = savedtext.Normalize(content)
-	list.text = string(content)
+	list.text, list.foreignHost = string(content), m.foreignHost(response)
 	list.signed, _ = clearsign.Decode(content)
-	return list, err
+	if !expected(list) {
+		return list, sentInstead(url, response, content, "the list of checksums")
+	}
+	return list, nil
 }
 
 // foreignHost returns a host among a response's redirects that the Source does not allow.

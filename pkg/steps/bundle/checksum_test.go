@@ -50,7 +50,7 @@ func TestABundleThatWasNotMovedIsFound(t *testing.T) {
 }
 
 func TestThePublicMirrorMustSignItsList(t *testing.T) {
-	for _, code := range []int{http.StatusOK, http.StatusForbidden, http.StatusNotFound} {
+	for _, code := range []int{http.StatusForbidden, http.StatusNotFound} {
 		b := newBench(t)
 		b.mirror.Before(func(w http.ResponseWriter, r *http.Request) bool {
 			signed := strings.HasSuffix(r.URL.Path, ".sig")

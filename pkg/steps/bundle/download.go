@@ -31,6 +31,11 @@ type Download struct {
 	cuts   int   // in all
 	err    error
 	report report
+
+	// host has sent the last response.
+	host string
+	// layerSize is what an image's manifest states, and zero for a file.
+	layerSize int64
 }
 
 // maxCuts bounds how often a connection may be cut although each brought something.
@@ -114,7 +119,11 @@ func (d *Download) try(p []byte) (int, error) {
 	}
 	d.disconnect()
 	read := d.offset + int64(n)
-	if errors.Is(err, io.EOF) && (d.total < 0 || read == d.total) {
+	complete := read == d.total || d.total < 0 && read >= d.layerSize
+	if errors.Is(err, io.EOF) && complete {
+		if d.total < 0 {
+			d.mirror.hostWithoutLength = d.host
+		}
 		d.total = read
 		return n, step.ErrAgain // Read sees that this is all
 	}
@@ -146,9 +155,13 @@ func (d *Download) connect() error {
 }
 
 func (d *Download) begin(response *http.Response) error {
+	d.host = response.Request.URL.Host
 	from, total := int64(0), response.ContentLength
+	err := d.checkContent(response)
+	if err != nil {
+		return err
+	}
 	if response.StatusCode == http.StatusPartialContent {
-		var err error
 		if from, total, err = contentRange(response.Header.Get("Content-Range")); err != nil || from != d.offset {
 			return step.InfraError("%s: the server sent a different byte range than requested", d.url)
 		}
@@ -169,6 +182,22 @@ func (d *Download) begin(response *http.Response) error {
 	fmt.Fprintf(d.mirror.Progress, "the server cannot resume: reading %s again\n", size(d.offset))
 	if _, err := io.CopyN(io.Discard, d.body, d.offset); err != nil {
 		return fmt.Errorf("%s: the restarted download was interrupted: %w", d.url, err)
+	}
+	return nil
+}
+
+// checkContent refuses a response that cannot be the file. Bundles and layers are binary.
+func (d *Download) checkContent(response *http.Response) error {
+	if response.StatusCode == http.StatusPartialContent {
+		return nil
+	}
+	head, err := d.body.peek(sniffLength)
+	if err != nil && isText(head) { // Otherwise the next Read reports the error, after the bytes that did arrive.
+		return fmt.Errorf("%s: download interrupted after %s: %w", d.url, size(d.offset), err)
+	}
+	tooShort := response.ContentLength >= 0 && response.ContentLength < d.layerSize
+	if isText(head) || isCompressedPage(response) || tooShort {
+		return sentInstead(d.url, response, head, "the bundle")
 	}
 	return nil
 }

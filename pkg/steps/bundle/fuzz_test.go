@@ -48,6 +48,9 @@ func FuzzChecksums(f *testing.F) {
 		if err == nil && (!sumPattern.MatchString(got) || !bytes.Contains(bytes.ToLower([]byte(list)), []byte(got))) {
 			t.Errorf("found %q", got)
 		}
+		if err == nil && !isList(list, "a.crcbundle") {
+			t.Errorf("a list with the checksum %s would be retried", got)
+		}
 	})
 }
 

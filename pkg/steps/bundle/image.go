@@ -65,10 +65,15 @@ func (m *Mirror) openImage(ctx context.Context) (Stream, error) {
 	var layer v1.Descriptor
 	tries := 0
 	err = step.Retry(ctx, m.Pause, m.Progress, func(ctx context.Context) error {
-		trip, err := m.login(ctx, ref)
+		pages := &pageRecorder{RoundTripper: onlyHTTPS{m.client.Transport}, url: m.Source.URL()}
+		trip, err := m.login(ctx, ref, pages)
 		if err == nil {
 			registry.client = &http.Client{Transport: trip, CheckRedirect: registry.follow}
 			layer, err = m.layer(ctx, ref, trip)
+		}
+		// After a page in place of the registry's challenge, the library sends no token and is denied access.
+		if err != nil && pages.page != nil && !isVerdict(err) {
+			return bounded(&tries, pages.page)
 		}
 		return bounded(&tries, m.explainImage(err))
 	})
@@ -77,26 +82,39 @@ func (m *Mirror) openImage(ctx context.Context) (Stream, error) {
 	}
 	blob := fmt.Sprintf("https://%s/v2/%s/blobs/%s", ref.Context().RegistryStr(), ref.Context().RepositoryStr(), layer.Digest)
 	stream := &imageStream{Download: registry.download(ctx, blob), digest: layer.Digest, sums: map[crypto.Hash]hash.Hash{crypto.SHA256: sha256.New()}}
+	stream.layerSize = layer.Size
 	if _, pinned := ref.(name.Digest); !pinned && m.Source.SHA256 == "" {
 		stream.sums[crypto.SHA512] = sha512.New() // the other one that gpg signs
 	}
 	return stream, nil
 }
 
+// isVerdict reports whether an error is about the image itself: it is missing, or it is not a bundle.
+func isVerdict(err error) bool {
+	answer, answered := errors.AsType[*transport.Error](err)
+	return step.Final(err) || answered && answer.StatusCode == http.StatusNotFound
+}
+
 // login returns a transport that the registry lets read. Credentials come from
 // $DOCKER_CONFIG/config.json, if that is there.
-func (m *Mirror) login(ctx context.Context, ref name.Reference) (http.RoundTripper, error) {
+func (m *Mirror) login(ctx context.Context, ref name.Reference, base http.RoundTripper) (http.RoundTripper, error) {
 	auth, err := authn.Resolve(ctx, logins.Keychain{}, ref.Context())
 	if err != nil {
 		return nil, step.UserError("Secret pull-secret: %w", err)
 	}
-	return transport.NewWithContext(ctx, ref.Context().Registry, auth, onlyHTTPS{m.client.Transport}, []string{ref.Scope(transport.PullScope)})
+	return transport.NewWithContext(ctx, ref.Context().Registry, auth, base, []string{ref.Scope(transport.PullScope)})
 }
 
 func (m *Mirror) layer(ctx context.Context, ref name.Reference, trip http.RoundTripper) (v1.Descriptor, error) {
 	about, err := remote.Get(ref, remote.WithContext(ctx), remote.WithTransport(trip), remote.WithUserAgent(userAgent))
 	if err != nil {
 		return v1.Descriptor{}, err
+	}
+	// An index parses as a manifest too.
+	root, err := v1.ParseManifest(bytes.NewReader(about.Manifest))
+	if err != nil || root.SchemaVersion == 0 {
+		return v1.Descriptor{}, fmt.Errorf("%s: %s sent %s instead of a manifest",
+			m.Source.URL(), ref.Context().RegistryStr(), describeContent(about.Manifest))
 	}
 	image, err := m.choose(about)
 	if err != nil {
@@ -145,10 +163,10 @@ func (m *Mirror) explainImage(err error) error {
 	switch answer.StatusCode {
 	case http.StatusUnauthorized, http.StatusForbidden:
 		return step.UserError("%s: the registry denied access: add its credentials to Secret pull-secret: %w", m.Source.URL(), err)
-	case http.StatusNotFound:
+	case http.StatusNotFound, http.StatusGone:
 		return step.UserError("%s: there is no such image for linux/%s: %w", m.Source.URL(), m.Source.Arch, err)
 	}
-	return step.UserError("%s: %w", m.Source.URL(), err)
+	return fmt.Errorf("%s: %w", m.Source.URL(), err)
 }
 
 // imageStream is the bundle in a layer that is being downloaded.

@@ -12,7 +12,21 @@ var (
 	// taggedLine is written by sha256sum --tag, BSD's sha256 and openssl dgst.
 	taggedLine = regexp.MustCompile(`^SHA(?:2-)?256 ?\((.+)\) ?= (\S+)$`)
 	plainLine  = regexp.MustCompile(`^([^#\s]+)\s+\*?(.+)$`)
+	// anySum matches a checksum of any algorithm, from MD5 up.
+	anySum = regexp.MustCompile(`(?i)(^|= )[0-9a-f]{32,}(\s|$)`)
 )
+
+// isList distinguishes a list of checksums, even one that is of no use for the file, from other text.
+func isList(text, file string) bool {
+	for line := range strings.Lines(text) {
+		line = strings.TrimSpace(line)
+		sum, name := parseLine(line)
+		if name == file || sumPattern.MatchString(sum) || anySum.MatchString(line) {
+			return true
+		}
+	}
+	return false
+}
 
 // find returns a file's checksum from a list, or from a text that is only a
 // checksum. A line with the file's plain name wins over lines with a path to it.

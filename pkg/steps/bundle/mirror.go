@@ -56,6 +56,8 @@ type Mirror struct {
 	client  *http.Client
 	signers openpgp.EntityList
 	max     int64
+	// hostWithoutLength has ended a download whose length it never stated, so the file may be incomplete.
+	hostWithoutLength string
 }
 
 // NewMirror makes a client that trusts the system's CAs and the Source's own.
@@ -116,10 +118,14 @@ func trust(file string) (*x509.CertPool, error) {
 // what is downloaded. Checksum restricts the hosts of an unsigned list.
 func (m *Mirror) follow(request *http.Request, before []*http.Request) error {
 	if len(before) > maxRedirects {
-		return step.UserError("%s: more than %d redirects", before[0].URL, maxRedirects)
+		return wrongResponse{fmt.Errorf("%s: more than %d redirects", before[0].URL, maxRedirects)}
 	}
 	request.Header.Del("Referer") // its query may hold a token
-	return m.check(request)
+	err := m.check(request)
+	if err != nil {
+		return wrongResponse{fmt.Errorf("%s: redirected to %v", before[0].URL, err)}
+	}
+	return nil
 }
 
 func (m *Mirror) check(request *http.Request) error {
@@ -195,7 +201,8 @@ func (m *Mirror) retryAfter(response *http.Response) time.Duration {
 
 // classify tells errors that trying again cannot mend.
 func classify(err error) error {
-	var untrusted *tls.CertificateVerificationError
+	// A certificate that has expired, or is for another host, can be a passing fault of a gateway.
+	var untrusted x509.UnknownAuthorityError
 	switch {
 	case step.Final(err):
 		return err
@@ -209,7 +216,11 @@ func classify(err error) error {
 var errNoRange = errors.New("the server rejected the range request")
 
 // Refuse says which bundle a complaint is about, and what helps.
+// An early end is blamed on the transfer if the server has not stated the file's length.
 func (m *Mirror) Refuse(err error) error {
+	if m.hostWithoutLength != "" && errors.Is(err, io.ErrUnexpectedEOF) {
+		return step.InfraError("%s: %s sent no length, and only a part of a bundle", m.Source.URL(), m.hostWithoutLength)
+	}
 	return step.UserError("%s: %w: use another bundle, such as those at %s, or fix this one", m.Source.URL(), err, m.Source.publisher())
 }
 
@@ -219,16 +230,19 @@ func busy(code int) bool {
 }
 
 func (m *Mirror) judge(url string, response *http.Response) error {
+	answer := fmt.Sprintf("%s: %s from %s", url, response.Status, response.Request.URL.Host)
 	switch code := response.StatusCode; {
 	case code == http.StatusOK, code == http.StatusPartialContent:
 		return nil
 	case code == http.StatusNotFound, code == http.StatusGone:
-		return step.UserError("%s: %s: %w; available versions are listed at %s", url, response.Status, errMissing, m.Source.versionsURL())
+		return step.UserError("%s: %w; available versions are listed at %s", answer, errMissing, m.Source.versionsURL())
+	case code == http.StatusUnauthorized, code == http.StatusForbidden:
+		return step.UserError("%s: use a URL that this cluster can read without authentication", answer)
 	case busy(code):
-		return fmt.Errorf("%s: %s", url, response.Status)
+		return errors.New(answer)
 	case code == http.StatusRequestedRangeNotSatisfiable:
 		return errNoRange
 	default:
-		return step.UserError("%s: %s: use a URL that this cluster can read without authentication", url, response.Status)
+		return wrongResponse{errors.New(answer)}
 	}
 }

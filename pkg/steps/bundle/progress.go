@@ -1,6 +1,7 @@
 package bundle
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -49,6 +50,16 @@ func (b *body) Read(p []byte) (int, error) {
 	}
 	b.waited, b.got = 0, 0
 	return n, err
+}
+
+// peek returns the first n bytes, or all if there are fewer. Read returns them again.
+func (b *body) peek(n int64) ([]byte, error) {
+	head, err := io.ReadAll(io.LimitReader(b, n))
+	b.ReadCloser = struct {
+		io.Reader
+		io.Closer
+	}{io.MultiReader(bytes.NewReader(head), b.ReadCloser), b.ReadCloser}
+	return head, err
 }
 
 func (b *body) close() {

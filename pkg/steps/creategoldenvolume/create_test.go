@@ -150,10 +150,10 @@ func TestRefusesBeforeItMakesAnything(t *testing.T) {
 		"a disk of another length": {publish(func(i bundletest.Object) {
 			i["storage"].(bundletest.Object)["diskImages"].([]any)[0].(bundletest.Object)["size"] = "7"
 		}), []string{"unexpected disk image size"}},
-		"a size that is too small":   {func(b *bench) { b.step.GoldenVolumeSize = "3Mi" }, []string{"golden-volume-size 3Mi is too small", "1Gi"}},
-		"a page instead of a bundle": {func(b *bench) { b.mirror.Publish([]byte("<html>maintenance</html>")) }, []string{"is not a bundle"}},
-		"a bundle that is cut early": {func(b *bench) { b.mirror.Publish(bundletest.Default()[:100]) }, []string{"is not a bundle"}},
-		"a size that is none":        {func(b *bench) { b.step.GoldenVolumeSize = "big" }, []string{"golden-volume-size"}},
+		"a size that is too small":    {func(b *bench) { b.step.GoldenVolumeSize = "3Mi" }, []string{"golden-volume-size 3Mi is too small", "1Gi"}},
+		"a file that is not a bundle": {func(b *bench) { b.mirror.Publish(make([]byte, 1000)) }, []string{"is not a bundle"}},
+		"a bundle that is cut early":  {func(b *bench) { b.mirror.Publish(bundletest.Default()[:100]) }, []string{"is not a bundle"}},
+		"a size that is none":         {func(b *bench) { b.step.GoldenVolumeSize = "big" }, []string{"golden-volume-size"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
@@ -167,6 +167,21 @@ func TestRefusesBeforeItMakesAnything(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestFaultsOfTheTransferAreNoVerdict(t *testing.T) {
+	for text, content := range map[string][]byte{
+		"mirror.openshift.com sent a web page": []byte("<html>maintenance</html>"),
+		"mirror.openshift.com sent no length":  bundletest.Default()[:100],
+	} {
+		b := newBench(t)
+		b.mirror.Before(func(w http.ResponseWriter, _ *http.Request) bool {
+			w.(http.Flusher).Flush() // The response then has no Content-Length.
+			_, _ = w.Write(content)
+			return true
+		})
+		b.run(step.ExitInfra, text)
 	}
 }
 

@@ -82,7 +82,7 @@ func TestServersThatMisbehave(t *testing.T) {
 		"sends round in circles": {func(_ *bench, w http.ResponseWriter, r *http.Request) bool {
 			http.Redirect(w, r, "https://developers.redhat.com"+r.URL.Path, http.StatusFound)
 			return true
-		}, step.ExitUser, []string{"more than 5 redirects"}},
+		}, step.ExitInfra, []string{"more than 5 redirects"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)

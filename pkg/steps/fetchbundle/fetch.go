@@ -2,6 +2,7 @@ package fetchbundle
 
 import (
 	"context"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -126,13 +127,16 @@ func (f *Fetcher) download(ctx context.Context, disk *disk) (*bundle.Members, bu
 		return nil, want, unpacked
 	}
 	sum, err := download.Sum()
+	differs := want.SHA256 != "" && sum != want.SHA256
 	switch {
 	case err != nil:
 		return nil, want, err
-	case want.SHA256 != "" && sum != want.SHA256:
+	case differs && errors.Is(unpacked, io.ErrUnexpectedEOF):
+		return nil, want, mirror.Refuse(fmt.Errorf("its checksum is %s, not %s: %w", sum, want.SHA256, unpacked))
+	case differs:
 		return nil, want, bundle.Mismatch(download.URL(), sum, want.SHA256)
-	case unpacked != nil:
-		return nil, want, mirror.Refuse(fmt.Errorf("the file is not a bundle, although its checksum matches: %w", unpacked))
+	case unpacked != nil: // The error is not wrapped, because the checksum shows that the transfer is complete.
+		return nil, want, mirror.Refuse(fmt.Errorf("the file is not a bundle, although its checksum matches: %v", unpacked))
 	}
 	if err := checkKey(members); err != nil {
 		return nil, want, mirror.Refuse(err)

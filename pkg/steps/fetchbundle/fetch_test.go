@@ -253,6 +253,33 @@ func TestBadBundlesLeaveNothing(t *testing.T) {
 	}
 }
 
+// A gateway that streams a file can end its response in good order after it has lost the origin.
+func TestOnlyAWholeFileOfUnknownLengthIsJudged(t *testing.T) {
+	whole := bundletest.Default()
+	for name, tt := range map[string]struct {
+		sent, summed []byte
+		code         int
+		text         string
+	}{
+		"a part of the bundle":         {whole[:2500], whole, step.ExitInfra, "mirror.openshift.com sent no length"},
+		"all but the last byte":        {whole[:len(whole)-1], whole, step.ExitInfra, "sent no length"},
+		"another bundle":               {whole, nil, step.ExitUser, "damaged or replaced"},
+		"a part with its own checksum": {whole[:2500], whole[:2500], step.ExitUser, "although its checksum matches"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			b.step.SHA256 = bundletest.SHA256(tt.summed)
+			b.mirror.Before(func(w http.ResponseWriter, _ *http.Request) bool {
+				w.(http.Flusher).Flush() // The response then has no Content-Length.
+				_, _ = w.Write(tt.sent)
+				return true
+			})
+			b.run(tt.code, tt.text)
+			b.empty()
+		})
+	}
+}
+
 func TestACutDownloadIsResumed(t *testing.T) {
 	b := newBench(t)
 	first := true
