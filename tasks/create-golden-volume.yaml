@@ -53,7 +53,7 @@ spec:
       configMap:
         name: trusted-ca
         optional: true
-    # For bundles in images; without it, the registry must allow anonymous pulls.
+    # The logins for a registry or file server that needs one.
     - name: pull-secret
       secret:
         secretName: pull-secret

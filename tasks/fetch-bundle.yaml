@@ -55,7 +55,7 @@ spec:
       configMap:
         name: trusted-keys
         optional: true
-    # For bundles in images; without it, the registry must allow anonymous pulls.
+    # The logins for a registry or file server that needs one.
     - name: pull-secret
       secret:
         secretName: pull-secret

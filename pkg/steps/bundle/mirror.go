@@ -89,6 +89,9 @@ func NewMirror(source Source, progress io.Writer, pause wait.Backoff, now func()
 			// No HTTP/2: all tries would share one connection, also one that is dead.
 		},
 	}
+	if !source.image() {
+		m.client.Transport = basicLogin{onlyHTTPS{m.client.Transport}}
+	}
 	return m, nil
 }
 
@@ -237,7 +240,7 @@ func (m *Mirror) judge(url string, response *http.Response) error {
 	case code == http.StatusNotFound, code == http.StatusGone:
 		return step.UserError("%s: %w; available versions are listed at %s", answer, errMissing, m.Source.versionsURL())
 	case code == http.StatusUnauthorized, code == http.StatusForbidden:
-		return step.UserError("%s: use a URL that this cluster can read without authentication", answer)
+		return step.UserError("%s: %s", answer, loginAdvice(response))
 	case busy(code):
 		return errors.New(answer)
 	case code == http.StatusRequestedRangeNotSatisfiable:

@@ -109,7 +109,7 @@ func (s *Source) Validate() error {
 		}
 		switch {
 		case err == nil && u.User != nil:
-			return step.UserError("%s contains credentials, which anyone who can read the CRCBundle would see: use a URL without credentials", name)
+			return step.UserError("%s contains credentials, which anyone who can read the CRCBundle would see: use a URL without credentials, and put the login in Secret pull-secret", name)
 		case err != nil || u.Scheme != "https" || u.Hostname() == "":
 			return step.UserError("%s %q is not a URL such as https://host/path", name, value)
 		}
