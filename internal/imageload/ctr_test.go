@@ -19,12 +19,14 @@ import (
 	"github.com/klauspost/compress/zstd"
 )
 
-// TestMain also runs this binary as a node's ctr, as an engine's client, and as a process that only loads.
+// TestMain also runs this binary as a node's ctr and cat, as an engine's client, and as a process that only loads.
 func TestMain(m *testing.M) {
 	var err error
 	switch filepath.Base(os.Args[0]) {
 	case "ctr":
 		err = ctr(os.Getenv("NODE_DIR"), os.Args[1:])
+	case "cat":
+		_, err = io.Copy(os.Stdout, os.Stdin)
 	case "docker", "podman":
 		err = client(filepath.Join(os.Getenv("PATH"), filepath.Base(os.Args[0])+"-store"), os.Args[1:])
 	case "loader":
@@ -39,7 +41,7 @@ func TestMain(m *testing.M) {
 	}
 }
 
-// ctr simulates that of containerd 2.4. A node's folders are images, snapshots and received.
+// ctr simulates that of containerd 2.4. A node's folders are images, snapshots, received, entries and locked.
 // Its snapshotter is not the default one.
 func ctr(dir string, args []string) error {
 	if os.Getenv("CONTAINERD_NAMESPACE") != "k8s.io" {
@@ -76,6 +78,13 @@ func importArchive(dir string, from io.Reader) error {
 		}
 		if err != nil {
 			return err
+		}
+		// The real import locks each entry by its name, and would wait for the lock.
+		if exists(filepath.Join(dir, "locked", url.PathEscape(header.Name))) {
+			return fmt.Errorf("ref tar-%s locked: unavailable", header.Name)
+		}
+		if strings.HasPrefix(header.Name, "blobs/") {
+			put(dir, "entries", header.Name, "")
 		}
 		var kept bytes.Buffer
 		var content io.Reader = archive

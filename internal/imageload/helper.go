@@ -29,7 +29,9 @@ echo "${BASH_REMATCH[1]}"
 ctr snapshots --snapshotter "${BASH_REMATCH[1]}" list`
 
 // With --local, ctr needs no layer whose snapshot exists, and unpacks through the service that syncs.
-const importScript = `ctr images import --local --all-platforms --snapshotter "$1" - >/dev/null`
+// After a failure, cat discards the rest of the archive: containerd does not end an exec while input fills its pipe.
+const importScript = `ctr images import --local --all-platforms --snapshotter "$1" - >/dev/null ||
+	{ cat >/dev/null; exit 1; }`
 
 type node struct {
 	name, os, arch string

@@ -46,7 +46,8 @@ func (s *Images) Load(ctx context.Context, kubeconfig []byte, pods *nodeaccess.N
 		if err == nil {
 			s.summarize(report, len(nodes), layers, time.Since(start))
 		}
-		if !errors.Is(err, podexec.ErrCut) || attempt == maxAttempts {
+		broken := errors.Is(err, podexec.ErrCut) || errors.Is(err, errDownload)
+		if !broken || attempt == maxAttempts {
 			return err
 		}
 		report.Printf("Warning: %v; trying again", err)

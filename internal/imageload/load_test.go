@@ -57,6 +57,19 @@ func TestABrokenConnectionIsRepeated(t *testing.T) {
 	}
 }
 
+// After a change of network, an import on the node goes on waiting for input that will never arrive.
+func TestAnAbandonedImportBlocksNoOther(t *testing.T) {
+	t.Parallel()
+	w, archive := newWorld(t, "amd64"), save(t, dockerSave(app, "app:dev").tar())
+	w.mustLoad(archive)
+	check(os.Rename(filepath.Join(w.node("n0"), "entries"), filepath.Join(w.node("n0"), "locked")))
+	check(os.RemoveAll(filepath.Join(w.node("n0"), "snapshots")))
+	w.mustLoad(archive)
+	if slices.Contains(w.received("n0", app), false) {
+		t.Error("the second load did not send all layers")
+	}
+}
+
 func TestTheHelperRequestsCPUIfTheNodeHasRoom(t *testing.T) {
 	t.Parallel()
 	for full, want := range map[bool][]string{false: {"100m"}, true: {"100m", "0"}} {

@@ -28,6 +28,9 @@ const registryPatience = 2 * time.Minute
 
 var errPlainHTTP = errors.New("plain HTTP is not allowed")
 
+// errDownload is a failure after a registry has begun to send a layer. The load then starts again.
+var errDownload = errors.New("the download of a layer failed")
+
 // repository reads one repository of a registry.
 type repository struct {
 	name.Repository
@@ -127,9 +130,9 @@ func (d download) Read(p []byte) (int, error) {
 	n, err := d.ReadCloser.Read(p)
 	switch {
 	case !stalled.Stop():
-		return n, fmt.Errorf("the registry sent nothing for %s: try again", registryPatience)
+		return n, fmt.Errorf("%w: the registry sent nothing for %s", errDownload, registryPatience)
 	case err != nil && err != io.EOF:
-		return n, fmt.Errorf("the download of a layer failed: %s; try again", redact.URLs(err.Error()))
+		return n, fmt.Errorf("%w: %s", errDownload, redact.URLs(err.Error()))
 	}
 	return n, err
 }
@@ -166,6 +169,7 @@ func (s secureTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 func newTransport(sources *Sources) (http.RoundTripper, error) {
 	trip := remote.DefaultTransport.(*http.Transport).Clone()
 	trip.ResponseHeaderTimeout = registryPatience
+	trip.DisableKeepAlives = true // After a change of network, a retry must not use a connection from before it.
 	if len(sources.RegistryCA) > 0 {
 		roots, err := x509.SystemCertPool()
 		if err != nil {

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -108,6 +109,29 @@ func TestDamagedDownloadGetsNoName(t *testing.T) {
 			t.Errorf("the node has %q", names)
 		}
 	}
+}
+
+func TestABrokenDownloadIsRepeatedOnANewConnection(t *testing.T) {
+	setLogins(t, "")
+	r, w := newRegistry(t, map[string]remote.Taggable{"app:1": app}), newWorld(t, "amd64")
+	var connections sync.Map
+	var broke atomic.Bool
+	r.intercept = func(out http.ResponseWriter, request *http.Request) bool {
+		_, reused := connections.LoadOrStore(request.RemoteAddr, true)
+		if reused {
+			t.Errorf("%s uses an earlier connection, which a change of network would leave silent", request.URL)
+		}
+		hit := strings.HasSuffix(request.URL.Path, filepath.Base(layerPath(app, 1))) && !broke.Swap(true)
+		if hit {
+			out.Header().Set("Content-Length", fmt.Sprint(must(must(app.Layers())[1].Size())))
+		}
+		return hit
+	}
+	err := w.load(r.sources(r.host + "/app:1"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.wantImage("n0", r.host+"/app:1", app)
 }
 
 func TestPlainHTTPAdviceNamesTheFlags(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bufio"
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -85,7 +86,6 @@ func send(ctx context.Context, nodes []*node, layers []*transfer, report Reporte
 		err = <-failures
 	}
 	for _, archive := range archives {
-		_ = archive.buffer.Flush() // containerd would resume an unfinished layer, with its damage
 		archive.pipe.Close()
 	}
 	imports.Wait()
@@ -99,7 +99,7 @@ func writeArchives(ctx context.Context, nodes []*node, archives map[*node]*nodeA
 	for _, layer := range layers {
 		writers := []io.Writer{progress}
 		for _, n := range layer.to {
-			if err := archives[n].begin(blobPath(layer.Digest), layer.Size); err != nil {
+			if err := archives[n].begin(entryName(layer.Digest), layer.Size); err != nil {
 				return err
 			}
 			writers = append(writers, archives[n].tar)
@@ -114,6 +114,10 @@ func writeArchives(ctx context.Context, nodes []*node, archives map[*node]*nodeA
 	}
 	return endings.Wait()
 }
+
+// entryName is different each time. containerd finds a blob by its content, but locks and resumes it by this name,
+// and an import that has lost its connection keeps the lock.
+func entryName(digest v1.Hash) string { return blobPath(digest) + "." + rand.Text() }
 
 // nodeArchive is an OCI archive on its way to a node.
 type nodeArchive struct {
@@ -141,7 +145,7 @@ func (a *nodeArchive) finish(contents []*content) error {
 	index := v1.IndexManifest{SchemaVersion: 2, MediaType: types.OCIImageIndex}
 	for _, c := range contents {
 		for _, digest := range []v1.Hash{c.config.Digest, c.manifest.Digest} {
-			files = append(files, file{blobPath(digest), c.documents[digest]})
+			files = append(files, file{entryName(digest), c.documents[digest]})
 		}
 		for _, name := range c.names {
 			index.Manifests = append(index.Manifests, v1.Descriptor{

@@ -63,6 +63,7 @@ func check(err error) { must(0, err) }
 func newWorld(t *testing.T, architectures ...string) *world {
 	w := &world{t: t, dir: t.TempDir(), pods: map[string]*corev1.Pod{}, status: corev1.PodStatus{Phase: corev1.PodRunning}}
 	check(os.Symlink(must(os.Executable()), filepath.Join(w.dir, "ctr")))
+	check(os.Symlink(must(os.Executable()), filepath.Join(w.dir, "cat")))
 	for i, arch := range architectures {
 		w.nodes = append(w.nodes, corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: fmt.Sprint("n", i)}, Status: corev1.NodeStatus{
 			NodeInfo: corev1.NodeSystemInfo{OperatingSystem: "linux", Architecture: arch, ContainerRuntimeVersion: "containerd://2.4.2"},
@@ -133,6 +134,7 @@ func certificateOf(server *httptest.Server) []byte {
 }
 
 // exec speaks v5.channel.k8s.io, whose channels are stdin, stdout, stderr and the result.
+// As with containerd's internal/cri/io/exec_io.go, no result arrives if the command leaves input that fills its pipe.
 func (w *world) exec(out http.ResponseWriter, r *http.Request) {
 	w.mu.Lock()
 	pod := w.pods[r.PathValue("name")]
@@ -157,8 +159,11 @@ func (w *world) exec(out http.ResponseWriter, r *http.Request) {
 	}
 	command.Env = append(command.Env, "PATH="+w.dir, "POD="+pod.Name, "NODE_DIR="+w.node(pod.Spec.NodeName))
 	stdin, ended := must(command.StdinPipe()), make(chan struct{})
+	unread := make(chan bool, 1)
 	go func() {
+		var stuck bool
 		defer close(ended)
+		defer close(unread)
 		defer stdin.Close()
 		for buffer := make([]byte, 64<<10); ; {
 			_, message, err := conn.NextReader()
@@ -167,8 +172,11 @@ func (w *world) exec(out http.ResponseWriter, r *http.Request) {
 			}
 			if _, _ = message.Read(buffer[:1]); buffer[0] == 255 {
 				stdin.Close()
+				unread <- stuck
+				continue
 			}
-			_, _ = io.CopyBuffer(struct{ io.Writer }{stdin}, message, buffer)
+			_, err = io.CopyBuffer(struct{ io.Writer }{stdin}, message, buffer)
+			stuck = stuck || err != nil
 		}
 	}()
 	if w.onExec == nil || w.onExec(r.FormValue("stdin") == "true") {
@@ -178,7 +186,11 @@ func (w *world) exec(out http.ResponseWriter, r *http.Request) {
 		if command.Run() != nil {
 			result = `{"status":"Failure","reason":"NonZeroExitCode","details":{"causes":[{"reason":"ExitCode","message":"1"}]}}`
 		}
-		for i, text := range []string{stdout.String(), stderr.String(), result} {
+		streams := []string{stdout.String(), stderr.String(), result}
+		if r.FormValue("stdin") == "true" && <-unread {
+			streams = streams[:2]
+		}
+		for i, text := range streams {
 			_ = conn.WriteMessage(websocket.BinaryMessage, append([]byte{byte(i + 1)}, text...))
 		}
 	}
