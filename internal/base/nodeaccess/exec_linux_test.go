@@ -47,7 +47,7 @@ func TestExecPassesEverythingThrough(t *testing.T) {
 		"words and variables":  {Command{Args: append(shell(`printf '%s|' "$A" "$PWD" "$@"`), "sh", "", "a $b"), Env: []string{"A=x=y z"}, Dir: "/usr"}, 0, "x=y z|/usr||a $b|", ""},
 		"a status of our own":  {Command{Args: shell(fmt.Sprint("exit ", exitSucceeded))}, exitSucceeded, "", ""},
 		"a signal":             {Command{Args: shell("kill -9 $$")}, 137, "", ""},
-		"input that is unread": {Command{Args: shell("true"), Stdin: must(os.Open("/dev/zero"))}, 0, "", ""},
+		"input that is unread": {Command{Args: shell("sleep 0.5"), Stdin: must(os.Open("/dev/zero"))}, 0, "", ""},
 		"no such command":      {Command{Args: []string{"absent"}}, 127, "", "absent: not found\n"},
 		"no such directory":    {Command{Args: []string{"true"}, Dir: "/absent"}, 126, "", "/absent: No such file or directory\n"},
 	} {

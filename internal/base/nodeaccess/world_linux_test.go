@@ -161,7 +161,14 @@ func (w *world) exec(out http.ResponseWriter, r *http.Request) {
 	args := r.URL.Query()["command"]
 	command := exec.Command("env", append([]string{filepath.Base(args[0])}, args[1:]...)...)
 	command.Dir, command.Env = filepath.Join(w.dir, r.PathValue("name")), []string{"PATH=" + w.bin + ":" + os.Getenv("PATH")}
-	stdin, stdout, stderr := must(command.StdinPipe()), must(command.StdoutPipe()), must(command.StderrPipe())
+	// As with containerd's internal/cri/io/exec_io.go, the pipe stays open after the command has ended,
+	// and the result waits for the last write to it.
+	input, stdin, err := os.Pipe()
+	must(0, err)
+	defer input.Close()
+	defer stdin.Close()
+	command.Stdin = input
+	stdout, stderr, feeding := must(command.StdoutPipe()), must(command.StderrPipe()), make(chan struct{}, 1)
 	if r.FormValue("stdin") != "true" {
 		stdin.Close()
 	}
@@ -179,7 +186,9 @@ func (w *world) exec(out http.ResponseWriter, r *http.Request) {
 			case message[0] == 255:
 				stdin.Close()
 			default:
+				feeding <- struct{}{}
 				_, _ = stdin.Write(message[1:])
+				<-feeding
 			}
 		}
 	}()
@@ -204,7 +213,14 @@ func (w *world) exec(out http.ResponseWriter, r *http.Request) {
 	if command.Wait() != nil {
 		result = fmt.Sprintf(`{"status":"Failure","reason":"NonZeroExitCode","details":{"causes":[{"reason":"ExitCode","message":"%d"}]}}`, uint8(command.ProcessState.ExitCode()))
 	}
-	_ = send(3, []byte(result))
+	select {
+	case feeding <- struct{}{}:
+		_ = send(3, []byte(result))
+		stdin.Close()
+		<-feeding
+	case <-time.After(10 * time.Second):
+		stdin.Close()
+	}
 	_ = conn.WriteControl(websocket.CloseMessage, websocket.FormatCloseMessage(websocket.CloseNormalClosure, ""), time.Now().Add(time.Minute))
 	<-closed
 }

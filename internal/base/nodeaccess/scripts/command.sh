@@ -69,6 +69,8 @@ start() {
     if [[ $1 ]]; then with_terminal "$@"; else with_pipes "${@:2}"; fi
     detach
   )
+  # containerd does not end an exec while unread input fills its pipe. It closes the input once the output has ended.
+  if [[ ! $1 ]]; then timeout 60 cat <&0 &>/dev/null & fi
   finish
 }
 
