@@ -108,8 +108,10 @@ type fixup struct {
 	approved approvals
 	alive    int    // how often the bundle's key was found alive after a swap
 	said     string // the last trouble of the operators
-	// degraded names the Degraded operators that have been printed.
-	degraded []string
+	// printed has the conditions of Available operators that have been printed.
+	printed []string
+	// progressingUntil is when the wait for Progressing operators ends.
+	progressingUntil time.Time
 }
 
 func (f *Fixer) fixup(id *identity) *fixup {

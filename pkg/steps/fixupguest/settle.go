@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 
@@ -15,6 +16,9 @@ import (
 
 // goodLooks is how often in a row the operators must look well.
 const goodLooks = 3
+
+// progressingLimit is how long the step waits for operators that are Available but Progressing.
+const progressingLimit = 15 * time.Minute
 
 func (f *fixup) waitForNode(ctx context.Context) error {
 	var list corev1.NodeList
@@ -87,8 +91,6 @@ func (o *operator) trouble() string {
 		return "not Available"
 	case o.is("Progressing") == "True":
 		return "Progressing"
-	case o.is("Disabled") == "True":
-		return "Disabled"
 	}
 	return ""
 }
@@ -97,6 +99,7 @@ func (o *operator) trouble() string {
 // operators take turns. It looks at its own pace and starts over when broken off.
 func (f *fixup) waitForOperators(ctx context.Context) error {
 	var last error
+	f.progressingUntil = f.Now().Add(progressingLimit)
 	for good := 0; good < goodLooks; {
 		err, pause := f.checkCluster(ctx), f.Settle
 		switch {
@@ -134,12 +137,16 @@ func (f *fixup) lookAtOperators(ctx context.Context) error {
 		return err
 	}
 	var troubled []string
+	overdue := !f.Now().Before(f.progressingUntil)
 	for _, o := range list.Items {
-		if t := o.trouble(); t != "" {
-			troubled = append(troubled, o.Name+" ("+t+")")
-		} else if o.is("Degraded") == "True" {
-			f.printDegraded(&o)
+		trouble := o.trouble()
+		tolerated := trouble == "Progressing" && overdue
+		if trouble != "" && !tolerated {
+			troubled = append(troubled, o.Name+" ("+trouble+")")
+			continue
 		}
+		f.printCondition(&o, "Progressing")
+		f.printCondition(&o, "Degraded")
 	}
 	switch {
 	case len(list.Items) == 0:
@@ -150,12 +157,13 @@ func (f *fixup) lookAtOperators(ctx context.Context) error {
 	return nil
 }
 
-// printDegraded prints an operator once. It is no reason to wait: a failed image pruner, for example,
-// leaves its operator Degraded until the next night.
-func (f *fixup) printDegraded(o *operator) {
-	if !slices.Contains(f.degraded, o.Name) {
-		f.degraded = append(f.degraded, o.Name)
-		fmt.Fprintf(f.out, "operator %s is Available but Degraded: %s\n", o.Name, o.message("Degraded"))
+// printCondition prints a true condition of an Available operator once. Degraded is no reason to wait: a failed
+// image pruner, for example, leaves its operator Degraded until the next night.
+func (f *fixup) printCondition(o *operator, kind string) {
+	line := fmt.Sprintf("operator %s is Available but %s", o.Name, kind)
+	if o.is(kind) == "True" && !slices.Contains(f.printed, line) {
+		f.printed = append(f.printed, line)
+		fmt.Fprintf(f.out, "%s: %s\n", line, o.message(kind))
 	}
 }
 

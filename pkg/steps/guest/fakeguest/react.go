@@ -134,6 +134,7 @@ func (g *Guest) look() []any {
 		operator("kube-apiserver", true, rolling, false),
 		operator("authentication", !g.OperatorsNever, g.state.settling < 3, g.OperatorsNever),
 		operator("console", g.state.ready, false, g.Stale == "clusteroperators/console"),
+		operator("dns", true, g.Stale == "clusteroperators/dns", false),
 	}
 }
 

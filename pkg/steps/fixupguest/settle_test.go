@@ -1,0 +1,56 @@
+package fixupguest
+
+import (
+	"encoding/json"
+	"strings"
+	"testing"
+	"time"
+
+	"opdev.io/guestcluster/pkg/steps/step"
+)
+
+// The operator baremetal has these conditions on every other platform.
+func TestADisabledOperatorIsSettled(t *testing.T) {
+	var o operator
+	err := json.Unmarshal([]byte(`{"status": {"conditions": [
+		{"type": "Available", "status": "True"}, {"type": "Disabled", "status": "True"}]}}`), &o)
+	if err != nil || o.trouble() != "" {
+		t.Errorf("got %q and %v", o.trouble(), err)
+	}
+}
+
+func TestAProgressingOperatorIsAwaitedForFifteenMinutes(t *testing.T) {
+	for name, tt := range map[string]struct {
+		elapsed     time.Duration
+		unavailable bool
+		code        int
+		text        string
+	}{
+		"before the limit":         {elapsed: 14 * time.Minute, code: step.ExitTimeout, text: "dns (Progressing)"},
+		"after the limit":          {elapsed: 15 * time.Minute},
+		"another is not Available": {time.Hour, true, step.ExitTimeout, "authentication (not Available)"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			b.guest.Stale, b.guest.OperatorsNever = "clusteroperators/dns", tt.unavailable
+			f := b.fixer()
+			f.Now = func() time.Time {
+				if strings.Contains(b.out.String(), "operators are not stable") {
+					return time.Now().Add(tt.elapsed)
+				}
+				return time.Now()
+			}
+			f.Limit = func(phase string) time.Duration {
+				if tt.code != 0 && phase == "wait for the operators" {
+					return time.Second
+				}
+				return b.limit
+			}
+			b.check(f.Run(t.Context()), tt.code, tt.text)
+			printed := strings.Count(b.out.String(), "operator dns is Available but Progressing: Fake")
+			if tt.code == 0 && printed != 1 {
+				t.Errorf("the operator is printed %d times:\n%s", printed, b.out)
+			}
+		})
+	}
+}
