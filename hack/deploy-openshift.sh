@@ -41,7 +41,7 @@ open_registry() {
   local route state config=configs.imageregistry.operator.openshift.io/cluster
   state=$(oc get $config -o jsonpath='{.spec.managementState}')
   [ "$state" != Removed ] || refuse "the cluster's registry is turned off, as after an installation on bare metal:" \
-    "give $config storage and set its managementState to Managed, or use make deploy with another registry"
+    "see docs/install/registry.md#turn-on-the-registry, or use make deploy with another registry"
   oc patch $config --type=merge -p '{"spec":{"defaultRoute":true}}'
   oc wait -n openshift-image-registry route/default-route --for=create --timeout=2m
   route=$(oc get route default-route -n openshift-image-registry -o jsonpath='{.spec.host}')
@@ -53,6 +53,15 @@ open_registry() {
 allow_pulls() {
   oc create rolebinding guestcluster-image-pullers -n $project --clusterrole=system:image-puller \
     --group=system:serviceaccounts --dry-run=client -o yaml | oc auth reconcile -f -
+}
+
+# wait_for_login runs before the Deployment exists, because a pod gets its account's pull secrets only when it is created.
+# OpenShift adds the login late while its controller manager restarts, as it does after a change of the registry's Route.
+wait_for_login() {
+  oc apply -f config/100-namespace.yaml -f config/200-serviceaccount.yaml
+  say "waiting until OpenShift gives the controller's ServiceAccount a login for the registry"
+  oc wait -n guestcluster-system serviceaccount/guestcluster-controller \
+    --for=jsonpath='{.imagePullSecrets[0].name}' --timeout=10m
 }
 
 # has_only_old_login succeeds if the setting, and its Secret in every namespace, are as this script once wrote them.
@@ -101,6 +110,7 @@ read -r image controller_secrets <<<"$installed"
 refuse_foreign_logins
 open_registry
 allow_pulls
+wait_for_login
 make --no-print-directory deploy KO=hack/deploy-openshift.sh
 for namespace in ${NAMESPACES:-}; do
   ensure_namespace "$namespace"

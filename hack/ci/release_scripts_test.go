@@ -162,13 +162,15 @@ func TestDeployOnOpenShift(t *testing.T) {
 		t.Errorf("without a token, got %v: %s", err, out)
 	}
 	out, err = m.makeTarget("deploy-openshift", "REGISTRY_STATE=Removed")
-	if err == nil || !strings.Contains(out, "managementState to Managed") {
+	if err == nil || !strings.Contains(out, "docs/install/registry.md#turn-on-the-registry") {
 		t.Errorf("without a registry, got %v: %s", err, out)
 	}
 	out, err = m.makeTarget("deploy-openshift", "NAMESPACES=clusters", "QUICKSTART=1")
 	if err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
+	// A pod that is created before its ServiceAccount has a login never gets one.
+	m.expect(`oc apply [^\n]*200-serviceaccount.yaml\noc wait [^\n]*imagePullSecrets[^\n]*\n.*ko resolve [^\n]*-f config/ `)
 	m.expect(`ko login route.test .*ko resolve [^\n]*-f config/ [^\n]*--platform=linux/arm64\noc apply -f -\n` +
 		`image: image-registry.openshift-image-registry.svc:5000/guestcluster-images/controller\n` +
 		`.*create namespace clusters\n.*rollout status .*quickstart-pods/ --platform=linux/arm64`)

@@ -3,21 +3,26 @@
 package inspect
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
+	"strings"
 	"testing"
 
+	"opdev.io/guestcluster/test/internal/manual"
 	"opdev.io/guestcluster/test/internal/server"
 )
 
 const (
 	internalRegistry = "image-registry.openshift-image-registry.svc:5000"
 	deployment       = "deployment guestcluster-controller -n guestcluster-system"
+	controllerLogin  = "serviceaccount guestcluster-controller -n guestcluster-system"
 	// pullerLogin is what the script of commit c0b44ec9 stored.
 	pullerLogin = `{"auths": {"` + internalRegistry + `": {"username": "puller", "password": "a.b.c"}}}`
 	ownLogin    = `{"auths": {"` + internalRegistry + `": {"username": "puller", "password": "a.b.c"}, "quay.io": {}}}`
 )
 
-// onOpenShift has the real kubectl as oc. Stubs replace the login, the registry's Route, the build and the rollout.
+// onOpenShift has the real kubectl as oc. Stubs replace the logins, the registry's Route, the build and the rollout.
 func onOpenShift(t *testing.T) *fixture {
 	f := newFixture(t)
 	f.applied("kind: Namespace, metadata: {name: $NS, labels: {team: a}, annotations: {openshift.io/node-selector: a=b}}")
@@ -26,8 +31,12 @@ func onOpenShift(t *testing.T) *fixture {
 	f.file("oc", `#!/bin/sh
 case "$*" in
 whoami* | *default-route* | *configs.imageregistry* | rollout*) echo stub ;;
+wait*serviceaccount*)
+  `+kubectlDir+`/kubectl patch `+controllerLogin+` -p 'imagePullSecrets: [{name: dockercfg}]'
+  exec `+kubectlDir+`/kubectl "$@" ;;
 *) exec `+kubectlDir+`/kubectl "$@" ;;
 esac`)
+	f.Cleanup(func() { f.shell("kubectl patch "+controllerLogin+" -p 'imagePullSecrets: null'", "") })
 	return f
 }
 
@@ -94,4 +103,36 @@ func TestDeployOpenShiftKeepsAnInstallationThatCouldNotPullAfterwards(t *testing
 	f.installedFrom("quay.io", "guestcluster-registry", ownLogin)
 	f.match(f.bash("! "+deployOpenShift()), "nothing was changed")
 	f.has(settingsMap, "step-pull-secrets: guestcluster-registry")
+}
+
+func TestTheManualTurnsOnOnlyARegistryThatIsOffAndHasNoStorage(t *testing.T) {
+	const config = "configs.imageregistry.operator.openshift.io/cluster"
+	f := newFixture(t)
+	f.file("oc", "#!/bin/sh\n[ $1 != patch ] || exec kubectl \"$@\"")
+	f.shell("kubectl create -f -", `---
+{apiVersion: apiextensions.k8s.io/v1, kind: CustomResourceDefinition,
+ metadata: {name: configs.imageregistry.operator.openshift.io},
+ spec: {group: imageregistry.operator.openshift.io, scope: Cluster, names: {kind: Config, plural: configs}, versions: [
+  {name: v1, served: true, storage: true,
+   schema: {openAPIV3Schema: {type: object, x-kubernetes-preserve-unknown-fields: true}}}]}}`)
+	const crd = "crd/configs.imageregistry.operator.openshift.io"
+	defer f.shell("kubectl delete "+crd, "")
+	f.shell("kubectl wait --for=condition=Established "+crd, "")
+	blocks := manual.Blocks(t, server.Root()+"/docs/install/registry.md", "Use OpenShift's internal registry", "sh")
+	patch := blocks[slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, config) })]
+	for before, after := range map[string]string{
+		`"Removed","storage":{}`:                       `"Managed","storage":{"pvc":{"claim":""}}`,
+		`"Removed","storage":{"pvc":{"claim":"mine"}}`: "",
+		`"Managed","storage":{"pvc":{"claim":"mine"}}`: "",
+		`"Managed","storage":{"s3":{"bucket":"b"}}`:    "",
+		`"Unmanaged","storage":{}`:                     "",
+	} {
+		f.shell("kubectl create -f -", `{"apiVersion": "imageregistry.operator.openshift.io/v1", "kind": "Config",
+			"metadata": {"name": "cluster"}, "spec": {"managementState":`+before+"}}")
+		out := f.bash(patch + "true")
+		got := f.shell("kubectl get "+config+" -o jsonpath={.spec}; kubectl delete "+config, "")
+		if !strings.HasPrefix(got, `{"managementState":`+cmp.Or(after, before)+"}") {
+			t.Errorf("%s became %s:\n%s", before, got, out)
+		}
+	}
 }
