@@ -14,6 +14,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"opdev.io/guestcluster/internal/bootstrap"
+	"opdev.io/guestcluster/internal/version"
 )
 
 // requestTimeout exceeds the API server's own limit of 34 seconds for a write, which slow webhooks can use up.
@@ -71,7 +72,7 @@ func (o *options) readKubeconfig(file string) (*rest.Config, *url.URL, error) {
 	} else if err != nil {
 		return nil, nil, err
 	}
-	config.Timeout = requestTimeout
+	config.Timeout, config.UserAgent = requestTimeout, "cluster-bootstrap/"+version.String()
 	server, _, err := rest.DefaultServerUrlFor(config)
 	return config, server, err
 }

@@ -37,6 +37,10 @@ type api struct {
 func newAPI(t *testing.T) *api {
 	a := &api{}
 	a.Server = httptest.NewUnstartedServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// The API server takes the name of the field manager from this header.
+		if !strings.HasPrefix(r.UserAgent(), "cluster-bootstrap/") {
+			t.Errorf("got the user agent %q", r.UserAgent())
+		}
 		body, _ := io.ReadAll(r.Body)
 		objects, _ := manifest.Parse(files{"request": string(body)})
 		a.mu.Lock()

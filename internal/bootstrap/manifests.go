@@ -3,6 +3,7 @@ package bootstrap
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"path"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"golang.org/x/sync/errgroup"
+	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 
@@ -51,11 +53,19 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 	if m.applied == nil {
 		m.all, m.applied = m.Pending, map[string]*definition{}
 	}
+	missing := map[string]bool{}
+	for _, o := range m.Pending {
+		missing[o.Key()] = true
+	}
 	for _, batch := range batches(m.Pending, m.Apply) {
 		results := make([]error, len(batch))
 		var group errgroup.Group
 		group.SetLimit(concurrentWrites)
 		for i, o := range batch {
+			if !m.Apply && missing[accountOfToken(o)] {
+				results[i] = errors.New("its ServiceAccount is not yet created")
+				continue
+			}
 			var collection string
 			if collection, results[i] = served.collection(ctx, client, o); results[i] == nil && !blocked[o.Key()] {
 				write := m.writer(collection, o)
@@ -73,20 +83,33 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 			}
 			if results[i] != nil || blocked[o.Key()] {
 				failed = append(failed, o)
-			} else if o.RunsCode() {
-				m.running = true
+				continue
 			}
+			delete(missing, o.Key())
+			m.running = m.running || o.RunsCode()
 		}
 	}
 	if stuck && !m.running && len(problems) > 0 {
 		problems[0] = fmt.Errorf("%w; %w, and no manifest creates what is missing", problems[0], ErrRejected)
 	}
-	err := summarize(problems)
+	err := m.summarize(problems)
 	m.Pending = failed
 	if !sleep.Ended(ctx) {
 		m.problem = err
 	}
 	return err
+}
+
+// accountOfToken returns the key of the ServiceAccount to which a token Secret belongs, and otherwise "".
+// The token controller deletes such a Secret if that account does not exist.
+func accountOfToken(o manifest.Object) string {
+	var secret corev1.Secret
+	isSecret := o.Kind == "Secret" && json.Unmarshal(o.JSON, &secret) == nil
+	if !isSecret || secret.Type != corev1.SecretTypeServiceAccountToken {
+		return ""
+	}
+	o.Kind, o.Name = "ServiceAccount", secret.Annotations[corev1.ServiceAccountNameKey]
+	return o.Key()
 }
 
 // yields reports whether a later definition may create the object, after o failed to.
@@ -127,8 +150,8 @@ func batches(objects []manifest.Object, apply bool) (all [][]manifest.Object) {
 		return 1
 	}
 	objects = slices.SortedStableFunc(slices.Values(objects), func(a, b manifest.Object) int { return cmp.Compare(rank(a), rank(b)) })
-	// Files for kubectl rely on its order: a token Secret that precedes its ServiceAccount is deleted.
-	keepsPlace := func(o manifest.Object) bool { return affectsAdmission(o) || apply && o.Kind == "ServiceAccount" }
+	// Manifests rely on the order of their files: a token Secret that precedes its ServiceAccount is deleted.
+	keepsPlace := func(o manifest.Object) bool { return affectsAdmission(o) || o.Kind == "ServiceAccount" }
 	var keys map[string]bool
 	for i, o := range objects {
 		key := o.Key()
@@ -159,15 +182,25 @@ func (m *Manifests) describe(o manifest.Object, err error) error {
 	return fmt.Errorf("manifest %s: %s %s %s: %w", o.File, verb, o.Kind, o.Name, err)
 }
 
-func summarize(problems []error) error {
+// summarize names every problem, because one broken manifest can leave many sound ones waiting.
+// Only with Apply is the text shortened, because it must fit into the status of a pool.
+func (m *Manifests) summarize(problems []error) error {
+	var rejected error
 	var lines []string
 	for _, err := range problems {
-		if errors.Is(err, ErrRejected) {
-			return err
+		if rejected == nil && errors.Is(err, ErrRejected) {
+			rejected = err
+		} else {
+			lines = append(lines, err.Error())
 		}
-		lines = append(lines, err.Error())
 	}
-	if more := len(lines) - reportedProblems; more > 0 {
+	more := len(lines) - reportedProblems
+	switch {
+	case rejected != nil && (m.Apply || len(lines) == 0):
+		return rejected
+	case rejected != nil:
+		return fmt.Errorf("%w; %v", rejected, oneLine(lines))
+	case m.Apply && more > 0:
 		lines = append(lines[:reportedProblems], fmt.Sprintf("and %d more", more))
 	}
 	return oneLine(lines)

@@ -1,18 +1,22 @@
 package bootstrap
 
 import (
+	"errors"
+	"fmt"
 	"io"
 	"math/rand/v2"
 	"net/http"
 	"strconv"
+	"strings"
 	"testing"
+	"time"
 
 	"opdev.io/guestcluster/internal/base/manifest"
 )
 
 func TestBatchesKeepTheOrderThatMatters(t *testing.T) {
 	for seed := range uint64(200) {
-		random, kinds := rand.New(rand.NewPCG(seed, 0)), []string{"Namespace", "LimitRange", "Pod", "Secret"}
+		random, kinds := rand.New(rand.NewPCG(seed, 0)), []string{"Namespace", "LimitRange", "Pod", "Secret", "ServiceAccount"}
 		objects := make([]manifest.Object, 12)
 		for i := range objects {
 			objects[i] = testObject(kinds[random.IntN(len(kinds))], strconv.Itoa(random.IntN(4)))
@@ -28,6 +32,7 @@ func TestBatchesKeepTheOrderThatMatters(t *testing.T) {
 			for j, b := range objects {
 				before := i < j && a.Key() == b.Key() ||
 					b.Kind != "Namespace" && (a.Kind == "Namespace" || i < j && (a.Kind == "LimitRange" || b.Kind == "LimitRange"))
+				before = before || i < j && a.Kind == "ServiceAccount" && b.Kind == "Secret"
 				if batchOf[a.File] == 0 || before && batchOf[a.File] >= batchOf[b.File] {
 					t.Fatalf("seed %d: %s is in batch %d and %s in batch %d", seed, a.Key(), batchOf[a.File], b.Key(), batchOf[b.File])
 				}
@@ -66,4 +71,68 @@ func TestCreation(t *testing.T) {
 		m.Pending[0].APIVersion = "security.openshift.io/v1"
 		w.must(m.Try(w.t.Context(), w.Temporary))
 	})
+}
+
+func TestEveryFailedManifestIsNamed(t *testing.T) {
+	for _, strict := range []bool{false, true} {
+		simulate(t, fmt.Sprint("strict is ", strict), func(w *world) {
+			var log strings.Builder
+			w.Log, w.podsAt, w.Manifests = &log, never, Manifests{Strict: strict}
+			for i := range 8 {
+				w.Manifests.Pending = append(w.Manifests.Pending, testObject("Machine", strconv.Itoa(i)))
+			}
+			for _, namespace := range []string{"a", "b"} {
+				broken := testObject("ConfigMap", "invalid")
+				broken.Namespace, broken.File = namespace, namespace+".yaml"
+				w.Manifests.Pending = append(w.Manifests.Pending, broken)
+			}
+			all, err := w.Manifests.Pending, w.run()
+			if err == nil || errors.Is(err, ErrRejected) != strict {
+				w.t.Fatalf("got %v", err)
+			}
+			for _, o := range all {
+				logged := strict || strings.Contains(log.String(), o.File)
+				if !logged || !strings.Contains(err.Error(), o.File) {
+					w.t.Errorf("%s is missing from the error or from the log: %v", o.File, err)
+				}
+			}
+		})
+	}
+}
+
+// The token controller deletes a token Secret whose ServiceAccount does not exist.
+func TestATokenSecretWaitsForItsServiceAccount(t *testing.T) {
+	token := func(account string) manifest.Object {
+		o := testObject("Secret", "token")
+		o.JSON = fmt.Appendf(nil, `{"type": "kubernetes.io/service-account-token",
+			"metadata": {"name": "token", "annotations": {"kubernetes.io/service-account.name": %q}}}`, account)
+		return o
+	}
+	for name, tt := range map[string]struct {
+		objects []manifest.Object
+		want    string
+	}{
+		"the account fails at first":  {[]manifest.Object{testObject("ServiceAccount", "slow"), token("slow")}, "slow token"},
+		"the account's file is later": {[]manifest.Object{token("a"), testObject("ServiceAccount", "a")}, "a token"},
+		"it is another account":       {[]manifest.Object{testObject("ServiceAccount", "slow"), token("a")}, "token slow"},
+	} {
+		simulate(t, name, func(w *world) {
+			w.files["/pods/api"] = "a"
+			w.intercept = func(r *http.Request) (int, string) {
+				if r.URL.Path != "/api/v1" {
+					return 0, ""
+				}
+				return http.StatusOK, `{"resources": [{"name": "secrets", "kind": "Secret", "namespaced": true},
+					{"name": "serviceaccounts", "kind": "ServiceAccount", "namespaced": true}]}`
+			}
+			m := Manifests{Pending: tt.objects}
+			for m.Try(w.t.Context(), w.Temporary) != nil && time.Since(w.began) < time.Hour {
+				time.Sleep(time.Minute)
+			}
+			got := strings.ReplaceAll(strings.Join(w.effects, " "), " at temporary", "")
+			if got != tt.want {
+				w.t.Errorf("created %q, want %q", got, tt.want)
+			}
+		})
+	}
 }
