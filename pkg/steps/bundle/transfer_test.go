@@ -131,7 +131,8 @@ func TestFilesThatAreLabelledAsPagesAreRead(t *testing.T) {
 func TestAPageDoesNotContinueADownload(t *testing.T) {
 	b, requests := ownMirror(t), 0
 	*b.failing(bundletest.FileName, func(w http.ResponseWriter, r *http.Request) {
-		if requests++; requests == 1 {
+		requests++
+		if requests == 1 {
 			b.mirror.Cut(w, r.URL.Path, 0, 2000)
 		}
 		maintenance(w, r)

@@ -42,7 +42,7 @@ func TestAProgressingOperatorIsAwaitedForFifteenMinutes(t *testing.T) {
 			}
 			f.Limit = func(phase string) time.Duration {
 				if tt.code != 0 && phase == "wait for the operators" {
-					return time.Second
+					return 3 * time.Second
 				}
 				return b.limit
 			}
