@@ -62,13 +62,23 @@ file_sum() { sha256sum <"$1" | cut -c-64; }
 
 # fetch NAME URL CHECKSUM_URL links $stage/NAME to the verified file.
 fetch() {
-  local want got file
-  download "$3" "$stage/$1.sum"
+  local want got file error early=$stage/$1.early
+  error=$(download "$3" "$stage/$1.sum" 2>&1) || [[ $error == *'error: 404'* ]] || die "$error"
+  if [[ $error ]]; then
+    # A remote repository of Artifactory has a checksum only after someone has downloaded the file.
+    download "$2" "$early"
+    download "$3" "$stage/$1.sum"
+  fi
   want=$(listed_sum "${2##*/}" <"$stage/$1.sum")
   [[ $want ]] || die "$3 has no checksum for ${2##*/}; check what the mirror or proxy serves"
   file=$cache_dir/$want
   if [[ -L $file || ! -f $file || $(file_sum "$file") != "$want" ]]; then
-    download "$2" "$file"
+    if [[ -f $early ]]; then
+      rm -rf "$file"
+      mv "$early" "$file"
+    else
+      download "$2" "$file"
+    fi
     got=$(file_sum "$file")
     if [[ $got != "$want" ]]; then
       rm -f "$file"
