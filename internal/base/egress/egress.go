@@ -25,6 +25,9 @@ const (
 	TrustedCAKey = "ca-bundle.crt"
 )
 
+// ServiceDomains end the names of Services, which no proxy outside their cluster can resolve.
+const ServiceDomains = ".svc,.cluster.local"
+
 // Config says how a guest cluster reaches other networks. Zero fields are not configured.
 type Config struct {
 	Proxy v1alpha1.Proxy

@@ -3,7 +3,6 @@ package egress
 import (
 	"errors"
 	"fmt"
-	"maps"
 	"net/netip"
 	"net/url"
 	"regexp"
@@ -68,6 +67,12 @@ func (c Config) checkProxy() error {
 	return nil
 }
 
+// Mirrors returns the Mirrors of Resolve, or nothing if they are invalid.
+func Mirrors(t *v1alpha1.ClusterTemplate) []v1alpha1.ImageMirror {
+	mirrors, _ := mergeMirrors(t.ImageMirrors) // Resolve reports the error.
+	return mirrors
+}
+
 // mergeMirrors returns one entry for each source, in the given order.
 func mergeMirrors(given []v1alpha1.ImageMirror) ([]v1alpha1.ImageMirror, error) {
 	var merged []v1alpha1.ImageMirror
@@ -108,20 +113,14 @@ func location(given v1alpha1.ImageLocation) (v1alpha1.ImageLocation, error) {
 }
 
 func trustedCA(configMap *corev1.ConfigMap) ([]byte, error) {
-	files := map[string][]byte{}
-	maps.Copy(files, configMap.BinaryData)
-	for key, text := range configMap.Data {
-		files[key] = []byte(text)
+	store, err := parseConfigMap(configMap)
+	if err != nil {
+		return nil, err
 	}
-	var bundle []byte
-	for _, key := range slices.Sorted(maps.Keys(files)) {
-		more, err := Certificates(files[key])
-		if err != nil {
-			return nil, fmt.Errorf("key %s: %w", key, err)
-		}
-		bundle = append(bundle, more...)
-	}
+	bundle, err := store.encode()
 	switch {
+	case err != nil:
+		return nil, err
 	case len(bundle) == 0:
 		return nil, errors.New("it holds no certificate; add one in PEM or DER format")
 	case len(bundle) > maxTrustedCA:
