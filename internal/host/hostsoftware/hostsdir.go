@@ -6,7 +6,11 @@ import (
 	"strings"
 
 	"github.com/pelletier/go-toml/v2"
+	"k8s.io/utils/ptr"
 )
+
+// HiddenBy names the settings for which HidesRegistryHosts is true.
+const HiddenBy = "registry.mirrors, another registry.config_path or use_local_image_pull = false"
 
 // hostsDir holds the files of RegistryHosts.
 const hostsDir = "/etc/containerd/certs.d"
@@ -15,16 +19,23 @@ const hostsDir = "/etc/containerd/certs.d"
 type registrySettings struct {
 	ConfigPath *string `toml:"config_path"`
 	Mirrors    map[string]struct{}
+	// LocalPull is use_local_image_pull, which stands beside the table registry.
+	LocalPull *bool `toml:"-"`
 }
 
 func registryOf(config string) (registrySettings, error) {
 	var parsed struct {
 		Plugins struct {
-			Images struct{ Registry registrySettings } `toml:"io.containerd.cri.v1.images"`
+			Images struct {
+				Registry  registrySettings
+				LocalPull *bool `toml:"use_local_image_pull"`
+			} `toml:"io.containerd.cri.v1.images"`
 		}
 	}
 	err := toml.Unmarshal([]byte(config), &parsed)
-	return parsed.Plugins.Images.Registry, err
+	images := parsed.Plugins.Images
+	images.Registry.LocalPull = images.LocalPull
+	return images.Registry, err
 }
 
 // ConfigPath returns the config_path under a containerdConfig. It is the default of containerd 2.2, which earlier
@@ -39,6 +50,9 @@ func ConfigPath(config string) string {
 // HidesRegistryHosts reports whether a containerdConfig keeps containerd from reading the files of RegistryHosts.
 func HidesRegistryHosts(config string) bool {
 	registry, _ := registryOf(config)
+	if !ptr.Deref(registry.LocalPull, true) { // The transfer service takes a list for the name of one directory.
+		return path.Clean(ptr.Deref(registry.ConfigPath, "")) != hostsDir
+	}
 	if registry.ConfigPath == nil || *registry.ConfigPath == "" {
 		return len(registry.Mirrors) > 0
 	}

@@ -1,6 +1,8 @@
 package hostsoftware
 
 import (
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -27,5 +29,22 @@ func TestRegistryHosts(t *testing.T) {
 	_, err = RegistryHosts([]v1alpha1.ImageMirror{{Source: "quay.io/one", Mirrors: locations{"a.example.com/someone"}}})
 	if err == nil || !strings.Contains(err.Error(), "ends in /one") {
 		t.Errorf("a renamed repository gives %v", err)
+	}
+}
+
+func TestMirrorsAreAskedWhereTheyServe(t *testing.T) {
+	for mirror, want := range map[v1alpha1.ImageLocation][]string{
+		// The first URL is that of a project named v2.
+		"harbor.example.com/v2/hub": {"https://harbor.example.com/v2/v2/hub", "https://harbor.example.com/v2/hub"},
+		"cache.example.com/v2":      {"https://cache.example.com/v2/v2", "https://cache.example.com/v2"},
+		"cache.example.com/v2beta":  {"https://cache.example.com/v2/v2beta"},
+		"cache.example.com/a/v2":    {"https://cache.example.com/v2/a/v2"},
+		"docker.io/company":         {"https://registry-1.docker.io/v2/company"},
+	} {
+		files, err := RegistryHosts([]v1alpha1.ImageMirror{{Source: "quay.io", Mirrors: []v1alpha1.ImageLocation{mirror}}})
+		got := regexp.MustCompile(`https://[^"]+`).FindAllString(files["quay.io"], -1)
+		if err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, %v; want %q", mirror, got, err, want)
+		}
 	}
 }

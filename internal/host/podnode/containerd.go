@@ -10,6 +10,7 @@ import (
 	"github.com/pelletier/go-toml/v2"
 	"k8s.io/utils/ptr"
 
+	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/host/podjob"
 )
 
@@ -59,11 +60,26 @@ func ContainerdConfig(job *podjob.Job, current string) (string, error) {
 	for host := range configs {
 		cut(config, append(registry, "configs", host, "tls"))
 	}
-	if path, _ := lookUp(config, append(registry, "config_path")).(string); path == "" && len(job.RegistryHosts) > 0 {
+	path, _ := lookUp(config, append(registry, "config_path")).(string)
+	switch {
+	case path != "":
+	case len(job.RegistryHosts) > 0:
 		put(config, append(registry, "config_path"), hostsDir)
+	case hasRegistryFiles(job):
+		put(config, append(registry, "config_path"), hostsoftware.ConfigPath(""))
 	}
 	text, err := toml.Marshal(config)
 	return string(text), err
+}
+
+// ChangesContainerdConfig reports whether the nodes of a job need the result of ContainerdConfig.
+func ChangesContainerdConfig(job *podjob.Job) bool {
+	return len(ptr.Deref(job.Template.ContainerdPatches, nil)) > 0 || hasRegistryFiles(job)
+}
+
+// hasRegistryFiles reports whether the template has a file in hostsDir, which containerd reads by default only since 2.2.
+func hasRegistryFiles(job *podjob.Job) bool {
+	return slices.ContainsFunc(job.Files, func(f podjob.File) bool { return strings.HasPrefix(f.Path, hostsDir+"/") })
 }
 
 func registryPath(version int64) []string {

@@ -98,3 +98,18 @@ func FuzzAcceptedContainerdPatchesGiveTOML(f *testing.F) {
 		}
 	})
 }
+
+func TestImageMirrorsGetTheTLSSettingsOfTheirHost(t *testing.T) {
+	patches := []string{oldRegistry + ".configs.'cache:5000'.tls]\nca_file = '/etc/$1.crt'"}
+	job := newJob(v1alpha1.PodTemplate{ContainerdPatches: &patches})
+	job.Mirrors = []v1alpha1.ImageMirror{
+		{Source: "docker.io", Mirrors: []v1alpha1.ImageLocation{"cache:5000/hub", "cache:50000"}},
+	}
+	const settings = "capabilities = [\"pull\", \"resolve\"]\noverride_path = true\n"
+	want := "[host.\"https://cache:5000/v2/hub\"]\nca = \"/etc/$1.crt\"\n" + settings +
+		"[host.\"https://cache:50000/v2\"]\n" + settings
+	got, err := RegistryHosts(job)
+	if err != nil || got["docker.io"] != want {
+		t.Errorf("got %q, %v", got["docker.io"], err)
+	}
+}

@@ -25,6 +25,8 @@ const hostsDir = "/etc/containerd/certs.d"
 var (
 	registryName = regexp.MustCompile(`^[A-Za-z0-9][-_.A-Za-z0-9]*(?::([0-9]+))?$`)
 	plainPath    = regexp.MustCompile(`^/[ -~]*$`)
+	// tlsTable matches the header of a mirror's table in a hosts.toml, and captures its host.
+	tlsTable = regexp.MustCompile(`\[host\."https://([^/"]+).*\n`)
 )
 
 // registrySettings are those of the containerdPatches that select where images come from.
@@ -126,6 +128,7 @@ func addRegistryHosts(files map[string]string, t *v1alpha1.PodTemplate) error {
 			files[registry] = strings.ReplaceAll(text, `"https://`+host+"/", `"http://`+host+"/")
 		}
 	}
+	s.addTLS(files)
 	if err := s.addMirrors(files, t); err != nil {
 		return err
 	}
@@ -143,6 +146,15 @@ func addRegistryHosts(files map[string]string, t *v1alpha1.PodTemplate) error {
 		return fmt.Errorf("containerdPatches: registry.config_path is %.80q, so mirrors and plainHTTPRegistries would have no effect; set it to %s", s.ConfigPath, hostsDir)
 	}
 	return nil
+}
+
+// addTLS gives the tables of imageMirrors the TLS settings of their host, which containerd reads from no other file.
+func (s registrySettings) addTLS(files map[string]string) {
+	for registry, text := range files {
+		files[registry] = tlsTable.ReplaceAllStringFunc(text, func(header string) string {
+			return header + s.Configs[tlsTable.FindStringSubmatch(header)[1]].TLS.lines()
+		})
+	}
 }
 
 func (s registrySettings) addMirrors(files map[string]string, t *v1alpha1.PodTemplate) error {

@@ -13,6 +13,8 @@ var imageScript string
 // ConfigureImage returns the change that replaces Install on a node that has booted from kind's node image.
 func ConfigureImage(node Node, outside egress.Config) sshconn.Command {
 	s := Software{ca: string(outside.TrustedCA), proxy: outside.Proxy}
+	// The node resolves the management cluster's Services, and a mirror may be one.
+	s.proxy.NoProxy += "," + egress.ServiceDomains
 	vars := s.variables(node)
 	vars["etc_hosts"] = node.EtcHosts
 	return sshconn.Command{Name: "configure", Script: configureScript + imageScript, Vars: vars, Args: node.podNetworkFiles()}

@@ -104,7 +104,7 @@ func (p *provisioner) load() (err error) {
 		return err
 	}
 	if len(p.job.RegistryHosts) > 0 && hostsoftware.HidesRegistryHosts(p.job.Software.ContainerdConfig) {
-		fmt.Fprintln(p.progress, "warning: imageMirrors has no effect, because the inventory's containerdConfig sets registry.mirrors or another registry.config_path")
+		fmt.Fprintln(p.progress, "warning: imageMirrors has no effect, because the inventory's containerdConfig sets "+hostsoftware.HiddenBy)
 	}
 	if p.manifests, err = manifest.Parse(p.job.Manifests); err != nil {
 		return err

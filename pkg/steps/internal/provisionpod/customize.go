@@ -7,8 +7,6 @@ import (
 	"errors"
 	"strconv"
 
-	"k8s.io/utils/ptr"
-
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
@@ -56,9 +54,9 @@ func reserve(defaults string, r podnode.Reservation) sshconn.Command {
 	}}
 }
 
-// containerdConfig returns the node's patched config.toml, or nothing without patches.
+// containerdConfig returns the node's patched config.toml, or nothing if it stays as it is.
 func (n *node) containerdConfig(ctx context.Context) (string, error) {
-	if len(ptr.Deref(n.job.Template.ContainerdPatches, nil)) == 0 {
+	if !podnode.ChangesContainerdConfig(n.job) {
 		return "", nil
 	}
 	current, err := n.Run(ctx, sshconn.Command{Name: "read containerd's configuration", Script: "cat /etc/containerd/config.toml"})

@@ -64,3 +64,22 @@ func TestSecretFilesAreNotQuoted(t *testing.T) {
 		t.Errorf("got %s with exit code %d", got, step.ExitCode(err))
 	}
 }
+
+// Before 2.2, containerd has no default for config_path.
+func TestContainerdReadsAHostsFileOfTheTemplate(t *testing.T) {
+	m := newManagement()
+	m.job.Files = []podjob.File{{Path: "/etc/containerd/certs.d/docker.io/hosts.toml", Mode: 0o600}}
+	inspect := m.exec
+	m.exec = func(pod, input string) (string, int) {
+		if strings.Contains(input, "cat /etc/containerd/config.toml") {
+			return "version = 2\n", 0
+		}
+		return inspect(pod, input)
+	}
+	_, err := m.boot(t, time.Minute)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if err != nil || !strings.Contains(m.inputs["a"], "config_path = '/etc/containerd/certs.d:") {
+		t.Errorf("the node got no config_path: %v", err)
+	}
+}

@@ -3,6 +3,8 @@ package pod
 import (
 	"slices"
 	"testing"
+
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 func TestAllowedEgressRangesAddOneRule(t *testing.T) {
@@ -20,5 +22,21 @@ func TestAllowedEgressRangesAddOneRule(t *testing.T) {
 	}
 	if len(rules) != without+1 || !slices.Equal(got, []string{"10.20.0.5/32", "192.168.1.0/24"}) {
 		t.Errorf("the last of %d rules allows %v", len(rules), got)
+	}
+}
+
+func TestEachSpellingOfAMirrorOpensItsPort(t *testing.T) {
+	for mirror, want := range map[v1alpha1.ImageLocation]int32{
+		"cache.example.com:5000":          5000,
+		"https://cache.example.com:5000/": 5000,
+		" cache.example.com:5000 ":        5000,
+		"https://cache.example.com/hub":   443,
+	} {
+		template := &instance().Spec.Template
+		template.ImageMirrors = []v1alpha1.ImageMirror{{Source: "docker.io", Mirrors: []v1alpha1.ImageLocation{mirror}}}
+		got := egressPorts(template)
+		if !slices.Equal(got, []int32{want}) {
+			t.Errorf("%q opens %v, want %d", mirror, got, want)
+		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 	"k8s.io/utils/ptr"
 
+	"opdev.io/guestcluster/internal/base/egress"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -96,7 +97,7 @@ func egressPorts(t *v1alpha1.ClusterTemplate) (numbers []int32) {
 	if t.Proxy != nil {
 		addresses = append(addresses, t.Proxy.HTTPProxy, t.Proxy.HTTPSProxy)
 	}
-	for _, entry := range t.ImageMirrors {
+	for _, entry := range egress.Mirrors(t) {
 		for _, mirror := range entry.Mirrors {
 			addresses = append(addresses, "https://"+string(mirror))
 		}
