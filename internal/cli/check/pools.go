@@ -67,6 +67,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 		c.apiRestricted(pool)
 		c.asNotes(func() { c.leaseLimits(pool) })
 		c.patches(pool)
+		c.mirrors(ctx, pool, use)
 	}
 }
 
