@@ -1309,6 +1309,7 @@ spec:
                     description: |-
                       PullSecretRef names a Secret with key .dockerconfigjson in the pool's namespace; default pull-secret, or none for crcPreset okd (crc, hcp).
                       For type pod it has no default, and is the image pull secret of the node pods.
+                      For type host it has no default, and has the logins for imageMirrors and the inventory's imageRepository, which lessees can read.
                     properties:
                       name:
                         description: Name of the object.
@@ -1572,12 +1573,10 @@ spec:
             - message: type host needs template.host, which is for that type only
               rule: (self.type == 'host') == has(self.template.host)
             - message: 'type host takes no releaseImage, memory, cores, rootVolumeSize,
-                storageClassName, vmNodeSelector or pullSecretRef: choose hosts with
-                hostSelector'
+                storageClassName or vmNodeSelector: choose hosts with hostSelector'
               rule: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory)
                 || has(self.template.cores) || has(self.template.rootVolumeSize) ||
-                has(self.template.storageClassName) || has(self.template.vmNodeSelector)
-                || has(self.template.pullSecretRef))
+                has(self.template.storageClassName) || has(self.template.vmNodeSelector))
             - message: type pod needs template.pod, which is for that type only
               rule: (self.type == 'pod') == has(self.template.pod)
             - message: 'type pod takes no releaseImage, rootVolumeSize or storageClassName:

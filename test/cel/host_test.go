@@ -65,6 +65,7 @@ func TestHostPoolSpec(t *testing.T) {
 		{name: "the base is accepted"},
 		{name: "another type", with: "spec: {type: crc, template: {crcVersion: 4.19.3}}", refused: "for that type only"},
 		{name: "a VM size", with: "spec: {template: {memory: 8Gi}}", refused: "choose hosts with hostSelector"},
+		{name: "a pull secret", with: "spec: {template: {pullSecretRef: {name: logins}}}"},
 		{name: "two control planes", with: "spec: {template: {host: {controlPlane: {replicas: 2}}}}"},
 		{name: "four control planes", with: "spec: {template: {host: {controlPlane: {replicas: 4}}}}", refused: "must be 1, 2, 3 or 5"},
 		{name: "a pivot", with: "spec: {template: {host: {bootstrap: {mode: Temporary, requiredPods: [kube-system/coredns-], tearDownDelaySeconds: 60}}}}"},

@@ -154,7 +154,8 @@ func proxyMistake(t *v1alpha1.ClusterTemplate, inventoryProxy *v1alpha1.Proxy, m
 	if through == nil || !isPrivateHost(mirror.Hostname()) {
 		return ""
 	}
-	return "looks private, but nodes ask the proxy for it; unless the proxy reaches it, add " + mirror.Hostname() + " to noProxy"
+	return "looks private, but nodes ask the proxy for it; unless the proxy reaches it, add " +
+		mirror.Hostname() + " to noProxy"
 }
 
 // isPrivateHost recognizes a private address, the name of a Service, and a name outside the public top-level domains.

@@ -149,6 +149,9 @@ type Provision struct {
 	Software v1alpha1.HostSoftware `json:"software"`
 	// RegistryHosts maps a registry to containerd's hosts.toml for it.
 	RegistryHosts map[string]string `json:"registryHosts,omitempty"`
+	// RegistryLogins come from the Secret PullSecret, which the template names.
+	RegistryLogins []RegistryLogin `json:"registryLogins,omitempty"`
+	PullSecret     string          `json:"pullSecret,omitempty"`
 	// Manifests is the data of the ConfigMap that the template names.
 	Manifests map[string]string `json:"manifests,omitempty"`
 	// Nodes lists the bootstrap host, if any, then the control planes, then the workers.

@@ -51,12 +51,16 @@ crds:
     reason: It replaces the release's equal pattern, so that the error says what to write.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: (self.type == 'host') == has(self.template.host)"
     reason: The release has neither type host nor template.host, so both sides are false. The template itself is required.
-  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))"
-    reason: It restricts only type host, which the release rejects.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule removed: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))"
+    reason: Its replacement accepts the same objects, and also those of type host with pullSecretRef.
+  - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector))"
+    reason: It restricts only type host, which the first release rejects. The later ones have this rule with one more field.
   - change: "ClusterPool v1alpha1: .spec: CEL rule added: (self.type == 'host') == has(self.template.host)"
     reason: The release has neither type host nor template.host, so both sides are false. The template itself is required.
-  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))"
-    reason: It restricts only type host, which the release rejects.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule removed: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector) || has(self.template.pullSecretRef))"
+    reason: Its replacement accepts the same objects, and also those of type host with pullSecretRef.
+  - change: "ClusterPool v1alpha1: .spec: CEL rule added: self.type != 'host' || !(has(self.template.releaseImage) || has(self.template.memory) || has(self.template.cores) || has(self.template.rootVolumeSize) || has(self.template.storageClassName) || has(self.template.vmNodeSelector))"
+    reason: It restricts only type host, which the first release rejects. The later ones have this rule with one more field.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: (self.type == 'pod') == has(self.template.pod)"
     reason: No release has type pod or template.pod, so both sides are false.
   - change: "ClusterInstance v1alpha1: .spec: CEL rule added: self.type != 'pod' || !(has(self.template.releaseImage) || has(self.template.rootVolumeSize) || has(self.template.storageClassName))"

@@ -89,6 +89,7 @@ type ClusterTemplate struct {
 	VMNodeSelector map[string]LabelValue `json:"vmNodeSelector,omitempty"`
 	// PullSecretRef names a Secret with key .dockerconfigjson in the pool's namespace; default pull-secret, or none for crcPreset okd (crc, hcp).
 	// For type pod it has no default, and is the image pull secret of the node pods.
+	// For type host it has no default, and has the logins for imageMirrors and the inventory's imageRepository, which lessees can read.
 	// +optional
 	PullSecretRef *LocalReference `json:"pullSecretRef,omitempty"`
 	// BundleSSHKeyRef names a Secret with key id_ecdsa in the pool's namespace; ignored if crcVersion is set (crc).

@@ -5,6 +5,7 @@
 package provisionhost
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -104,7 +105,8 @@ func (p *provisioner) load() (err error) {
 		return err
 	}
 	if len(p.job.RegistryHosts) > 0 && hostsoftware.HidesRegistryHosts(p.job.Software.ContainerdConfig) {
-		fmt.Fprintln(p.progress, "warning: imageMirrors has no effect, because the inventory's containerdConfig sets "+hostsoftware.HiddenBy)
+		fmt.Fprintln(p.progress, "warning: imageMirrors and pullSecretRef have no effect, "+
+			"because the inventory's containerdConfig sets "+hostsoftware.HiddenBy)
 	}
 	if p.manifests, err = manifest.Parse(p.job.Manifests); err != nil {
 		return err
@@ -123,7 +125,7 @@ func (p *provisioner) load() (err error) {
 	if p.cluster.APIServers > 1 && p.job.Template.ControlPlaneEndpoint == "" {
 		return errors.New("the job has several API servers and no controlPlaneEndpoint")
 	}
-	return p.loadNodes()
+	return cmp.Or(p.loadLogins(), p.loadNodes())
 }
 
 // roleAt returns the role that the template gives to a position in the job.

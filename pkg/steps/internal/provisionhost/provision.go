@@ -55,7 +55,9 @@ type provisioner struct {
 type phase func(context.Context) error
 
 // Run provisions the cluster.
-func (p *provisioner) Run(ctx context.Context) error { return p.run(ctx, p.load, p.provision) }
+func (p *provisioner) Run(ctx context.Context) error {
+	return p.withLoginAdvice(p.run(ctx, p.load, p.provision))
+}
 
 // run loads the input, and then works within the step's timeout.
 func (p *provisioner) run(ctx context.Context, load func() error, work phase) (err error) {

@@ -45,9 +45,9 @@ func (p *Provider) Prepare(ctx context.Context, i *v1alpha1.ClusterInstance) (pr
 	if log := job.Nodes[0].PasswordLog; log != "" { // a job of an earlier release has none
 		rules = append(rules, hostrun.PasswordLogRule(log))
 	}
-	encoded, err := encode(job, &i.Spec.Template)
+	data, err := encode(job, &i.Spec.Template)
 	return provider.Setup{
-		IdentityData: map[string][]byte{hostjob.ProvisionKey: encoded},
+		IdentityData: data,
 		ConfigMaps:   []*corev1.ConfigMap{{ObjectMeta: i.ChildMeta(progressName(i))}},
 		Rules:        rules,
 		Credentials:  hostjob.Secrets(targets...),
@@ -106,6 +106,9 @@ func (p *Provider) storedJob(ctx context.Context, i *v1alpha1.ClusterInstance) (
 	job := &hostjob.Provision{}
 	if !resources.Owns(i, identity) || json.Unmarshal(identity.Data[hostjob.ProvisionKey], job) != nil {
 		return nil, kit.Foreign("Secret", i.Namespace, identity.Name)
+	}
+	for n := range job.RegistryLogins {
+		job.RegistryLogins[n].Data = identity.Data[hostjob.LoginKey(n)]
 	}
 	hosts, err := p.claimed(ctx, i)
 	if err != nil {

@@ -21,7 +21,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
-// invalidTemplateInterval is the requeue delay of a pool that may wait for a ConfigMap, which is not watched.
+// invalidTemplateInterval is the requeue delay of a pool that may wait for a ConfigMap or a Secret, which are not watched.
 const invalidTemplateInterval = 10 * time.Second
 
 // CheckPool reports a missing inventory or an invalid template. A shortage of hosts
@@ -64,24 +64,29 @@ func (p *Provider) Replaceable(pool *v1alpha1.ClusterPool, outdated []types.UID)
 
 // PreparePool requeues a pool with an invalid template.
 func (*Provider) PreparePool(_ context.Context, _ *v1alpha1.ClusterPool, allowed *v1alpha1.Verdict) (time.Duration, error) {
-	if allowed.Reason == v1alpha1.ReasonInvalidHostTemplate {
+	if allowed.Reason == v1alpha1.ReasonInvalidHostTemplate || allowed.Reason == v1alpha1.ReasonInvalidTemplate {
 		return invalidTemplateInterval, nil
 	}
 	return 0, nil
 }
 
-// PoolInputs covers the resolved version, the inventory's software settings and the manifests.
+// PoolInputs covers the resolved version, the inventory's software settings, the manifests and the logins that hosts get.
 func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
 	job, err := p.resolve(ctx, pool.Namespace, &pool.Spec.Template)
 	if err != nil {
 		return nil, err
+	}
+	var logins [][]byte
+	for _, login := range job.RegistryLogins {
+		logins = append(logins, []byte(login.URL), login.Data)
 	}
 	// A change to these bytes replaces every spare on upgrade.
 	inputs, err := json.Marshal(struct {
 		Version   v1alpha1.ReleaseVersion `json:"version"`
 		Software  v1alpha1.HostSoftware   `json:"software"`
 		Manifests map[string]string       `json:"manifests,omitempty"`
-	}{job.Template.KubernetesVersion, job.Software, job.Manifests})
+		Logins    [][]byte                `json:"logins,omitempty"`
+	}{job.Template.KubernetesVersion, job.Software, job.Manifests, logins})
 	return &plan.PoolInputs{Host: inputs}, err
 }
 
@@ -163,20 +168,24 @@ func (p *Provider) addEgress(ctx context.Context, job *hostjob.Provision, namesp
 		job.Software.Proxy = &config.Proxy
 	}
 	job.Software.TrustedCA = string(config.TrustedCA) + job.Software.TrustedCA
-	if job.RegistryHosts, err = hostsoftware.RegistryHosts(config.Mirrors); err != nil {
-		return invalid("%v", err)
-	}
-	return nil
+	return p.addRegistries(ctx, job, namespace, template.PullSecretRef, config.Mirrors)
 }
 
-func encode(job *hostjob.Provision, template *v1alpha1.ClusterTemplate) ([]byte, error) {
+// encode returns the keys of the identity Secret that hold a job.
+func encode(job *hostjob.Provision, template *v1alpha1.ClusterTemplate) (map[string][]byte, error) {
 	encoded, err := json.Marshal(job)
+	data, size := map[string][]byte{hostjob.ProvisionKey: encoded}, len(encoded)
+	for n, login := range job.RegistryLogins {
+		data[hostjob.LoginKey(n)] = login.Data
+		size += len(login.Data)
+	}
 	// The identity Secret also holds the trusted CA and the mirrors under keys of their own.
 	mirrors := egress.Config{Mirrors: template.ImageMirrors}
-	if size := len(encoded) + len(job.Software.TrustedCA) + mirrors.Size(); size > provider.MaxJobSize {
+	size += len(job.Software.TrustedCA) + mirrors.Size()
+	if size > provider.MaxJobSize {
 		return nil, invalid("the manifests, settings and host list take %d bytes, and only %d fit in a Secret: shorten the manifests or mirrors", size, provider.MaxJobSize)
 	}
-	return encoded, err
+	return data, err
 }
 
 func invalid(format string, args ...any) error {

@@ -45,7 +45,7 @@ configure_registries() {
   local registry variable n=0
   for registry in $registries; do
     variable=registry_hosts_$((n++))
-    write "/etc/containerd/certs.d/$registry/hosts.toml" <<<"${!variable}"
+    write "/etc/containerd/certs.d/$registry/hosts.toml" 600 <<<"${!variable}" # it may hold a login
   done
   [[ -z $trusted_ca ]] || write /etc/guestcluster/ca/trusted.crt <<<"$trusted_ca"
   write /etc/guestcluster/containerd.env <<<"$(containerd_environment)"
