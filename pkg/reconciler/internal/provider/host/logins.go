@@ -2,8 +2,10 @@ package host
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
 
+	"opdev.io/guestcluster/internal/base/logins"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/hostsoftware"
 	"opdev.io/guestcluster/internal/inputs/secrets"
@@ -37,13 +39,15 @@ func (p *Provider) addRegistries(
 }
 
 func loginsOf(pullSecret []byte) hostsoftware.FindLogin {
+	var config logins.Config
+	_ = json.Unmarshal(pullSecret, &config) // ReadSecret reports a Secret that is malformed.
 	return func(location string) string {
-		// The slash keeps a registry's port from being taken for a tag.
-		user, password := secrets.Login(pullSecret, location+"/")
-		if user == "" {
+		key, found := config.Match(location)
+		login := config.Auths[key]
+		if !found || login.Username == "" {
 			return ""
 		}
-		return user + ":" + password
+		return login.Username + ":" + login.Password
 	}
 }
 

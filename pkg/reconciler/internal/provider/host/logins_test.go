@@ -23,11 +23,13 @@ func TestHostsGetOnlyTheLoginsThatTheyNeed(t *testing.T) {
 		"the template names no Secret":  {"", config, "a.io", "a.io/k8s", "logins: []"},
 		"the longest path wins":         {name, config, "https://a.io/hub/", "a.io/k8s", "logins: [path:2:x host:1]"},
 		"a path is matched by elements": {name, config, "a.io/hub2", "", "logins: [host:1]"},
-		"the port is the same":          {name, config, "c.io", "b.io:5000", "logins: [port:3]"},
-		"the port differs":              {name, config, "b.io:5001", "", "or the imageRepository, such as b.io:5001"},
-		"nothing could use a login":     {name, config, "", "", "set one of those, or remove the reference"},
-		"the Secret is missing":         {"other", config, "a.io", "", "Secret other does not exist"},
-		"the Secret is malformed":       {name, "password", "a.io", "", "Secret pull-secret has no pull secret under key"},
+		"a URL keeps its path": {name, `{"auths": {"https://a.io/a-team": {"username": "team", "password": "6"},
+			"https://A.io:443/hub": {"username": "hub", "password": "7"}}}`, "a.io/hub", "", "logins: [hub:7]"},
+		"the port is the same":      {name, config, "c.io", "b.io:5000", "logins: [port:3]"},
+		"the port differs":          {name, config, "b.io:5001", "", "or the imageRepository, such as b.io:5001"},
+		"nothing could use a login": {name, config, "", "", "set one of those, or remove the reference"},
+		"the Secret is missing":     {"other", config, "a.io", "", "Secret other does not exist"},
+		"the Secret is malformed":   {name, "password", "a.io", "", "Secret pull-secret has no pull secret under key"},
 	} {
 		p, pool := setUp(t, func(f *fixture) { f.inventory.Spec.ImageRepository = tt.imageRepository })
 		_, err := p.Kube.CoreV1().Secrets(pool.Namespace).Create(t.Context(), &corev1.Secret{
