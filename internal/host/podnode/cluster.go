@@ -50,7 +50,7 @@ func Validate(job *podjob.Job) error {
 	if err != nil { // RegistryHosts reports it, under its own field
 		hosts = map[string]string{}
 	}
-	if err := addRegistryHosts(hosts, &job.Template); err != nil {
+	if err := addRegistryHosts(hosts, job); err != nil {
 		return err
 	}
 	if err := checkFiles(job, hosts); err != nil {

@@ -65,21 +65,23 @@ func ContainerdConfig(job *podjob.Job, current string) (string, error) {
 	case path != "":
 	case len(job.RegistryHosts) > 0:
 		put(config, append(registry, "config_path"), hostsDir)
-	case hasRegistryFiles(job):
+	case hasFilesIn(job, hostsDir) && hasFilesIn(job, "/etc/docker/certs.d"):
 		put(config, append(registry, "config_path"), hostsoftware.ConfigPath(""))
+	case hasFilesIn(job, hostsDir): // The transfer service would take a list for the name of one directory.
+		put(config, append(registry, "config_path"), hostsDir)
 	}
 	text, err := toml.Marshal(config)
 	return string(text), err
 }
 
 // ChangesContainerdConfig reports whether the nodes of a job need the result of ContainerdConfig.
+// containerd reads hostsDir by default only since 2.2.
 func ChangesContainerdConfig(job *podjob.Job) bool {
-	return len(ptr.Deref(job.Template.ContainerdPatches, nil)) > 0 || hasRegistryFiles(job)
+	return len(ptr.Deref(job.Template.ContainerdPatches, nil)) > 0 || hasFilesIn(job, hostsDir)
 }
 
-// hasRegistryFiles reports whether the template has a file in hostsDir, which containerd reads by default only since 2.2.
-func hasRegistryFiles(job *podjob.Job) bool {
-	return slices.ContainsFunc(job.Files, func(f podjob.File) bool { return strings.HasPrefix(f.Path, hostsDir+"/") })
+func hasFilesIn(job *podjob.Job, dir string) bool {
+	return slices.ContainsFunc(job.Files, func(f podjob.File) bool { return strings.HasPrefix(f.Path, dir+"/") })
 }
 
 func registryPath(version int64) []string {

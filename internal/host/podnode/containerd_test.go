@@ -6,6 +6,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -108,8 +109,12 @@ func TestImageMirrorsGetTheTLSSettingsOfTheirHost(t *testing.T) {
 	const settings = "capabilities = [\"pull\", \"resolve\"]\noverride_path = true\n"
 	want := "[host.\"https://cache:5000/v2/hub\"]\nca = \"/etc/$1.crt\"\n" + settings +
 		"[host.\"https://cache:50000/v2\"]\n" + settings
-	got, err := RegistryHosts(job)
-	if err != nil || got["docker.io"] != want {
-		t.Errorf("got %q, %v", got["docker.io"], err)
+	// If a node lacked the file, containerd would not even fall back to the source.
+	for node, want := range map[string]string{"": want, "worker-1": strings.Replace(want, "ca = \"/etc/$1.crt\"\n", "", 1)} {
+		job.Files = []podjob.File{{Node: node, Path: "/etc/$1.crt"}}
+		got, err := RegistryHosts(job)
+		if err != nil || got["docker.io"] != want {
+			t.Errorf("with the file on node %q, got %q, %v", node, got["docker.io"], err)
+		}
 	}
 }

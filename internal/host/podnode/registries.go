@@ -112,10 +112,11 @@ func RegistryHosts(job *podjob.Job) (map[string]string, error) {
 	if err != nil {
 		return nil, err
 	}
-	return files, addRegistryHosts(files, &job.Template)
+	return files, addRegistryHosts(files, job)
 }
 
-func addRegistryHosts(files map[string]string, t *v1alpha1.PodTemplate) error {
+func addRegistryHosts(files map[string]string, job *podjob.Job) error {
+	t := &job.Template
 	s, err := registriesOf(t)
 	if err != nil {
 		return err
@@ -128,7 +129,7 @@ func addRegistryHosts(files map[string]string, t *v1alpha1.PodTemplate) error {
 			files[registry] = strings.ReplaceAll(text, `"https://`+host+"/", `"http://`+host+"/")
 		}
 	}
-	s.addTLS(files)
+	s.addTLS(files, job)
 	if err := s.addMirrors(files, t); err != nil {
 		return err
 	}
@@ -149,10 +150,19 @@ func addRegistryHosts(files map[string]string, t *v1alpha1.PodTemplate) error {
 }
 
 // addTLS gives the tables of imageMirrors the TLS settings of their host, which containerd reads from no other file.
-func (s registrySettings) addTLS(files map[string]string) {
+// It omits settings whose files some node may lack, because containerd would then fail every pull from the source.
+func (s registrySettings) addTLS(files map[string]string, job *podjob.Job) {
+	missing := func(path string) bool {
+		onAllNodes := func(f podjob.File) bool { return f.Node == "" && f.Path == path }
+		return path != "" && !slices.ContainsFunc(job.Files, onAllNodes)
+	}
 	for registry, text := range files {
 		files[registry] = tlsTable.ReplaceAllStringFunc(text, func(header string) string {
-			return header + s.Configs[tlsTable.FindStringSubmatch(header)[1]].TLS.lines()
+			tls := s.Configs[tlsTable.FindStringSubmatch(header)[1]].TLS
+			if slices.ContainsFunc([]string{tls.CAFile, tls.CertFile, tls.KeyFile}, missing) {
+				return header
+			}
+			return header + tls.lines()
 		})
 	}
 }

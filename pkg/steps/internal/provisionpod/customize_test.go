@@ -79,7 +79,7 @@ func TestContainerdReadsAHostsFileOfTheTemplate(t *testing.T) {
 	_, err := m.boot(t, time.Minute)
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	if err != nil || !strings.Contains(m.inputs["a"], "config_path = '/etc/containerd/certs.d:") {
+	if err != nil || !strings.Contains(m.inputs["a"], "config_path = '/etc/containerd/certs.d'") {
 		t.Errorf("the node got no config_path: %v", err)
 	}
 }
