@@ -18,6 +18,9 @@ var (
 
 // isList distinguishes a list of checksums, even one that is of no use for the file, from other text.
 func isList(text, file string) bool {
+	if isPage([]byte(text)) {
+		return false
+	}
 	for line := range strings.Lines(text) {
 		line = strings.TrimSpace(line)
 		sum, name := parseLine(line)

@@ -3,6 +3,7 @@ package bundle
 import (
 	"fmt"
 	"net/http"
+	"strings"
 
 	"opdev.io/guestcluster/internal/base/logins"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -24,7 +25,7 @@ func (b basicLogin) RoundTrip(request *http.Request) (*http.Response, error) {
 		return nil, step.UserError("Secret pull-secret: %w", err)
 	}
 	key, found := config.Match(request.URL.Host + request.URL.Path)
-	if !found {
+	if !found || config.Auths[key].Password == "" {
 		return response, nil
 	}
 	response.Body.Close()
@@ -37,7 +38,7 @@ func (b basicLogin) RoundTrip(request *http.Request) (*http.Response, error) {
 func loginAdvice(response *http.Response) string {
 	host := response.Request.URL.Host
 	switch {
-	case response.Request.Header.Get("Authorization") != "":
+	case strings.HasPrefix(response.Request.Header.Get("Authorization"), "Basic "): // A registry's token may be anonymous.
 		return host + " refused the login in Secret pull-secret"
 	case response.StatusCode == http.StatusUnauthorized:
 		return fmt.Sprintf("add a login for %s to Secret pull-secret", host)

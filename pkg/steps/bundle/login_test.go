@@ -43,6 +43,7 @@ func TestAFileServerGetsItsLogin(t *testing.T) {
 		"a wrong password": {map[string]string{ownHost: "hunter2"}, ownHost + " refused the login in Secret pull-secret"},
 		"for another port": {map[string]string{ownHost + ":8443": "sesame"}, "add a login for " + ownHost + " to Secret pull-secret"},
 		"for another path": {map[string]string{ownHost + "/private": "sesame"}, "add a login for " + ownHost},
+		"no password":      {map[string]string{ownHost: ""}, "add a login for " + ownHost},
 		"a broken Secret":  {map[string]string{ownHost: `hunter2"`}, "Secret pull-secret: read the logins"},
 	} {
 		t.Run(name, func(t *testing.T) {

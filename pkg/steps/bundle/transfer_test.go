@@ -34,7 +34,8 @@ func answerWith(code int) http.HandlerFunc {
 }
 
 // The page is longer than the test's bundle, so that a resumed download cannot notice it by its length.
-var maintenance = serve("\n<!DOCTYPE html>" + strings.Repeat("<p>We will be back soon.</p>\n", 5000))
+// Its request ID looks like a checksum.
+var maintenance = serve("\n<!DOCTYPE html>Request:\n" + strings.Repeat("0f", 16) + "\n" + strings.Repeat("<p>We will be back soon.</p>\n", 5000))
 
 // gatewayFaults are what a gateway sends instead of a file, by a part of the message that reports them.
 var gatewayFaults = map[string]http.HandlerFunc{
