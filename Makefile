@@ -123,7 +123,7 @@ vulncheck: ## report known vulnerabilities that the shipped programs can reach; 
 # Line breaks become spaces. A value of only spaces is kept, so that it is refused and does not select every stage.
 override STAGES := $(or $(strip $(STAGES)),$(STAGES))
 export STAGES
-RIG_STAGES := rig guests network hosts vm conformance capi capispecs e2e versions clients remote plain install kind drain operator olm
+RIG_STAGES := rig guests network hosts vm conformance capi capispecs e2e versions logins clients remote plain install kind drain operator olm
 E2E_STAGES := $(or $(STAGES),hosts e2e plain)
 # With SHOW no test runs, so the rig is left alone.
 START_RIG := $(if $(SHOW),,.check-stages rig-hosts)

@@ -14,7 +14,7 @@ release) stages=(
   verify unit promql apiserver faults release
   guests network conformance hosts e2e plain capi remote install kind olm upgrade
 ) ;;
-all) stages=(unit promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi capispecs e2e versions clients remote plain install kind drain operator olm upgrade) ;;
+all) stages=(unit promql release compat rig apiserver faults race guests network hosts vm cgroupv2 conformance capi capispecs e2e versions logins clients remote plain install kind drain operator olm upgrade) ;;
 *) echo "test: unknown tier '$tier': use default, release or all" >&2; exit 2 ;;
 esac
 target=test-$tier
@@ -203,6 +203,9 @@ stage_e2e() {
 
 prepare_versions() { hack/rig-deploy.sh; }
 stage_versions() { go_test -count=1 -tags integration,e2e ./test/versions; }
+
+prepare_logins() { make -s -o rig-up rig-hosts rig-pods && hack/rig-deploy.sh; }
+stage_logins() { go_test -count=1 -tags integration,e2e ./test/logins; }
 
 prepare_clients() { make -s -o rig-up rig-pods kubectl-guestcluster && hack/rig-deploy.sh; }
 stage_clients() { go_test -count=1 -tags integration,e2e ./test/clients; }

@@ -18,7 +18,7 @@ jobs:
           - unit promql release compat apiserver faults race
           - rig guests network hosts conformance
           - vm cgroupv2
-          - capi capispecs versions
+          - capi capispecs versions logins
           - e2e remote plain upgrade
           - install kind drain
           - operator olm clients
