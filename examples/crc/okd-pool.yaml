@@ -10,8 +10,10 @@ spec:
   warmSpares: 1
   maxSize: 3
   allowedNamespaces:
-    matchLabels:
-      kubernetes.io/metadata.name: ci
+    matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values: [ci]
   lease:
     maxTTL: 8h
     maxPerNamespace: 2

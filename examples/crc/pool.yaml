@@ -9,8 +9,10 @@ spec:
   warmSpares: 1
   maxSize: 3
   allowedNamespaces:
-    matchLabels:
-      kubernetes.io/metadata.name: ci
+    matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values: [ci]
   lease:
     defaultTTL: 2h
     maxTTL: 8h

@@ -8,8 +8,10 @@ spec:
   type: crc
   maxSize: 1
   allowedNamespaces:
-    matchLabels:
-      kubernetes.io/metadata.name: ci
+    matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values: [ci]
   lease:
     maxTTL: 8h
     maxPerNamespace: 1

@@ -9,8 +9,10 @@ spec:
   # Each cluster keeps four hosts, and needs a fifth while it starts.
   maxSize: 1
   allowedNamespaces:
-    matchLabels:
-      kubernetes.io/metadata.name: ci
+    matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values: [ci]
   lease:
     defaultTTL: 2h
     maxTTL: 8h

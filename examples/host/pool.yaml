@@ -9,8 +9,10 @@ spec:
   # Each cluster uses three hosts.
   maxSize: 1
   allowedNamespaces:
-    matchLabels:
-      kubernetes.io/metadata.name: ci
+    matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values: [ci]
   lease:
     defaultTTL: 2h
     maxTTL: 8h

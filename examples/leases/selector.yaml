@@ -11,7 +11,10 @@ spec:
   maxSize: 2
   paused: true
   allowedNamespaces:
-    matchLabels: {kubernetes.io/metadata.name: ci}
+    matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values: [ci]
   lease:
     maxTTL: 8h
     maxPerNamespace: 2
@@ -27,7 +30,10 @@ spec:
   type: crc
   maxSize: 2
   allowedNamespaces:
-    matchLabels: {kubernetes.io/metadata.name: ci}
+    matchExpressions:
+      - key: kubernetes.io/metadata.name
+        operator: In
+        values: [ci]
   lease:
     maxTTL: 8h
     maxPerNamespace: 2

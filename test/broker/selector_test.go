@@ -242,6 +242,7 @@ func TestSelectorExampleAndWhatItMayNotUse(t *testing.T) {
 				o.SetNamespace(w.namespace)
 				_ = unstructured.SetNestedField(o.Object, "custom", "spec", "type")
 				_ = unstructured.SetNestedField(o.Object, broker.Pipeline, "spec", "provisioning", "pipeline")
+				unstructured.RemoveNestedField(o.Object, "spec", "allowedNamespaces", "matchExpressions")
 				_ = unstructured.SetNestedField(o.Object, ci.namespace, "spec", "allowedNamespaces", "matchLabels", corev1.LabelMetadataName)
 				unstructured.RemoveNestedField(o.Object, "spec", "template", "crcVersion")
 				unstructured.RemoveNestedField(o.Object, "spec", "template", "vmCPURequest")

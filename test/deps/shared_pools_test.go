@@ -20,6 +20,10 @@ func TestExamplesOfSharedPoolsSetLimits(t *testing.T) {
 				continue
 			}
 			shared++
+			// The API server refuses an empty list of values, but deleting the last of matchLabels opens the pool.
+			if !strings.Contains(document, "\n  allowedNamespaces:\n    matchExpressions:\n") {
+				t.Errorf("%s: a shared pool does not list its namespaces in matchExpressions", file)
+			}
 			for _, field := range []string{"maxPerNamespace", "maxTTL"} {
 				if !strings.Contains(document, "\n    "+field+": ") {
 					t.Errorf("%s: a shared pool lacks lease.%s", file, field)

@@ -23,7 +23,7 @@ func TestCRCApps(t *testing.T) {
 	const pool = "crc-apps-pool"
 	ctx, ns := t.Context(), ciNamespace(t)
 	noError(t, rig.ApplyText(ctx, poolNamespace, rigtest.PullSecret(guestcluster.DefaultPullSecret)))
-	noError(t, rig.ApplyText(ctx, "", strings.Replace(example(t, "crc/apps-pool.yaml", ns), "metadata.name: ci", "metadata.name: "+ns, 1)))
+	noError(t, rig.ApplyText(ctx, "", strings.Replace(example(t, "crc/apps-pool.yaml", ns), "[ci]", "["+ns+"]", 1)))
 	t.Cleanup(func() { removePool(t, poolNamespace, pool) })
 	lease := `{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterLease, metadata: {name: manual},
   spec: {poolRef: {name: ` + pool + `, namespace: ` + poolNamespace + `}, ttl: 1h, release: %t}}`

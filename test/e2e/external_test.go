@@ -23,7 +23,7 @@ func applyCloud(t *testing.T, more string) string {
 	ns := ciNamespace(t)
 	t.Cleanup(func() { removePool(t, poolNamespace, cloudPool) })
 	noError(t, rig.Apply(t.Context(), "", "examples/external-cluster/"))
-	pool := strings.Replace(example(t, "external-cluster/pool.yaml", ns), "metadata.name: ci", "metadata.name: "+ns, 1)
+	pool := strings.Replace(example(t, "external-cluster/pool.yaml", ns), "[ci]", "["+ns+"]", 1)
 	noError(t, rig.ApplyText(t.Context(), "", pool+more))
 	return ns
 }

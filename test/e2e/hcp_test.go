@@ -37,7 +37,7 @@ func TestHostedClusters(t *testing.T) {
 		t.Fatal(err)
 	}
 	noError(t, rig.Apply(t.Context(), "", "examples/hcp/pool.yaml"))
-	noError(t, rig.PatchPool(t.Context(), hcpPool, `{"warmSpares":0,"allowedNamespaces":{"matchLabels":{"kubernetes.io/metadata.name":null,"`+ciLabel+`":"true"}}}`))
+	noError(t, rig.PatchPool(t.Context(), hcpPool, `{"warmSpares":0,"allowedNamespaces":{"matchExpressions":null,"matchLabels":{"`+ciLabel+`":"true"}}}`))
 	t.Cleanup(func() { removePool(t, poolNamespace, hcpPool) })
 	t.Run("a leased hosted cluster tells what ails it", hostedClusterTellsWhatAilsIt)
 	t.Run("behind a proxy, until its credentials change", hostedClusterBehindAProxy)

@@ -77,7 +77,7 @@ func readyMadePool(t *testing.T) *rigtest.HostPool {
 	pool.Pool = readyMade
 	pool.Pool.Spec.Template.Host.KubeadmPatches = patches
 	pool.Pool.Spec.MinSize, pool.Pool.Spec.MaxConcurrent = 0, 1
-	pool.Pool.Spec.AllowedNamespaces.MatchLabels = map[string]v1alpha1.LabelValue{ciLabel: "true"}
+	pool.Pool.Spec.AllowedNamespaces = &v1alpha1.NamespaceSelector{MatchLabels: map[string]v1alpha1.LabelValue{ciLabel: "true"}}
 	t.Cleanup(func() { noError(t, pool.Stop(t.Context())) })
 	noError(t, pool.StartInventory(t.Context()))
 	noError(t, rig.ApplyText(t.Context(), "", setup))

@@ -60,7 +60,7 @@ func newHostWorld(t *testing.T, namespace string, numbers ...int) *hostWorld {
 	pool, err := rig.HostPool(namespace, numbers...)
 	noError(t, err)
 	pool.Pool.Spec.MinSize = 0
-	pool.Pool.Spec.AllowedNamespaces.MatchLabels = map[string]v1alpha1.LabelValue{ciLabel: "true"}
+	pool.Pool.Spec.AllowedNamespaces = &v1alpha1.NamespaceSelector{MatchLabels: map[string]v1alpha1.LabelValue{ciLabel: "true"}}
 	t.Cleanup(func() { noError(t, pool.Stop(t.Context())) })
 	w := &hostWorld{HostPool: pool, logs: followSteps(t, namespace)}
 	noError(t, pool.Start(t.Context()))

@@ -101,6 +101,7 @@ func (c cluster) applyExample(t *testing.T, file string, edits ...string) {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join(c.Root, "examples", file))
 	must(t, err)
+	edits = append(edits, "[ci]", "["+namespace+"]")
 	edits = append(edits, ": clusters\n", ": "+namespace+"\n", ": ci\n", ": "+namespace+"\n", "minSize: 1", "minSize: 0", "warmSpares: 1", "warmSpares: 0")
 	must(t, c.ApplyText(t.Context(), "", strings.NewReplacer(edits...).Replace(string(text))))
 }
