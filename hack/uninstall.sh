@@ -286,7 +286,7 @@ plan_installation() {
   done <<<"$found"
   found=$(k api-resources --api-group=admissionregistration.k8s.io -o name) || true
   if [[ $found == *validatingadmissionpolicies* ]]; then
-    for name in guestcluster-claims guestcluster-deletion; do
+    for name in guestcluster-{claims,deletion,open-pools,namespace-hosts,namespace-instances,namespace-pools}; do
       found=$(objects validatingadmissionpolicybindings,validatingadmissionpolicies --field-selector=metadata.name=$name)
       [ -z "$found" ] || doomed+=${found// labelled/}$'\n'
     done

@@ -138,3 +138,170 @@ metadata:
 spec:
   policyName: guestcluster-deletion
   validationActions: [Deny]
+---
+# Deleting the last entry of allowedNamespaces looks like closing a pool, but an empty selector matches everything.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: guestcluster-open-pools
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  failurePolicy: Ignore
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [guestcluster.opdev.io]
+      apiVersions: ["*"]
+      operations: [UPDATE]
+      resources: [clusterpools]
+  variables:
+  # Whether the pool is open before and after the update.
+  - name: open
+    expression: >-
+      [dyn(oldObject).spec, dyn(object).spec].map(spec, has(spec.allowedNamespaces) &&
+        size(spec.allowedNamespaces.?matchLabels.orValue({})) == 0 &&
+        size(spec.allowedNamespaces.?matchExpressions.orValue([])) == 0)
+  validations:
+  - expression: variables.open[0] || !variables.open[1]
+    message: >-
+      spec.allowedNamespaces is now empty, which allows every namespace.
+      To allow only the pool's own namespace, remove the whole field
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: guestcluster-open-pools
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  policyName: guestcluster-open-pools
+  validationActions: [Warn]
+---
+# No reset or deprovision run can start in a terminating namespace. The next three policies therefore refuse to delete
+# a namespace whose clusters would keep running. The API server evaluates each policy once for every object of its
+# paramKind in that namespace.
+#
+# They ignore failures. Otherwise a missing CRD, or a cache that is still empty after a restart of the API server,
+# would block the deletion of every namespace.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: guestcluster-namespace-hosts
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: guestcluster.opdev.io/v1alpha1, kind: Host}
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [namespaces]
+  matchConditions:
+  - name: not-confirmed
+    expression: oldObject.metadata.?annotations[?'guestcluster.opdev.io/confirm-deletion'].orValue('') != 'true'
+  - name: not-terminating
+    expression: "!has(oldObject.metadata.deletionTimestamp)"
+  validations:
+  - expression: "!has(params.spec.claim)"
+    reason: Forbidden
+    messageExpression: >-
+      'Kubernetes would keep running on Host ' + params.metadata.name + ' of this namespace. ' +
+      'First release the leases, delete the pools and Cluster API Clusters, and wait until the hosts are reset. ' +
+      'For a Quarantined Host, run kubectl guestcluster recover. ' +
+      'To delete the namespace anyway, annotate it with guestcluster.opdev.io/confirm-deletion=true'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: guestcluster-namespace-hosts
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  policyName: guestcluster-namespace-hosts
+  validationActions: [Deny]
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: guestcluster-namespace-instances
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterInstance}
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [namespaces]
+  matchConditions:
+  - name: not-confirmed
+    expression: oldObject.metadata.?annotations[?'guestcluster.opdev.io/confirm-deletion'].orValue('') != 'true'
+  - name: not-terminating
+    expression: "!has(oldObject.metadata.deletionTimestamp)"
+  validations:
+  - expression: >-
+      (!params.?spec.?provisioning.?deprovisionPipeline.hasValue() && !params.?status.?deprovision.hasValue()) ||
+      params.?status.?conditions.orValue([]).exists(c,
+        c.type == 'Deprovisioned' && c.reason in ['Deprovisioned', 'DeprovisionAbandoned'])
+    reason: Forbidden
+    messageExpression: >-
+      'the external cluster of instance ' + params.metadata.name + ' would keep running. ' +
+      'First release the leases, delete the pools and any other instances, and wait until the instances are gone. ' +
+      'To delete the namespace anyway, annotate it with guestcluster.opdev.io/confirm-deletion=true'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: guestcluster-namespace-instances
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  policyName: guestcluster-namespace-instances
+  validationActions: [Deny]
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}
+---
+# A pool's deprovision Pipeline also applies to instances that are older than that field, and so do not name it.
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata:
+  name: guestcluster-namespace-pools
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  failurePolicy: Ignore
+  paramKind: {apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterPool}
+  matchConstraints:
+    resourceRules:
+    - apiGroups: [""]
+      apiVersions: [v1]
+      operations: [DELETE]
+      resources: [namespaces]
+  matchConditions:
+  - name: not-confirmed
+    expression: oldObject.metadata.?annotations[?'guestcluster.opdev.io/confirm-deletion'].orValue('') != 'true'
+  - name: not-terminating
+    expression: "!has(oldObject.metadata.deletionTimestamp)"
+  validations:
+  - expression: >-
+      !params.?spec.?provisioning.?deprovisionPipeline.hasValue() || params.?status.?totalInstances.orValue(0) == 0
+    reason: Forbidden
+    messageExpression: >-
+      'the external clusters of pool ' + params.metadata.name + ' would keep running. ' +
+      'First release the leases, delete the pools, and wait until they are gone. ' +
+      'To delete the namespace anyway, annotate it with guestcluster.opdev.io/confirm-deletion=true'
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata:
+  name: guestcluster-namespace-pools
+  labels:
+    app.kubernetes.io/part-of: guestcluster
+spec:
+  policyName: guestcluster-namespace-pools
+  validationActions: [Deny]
+  paramRef: {selector: {}, parameterNotFoundAction: Allow}

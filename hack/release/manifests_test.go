@@ -74,7 +74,7 @@ func TestReleaseAppliesInOnePass(t *testing.T) {
 // Kubernetes 1.29 cannot apply a file that has the policy.
 func TestAdmissionPolicyIsAFileOfItsOwn(t *testing.T) {
 	r := newRelease(t, "v1.2.3")
-	for name, want := range map[string]int{"release.yaml": 0, "admission-policy.yaml": 4} {
+	for name, want := range map[string]int{"release.yaml": 0, "admission-policy.yaml": 12} {
 		got := 0
 		for _, o := range r.objects(t, name) {
 			if strings.HasPrefix(o.GetKind(), "ValidatingAdmissionPolicy") {

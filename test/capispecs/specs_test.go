@@ -90,8 +90,11 @@ func (s spec) run(t *testing.T, rig *rigtest.Rig, suite string) {
 // removeHosts waits until the spec's namespace has taken the inventory with it, and wipes the hosts.
 func removeHosts(t *testing.T, rig *rigtest.Rig, pool *rigtest.HostPool) {
 	ctx := context.WithoutCancel(t.Context())
+	// A spec that has failed can leave claimed hosts.
+	_, confirmErr := rig.Exec(ctx, "", "kubectl", "annotate", "namespaces", "--selector="+specLabel, "--overwrite",
+		"guestcluster.opdev.io/confirm-deletion=true")
 	_, err := rig.Exec(ctx, "", "kubectl", "delete", "namespaces", "--selector="+specLabel, "--timeout=10m")
-	noError(t, errors.Join(err, hosts.Each(ctx, pool.Machines, hosts.Host.Wipe)))
+	noError(t, errors.Join(confirmErr, err, hosts.Each(ctx, pool.Machines, hosts.Host.Wipe)))
 }
 
 func noError(t *testing.T, err error) {

@@ -190,7 +190,10 @@ func TestOnlyTheControllerChangesClaims(t *testing.T) {
 }
 
 func TestPolicyHasNoTypeErrors(t *testing.T) {
-	for _, name := range []string{"guestcluster-claims", "guestcluster-deletion"} {
+	for _, name := range []string{
+		"guestcluster-claims", "guestcluster-deletion", "guestcluster-open-pools",
+		"guestcluster-namespace-hosts", "guestcluster-namespace-instances", "guestcluster-namespace-pools",
+	} {
 		eventually(t, "the type check", func(ctx context.Context) (bool, error) {
 			policy, err := shared.Kube.AdmissionregistrationV1().ValidatingAdmissionPolicies().Get(ctx, name, metav1.GetOptions{})
 			if err != nil || policy.Status.TypeChecking == nil {

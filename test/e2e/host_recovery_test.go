@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -86,6 +87,11 @@ func (w *hostWorld) namespaceDeleted(t *testing.T) {
 	noError(t, err)
 	const state = "cat /var/lib/guestcluster/claim && pidof kubelet containerd"
 	before := w.sh(t, state)
+	err = rig.Kube.CoreV1().Namespaces().Delete(ctx, w.Namespace, metav1.DeleteOptions{})
+	if !apierrors.IsForbidden(err) {
+		t.Fatalf("deleting the namespace without a confirmation: got %v, want Forbidden", err)
+	}
+	noError(t, rig.ConfirmDeletion(ctx, w.Namespace))
 	noError(t, rig.Kube.CoreV1().Namespaces().Delete(ctx, w.Namespace, metav1.DeleteOptions{}))
 
 	noError(t, w.CreateInventory(ctx))

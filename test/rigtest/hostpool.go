@@ -150,6 +150,8 @@ func (p *HostPool) Stop(ctx context.Context) error {
 	if p.Namespace == exampleNamespace {
 		return err
 	}
+	// A Host that a test left quarantined can still have its claim.
+	err = errors.Join(err, p.rig.ConfirmDeletion(ctx, p.Namespace))
 	return errors.Join(err, ignoreNotFound(core.Namespaces().Delete(ctx, p.Namespace, metav1.DeleteOptions{})))
 }
 

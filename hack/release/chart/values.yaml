@@ -41,7 +41,8 @@ proxy:
   httpsProxy: ""
   noProxy: ""
 
-# Two policies: only the controller assigns clusters and hosts, and deleting the CRDs or namespaces needs a confirmation.
+# With these policies, only the controller assigns clusters and hosts, deleting the CRDs or namespaces that are in use
+# needs a confirmation, and opening a pool to all namespaces gets a warning.
 # Left out on Kubernetes 1.29.
 admissionPolicy:
   enabled: true

@@ -79,7 +79,7 @@ func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 		"a CPU request":  {objects: objects{poolsPath: crcPool("vmCPURequest: 2")}, want: "pass +CPU request"},
 
 		"no access": {objects: objects{kubeVirtPath: forbidden, profilePath + "lvms": forbidden, proxyPath: forbidden},
-			want: "(?s)note +Proxy.*note +Disk expansion.*note +Clone strategy.*, 4 note\n$"},
+			want: "(?s)note +Proxy.*note +Disk expansion.*note +Clone strategy.*, 8 note\n$"},
 		"two pools": {objects: objects{poolsPath: "items: [{spec: {type: crc}}, {spec: {type: crc}}]"}, want: "CPU request", absent: "(?s)CPU request.*CPU request"},
 
 		"no proxy":              {absent: "Proxy"},

@@ -18,11 +18,25 @@ type shippedPolicy struct {
 	check, name string
 	// effect follows the reason why the policy is not in force.
 	effect string
+	// action is what the binding needs. Deny also serves in place of Warn.
+	action admissionv1.ValidationAction
 }
 
 var shippedPolicies = []shippedPolicy{
-	{"Admission policy", "guestcluster-claims", ", so whoever may update instances or Hosts can change their claims"},
-	{"Deletion policy", "guestcluster-deletion", ", so deleting Guestcluster's manifests also deletes all leases, bundles and hosts"},
+	{"Admission policy", "guestcluster-claims", ", so whoever may update instances or Hosts can change their claims", admissionv1.Deny},
+	{"Deletion policy", "guestcluster-deletion", ", so deleting Guestcluster's manifests also deletes all leases, bundles and hosts", admissionv1.Deny},
+}
+
+// notedPolicies are newer than some installations that pass --strict, so a problem with one is only a note.
+var notedPolicies = []shippedPolicy{
+	{"Policy for open pools", "guestcluster-open-pools",
+		", so an edit can open a pool to every namespace without a warning", admissionv1.Warn},
+	{"Namespace policy for hosts", "guestcluster-namespace-hosts",
+		", so deleting a namespace leaves Kubernetes running on its hosts", admissionv1.Deny},
+	{"Namespace policy for instances", "guestcluster-namespace-instances",
+		", so deleting a namespace leaves the external clusters of its instances running", admissionv1.Deny},
+	{"Namespace policy for pools", "guestcluster-namespace-pools",
+		", so deleting a namespace can leave the external clusters of its pools running", admissionv1.Deny},
 }
 
 var (
@@ -33,7 +47,13 @@ var (
 // admissionPolicy reports whether each shipped policy is in force.
 func (c *checker) admissionPolicy(ctx context.Context) {
 	err := c.served(ctx, admissionPolicies, admissionBindings)
-	for _, policy := range shippedPolicies {
+	c.policiesInForce(ctx, shippedPolicies, err)
+	c.asNotes(func() { c.policiesInForce(ctx, notedPolicies, err) })
+}
+
+// policiesInForce takes the error of looking up the API of policies.
+func (c *checker) policiesInForce(ctx context.Context, policies []shippedPolicy, err error) {
+	for _, policy := range policies {
 		if err != nil {
 			c.recommend(policy.check, false, err, "it needs Kubernetes 1.30 or newer"+policy.effect, "")
 		} else {
@@ -45,7 +65,7 @@ func (c *checker) admissionPolicy(ctx context.Context) {
 func (c *checker) policyInForce(ctx context.Context, policy shippedPolicy) {
 	policyErr := c.exists(ctx, admissionPolicies, "", policy.name)
 	binding, bindingErr := kubeapi.Get[admissionv1.ValidatingAdmissionPolicyBinding](ctx, c.client, admissionBindings, "", policy.name)
-	problem, fix := bindingProblem(binding.Spec, policy.name), bindingFix(binding.Spec, policy.name)
+	problem, fix := bindingProblem(binding.Spec, policy), bindingFix(binding.Spec, policy)
 	switch {
 	case apierrors.IsNotFound(policyErr):
 		problem, fix = "it is not installed", "kubectl apply -f "+policyFile
@@ -56,21 +76,21 @@ func (c *checker) policyInForce(ctx context.Context, policy shippedPolicy) {
 }
 
 // bindingFix changes only the fields that bindingProblem reads. The API server refuses Warn beside Deny.
-func bindingFix(spec admissionv1.ValidatingAdmissionPolicyBindingSpec, policy string) string {
-	actions := `"Deny"`
+func bindingFix(spec admissionv1.ValidatingAdmissionPolicyBindingSpec, policy shippedPolicy) string {
+	actions := `"` + string(policy.action) + `"`
 	if slices.Contains(spec.ValidationActions, admissionv1.Audit) {
 		actions += `,"Audit"`
 	}
-	return "kubectl patch validatingadmissionpolicybinding " + policy + " --type=merge -p " +
-		`'{"spec":{"policyName":"` + policy + `","validationActions":[` + actions + `],"matchResources":null}}'`
+	return "kubectl patch validatingadmissionpolicybinding " + policy.name + " --type=merge -p " +
+		`'{"spec":{"policyName":"` + policy.name + `","validationActions":[` + actions + `],"matchResources":null}}'`
 }
 
-func bindingProblem(spec admissionv1.ValidatingAdmissionPolicyBindingSpec, policy string) string {
+func bindingProblem(spec admissionv1.ValidatingAdmissionPolicyBindingSpec, policy shippedPolicy) string {
 	switch {
-	case spec.PolicyName != policy:
+	case spec.PolicyName != policy.name:
 		return "its binding names another policy"
-	case !slices.Contains(spec.ValidationActions, admissionv1.Deny):
-		return "its binding lacks the action Deny"
+	case !slices.Contains(spec.ValidationActions, policy.action) && !slices.Contains(spec.ValidationActions, admissionv1.Deny):
+		return "its binding lacks the action " + string(policy.action)
 	case spec.MatchResources != nil:
 		return "its binding is limited by matchResources"
 	}

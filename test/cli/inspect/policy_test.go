@@ -53,3 +53,31 @@ func TestCheckAdmissionPolicy(t *testing.T) {
 		f.match(fmt.Sprint(got.Status, " ", got.Message, " fix=", got.Fix), "^warn it needs Kubernetes 1.30.* fix=$")
 	}
 }
+
+// An installation that has passed --strict with the first two policies still passes it.
+func TestCheckOnlyNotesTheNewerPolicies(t *testing.T) {
+	f, _ := initialized(t)
+	file := filepath.Join(server.Root(), "config", "policy", "admission-policy.yaml")
+	f.Cleanup(func() { f.shell("kubectl delete --ignore-not-found -f "+file, "") })
+	f.shell("kubectl apply -f "+file, "")
+	const warning = "Policy for open pools"
+	for name, policy := range map[string]string{
+		warning:                          "guestcluster-open-pools",
+		"Namespace policy for hosts":     "guestcluster-namespace-hosts",
+		"Namespace policy for instances": "guestcluster-namespace-instances",
+		"Namespace policy for pools":     "guestcluster-namespace-pools",
+	} {
+		f.shell("kubectl delete validatingadmissionpolicy "+policy, "")
+		f.repair("-n $NS", name, check.Note, "admission-policy.yaml", file)
+	}
+	setActions := func(actions string) {
+		f.shell(`kubectl patch validatingadmissionpolicybinding guestcluster-open-pools --type=merge \
+			-p '{"spec":{"validationActions":[`+actions+`]}}'`, "")
+	}
+	setActions(`"Audit"`)
+	got := f.result("-n $NS", warning)
+	f.match(got.Message+got.Fix, "lacks the action Warn", "not Deny")
+	f.repair("-n $NS", warning, check.Note)
+	setActions(`"Deny"`)
+	f.match(string(f.result("-n $NS", warning).Status), "pass")
+}
