@@ -32,7 +32,8 @@ func newInitCommand(o *cmdutil.Options) *cobra.Command {
 		Short: "Prepare a namespace for pools or for CI, or convert a kind configuration to a pool",
 		Long: `Prepare a namespace to contain pools (--pools), or to lease clusters from pools (--ci).
 A missing namespace is created. Labels and RoleBinding subjects that others added are kept.
-Repeat --ci after an upgrade to update the Tasks.
+After an upgrade, update the Tasks with --ci and --tasks-only. Without --tasks-only, init also
+restores the ServiceAccounts and RoleBindings that you have deleted.
 
 The steps that provision the types crc and hcp need extra permissions, as does a Pipeline that
 names a ClusterRole. Everyone who can edit the namespace could use these permissions too, so
@@ -62,6 +63,7 @@ that pools do not support are listed on stderr and in comments, and the exit sta
 	command.Flags().StringSliceVar(&s.request.Pipelines, "pipeline", nil, "Allow the ClusterRoles that these Pipelines name in the namespace of --pools")
 	command.Flags().StringVar(&s.request.CI, "ci", "", "Install the ServiceAccounts, RoleBindings and Tasks for leasing in this `namespace`")
 	command.Flags().StringSliceVar(&s.allow, "allow-pool", nil, "Add the CI namespace to allowedNamespaces of these pools ([NAMESPACE/]NAME)")
+	command.Flags().BoolVar(&s.request.TasksOnly, "tasks-only", false, "Write only the Tasks in the namespace of --ci")
 	command.Flags().BoolVar(&s.request.DryRun, "dry-run", false, "Print the manifests and change nothing")
 	cmdutil.CompleteFlag(command, "pools", o.CompleteNamespaces)
 	cmdutil.CompleteFlag(command, "type", cobra.FixedCompletions(cmdutil.ClusterTypes, cobra.ShellCompDirectiveNoFileComp))
@@ -79,6 +81,10 @@ func (s *initOptions) validate() (err error) {
 		return errors.New("no namespace is named: use --pools NAMESPACE or --ci NAMESPACE")
 	case len(s.allow) > 0 && s.request.CI == "":
 		return errors.New("--allow-pool needs --ci NAMESPACE")
+	case s.request.TasksOnly && s.request.CI == "":
+		return errors.New("--tasks-only needs --ci NAMESPACE")
+	case s.request.TasksOnly && len(s.request.Pools)+len(s.allow) > 0:
+		return errors.New("--tasks-only cannot be combined with --pools or --allow-pool")
 	case len(s.types)+len(s.request.Pipelines) > 0 && s.request.Pools == "":
 		return errors.New("--type and --pipeline need --pools NAMESPACE")
 	}

@@ -20,10 +20,13 @@ const ciElsewhere = "kubectl guestcluster init --ci OTHER_NAMESPACE"
 // ciNamespace only recommends the Tasks and their account: CI can also use CustomRuns, a bundle or the plugin.
 func (c *checker) ciNamespace(ctx context.Context, use usage) {
 	fix := "kubectl guestcluster init --ci " + c.Namespace
-	accessFix, tasksWanted := fix, true
+	accessFix, tasksFix, tasksWanted := fix, fix, true
 	if use.unsafeForCI() {
 		// The plugin can lease here without the Tasks.
 		fix, accessFix, tasksWanted = ciElsewhere, "kubectl guestcluster init --pools "+c.Namespace, c.ciInstalled(ctx)
+		tasksFix = ciElsewhere
+	} else if c.ciInstalled(ctx) {
+		tasksFix = c.updateTasksCommand()
 	}
 	allowed, err := c.controllerCan(ctx, c.to("create", kubeapi.Secrets), c.to("delete", kubeapi.Secrets))
 	c.require("Controller permissions for leases", allowed, err, "it cannot create kubeconfig Secrets here", accessFix)
@@ -41,7 +44,7 @@ func (c *checker) ciNamespace(ctx context.Context, use usage) {
 		"kubectl create rolebinding USER-edit --clusterrole=edit --user=USER -n "+c.Namespace)
 
 	if tasksWanted {
-		c.lesseeTasks(ctx, fix)
+		c.lesseeTasks(ctx, tasksFix)
 		c.accountPullSecrets(ctx)
 	}
 	for _, pool := range use.leasedPools {
@@ -92,6 +95,11 @@ func (u usage) unsafeForCI() bool { return u.nodePods || len(u.inventories) > 0 
 
 func (c *checker) ciInstalled(ctx context.Context) bool {
 	return c.exists(ctx, kubeapi.RoleBindings, c.Namespace, optin.LesseeRole) == nil || c.exists(ctx, kubeapi.Tasks, c.Namespace, "acquire-cluster") == nil
+}
+
+// updateTasksCommand restores no ServiceAccount or RoleBinding that an administrator has removed.
+func (c *checker) updateTasksCommand() string {
+	return "kubectl guestcluster init --ci " + c.Namespace + " --tasks-only"
 }
 
 func (c *checker) lesseeTasks(ctx context.Context, fix string) {

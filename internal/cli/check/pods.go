@@ -152,7 +152,7 @@ func (c *checker) taskPod(ctx context.Context, name string, limits limitrange.Se
 	pod.Spec.ServiceAccountName = c.runAccount
 	refusal, title := c.dryRun(ctx, pod), "Pod of Task "+name
 	if fitted := optin.FitStep(step.ComputeResources, limits); refusal != nil && !equality.Semantic.DeepEqual(fitted, step.ComputeResources) {
-		c.judgePod(title, refusal, Fail, "its size does not fit the LimitRanges", "kubectl guestcluster init --ci "+c.Namespace)
+		c.judgePod(title, refusal, Fail, "its size does not fit the LimitRanges", c.updateTasksCommand())
 	} else if refusal != nil && aboutSize.MatchString(refusal.Error()) {
 		c.judgePod(title, refusal, Warn, "the API server refuses its size; add a LimitRange with defaults", "")
 	} else if c.judgePod(title, refusal, Note, labelAdvice+"the metadata of your PipelineRuns", "") {

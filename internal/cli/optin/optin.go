@@ -40,6 +40,8 @@ type Request struct {
 	// Allow lists the pools that must accept leases from CI.
 	Allow  []types.NamespacedName
 	DryRun bool
+	// TasksOnly leaves out everything in CI but the Tasks.
+	TasksOnly bool
 }
 
 // Action is what happened to an object. It is empty in a dry run, except for Unread.
@@ -95,6 +97,9 @@ func forbiddenAdvice(err error) string {
 }
 
 func (in Installer) changes(ctx context.Context, request Request) (changes []change, err error) {
+	if request.TasksOnly {
+		return in.taskChanges(ctx, request.CI)
+	}
 	if request.Pools != "" {
 		if changes, err = in.stepRoleChanges(ctx, request); err != nil {
 			return nil, err
@@ -118,16 +123,22 @@ func (in Installer) changes(ctx context.Context, request Request) (changes []cha
 	for _, pool := range request.Allow {
 		changes = append(changes, in.allowPool(ctx, pool, request.CI))
 	}
-	if err := kubeapi.Served(ctx, in.REST, kubeapi.Tasks); err != nil {
-		return changes, fmt.Errorf("%w; install Tekton Pipelines and run init again", err)
+	tasks, err := in.taskChanges(ctx, request.CI)
+	return append(changes, tasks...), err
+}
+
+func (in Installer) taskChanges(ctx context.Context, namespace string) (changes []change, err error) {
+	err = kubeapi.Served(ctx, in.REST, kubeapi.Tasks)
+	if err != nil {
+		return nil, fmt.Errorf("%w; install Tekton Pipelines and run init again", err)
 	}
 	catalog, err := ReadCatalog(ctx, in.REST)
 	// If these cannot be read, check reports the Tasks that do not fit.
-	limits, _ := LimitRanges(ctx, in.REST, request.CI)
-	quotas, _ := kubeapi.List[corev1.ResourceQuota](ctx, in.REST, kubeapi.Quotas, request.CI, "")
+	limits, _ := LimitRanges(ctx, in.REST, namespace)
+	quotas, _ := kubeapi.List[corev1.ResourceQuota](ctx, in.REST, kubeapi.Quotas, namespace, "")
 	for _, task := range catalog.Tasks {
 		err = errors.Join(err, fitTask(task, limits, requiresCPU(quotas.Items, limits)))
-		changes = append(changes, installTask(request.CI, task))
+		changes = append(changes, installTask(namespace, task))
 	}
 	return changes, err
 }

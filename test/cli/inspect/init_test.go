@@ -106,3 +106,16 @@ func TestInitAsANamespaceAdmin(t *testing.T) {
 	f.run(1, "init --pools $CI"+admin, "Namespace $CI: .*forbidden.*ask a cluster administrator")
 	f.run(0, "init --ci $NS --dry-run"+admin, "you cannot read rolebinding/guestcluster-lessee", "image: "+stepImage)
 }
+
+func TestUpdatingTheTasksRestoresNoPermission(t *testing.T) {
+	f, _ := initialized(t)
+	f.shell(`kubectl delete -n $CI rolebinding/guestcluster-lessee-kubeconfig serviceaccount/guestcluster-ci task/load-image
+		kubectl patch -n $CI task/acquire-cluster --type=json -p '[{"op":"replace","path":"/spec/steps/0/image","value":"old"}]'`, "")
+	f.requests.take()
+	f.match(f.result("-n $CI", "Task load-image").Fix, "--tasks-only$")
+	f.repair("-n $CI", "Task acquire-cluster", "warn")
+	f.match(f.requests.take(), "PUT .*/tasks/acquire-cluster", "POST .*/tasks\n",
+		"not (PUT|POST|PATCH) .*/(namespaces|rolebindings|serviceaccounts)(/[^/]*)?\n")
+	f.run(1, "init --ci $CI --tasks-only --allow-pool $NS/p", "cannot be combined")
+	f.run(0, "init --ci $CI", "rolebinding/guestcluster-lessee-kubeconfig created", "serviceaccount/guestcluster-ci created")
+}

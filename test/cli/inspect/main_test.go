@@ -284,6 +284,7 @@ func TestBadInput(t *testing.T) {
 		"init --ci Team_A":                "is not a namespace name",
 		"init --pools a --allow-pool a/b": "needs --ci",
 		"init --ci a --allow-pool a/b/c":  "is not a name",
+		"init --pools a --tasks-only":     "needs --ci",
 		"check --type kind":               "use crc, hcp, host, pod, custom",
 		"check --type okd":                "--type crc, and with check also --preset okd",
 		"check --preset microshift":       "microshift is not supported",
