@@ -14,6 +14,7 @@ import (
 	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/poolstate"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -65,6 +66,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 	for _, pool := range use.pools {
 		c.poolCondition(c.afterAccess(patience, pool))
 		c.apiRestricted(pool)
+		c.allowedNamespaces(ctx, &pool)
 		c.asNotes(func() { c.leaseLimits(pool) })
 		c.patches(pool)
 		c.mirrors(ctx, pool, use)
@@ -107,6 +109,8 @@ func (c *checker) poolCondition(pool v1alpha1.ClusterPool) {
 		c.add(status, name, allowed.Reason+": "+allowed.Message, fix)
 	case healthy != nil && healthy.Status == metav1.ConditionFalse:
 		c.add(Warn, name, healthy.Reason+": "+healthy.Message, fix)
+	case poolstate.Problem(&pool) != "":
+		c.add(Note, name, poolstate.Problem(&pool), fix)
 	case !pool.Spec.Paused:
 		c.add(Pass, name, "", "")
 	}

@@ -34,3 +34,12 @@ func TestASharedPoolNeedsLeaseLimits(t *testing.T) {
 		})
 	}
 }
+
+func TestAFailedAttemptIsANote(t *testing.T) {
+	pool := func(reason string) objects {
+		return objects{poolsPath: `items: [{metadata: {name: p}, spec: {type: custom}, status: {conditions: [
+ {type: ProvisioningAllowed, status: "True"}, {type: Ready, status: "True", reason: ` + reason + `, message: no disk}]}}]`}
+	}
+	expectReport(t, pool("Retrying"), `note +Pool p: Retrying: no disk\n +\$ kubectl guestcluster describe pool/p`, "pass +Pool p")
+	expectReport(t, pool("PoolReady"), "pass +Pool p", "note +Pool p")
+}

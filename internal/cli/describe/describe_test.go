@@ -8,6 +8,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
@@ -108,6 +109,28 @@ func TestAKeptGuestIsShownWithAWayIn(t *testing.T) {
 		}, "instance/p-0", 0).Text(ASCII)
 		if !regexp.MustCompile(`(?s)Kept until: 2030-01-01T12:00:00Z.*` + want).MatchString(text) {
 			t.Errorf("want %s in:\n%s", want, text)
+		}
+	}
+}
+
+func TestAPoolShowsThatItIsOpen(t *testing.T) {
+	for selector, open := range map[string]bool{"null": false, `{"matchLabels":{"team":"a"}}`: false, "{}": true} {
+		pool := `{"metadata":{"name":"p"},"spec":{"allowedNamespaces":` + selector + `}}`
+		text := describeFrom(t, map[string]string{"p": pool}, "pool/p", 0).Text(ASCII)
+		if strings.Contains(text, "every namespace") != open {
+			t.Errorf("with the selector %s, got:\n%s", selector, text)
+		}
+	}
+}
+
+func TestAnOldQueuePositionShowsItsAge(t *testing.T) {
+	for age, old := range map[time.Duration]bool{0: false, 12 * time.Minute: true} {
+		recorded := time.Now().Add(-age).Format(time.RFC3339)
+		lease := `{"metadata":{"name":"l"},"spec":{"poolRef":{"name":"p"}},
+			"status":{"queuePosition":60,"queuePositionTime":"` + recorded + `"}}`
+		text := describeFrom(t, map[string]string{"l": lease}, "lease/l", 0).Text(ASCII)
+		if strings.Contains(text, "Position recorded: 12m ago") != old || strings.Contains(text, "ago") != old {
+			t.Errorf("for a position of the age %s, got:\n%s", age, text)
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
@@ -13,6 +14,7 @@ import (
 	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
+	"opdev.io/guestcluster/internal/cli/poolstate"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -32,6 +34,7 @@ func firstOf[T any](n *Node, what string, all []T) []T {
 func (d Describer) lease(ctx context.Context, parent *Node, l *v1alpha1.ClusterLease) {
 	n := parent.child("ClusterLease", l.Namespace, l.Name, string(cmp.Or(l.Status.Phase, v1alpha1.LeasePending)))
 	n.conditions(l.Status.Conditions)
+	n.detail("Position recorded", poolstate.PositionAge(l.Status.QueuePositionTime, time.Now()))
 	if len(l.Status.Conditions) == 0 {
 		n.detail("Status", "the controller has not reconciled this lease; run 'kubectl guestcluster check -n "+l.Namespace+"'")
 	}
@@ -79,6 +82,10 @@ func poolNode(parent *Node, p *v1alpha1.ClusterPool) *Node {
 	n := parent.child("ClusterPool", p.Namespace, p.Name, fmt.Sprintf("%s, %d of %d slots used, %d leased, %d ready, %d queued",
 		p.Spec.Type, s.TotalInstances, p.Spec.MaxSize, s.LeasedInstances, s.AvailableInstances, s.PendingLeases))
 	n.conditions(s.Conditions)
+	if p.Spec.Paused {
+		n.detail("Paused", "it creates no instances until spec.paused is false")
+	}
+	n.detail("Access", poolstate.OpenToAll(p))
 	n.detail("Labels", plan.PoolLabels(p).String())
 	lastFailure := strings.TrimSpace(printable.Line(plan.FailureText(s.LastFailure)))
 	quoted := slices.ContainsFunc(n.Details, func(d Detail) bool { return strings.HasSuffix(d.Value, lastFailure) })

@@ -4,12 +4,15 @@ import (
 	"cmp"
 	"math"
 	"slices"
+	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/base/poolselector"
 	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/internal/cli/poolstate"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -65,6 +68,10 @@ type Lease struct {
 	NotExtendable string `json:"notExtendable,omitempty"`
 	// Selector is the lease's poolSelector. Pool is empty while such a lease has none.
 	Selector string `json:"selector,omitempty"`
+	// PositionTime is when the controller recorded Position.
+	PositionTime *metav1.Time `json:"positionTime,omitempty"`
+
+	priority int32
 }
 
 // Host is a host of an inventory.
@@ -103,8 +110,9 @@ func summarize(pools []*v1alpha1.ClusterPool, leases []*v1alpha1.ClusterLease, h
 	slices.SortFunc(r.Leases, func(a, b Lease) int {
 		return cmp.Or(cmp.Compare(deadline(a.HeldUntil), deadline(b.HeldUntil)), cmp.Compare(deadline(a.ExpiresAt), deadline(b.ExpiresAt)), cmp.Compare(a.Name, b.Name))
 	})
+	// The positions were recorded at different times, so they cannot be compared.
 	slices.SortFunc(r.Queue, func(a, b Lease) int {
-		return cmp.Or(cmp.Compare(cmp.Or(a.Position, math.MaxInt32), cmp.Or(b.Position, math.MaxInt32)), a.Created.Compare(b.Created.Time), cmp.Compare(a.Name, b.Name))
+		return cmp.Or(cmp.Compare(b.priority, a.priority), a.Created.Compare(b.Created.Time), cmp.Compare(a.Name, b.Name))
 	})
 	slices.SortFunc(r.Hosts, func(a, b Host) int {
 		return cmp.Or(slices.Index(hostPhases, a.Phase)-slices.Index(hostPhases, b.Phase), cmp.Compare(a.Name, b.Name))
@@ -133,8 +141,14 @@ func poolRow(p *v1alpha1.ClusterPool) Pool {
 		Schedule:    s.Schedule,
 		Paused:      p.Spec.Paused,
 		Problem: cmp.Or(problem(s.Conditions, v1alpha1.ConditionProvisioningAllowed), problem(s.Conditions, v1alpha1.ConditionProvisioningHealthy),
-			problem(s.Conditions, v1alpha1.ConditionSchedulesValid), budgetProblem(s.Conditions)),
+			problem(s.Conditions, v1alpha1.ConditionSchedulesValid), delays(p)),
 	}
+}
+
+// delays lets neither a failed attempt nor the wait for a budget hide the other.
+func delays(p *v1alpha1.ClusterPool) string {
+	found := slices.Compact([]string{poolstate.Problem(p), budgetProblem(p.Status.Conditions)})
+	return strings.Join(slices.DeleteFunc(found, func(text string) bool { return text == "" }), "; ")
 }
 
 func leaseRow(l *v1alpha1.ClusterLease) Lease {
@@ -144,6 +158,7 @@ func leaseRow(l *v1alpha1.ClusterLease) Lease {
 		Reason: string(s.BoundReason()), Holder: printable.Line(l.Spec.RequestedBy), Position: s.QueuePosition,
 		Created: l.CreationTimestamp, ExpiresAt: s.ExpiresAt, HeldUntil: s.HeldUntil,
 		NotExtendable: problem(s.Conditions, v1alpha1.ConditionExtendable),
+		PositionTime:  s.QueuePositionTime, priority: ptr.Deref(s.EffectivePriority, 0),
 	}
 	if selector := l.Spec.PoolSelector; selector != nil {
 		row.Selector = poolselector.String(selector)

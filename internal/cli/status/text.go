@@ -11,6 +11,7 @@ import (
 	"k8s.io/apimachinery/pkg/util/duration"
 
 	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/internal/cli/poolstate"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 )
@@ -165,6 +166,10 @@ func (s Style) queued(l Lease) []string {
 	position := ""
 	if l.Position > 0 {
 		position = fmt.Sprint(l.Position)
+	}
+	age := poolstate.PositionAge(l.PositionTime, s.Now)
+	if age != "" {
+		position += " (" + age + ")"
 	}
 	waiting := duration.HumanDuration(max(s.Now.Sub(l.Created.Time), 0))
 	return []string{s.name(l.Name), s.pool(l), position, waiting, l.Reason, printable.Shorten(l.Holder, cellWidth)}

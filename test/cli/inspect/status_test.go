@@ -31,7 +31,7 @@ func TestStatus(t *testing.T) {
 	f.lease("bound", `requestedBy: "al\e[2Jice\a"`, bound+"expiresAt: "+in(59*time.Minute))
 	f.lease("held", "holderRef: {apiVersion: tekton.dev/v1, kind: PipelineRun, name: e2e, uid: u}", bound+"heldUntil: "+in(2*time.Hour))
 	f.lease("a", "", "phase: Pending, queuePosition: 2")
-	f.lease("b", "", "phase: Pending, queuePosition: 1, "+condition("Bound", "Unknown", "AtCapacity", "full"))
+	f.lease("b", "", "phase: Pending, queuePosition: 1, effectivePriority: 1, "+condition("Bound", "Unknown", "AtCapacity", "full"))
 	f.lease("over", "", "phase: Released")
 	f.quarantinedHost()
 
