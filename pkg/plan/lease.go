@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"opdev.io/guestcluster/internal/base/leasereason"
+	"opdev.io/guestcluster/internal/base/objectname"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -219,7 +220,8 @@ func endOf(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) (v1alpha1.Reason
 	case f.Holder == HolderDone:
 		return v1alpha1.ReasonHolderDone, fmt.Sprintf("PipelineRun %s has ended", l.Spec.HolderRef.Name)
 	case f.Holder == HolderGone:
-		return v1alpha1.ReasonHolderGone, fmt.Sprintf("PipelineRun %s (UID %s) does not exist", l.Spec.HolderRef.Name, l.Spec.HolderRef.UID)
+		missing := fmt.Sprintf("PipelineRun %s (UID %s) does not exist", l.Spec.HolderRef.Name, l.Spec.HolderRef.UID)
+		return v1alpha1.ReasonHolderGone, cmp.Or(objectname.Problem("spec.holderRef.name", l.Spec.HolderRef.Name), missing)
 	case l.Status.BoundTime != nil && ttl != nil && !now.Before(l.Status.BoundTime.Add(ttl.Duration.Duration)):
 		if f.ExtensionRefusal != "" {
 			return v1alpha1.ReasonExpired, fmt.Sprintf("the ttl of %s has expired, and %s", ttl.Duration.Duration, f.ExtensionRefusal)

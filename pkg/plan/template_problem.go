@@ -19,6 +19,7 @@ func TemplateProblem(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) str
 	return cmp.Or(
 		crcVersionProblem(t),
 		unusedFieldProblem(kind, t),
+		referencesProblem(kind, t),
 		exposureProblem(t),
 		hostedNetworkProblem(t),
 		sourceRangesProblem(t.AllowedSourceRanges),
