@@ -16,6 +16,8 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
 	"knative.dev/pkg/injection/clients/dynamicclient"
+
+	"opdev.io/guestcluster/internal/base/objectname"
 )
 
 // Optional reads a kind whose CRD may be installed or removed at any time. It is a
@@ -107,7 +109,7 @@ func (o *Optional[T]) Live(ctx context.Context, namespace, name string) (*T, err
 		return nil, nil
 	}
 	u, err := o.client.Namespace(namespace).Get(ctx, name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+	if apierrors.IsNotFound(err) || objectname.Refused(err) {
 		return nil, nil
 	}
 	if err != nil {

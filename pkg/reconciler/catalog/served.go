@@ -12,6 +12,8 @@ import (
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/apimachinery/pkg/util/sets"
 	"k8s.io/apimachinery/pkg/util/wait"
+
+	"opdev.io/guestcluster/internal/base/objectname"
 )
 
 const servedPause = 5 * time.Second
@@ -86,8 +88,12 @@ func NotServed(err error) bool {
 }
 
 // ObjectNotFound reports a 404 for an object. A 404 for its whole API does not prove that it was deleted.
+// It also reports a name that is too malformed to be requested.
 func ObjectNotFound(err error) bool {
-	return apierrors.IsNotFound(err) && !NotServed(err)
+	if apierrors.IsNotFound(err) {
+		return !NotServed(err)
+	}
+	return objectname.Refused(err)
 }
 
 // served are the resources of an API.

@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/objectname"
 	"opdev.io/guestcluster/internal/base/releasetask"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -34,7 +35,7 @@ func (c *Checker) Finally(ctx context.Context, lease *v1alpha1.ClusterLease) (Fi
 	}
 	run, err := c.Client.TektonV1().PipelineRuns(lease.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 	switch {
-	case apierrors.IsNotFound(err):
+	case apierrors.IsNotFound(err), objectname.Refused(err):
 		return Finally{}, nil
 	case err != nil:
 		return Finally{}, fmt.Errorf("get holder %s/%s: %w", lease.Namespace, ref.Name, err)

@@ -8,13 +8,15 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/kubernetes"
+
+	"opdev.io/guestcluster/internal/base/objectname"
 )
 
 // FindSecret reads a Secret live, for the controller does not watch them; nil
 // when there is none.
 func FindSecret(ctx context.Context, kube kubernetes.Interface, namespace, name string) (*corev1.Secret, error) {
 	secret, err := kube.CoreV1().Secrets(namespace).Get(ctx, name, metav1.GetOptions{})
-	if apierrors.IsNotFound(err) {
+	if apierrors.IsNotFound(err) || objectname.Refused(err) {
 		return nil, nil
 	}
 	if err != nil {

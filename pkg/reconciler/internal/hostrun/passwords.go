@@ -11,6 +11,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/objectname"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/internal/host/passwordlog"
 	"opdev.io/guestcluster/internal/host/sshcreds"
@@ -42,6 +43,10 @@ func (r Runner) ensurePasswordLog(ctx context.Context, inventory *v1alpha1.HostI
 
 // credentials returns a HostProblem for a Secret that is missing or unusable.
 func (r Runner) credentials(ctx context.Context, namespace, name string) (*sshcreds.Credentials, error) {
+	malformed := objectname.Problem("credentialsRef", name)
+	if malformed != "" {
+		return nil, &v1alpha1.HostProblem{Reason: v1alpha1.ReasonCredentialsMissing, Message: malformed}
+	}
 	secret, err := index.FindSecret(ctx, r.Kube, namespace, name)
 	if err != nil {
 		return nil, err
