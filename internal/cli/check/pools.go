@@ -157,6 +157,7 @@ func (c *checker) virtualization(ctx context.Context, spec v1alpha1.ClusterPoolS
 		})
 	}
 
+	c.reclaimPolicy(ctx, spec)
 	if class := c.diskClass(ctx, spec); class != "" {
 		c.require("StorageClass "+class, true, c.exists(ctx, storageClasses, "", class), "it does not exist; correct storageClassName", "kubectl get storageclasses")
 		return
