@@ -71,6 +71,18 @@ func TestLogRecordsTheLifeOfALease(t *testing.T) {
 	})
 }
 
+func TestLogRecordsWhoUsedACluster(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := newWorld(t, nil)
+		logs := w.startLogged()
+		t.Cleanup(w.giveBack)
+		w.pool(size(1, 0))
+		w.lease("job", func(s *v1alpha1.ClusterLeaseSpec) { s.RequestedBy, s.HolderRef = "alice", w.holder("nightly") })
+		lease, _ := w.bound("job")
+		w.logged(logs, "ClusterLease InstanceBound: "+lease.Status.BoundMessage()+`; requested by "alice"; held by PipelineRun nightly`)
+	})
+}
+
 func TestLogRecordsTheLifeOfAHost(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := newHostWorld(t, broker.NewLab(t), nil)

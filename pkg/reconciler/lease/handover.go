@@ -53,8 +53,20 @@ func (r *Reconciler) handOver(ctx context.Context, lease *v1alpha1.ClusterLease,
 	}
 	r.unseen.Add(before, lease.ResourceVersion)
 	r.Metrics.Bound(ctx, lease, instance)
-	controller.GetEventRecorder(ctx).Event(lease, corev1.EventTypeNormal, string(v1alpha1.ReasonInstanceBound), lease.Status.BoundMessage())
+	controller.GetEventRecorder(ctx).Event(lease, corev1.EventTypeNormal, string(v1alpha1.ReasonInstanceBound), boundRecord(lease))
 	return nil
+}
+
+// boundRecord names the lessee, because the Event and its line in the log outlast the lease.
+func boundRecord(lease *v1alpha1.ClusterLease) string {
+	text := lease.Status.BoundMessage()
+	if lease.Spec.RequestedBy != "" {
+		text += fmt.Sprintf("; requested by %q", lease.Spec.RequestedBy)
+	}
+	if lease.Spec.HolderRef != nil {
+		text += "; held by PipelineRun " + lease.Spec.HolderRef.Name
+	}
+	return text
 }
 
 // restoreEvery is how often a Bound lease's Secret is looked for: Secrets are not watched.
