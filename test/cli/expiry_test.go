@@ -31,7 +31,7 @@ func TestAHangIsHeldBeforeItsGracePeriod(t *testing.T) {
 	p := w.plugin(shortRun + `--hold-on-failure 1h --grace-period 1h -- sh -c 'trap "" TERM; read x'`).start()
 	w.awaitReason("job", v1alpha1.ReasonHeldOnFailure)
 	time.Sleep(time.Until(w.lease("job").Status.BoundTime.Add(19 * time.Second)))
-	p.send("\n").exits(125, "saved diagnostics in out", "is held until")
+	p.send("\n").exits(125, "saved diagnostics in out", "The command timed out. Lease", "is held until")
 	w.expectCollections(1)
 	w.awaitReason("job", v1alpha1.ReasonHeldOnFailure)
 }
@@ -99,5 +99,5 @@ func TestSlowDiagnosticsDoNotCostTheHold(t *testing.T) {
 	p := w.plugin(shortRun + "--hold-on-failure 1h --diagnostics-timeout 1h -- false").start()
 	w.awaitReason("job", v1alpha1.ReasonHeldOnFailure)
 	end()
-	p.exits(1, "is held until")
+	p.exits(1, "The command failed. Lease", "is held until")
 }

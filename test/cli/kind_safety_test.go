@@ -84,6 +84,23 @@ func TestAPassWithAnotherKindIsNoPass(t *testing.T) {
 	w.expectNoLiveLease()
 }
 
+func TestARefusedCreateGetsNoHintAtOtherKinds(t *testing.T) {
+	w := working(t)
+	w.withNodes()
+	w.write("unreadable.yaml", "kind: Pod", 0o644)
+	w.write("large.yaml", "{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, nodes: [{role: control-plane}"+
+		strings.Repeat(", {role: worker}", 5)+"]}", 0o644)
+	for _, config := range []string{"unreadable.yaml", "large.yaml"} {
+		create := "kind create cluster --config " + config
+		failed := w.kind("--pool p", create).exits(1, "failed to create cluster")
+		ignored := w.kind("--pool p --kind-required", create+" || true").exits(125, "its kind create cluster failed")
+		out := failed.output() + ignored.output()
+		if strings.Contains(out, "--kind-make") || strings.Contains(out, "--kind-create") {
+			t.Errorf("with %s, got a hint for a command that calls another kind or none: %s", config, out)
+		}
+	}
+}
+
 func TestKindOptionsReplaceAnEdit(t *testing.T) {
 	w := working(t)
 	node := w.withNodes()

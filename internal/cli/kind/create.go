@@ -58,6 +58,7 @@ func ReadConfig(path, image string, stdin io.Reader) (*kindconfig.Config, string
 
 func (k *kindProgram) create(ctx context.Context, _ []string) error {
 	if err := k.createCluster(ctx); err != nil {
+		_, _ = k.ask(ctx, Request{Verb: VerbCreateFailed}) // This only improves the advice of run.
 		return fmt.Errorf("failed to create cluster: %w", err)
 	}
 	example := "kubectl cluster-info --context " + cmdutil.KindPrefix + k.name

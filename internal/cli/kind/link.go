@@ -40,6 +40,8 @@ const (
 	VerbLogs   Verb = "logs"
 	// VerbEdit announces that kind selects a context in a file.
 	VerbEdit Verb = "edit"
+	// VerbCreateFailed reports that kind create cluster has failed, perhaps before it asked for a cluster.
+	VerbCreateFailed Verb = "create-failed"
 )
 
 // Request is all that kind sends on a connection. Closing the connection cancels it.

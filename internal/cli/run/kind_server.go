@@ -74,6 +74,8 @@ type kindServer struct {
 	waiting int
 	// used is set once the command itself has created a cluster.
 	used bool
+	// createFailed is set once a kind create cluster has failed, which shows that the command calls this kind.
+	createFailed bool
 	// journal has its own mutex.
 	journal *kindcontext.Journal
 }
@@ -82,6 +84,12 @@ func (k *kindServer) handle(ctx context.Context, request kind.Request, response 
 	response.UserKubeconfigs = k.description.UserKubeconfigs()
 	if request.Verb == kind.VerbEdit {
 		k.journal.NoteEdit(request.Path, cmdutil.KindPrefix+request.Name, request.Previous)
+		return nil
+	}
+	if request.Verb == kind.VerbCreateFailed {
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		k.createFailed = true
 		return nil
 	}
 	if request.Verb == kind.VerbList {

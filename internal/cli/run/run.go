@@ -168,7 +168,7 @@ func (r *Runner) run(ctx context.Context, existing *v1alpha1.ClusterLease) (err 
 		r.needsNoHold.Store(true)
 	}
 	for _, t := range remaining {
-		r.end(ctx, t, ending{diagnose: completed || hung, hold: failed || hung})
+		r.end(ctx, t, ending{diagnose: completed || hung, hold: failed || hung, failed: failed})
 	}
 	return exitWith(ctx, status, err)
 }

@@ -129,7 +129,18 @@ func (r *Runner) loadImages(ctx context.Context, t *tenancy) error {
 }
 
 // ending says what precedes or replaces a release.
-type ending struct{ diagnose, hold bool }
+type ending struct {
+	diagnose, hold bool
+	// failed is set if the command has exited with an error by itself. Any other hold follows a timeout.
+	failed bool
+}
+
+func (e ending) outcome() string {
+	if e.failed {
+		return "failed"
+	}
+	return "timed out"
+}
 
 // end releases or holds a lease that the caller has reserved.
 func (r *Runner) end(ctx context.Context, t *tenancy, e ending) {
@@ -142,7 +153,7 @@ func (r *Runner) end(ctx context.Context, t *tenancy, e ending) {
 	}
 	r.saveDiagnostics(ctx, t, e)
 	t.whileUsed.run()
-	if !e.hold || !r.Hold(ctx, t.lease) {
+	if !e.hold || !r.Hold(ctx, t.lease, e.outcome()) {
 		r.ReleaseOrWarn(ctx, t.lease)
 	}
 	t.whileLeased.run()

@@ -22,8 +22,8 @@ func (s *Session) RequestHold(ctx context.Context, lease *v1alpha1.ClusterLease)
 }
 
 // Hold reports the command's failure and prints the controller's decision.
-// It returns false if the caller must release the lease.
-func (s *Session) Hold(ctx context.Context, lease *v1alpha1.ClusterLease) bool {
+// It returns false if the caller must release the lease. The outcome completes the sentence "The command ...".
+func (s *Session) Hold(ctx context.Context, lease *v1alpha1.ClusterLease, outcome string) bool {
 	if lease.Spec.HoldOnFailure == nil || ctx.Err() != nil {
 		return false
 	}
@@ -39,12 +39,12 @@ func (s *Session) Hold(ctx context.Context, lease *v1alpha1.ClusterLease) bool {
 	case ctx.Err() != nil:
 		return false
 	case err != nil:
-		s.Printf("The command failed. The controller has not yet confirmed the hold of lease %s", LeaseKey(lease))
+		s.Printf("The command %s. The controller has not yet confirmed the hold of lease %s", outcome, LeaseKey(lease))
 	case !lease.Wanted():
 		s.Printf("warning: %v", RequireBound(lease))
 		return true
 	default:
-		s.Printf("The command failed. Lease %s is held until %s", LeaseKey(lease), cmdutil.Timestamp(lease.Status.HeldUntil))
+		s.Printf("The command %s. Lease %s is held until %s", outcome, LeaseKey(lease), cmdutil.Timestamp(lease.Status.HeldUntil))
 		s.warnIfCapped(lease)
 	}
 	s.ReportConnect(ctx, lease, "")
