@@ -19,6 +19,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"opdev.io/guestcluster/internal/base/nodeaccess"
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/internal/base/router"
 )
 
@@ -48,7 +49,7 @@ type Summary struct {
 }
 
 func (s Summary) String() string {
-	text := fmt.Sprintf("saved diagnostics in %s: %d files, %d KiB", s.Dir, s.Files, (s.Bytes+1023)/1024)
+	text := fmt.Sprintf("saved diagnostics in %s: %s, %d KiB", s.Dir, plural.Count(s.Files, "file", "files"), (s.Bytes+1023)/1024)
 	if len(s.Problems) > 0 {
 		text += fmt.Sprintf("; they are incomplete (%s), see %s", s.Problems[0], summaryFile)
 	} else if s.Files == 0 {

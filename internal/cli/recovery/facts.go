@@ -4,11 +4,11 @@ package recovery
 import (
 	"cmp"
 	"encoding/json"
-	"fmt"
 
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/internal/host/hostjob"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -40,7 +40,8 @@ func (f Facts) WithReport(text string) Facts {
 		f.Differences = report.Differences
 	case err == nil && report.OmittedDifferences > 0 && report.Problem != nil && report.Problem.DifferencesID == id:
 		f.Differences = report.Differences
-		f.Unread = fmt.Sprintf("%d more differences, which only the log of the reset has", report.OmittedDifferences)
+		f.Unread = plural.Count(report.OmittedDifferences, "more difference", "more differences") +
+			", which only the log of the reset has"
 	default:
 		f.Unread = "ConfigMap " + f.Host.StateName() + " does not have the list of the last reset; a retry writes it again"
 	}

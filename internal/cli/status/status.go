@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"maps"
 	"reflect"
 	"slices"
@@ -18,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/rest"
 
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -190,7 +190,8 @@ func (r *reader) namedPools(ctx context.Context, leases []*v1alpha1.ClusterLease
 		pools = append(pools, r.pools.read(ctx, r, kubeapi.Pools, ref.Namespace, ref.Name)...)
 	}
 	if len(refs) > maxNamedPools {
-		r.unread = append(r.unread, fmt.Sprintf("%d more pools that leases name: use --all-namespaces", len(refs)-maxNamedPools))
+		more := plural.Count(len(refs)-maxNamedPools, "more pool", "more pools")
+		r.unread = append(r.unread, more+" that leases name: use --all-namespaces")
 	}
 	return pools
 }

@@ -128,7 +128,7 @@ func TestTheDeadlineSaysWhatWasSeenLast(t *testing.T) {
 		"a paused guest":       {[]frame{status("Paused")}, "vm: Paused"},
 		"an unfilled disk":     {[]frame{{volume: "status: {phase: CloneInProgress}", vmi: runs}}, "disk: CloneInProgress; vm: "},
 		"a stuck launcher":     {[]frame{{vm: "status: {printableStatus: Starting}", warning: "FailedAttachVolume: Multi-Attach error"}}, "vm: Starting; warning on VirtualMachineInstance: FailedAttachVolume: Multi-Attach error"},
-		"a crash":              {[]frame{{vm: "status: {printableStatus: CrashLoopBackOff, startFailure: {consecutiveFailCount: 1}}"}}, "failed to start 1 times"},
+		"a crash":              {[]frame{{vm: "status: {printableStatus: CrashLoopBackOff, startFailure: {consecutiveFailCount: 1}}"}}, "failed to start 1 time:"},
 		"an earlier machine's": {[]frame{{vmi: runs, do: func(b *bench) { b.instance("metadata: {ownerReferences: [{uid: old, controller: true}]}") }}}, "deadline reached"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -10,6 +10,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	virtv1 "kubevirt.io/api/core/v1"
 
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/pkg/steps/internal/limit"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -144,7 +145,8 @@ func crash(vm *virtv1.VirtualMachine, infra func(string, time.Duration, string) 
 	if vm.Status.StartFailure != nil {
 		starts = vm.Status.StartFailure.ConsecutiveFailCount
 	}
-	text := fmt.Sprintf("it failed to start %d times: %s", starts, cmp.Or(why, "KubeVirt reports no reason"))
+	text := fmt.Sprintf("it failed to start %s: %s", plural.Count(starts, "time", "times"),
+		cmp.Or(why, "KubeVirt reports no reason"))
 	if starts >= maxStarts {
 		return infra("crashed", 0, text)
 	}

@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/ptr"
 
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/pkg/steps/internal/hostedstep"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -111,6 +112,7 @@ func (c *Creator) create(ctx context.Context) (*hyperv1.NodePool, error) {
 	if err != nil {
 		return nil, hosted.Made("create NodePool", err)
 	}
-	fmt.Fprintf(c.Progress, "created NodePool %s/%s of %d nodes with %d cores and %s\n", c.Owner.Namespace, c.HostedCluster, c.Replicas, c.Cores, c.Memory)
+	fmt.Fprintf(c.Progress, "created NodePool %s/%s of %s with %s and %s\n", c.Owner.Namespace, c.HostedCluster,
+		plural.Count(c.Replicas, "node", "nodes"), plural.Count(c.Cores, "core", "cores"), c.Memory)
 	return pool, nil
 }

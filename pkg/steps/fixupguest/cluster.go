@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/uuid"
 
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/pkg/steps/guest"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -73,7 +74,7 @@ func (f *fixup) deleteLeases(ctx context.Context) error {
 				return err
 			}
 		}
-		fmt.Fprintf(f.out, "deleted %d leases\n", len(list.Items))
+		fmt.Fprintln(f.out, "deleted", plural.Count(len(list.Items), "lease", "leases"))
 		return nil
 	})
 }
