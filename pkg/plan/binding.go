@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"opdev.io/guestcluster/internal/base/leasereason"
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -98,8 +99,8 @@ func Holds(l *v1alpha1.ClusterLease) bool { return l.Status.InstanceRef != nil &
 // counts nobody: a text that changed with each lease would be written to each.
 func WaitForNamespace(pool *v1alpha1.ClusterPool, w WaitingLease) Wait {
 	return Wait{Reason: v1alpha1.ReasonNamespaceAtLimit, Message: fmt.Sprintf(
-		"pool %s/%s serves at most %d leases of namespace %s at a time (spec.lease.maxPerNamespace): waiting for one of them to end",
-		pool.Namespace, pool.Name, pool.Spec.Lease.MaxPerNamespace, w.Lease.Namespace)}
+		"pool %s/%s serves at most %s of namespace %s at a time (spec.lease.maxPerNamespace): waiting for one of them to end",
+		pool.Namespace, pool.Name, plural.Count(pool.Spec.Lease.MaxPerNamespace, "lease", "leases"), w.Lease.Namespace)}
 }
 
 func compareSpares(a, b *v1alpha1.ClusterInstance, hash string) int {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -30,8 +31,9 @@ func InventoryStatus(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, 
 	case blocked != nil:
 		v.MarkReady(blocked.Reason, blocked.Message)
 	case v.DeletionTimestamp != nil:
-		v.MarkReady(v1alpha1.ReasonRemovalPending, fmt.Sprintf("%d hosts are in use and %d are being reset: release the leases and delete the pools and Clusters that use this inventory",
-			counts[v1alpha1.HostInUse], counts[v1alpha1.HostResetting]))
+		v.MarkReady(v1alpha1.ReasonRemovalPending, fmt.Sprintf("%s in use and %s being reset: release the leases and delete the pools and Clusters that use this inventory",
+			plural.Count(counts[v1alpha1.HostInUse], "host is", "hosts are"),
+			plural.Count(counts[v1alpha1.HostResetting], "is", "are")))
 	case v.Spec.Paused:
 		v.MarkReady(v1alpha1.ReasonHostPaused, "the inventory is paused")
 	case len(sync.Problems) > 0:

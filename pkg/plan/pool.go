@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -468,7 +469,8 @@ func (p *poolPlanner) verdicts() {
 	}
 	if p.breakerOpen {
 		p.plan.Healthy = v1alpha1.Verdict{Reason: v1alpha1.ReasonBreakerOpen, Message: fmt.Sprintf(
-			"%d instances in a row failed; next attempt at %s; last: %s", p.plan.Status.ConsecutiveFailures,
+			"%s in a row failed; next attempt at %s; last: %s",
+			plural.Count(p.plan.Status.ConsecutiveFailures, "instance", "instances"),
 			p.plan.Status.NextAttemptTime.UTC().Format(time.RFC3339), FailureText(p.plan.Status.LastFailure))}
 	}
 	stale := 0
@@ -480,7 +482,8 @@ func (p *poolPlanner) verdicts() {
 	p.plan.Current = v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonAllCurrent}
 	if stale > 0 {
 		p.plan.Current = v1alpha1.Verdict{Reason: v1alpha1.ReasonStaleInstances,
-			Message: fmt.Sprintf("%d unclaimed instances have an older template; updateStrategy is %s", stale, p.Spec.UpdateStrategy)}
+			Message: fmt.Sprintf("%s an older template; updateStrategy is %s",
+				plural.Count(stale, "unclaimed instance has", "unclaimed instances have"), p.Spec.UpdateStrategy)}
 		if p.delay != "" {
 			p.plan.Current.Message += "; replacement waits because " + quote(p.delay)
 		}
@@ -505,7 +508,8 @@ func (p *poolPlanner) capacity() v1alpha1.Verdict {
 	case waiting > p.available && p.lacksHosts() && slices.ContainsFunc(p.Instances, func(i PoolInstance) bool { return i.live() && i.free() && p.withheld(i) }):
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonWaitingForHosts, Message: p.Allowed.Message}
 	case waiting > p.available+p.provisioning && p.freeSlots() == 0:
-		message := fmt.Sprintf("%d leases are pending and all %d slots are in use: wait for a release or raise maxSize", waiting, p.Spec.MaxSize)
+		message := plural.Count(waiting, "lease is", "leases are") +
+			" pending and every slot is in use: wait for a release or raise maxSize"
 		if slow := p.first(func(i PoolInstance) bool { return p.lasted(i.DeletionTime, SurplusDelay) }); slow != "" {
 			message += "; " + slow + " is still terminating: see its condition Deleting"
 		}
@@ -516,7 +520,8 @@ func (p *poolPlanner) capacity() v1alpha1.Verdict {
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonAtCapacity, Message: message}
 	case p.claimed+int(p.Spec.WarmSpares) > int(p.Spec.MaxSize):
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonMaxSizeTooSmall, Message: fmt.Sprintf(
-			"%d leased and %d warm spares need more than maxSize %d: raise maxSize or lower warmSpares", p.claimed, p.Spec.WarmSpares, p.Spec.MaxSize)}
+			"%d leased and %s need more than maxSize %d: raise maxSize or lower warmSpares",
+			p.claimed, plural.Count(p.Spec.WarmSpares, "warm spare", "warm spares"), p.Spec.MaxSize)}
 	}
 	return v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonCapacitySufficient}
 }

@@ -6,6 +6,7 @@ import (
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -33,7 +34,8 @@ func PoolDeletion(instances []PoolInstance) (remove []Deletion, waitsFor string)
 	if left == 0 {
 		return nil, ""
 	}
-	return remove, fmt.Sprintf("%d instances are terminating, %d are leased: those are deleted when their leases are released", left-leased, leased) + blocked
+	return remove, fmt.Sprintf("%s terminating, %s leased: those are deleted when their leases are released",
+		plural.Count(left-leased, "instance is", "instances are"), plural.Count(leased, "is", "are")) + blocked
 }
 
 // PoolRemains counts what is left of a pool that is being deleted. It serves no

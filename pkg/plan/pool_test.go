@@ -816,10 +816,10 @@ func TestPoolDeletion(t *testing.T) {
 		"leased instances are waited for": {
 			instances: []PoolInstance{inSlot(0, claimed), inSlot(1, ready)},
 			remove:    []Deletion{removed(1)},
-			waitsFor:  "1 instances are terminating, 1 are leased: those are deleted when their leases are released"},
+			waitsFor:  "1 instance is terminating, 1 is leased: those are deleted when their leases are released"},
 		"what is being deleted is waited for": {
 			instances: []PoolInstance{inSlot(0, claimed, deleting)},
-			waitsFor:  "1 instances are terminating, 0 are leased: those are deleted when their leases are released"},
+			waitsFor:  "1 instance is terminating, 0 are leased: those are deleted when their leases are released"},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

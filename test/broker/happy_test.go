@@ -83,7 +83,7 @@ func TestNamespaceLimit(t *testing.T) {
 		w.lease("first", nil)
 		w.bound("first")
 		w.lease("second", nil)
-		w.reason("second", v1alpha1.ReasonNamespaceAtLimit, "at most 1 leases of namespace "+w.namespace, "spec.lease.maxPerNamespace")
+		w.reason("second", v1alpha1.ReasonNamespaceAtLimit, "at most 1 lease of namespace "+w.namespace, "spec.lease.maxPerNamespace")
 		guest.lease("theirs", func(s *v1alpha1.ClusterLeaseSpec) { s.PoolRef.Namespace = w.namespace })
 		_, instance := guest.bound("theirs")
 		if _, err := w.instances.Get(t.Context(), poolName+"-2", metav1.GetOptions{}); !apierrors.IsNotFound(err) {

@@ -31,7 +31,7 @@ func TestPoolAtCapacity(t *testing.T) {
 		_, instance := w.bound("first")
 		w.lease("second", nil)
 		w.reason("second", v1alpha1.ReasonAtCapacity, "position 1 of 1", "has 1 of 1 instances, 1 leased", "wait for a release or raise maxSize")
-		w.poolCondition(v1alpha1.ConditionCapacityAvailable, v1alpha1.ReasonAtCapacity, "1 leases are pending and all 1 slots are in use")
+		w.poolCondition(v1alpha1.ConditionCapacityAvailable, v1alpha1.ReasonAtCapacity, "1 lease is pending and every slot is in use")
 		w.release("first")
 		_, next := w.bound("second")
 		if next.UID == instance.UID {
@@ -207,7 +207,7 @@ func TestPoolDeletedWithLeasedInstance(t *testing.T) {
 		if err := w.pools.Delete(t.Context(), poolName, metav1.DeleteOptions{}); err != nil {
 			t.Fatal(err)
 		}
-		left := w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForLeases, "0 instances are terminating, 1 are leased", "are deleted when their leases are released")
+		left := w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonWaitingForLeases, "0 instances are terminating, 1 is leased", "are deleted when their leases are released")
 		if s := left.Status; s.TotalInstances != 1 || s.LeasedInstances != 1 || s.AvailableInstances != 0 || s.TerminatingInstances != 0 {
 			t.Errorf("the pool counts %+v", s)
 		}

@@ -23,7 +23,7 @@ func TestChangedTemplateClosesTheBreaker(t *testing.T) {
 			size(2, 1)(s)
 			s.Provisioning.RetryLimit = 1
 		})
-		pool := w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen, "1 instances in a row failed", "no such image")
+		pool := w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen, "1 instance in a row failed", "no such image")
 		if pool.Status.NextAttemptTime == nil || pool.Status.LastFailure == nil || pool.Status.LastFailure.Instance != "pool-0" {
 			t.Errorf("next attempt at %v, last failure %+v", pool.Status.NextAttemptTime, pool.Status.LastFailure)
 		}

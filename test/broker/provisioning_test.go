@@ -47,7 +47,7 @@ func TestBadRunsFailTheInstance(t *testing.T) {
 			if i.Status.Failure == nil || i.Status.Failure.InstanceUID != i.UID || i.Status.Phase != v1alpha1.InstanceFailed {
 				t.Errorf("phase %s, failure %+v", i.Status.Phase, i.Status.Failure)
 			}
-			w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen, "1 instances in a row failed", string(row.reason))
+			w.poolCondition(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen, "1 instance in a row failed", string(row.reason))
 			w.lease("job", nil)
 			w.reason("job", v1alpha1.ReasonProvisioningFailing, "provisioning is failing: "+string(row.reason))
 		})

@@ -65,7 +65,7 @@ func TestHostRemovedWhileLeased(t *testing.T) {
 		"entry": func(w *hostWorld) { w.list() },
 		"inventory": func(w *hostWorld) {
 			w.must(w.inventories.Delete(w.t.Context(), broker.InventoryName, metav1.DeleteOptions{}))
-			w.inventoryIs(v1alpha1.ReasonRemovalPending, "1 hosts are in use")
+			w.inventoryIs(v1alpha1.ReasonRemovalPending, "1 host is in use")
 		},
 		"inventory in the foreground": func(w *hostWorld) {
 			w.must(w.inventories.Delete(w.t.Context(), broker.InventoryName, metav1.DeleteOptions{PropagationPolicy: new(metav1.DeletePropagationForeground)}))
