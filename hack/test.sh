@@ -118,6 +118,7 @@ stage_release() { (cd hack/release && go_test -count=1 -tags integration ./...);
 
 stage_compat() { go_test -count=1 -tags integration ./test/compat/static; }
 
+prepare_apiserver() { hack/need.sh jq; }
 # apiserver and faults have the same tags and flags, so they share compiled packages.
 stage_apiserver() {
   local others=('TestFault*' 'TestRealController*' "${slow_broker[@]}" "${slow_cli[@]}")

@@ -46,6 +46,7 @@ func (c *cluster) start(t *testing.T, name string) {
 	c.t, c.name = t, name
 	c.pools, c.ci = c.namespace("upgrade-"+name), c.namespace("upgrade-"+name+"-ci")
 	deleteNamespaces := func() {
+		c.must(c.head.ConfirmDeletion(context.WithoutCancel(t.Context()), c.pools.Name))
 		c.kubectl("delete", "namespace", c.ci.Name, c.pools.Name, "--ignore-not-found", "--timeout=5m")
 	}
 	deleteNamespaces()
@@ -100,7 +101,9 @@ func (c *cluster) applyExample(file string, replacements ...string) {
 	c.t.Helper()
 	text, err := os.ReadFile(filepath.Join(c.release.Root, "examples", file))
 	c.must(err)
-	replacements = append([]string{": clusters\n", ": " + c.pools.Name + "\n", ": ci\n", ": " + c.ci.Name + "\n"}, replacements...)
+	replacements = append([]string{
+		": clusters\n", ": " + c.pools.Name + "\n", ": ci\n", ": " + c.ci.Name + "\n", "[ci]", "[" + c.ci.Name + "]",
+	}, replacements...)
 	c.apply("", strings.NewReplacer(replacements...).Replace(string(text)))
 }
 
@@ -150,7 +153,9 @@ func (c *cluster) plugin(command string, args ...string) string {
 // createPoolAndLease creates a pool without spares, and returns when its lease job is bound.
 func (c *cluster) createPoolAndLease(pool *rigtest.ExamplePool) {
 	pool.Pool.Spec.MinSize = 0
-	pool.Pool.Spec.AllowedNamespaces.MatchLabels["kubernetes.io/metadata.name"] = v1alpha1.LabelValue(c.ci.Name)
+	pool.Pool.Spec.AllowedNamespaces = &v1alpha1.NamespaceSelector{
+		MatchLabels: map[string]v1alpha1.LabelValue{"kubernetes.io/metadata.name": v1alpha1.LabelValue(c.ci.Name)},
+	}
 	c.must(pool.CreatePool(c.t.Context()))
 	c.plugin("acquire", c.leaseFlags("job", pool.Pool.Name)...)
 }
