@@ -19,7 +19,7 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-const manual = "../../../../docs/reference/hcp.md"
+const manual = "../../../../docs/adr/0077-one-table-judges-hypershifts-conditions.md"
 
 func read(t *testing.T, path string) string {
 	text, err := os.ReadFile(path)
