@@ -247,6 +247,7 @@ spec:
                 type: string
               requestedBy:
                 description: RequestedBy identifies the requester; informational only.
+                  Immutable.
                 maxLength: 253
                 type: string
               ttl:

@@ -6,7 +6,6 @@ metadata:
   namespace: clusters
 spec:
   type: crc
-  minSize: 1
   warmSpares: 1
   maxSize: 3
   allowedNamespaces:

@@ -68,7 +68,7 @@ func setUpOKD(ctx context.Context, d *demo) error {
 	if err := d.Apply(ctx, "", namespace, pool); err != nil || !d.slow {
 		return err
 	}
-	return d.PatchPool(ctx, d.scene.pool, `{"warmSpares":0}`)
+	return d.PatchPool(ctx, d.scene.pool, `{"minSize":1,"warmSpares":0}`)
 }
 
 func setUpHCP(ctx context.Context, d *demo) error {

@@ -59,7 +59,7 @@ type ClusterLeaseSpec struct {
 	// TTL is how long the lease lasts once it is bound.
 	// +optional
 	TTL *Duration `json:"ttl,omitempty"`
-	// RequestedBy identifies the requester; informational only.
+	// RequestedBy identifies the requester; informational only. Immutable.
 	// +optional
 	// +kubebuilder:validation:MaxLength=253
 	RequestedBy string `json:"requestedBy,omitempty"`
