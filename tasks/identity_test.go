@@ -9,7 +9,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"opdev.io/guestcluster/internal/base/appsroutes"
-	"opdev.io/guestcluster/pkg/apis/guestcluster"
 )
 
 // The step takes a key that is not mounted to mean that appsRoutes is off.
@@ -25,14 +24,12 @@ func TestPublishKubeconfigMountsTheAppsHosts(t *testing.T) {
 	}
 }
 
-// Without it, the API server's certificate would lack the address of a node port or a load balancer.
-func TestProvisionHostMountsTheServingCertificate(t *testing.T) {
-	for _, item := range load(t).tasks["provision-host"].Spec.Volumes[0].Secret.Items {
-		if item.Key == guestcluster.ServingCertKey && item.Path == item.Key {
-			return
-		}
+// The step reads the job, the serving certificate, and one key for each login of a mirror. Their number varies.
+func TestProvisionHostMountsTheWholeIdentity(t *testing.T) {
+	items := load(t).tasks["provision-host"].Spec.Volumes[0].Secret.Items
+	if len(items) > 0 {
+		t.Errorf("only these keys of the identity Secret are mounted: %v", items)
 	}
-	t.Errorf("key %s of the identity Secret is not mounted", guestcluster.ServingCertKey)
 }
 
 // The step takes a key that is not mounted for a field that is not set.

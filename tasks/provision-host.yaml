@@ -54,9 +54,6 @@ spec:
     - name: identity
       secret:
         secretName: $(params.identity-secret)
-        items:
-          - {key: host-job.json, path: host-job.json}
-          - {key: serving.crt, path: serving.crt}
   steps:
     - name: provision-host
       image: ko://opdev.io/guestcluster/cmd/steps

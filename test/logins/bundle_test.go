@@ -30,7 +30,7 @@ func (w world) bundleProxy(t *testing.T, password string) {
 
 	bundles := w.rig.Guest.GuestclusterV1alpha1().CRCBundles()
 	bundle := &v1alpha1.CRCBundle{ObjectMeta: metav1.ObjectMeta{Name: v1alpha1.BundleName(bundleVersion, "")}}
-	bundle.Spec.Version = bundleVersion
+	bundle.Spec.Version, bundle.Spec.Arch = bundleVersion, v1alpha1.DefaultArch
 	_, err = bundles.Create(ctx, bundle, metav1.CreateOptions{})
 	must(t, err)
 	t.Cleanup(func() {
