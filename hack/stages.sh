@@ -5,11 +5,16 @@
 #   stage_NAME    runs the tests, and leaves its results in files named $results/$stage.*
 # The caller sets tier, and sets target to the make target that runs the tier.
 
+# The caller may set the time limits of its stages, in minutes. A test program that runs longer fails with the stacks
+# of its goroutines.
+declare -A minutes
+
 # go_test ARGS... runs go test for the current stage and fails if no test ran. make verify runs go vet.
 # A second go_test of one stage sets half, to keep its results apart.
 go_test() {
   [ "$tier" != release ] || set -- -failfast "$@"
-  "$gotestsum" --format pkgname --format-hide-empty-pkg --jsonfile "$results/$stage${half:-}.json" -- -vet=off -timeout 90m "$@" || return
+  "$gotestsum" --format pkgname --format-hide-empty-pkg --jsonfile "$results/$stage${half:-}.json" -- \
+    -vet=off -timeout "${minutes[$stage]:-90}m" "$@" || return
   grep -q '"Test":' "$results/$stage${half:-}.json" || { echo "test: stage $stage ran no test: correct hack/test.sh" >&2; return 1; }
 }
 

@@ -20,6 +20,19 @@ esac
 target=test-$tier
 [ "$tier" != default ] || target='test'
 
+# Each limit is about three times the time of the stage on two slow cores, and allows for the programs that its tests
+# compile in their first run. In make test-all, some stages have more tests.
+declare -A minutes=(
+  [unit]=40 [promql]=5 [apiserver]=45 [faults]=25 [release]=10 [compat]=40 [upgrade]=75
+  [guests]=40 [network]=5 [conformance]=10 [hosts]=15 [e2e]=55 [plain]=10 [capi]=35 [remote]=15
+  [install]=70 [kind]=55 [olm]=50
+  [rig]=20 [race]=135 [vm]=60 [cgroupv2]=150 [capispecs]=120 [versions]=40 [logins]=25 [clients]=30
+  [drain]=45 [operator]=70
+)
+if [ "$tier" = all ]; then
+  minutes+=([apiserver]=90 [faults]=90 [hosts]=90 [e2e]=300 [plain]=30 [capi]=150 [remote]=50 [install]=120)
+fi
+
 # make test sets PREFER_READY, unless its stages use the rig's Kubernetes.
 if [ -n "${PREFER_READY:-}" ] && [ -n "${KUBEBUILDER_ASSETS:-}" ]; then
   echo "test: the API server comes from $KUBEBUILDER_ASSETS, as KUBEBUILDER_ASSETS says"
