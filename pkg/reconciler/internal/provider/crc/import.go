@@ -7,7 +7,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/internal/base/egress"
-	"opdev.io/guestcluster/internal/inputs/secrets"
+	"opdev.io/guestcluster/internal/base/logins"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
@@ -43,9 +43,10 @@ func importCA(i *v1alpha1.ClusterInstance, identity *corev1.Secret) *corev1.Conf
 
 // importLogin is the pull secret's entry in CDI's format. With empty values, CDI pulls anonymously (pkg/importer/transport.go).
 func importLogin(i *v1alpha1.ClusterInstance, identity *corev1.Secret) *corev1.Secret {
-	user, password := secrets.Login(identity.Data[guestcluster.PullSecretKey], strings.TrimPrefix(i.Spec.Template.ReleaseImage, "docker://"))
+	image := strings.TrimPrefix(i.Spec.Template.ReleaseImage, "docker://")
+	login := logins.FromPullSecret(identity.Data[guestcluster.PullSecretKey]).ForImage(image)
 	return &corev1.Secret{
 		ObjectMeta: i.ChildMeta(crcbundle.ImportLoginName(i)), Immutable: new(true),
-		Data: map[string][]byte{"accessKeyId": []byte(user), "secretKey": []byte(password)},
+		Data: map[string][]byte{"accessKeyId": []byte(login.Username), "secretKey": []byte(login.Password)},
 	}
 }

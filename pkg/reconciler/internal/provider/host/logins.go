@@ -2,7 +2,6 @@ package host
 
 import (
 	"context"
-	"encoding/json"
 	"fmt"
 
 	"opdev.io/guestcluster/internal/base/logins"
@@ -39,14 +38,13 @@ func (p *Provider) addRegistries(
 }
 
 func loginsOf(pullSecret []byte) hostsoftware.FindLogin {
-	var config logins.Config
-	_ = json.Unmarshal(pullSecret, &config) // ReadSecret reports a Secret that is malformed.
+	config := logins.FromPullSecret(pullSecret)
 	return func(location string) string {
 		key, found := config.Match(location)
-		login := config.Auths[key]
-		if !found || login.Username == "" {
+		if !found {
 			return ""
 		}
+		login := config.Auths[key]
 		return login.Username + ":" + login.Password
 	}
 }
