@@ -50,6 +50,9 @@ func Is(err error) bool {
 // ByAdmission says whether a text quotes a quota, policy or webhook, as opposed to RBAC or validation.
 func ByAdmission(text string) bool { return admission.MatchString(text) }
 
+// ByQuota says whether a text quotes a ResourceQuota that has no room for a request.
+func ByQuota(text string) bool { return strings.Contains(text, "exceeded quota") }
+
 // BySCC says whether a text quotes OpenShift's refusal of a pod that no security context constraint admits.
 func BySCC(text string) bool { return strings.Contains(text, "security context constraint") }
 

@@ -103,14 +103,15 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 	}
 	prepareErr := r.prepare(ctx, pool, &facts.Allowed) // what else the pool must do does not wait for it
 	facts.InputsUnusable = allowed.OK && !hashIsCurrent
-	err = r.tryReplacement(ctx, pool, facts, hash)
+	next := plan.Pool(facts, r.Clock.Now())
+	err = r.tryReplacement(ctx, pool, facts, next.Delete, hash)
 	if denial.Is(err) {
 		facts.Allowed = refused(cached, err)
+		next = plan.Pool(facts, r.Clock.Now())
 		r.EnqueueAfter(pool, denial.RetryInterval)
 	} else if err != nil {
 		return fmt.Errorf("try to create an instance: %w", err)
 	}
-	next := plan.Pool(facts, r.Clock.Now())
 	if next.LookAgain > 0 {
 		r.EnqueueAfter(pool, next.LookAgain)
 	}

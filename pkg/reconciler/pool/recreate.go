@@ -3,11 +3,11 @@ package pool
 import (
 	"context"
 	"slices"
-	"strings"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
+	"opdev.io/guestcluster/internal/base/denial"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/pool/resources"
@@ -15,12 +15,14 @@ import (
 
 // tryReplacement creates an instance in a dry run if Recreate is about to delete outdated spares, because admission
 // may refuse the new template. A full quota is no refusal here, since those spares are what fills it.
-func (r *Reconciler) tryReplacement(ctx context.Context, pool *v1alpha1.ClusterPool, f plan.PoolFacts, hash string) error {
+func (r *Reconciler) tryReplacement(
+	ctx context.Context, pool *v1alpha1.ClusterPool, f plan.PoolFacts, deletions []plan.Deletion, hash string,
+) error {
 	n := slices.IndexFunc(f.Instances, func(i plan.PoolInstance) bool {
-		spare := i.Ready && !i.Claimed && !i.Foreign
-		return spare && i.Stale && i.DeletionTime.IsZero()
+		outdatedSpare := i.Ready && i.Stale
+		return outdatedSpare && slices.ContainsFunc(deletions, func(d plan.Deletion) bool { return d.UID == i.UID })
 	})
-	recreates := pool.Spec.UpdateStrategy == v1alpha1.UpdateRecreate && !pool.Spec.Paused && f.Allowed.OK
+	recreates := pool.Spec.UpdateStrategy == v1alpha1.UpdateRecreate && f.Allowed.OK
 	if n < 0 || !recreates {
 		return nil
 	}
@@ -29,7 +31,7 @@ func (r *Reconciler) tryReplacement(ctx context.Context, pool *v1alpha1.ClusterP
 	_, err := instances.Create(ctx, resources.Instance(pool, f.Instances[n].Slot, hash), dryRun)
 	// The API server checks whether the name is taken only after admission.
 	admitted := err == nil || apierrors.IsAlreadyExists(err)
-	if admitted || strings.Contains(err.Error(), "exceeded quota") {
+	if admitted || denial.ByQuota(err.Error()) {
 		return nil
 	}
 	return err

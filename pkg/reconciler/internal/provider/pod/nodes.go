@@ -107,7 +107,7 @@ func explainRefusal(i *v1alpha1.ClusterInstance, n int, err error) error {
 		wait.Reason, wait.Message = v1alpha1.ReasonPrivilegedPodsRefused, "no SCC admits the node pods. "+enableAdvice(i.Namespace)+"; "+text
 	case strings.Contains(text, "error looking up service account"):
 		wait.Reason, wait.Message = v1alpha1.ReasonPodNodesDisabled, "ServiceAccount "+guestcluster.NodeServiceAccount+" does not exist. "+enableAdvice(i.Namespace)
-	case strings.Contains(text, "exceeded quota"):
+	case denial.ByQuota(text):
 		wait.Message = fmt.Sprintf("the namespace's quota has room for %d of %d nodes: raise it, or lower %s or template.pod.workers; %s",
 			n, len(i.NodePodNames()), sizeFields(i.Spec.Template.Pod), text)
 		if n > 0 {
