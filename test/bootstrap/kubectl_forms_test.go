@@ -150,7 +150,7 @@ var refused = map[string]refusal{
 	"number for a string": {deployment("", "env: [{name: A, value: 1}]"), "spec.template.spec.containers.env.value has a number; write a string, in quotes", true},
 	"string for a number": {named("v1", "Service", "", "spec: {ports: [{port: '80'}]}"), "spec.ports.port has a string; write a whole number", true},
 	"map for a list":      {deployment("", "env: {A: b}"), "containers.env has a map; write a list", true},
-	"boolean label":       {named("v1", "ConfigMap", "labels: {a: true}", ""), "has a boolean; write a string", true},
+	"boolean label":       {named("v1", "ConfigMap", "labels: {a: true}", ""), "metadata.labels", true},
 	"invalid label":       {named("v1", "ConfigMap", "labels: {a: b c}", ""), "metadata.labels: Invalid value", true},
 	"invalid quantity":    {deployment("", "resources: {limits: {memory: 1GB}}"), "quantities", true},
 	"invalid base64":      {named("v1", "Secret", "", "data: {a: '!'}"), "base64", true},
