@@ -40,7 +40,8 @@ func (w world) create() {
 	noError(w, w.c.Create(ctx)) // applying it again must keep the assigned endpoint
 	description, err := w.c.Describe(ctx)
 	noError(w, err)
-	w.contains(description, "SSHCluster/"+capi.Name, "SSHMachine/"+machines[0].Name, "SSHMachine/"+machines[1].Name)
+	in := " " + w.c.Pool.Namespace + "/"
+	w.contains(description, "SSHCluster"+in+capi.Name, "SSHMachine"+in+machines[0].Name, "SSHMachine"+in+machines[1].Name)
 	answer, err := w.c.Pool.RunWorkload(ctx, w.c.Kubeconfig)
 	noError(w, err)
 	w.contains(answer, machines[0].Status.NodeRef.Name, machines[1].Status.NodeRef.Name)
