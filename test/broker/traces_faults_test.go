@@ -30,6 +30,7 @@ const (
 	degradedCluster = "degraded cluster"
 	fadingOutage    = "fading outage"
 	deadHost        = "dead host"
+	deadMachine     = "dead machine"
 	pausedPool      = "pause"
 	brokenEdit      = "broken edit"
 )
@@ -58,8 +59,8 @@ var faultKinds = map[string]struct {
 		defer m.machines.Drain(name)
 		return m.machines.Cordon(name)
 	}},
-	"dead machine": {busyMachines, (*mixedTrace).killMachine},
-	deadHost:       {everyHost, (*mixedTrace).killHost},
+	deadMachine: {busyMachines, (*mixedTrace).killMachine},
+	deadHost:    {everyHost, (*mixedTrace).killHost},
 	"host drain": {everyHost, func(m *mixedTrace, address string) func() {
 		m.patchHost(address, `{"spec": {"drain": true}}`)
 		return func() { m.patchHost(address, `{"spec": {"drain": false}}`) }

@@ -62,6 +62,11 @@ func playMixedTrace(t *testing.T, seed uint64, totals *traceTotals) {
 	began := time.Now()
 	defer func() { totals.add(m.counts) }()
 	m.open(openings[seed%uint64(len(openings))])
+	// A budget would excuse the loss of a spare in the opening, so it begins only now.
+	if m.cores > 0 {
+		m.budget(m.cores)
+		m.log(fmt.Sprint("the budget is ", m.cores))
+	}
 	m.addPools()
 	kinds := slices.Sorted(maps.Keys(faultKinds))
 	m.random.Shuffle(len(kinds), func(a, b int) { kinds[a], kinds[b] = kinds[b], kinds[a] })
@@ -112,9 +117,6 @@ func newMixedTrace(t *testing.T, seed uint64) *mixedTrace {
 		return broker.Act{Work: m.provision}
 	})
 	m.cores = pick(m, 0, 0, 3, 6)
-	if m.cores > 0 {
-		m.budget(m.cores)
-	}
 	m.set = m.start()
 	m.inventory(tracedHosts...)
 	return m
@@ -149,8 +151,8 @@ func (m *mixedTrace) addPool(kind v1alpha1.ClusterType, edit func(*v1alpha1.Clus
 	pool := &v1alpha1.ClusterPool{ObjectMeta: metav1.ObjectMeta{Name: m.newName(string(kind))}, Spec: spec}
 	m.wrote(m.pools.Create(m.t.Context(), pool, metav1.CreateOptions{}))
 	m.poolNames = append(m.poolNames, pool.Name)
-	m.log(fmt.Sprintf("pool %s has maxSize %d, warmSpares %d and maxConcurrent %d; the budget is %d",
-		pool.Name, spec.MaxSize, spec.WarmSpares, spec.MaxConcurrent, m.cores))
+	m.log(fmt.Sprintf("pool %s has maxSize %d, warmSpares %d and maxConcurrent %d",
+		pool.Name, spec.MaxSize, spec.WarmSpares, spec.MaxConcurrent))
 }
 
 func (m *mixedTrace) newName(prefix string) string {

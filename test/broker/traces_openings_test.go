@@ -24,7 +24,9 @@ type opening struct {
 var (
 	anyType     = []v1alpha1.ClusterType{v1alpha1.TypePod, v1alpha1.TypeCustom, v1alpha1.TypeHost}
 	podOrCustom = anyType[:2]
+	onlyPod     = anyType[:1]
 	onlyCustom  = anyType[1:2]
+	onlyHost    = anyType[2:]
 )
 
 // openings are taken in turn, so that few seeds cover all. An empty one leaves the start to the random steps.
@@ -39,7 +41,8 @@ var openings = []opening{
 	{kinds: anyType, spares: 3, maxSize: 3, faults: []string{fadingOutage}},
 	{},
 	{kinds: anyType, spares: 3, maxSize: 3, faults: []string{randomFault, randomFault}},
-	{kinds: anyType[2:], spares: 2, maxSize: 3, faults: []string{deadHost}},
+	{kinds: onlyHost, spares: 3, maxSize: 3, faults: []string{deadHost}},
+	{kinds: onlyPod, spares: 3, maxSize: 5, faults: []string{deadMachine}},
 }
 
 const randomFault = ""
@@ -54,19 +57,21 @@ func (m *mixedTrace) open(o opening) {
 		s.WarmSpares, s.MaxSize, s.MaxConcurrent, s.UpdateStrategy = o.spares, o.maxSize, o.spares, o.strategy
 	})
 	m.pass(4 * time.Minute)
+	undisturbed := 35 * time.Minute
 	for _, kind := range o.faults {
 		if kind == randomFault {
 			kind = pick(m, slices.Sorted(maps.Keys(faultKinds))...)
 		}
 		length := pick(m, 35*time.Minute, 45*time.Minute)
 		if kind == deadHost {
-			length = 3 * time.Hour // This outlasts the limit of a reset.
+			// This outlasts the limit of a reset, and no random step may end the reset earlier.
+			length, undisturbed = 3*time.Hour, 3*time.Hour
 		}
 		m.injectFor(kind, length)
 	}
 	m.pass(15 * time.Minute)
 	m.requestGroup(1)
-	m.pass(35 * time.Minute)
+	m.pass(undisturbed)
 }
 
 // fade makes all spares of a pool unreachable. At its end, they return two minutes apart.
