@@ -143,20 +143,24 @@ func (e *execution) run(ctx context.Context, n Node) (int, error) {
 	}
 	var status int
 	var read, out, errOut int64
+	var endedFirst bool
 	err = e.persist(ctx, func() error {
 		text, err := e.Run(ctx, nil, commandScript, "result")
 		if err == nil {
-			_, err = fmt.Sscan(text, &status, &read, &out, &errOut)
+			_, err = fmt.Sscan(text, &status, &read, &out, &errOut, &endedFirst)
 		}
 		return err
 	})
+	lostInput := read != sent || sent > 0 && !sentAll
 	switch {
 	case err != nil:
 		return 0, fmt.Errorf("read the command's exit status: %w", err)
 	case !resumed || e.Terminal != nil:
 	case out != e.out.count.Load() || errOut != e.errOut.count.Load():
 		return status, fmt.Errorf("the connection broke, and some output is lost; the command's exit status is %d", status)
-	case read != sent || sent > 0 && !sentAll:
+	case lostInput && endedFirst: // The command has not mistaken the broken connection for the end of its input.
+		e.cluster.notify("Warning: the connection broke, and the command ended before it had read all of its input")
+	case lostInput:
 		return status, fmt.Errorf("the connection broke, and the command may have got only part of its input; its exit status is %d", status)
 	case e.Stdin != nil && !sentAll:
 		e.cluster.notify("Warning: the connection broke, which closed the command's standard input")

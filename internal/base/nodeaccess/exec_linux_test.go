@@ -109,6 +109,32 @@ func TestACommandOutlivesItsConnection(t *testing.T) {
 	}
 }
 
+// A server that closes the connection while the client still sends input resets it, which can lose the result.
+func TestACommandThatEndsBeforeItsInputKeepsItsStatus(t *testing.T) {
+	w, dir := newWorld(t), t.TempDir()
+	stdout := &screen{first: func() {
+		w.away.Store(true)
+		defer w.away.Store(false)
+		w.cut()
+		must(0, os.WriteFile(filepath.Join(dir, "cut"), nil, 0o600))
+		for len(must(filepath.Glob(filepath.Join(w.dir, "*", "status")))) == 0 {
+			time.Sleep(10 * time.Millisecond)
+		}
+	}}
+	rest, _ := io.Pipe()
+	defer rest.Close()
+	status, err := w.Exec(t.Context(), w.node, Command{
+		Args: shell(`read line; echo "$line"; until [ -e cut ]; do sleep 0.05; done; exit 7`), Dir: dir,
+		Stdin: io.MultiReader(strings.NewReader("first\n"), rest), Stdout: stdout, Stderr: io.Discard,
+	})
+	if status != 7 || err != nil {
+		t.Errorf("got the status %d and %v, want 7", status, err)
+	}
+	if !strings.Contains(fmt.Sprint(w.notices), "before it had read all of its input") {
+		t.Errorf("got the notices %q, want a warning about the input", w.notices)
+	}
+}
+
 func TestSignalsReachTheCommand(t *testing.T) {
 	for script, want := range map[string]int{
 		`trap "exit 7" INT; echo ready; while :; do sleep 1; done`: 7,

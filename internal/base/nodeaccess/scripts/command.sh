@@ -30,7 +30,7 @@ detach() {
 }
 
 with_pipes() {
-  local input out err
+  local input out err code
   mkfifo out.pipe err.pipe
   record out <out.pipe | pump &
   out=$!
@@ -38,10 +38,13 @@ with_pipes() {
   err=$!
   exec 2>/dev/null {input}<&0 # bash would report the signal that ends the command
   # This pipe has no name, because opening a named one as /dev/stdin blocks once the input has ended.
-  exec < <(pump <&"$input" | record in)
+  # The file in.closed exists before the command can read the end of its input.
+  exec < <({ (pump) <&"$input"; touch in.closed; } | record in)
   exec {input}<&-
   (echo $BASHPID >pid && exec setsid "$@") >out.pipe 2>err.pipe
-  echo $? >status
+  code=$?
+  [[ -e in.closed ]] || touch ended.first
+  echo $code >status
   exec </dev/null
   wait "$out" "$err"
 }
@@ -104,12 +107,14 @@ resume() {
 }
 
 # result prints the exit status and the size of each stream, or -1 for one that was not kept whole.
+# Its last line says whether the command ended while its input was still open.
 result() {
   local size
   cat status
   for size in $(stat -c %s in out err); do
     echo $((size < limit ? size : -1))
   done
+  if [[ -e ended.first ]]; then echo true; else echo false; fi
 }
 
 # signal NUMBER reaches the command's process group. In a terminal, the command may have none of its own.
