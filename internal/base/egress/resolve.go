@@ -107,7 +107,8 @@ func location(given v1alpha1.ImageLocation) (v1alpha1.ImageLocation, error) {
 	case strings.HasPrefix(text, "http://"):
 		return "", fmt.Errorf("%q does not use TLS; serve it with https, and add its CA to trustedCARef", given)
 	case parts == nil || len(validation.IsDNS1123Subdomain(parts[1])) > 0 || !strings.ContainsAny(parts[1]+parts[2], ".:"):
-		return "", fmt.Errorf("%q is not a registry or repository; write it as mirror.example.com:5000/path, without tag or wildcard", given)
+		return "", fmt.Errorf("%q is not a registry or repository; write it as mirror.example.com:5000/path, "+
+			"with its host, in lower case and without tag or wildcard", given)
 	}
 	return v1alpha1.ImageLocation(text), nil
 }

@@ -25,8 +25,8 @@ import (
 var (
 	// dockerHubAliases are addresses of Docker Hub by which pods do not usually name its images.
 	dockerHubAliases = []string{"index.docker.io", "registry-1.docker.io", "registry.hub.docker.com", "hub.docker.com"}
-	// urlPath matches the path of a registry's API, and those that Artifactory and Nexus show as a repository's URL.
-	urlPath = regexp.MustCompile(`^/(artifactory|repository)/|/v[12](/|$)`)
+	// urlPath matches the path of a registry's API, and the URLs of a repository in Artifactory, Harbor and Nexus.
+	urlPath = regexp.MustCompile(`^/(artifactory|repository|harbor/projects|ui/native|ui/repos)/|/v[12](/|$)`)
 	// apiPrefix starts the paths of a registry's API.
 	apiPrefix = regexp.MustCompile(`^/v[12](/|$)`)
 )
@@ -62,7 +62,7 @@ func (c *checker) mirrors(ctx context.Context, pool v1alpha1.ClusterPool, use us
 	}
 }
 
-// mirrorMistakes returns at most one message for each source and each mirror.
+// mirrorMistakes returns at most one message for each source and each mirror, and one for the logins.
 func mirrorMistakes(t *v1alpha1.ClusterTemplate, inventoryProxy *v1alpha1.Proxy) (mistakes []string) {
 	for _, entry := range egress.Mirrors(t) {
 		mistake := sourceMistake(locationURL(entry.Source))
@@ -77,6 +77,11 @@ func mirrorMistakes(t *v1alpha1.ClusterTemplate, inventoryProxy *v1alpha1.Proxy)
 				mistakes = append(mistakes, fmt.Sprintf("the mirror %s %s", mirror, mistake))
 			}
 		}
+	}
+	podWithLogin := t.Pod != nil && t.PullSecretRef != nil
+	if podWithLogin && len(t.ImageMirrors) > 0 {
+		mistakes = append(mistakes, "nodes have no login for imageMirrors, because type pod uses pullSecretRef only for "+
+			"the node image; if a mirror needs one, follow docs/pools/egress.md#a-mirror-for-type-pod")
 	}
 	return mistakes
 }
@@ -109,8 +114,10 @@ func addressMistake(t *v1alpha1.ClusterTemplate, source v1alpha1.ImageLocation, 
 	switch {
 	case err != nil || port == 0:
 		return "has " + mirror.Port() + ", which is not a port"
+	case port == 80 && t.Pod == nil:
+		return "has port 80, but is reached with TLS; write the port on which it serves HTTPS"
 	case urlPath.MatchString(path) && !corrected:
-		return "looks like the URL of an API; write what precedes an image's path in docker pull"
+		return "looks like the URL of an API or a web page; write what precedes an image's path in docker pull"
 	case source == "docker.io" && inLibrary:
 		return "is asked for library/library/nginx in place of nginx; remove /library"
 	}
@@ -127,7 +134,8 @@ func podMistake(t *v1alpha1.PodTemplate, mirror *url.URL) string {
 	}
 	plain := ptr.Deref(t.PlainHTTPRegistries, nil)
 	sameName := func(host string) bool { return strings.EqualFold((&url.URL{Host: host}).Hostname(), mirror.Hostname()) }
-	if slices.ContainsFunc(plain, sameName) && !slices.Contains(plain, mirror.Host) {
+	looksPlain := mirror.Port() == "80" || slices.ContainsFunc(plain, sameName)
+	if looksPlain && !slices.Contains(plain, mirror.Host) {
 		return "is reached with TLS; if it has none, add " + mirror.Host + " to pod.plainHTTPRegistries"
 	}
 	return ""
