@@ -77,6 +77,9 @@ func readRegistry(ctx context.Context, sources *Sources, source string, report R
 		}
 		return nil, notSupplied{explained}
 	}
+	if strings.HasPrefix(string(root.MediaType), "text/html") {
+		return nil, fmt.Errorf("%s sent a web page in place of the image: check the registry and any proxy", r.RegistryStr())
+	}
 	if sources.Engine != EngineNever {
 		report.Printf("Reading %s from the registry %s", source, r.RegistryStr())
 	}
@@ -143,7 +146,7 @@ func (r repository) explain(err error) error {
 	answer, answered := errors.AsType[*transport.Error](err)
 	switch {
 	case answered && (answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusForbidden):
-		return fmt.Errorf("%s denied access, or has no such image: check the name and your login (docker login %[1]s)%s", registry, r.advice)
+		return fmt.Errorf("%s denied access, or has no such image: check the name and %s%s", registry, r.login(), r.advice)
 	case answered && answer.StatusCode == http.StatusNotFound:
 		return fmt.Errorf("%s has no such image%s", registry, r.advice)
 	case strings.Contains(text, "x509: "):
@@ -154,6 +157,17 @@ func (r repository) explain(err error) error {
 		return errors.New(text)
 	}
 	return errors.New(text + r.advice)
+}
+
+// login describes the login that applies to the repository.
+func (r repository) login() string {
+	config, _ := logins.Load() // A malformed file is reported before any request.
+	key, _ := config.Match(r.String())
+	registryKey, _ := config.Match(r.RegistryStr())
+	if key != registryKey {
+		return "your login for " + key
+	}
+	return "your login (docker login " + r.RegistryStr() + ")"
 }
 
 // secureTransport keeps logins off plain connections, which the library would try for private addresses.

@@ -75,6 +75,8 @@ func TestRegistry(t *testing.T) {
 	}
 	setLogins(t, "")
 	wantError(t, w.load(r.sources(repository+":1")), "team/app:1: .*denied access.*docker login "+r.host+".*docker save")
+	setLogins(t, fmt.Sprintf(`%q:{"username":"other","password":"other"}`, r.host+"/team"))
+	wantError(t, w.load(r.sources(repository+":1")), "denied access.*your login for "+r.host+"/team")
 
 	setLogins(t, fmt.Sprintf(`%q:{"username":"other","password":"other"},%q:{"auth":%[3]q},%[4]q:{"auth":%[3]q}`,
 		r.host, r.host+"/team", base64.StdEncoding.EncodeToString([]byte("ci:secret")), r.host+"/one"))
@@ -89,6 +91,16 @@ func TestRegistry(t *testing.T) {
 	if n := downloads.Load(); n != 1 {
 		t.Errorf("a layer was downloaded %d times for two nodes and three images", n)
 	}
+}
+
+func TestAWebPageIsNotTakenForAnImage(t *testing.T) {
+	setLogins(t, "")
+	r, w := newRegistry(t, nil), newWorld(t, "amd64")
+	r.intercept = func(out http.ResponseWriter, _ *http.Request) bool {
+		fmt.Fprint(out, "<html>Down for maintenance</html>")
+		return true
+	}
+	wantError(t, w.load(r.sources(r.host+"/app:1")), r.host+" sent a web page")
 }
 
 func TestDamagedDownloadGetsNoName(t *testing.T) {
