@@ -45,7 +45,7 @@ func authProblem(entry map[string]any) string {
 	}
 	text, ok := entry["auth"].(string)
 	if !ok || text == "" {
-		return "has neither auth nor credsStore, nor username and password"
+		return "has neither auth nor credsStore, nor username and password, as in a file whose passwords are in a keychain"
 	}
 	plain, err := base64.StdEncoding.DecodeString(text)
 	if err != nil {

@@ -11,6 +11,9 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
+// Missing is the Problem of a Secret that does not exist.
+const Missing = "does not exist"
+
 // Input is one value of a Secret. Either Problem is set, or the other fields are.
 type Input struct {
 	// Value is the form for the guest and the steps, and Stored the form in the Secret.
@@ -22,7 +25,7 @@ type Input struct {
 // find parses the first known key that exists, or else the only key that is usable.
 func find(secret *corev1.Secret, parse func(key string, stored []byte) Input, known ...string) Input {
 	if secret == nil {
-		return Input{Problem: "does not exist"}
+		return Input{Problem: Missing}
 	}
 	keys := slices.Sorted(maps.Keys(secret.Data))
 	if len(keys) == 1 {

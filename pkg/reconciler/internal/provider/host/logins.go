@@ -3,6 +3,7 @@ package host
 import (
 	"context"
 	"fmt"
+	"strings"
 
 	"opdev.io/guestcluster/internal/base/logins"
 	"opdev.io/guestcluster/internal/host/hostjob"
@@ -58,8 +59,14 @@ func unusablePullSecret(namespace string, job *hostjob.Provision, problem string
 	if problem == "" {
 		problem = "has no login for a mirror or the imageRepository, such as " + example
 	}
-	message := fmt.Sprintf("Secret %[2]s %[3]s; create it with: kubectl create secret docker-registry -n %[1]s %[2]s "+
-		"--docker-server=HOST:PORT --docker-username=USER --docker-password=PASSWORD", namespace, job.PullSecret, problem)
+	// An existing Secret may have other logins, so the command does not replace it.
+	advice, name := "correct it, or name a new one that you create with", "NAME"
+	if problem == secrets.Missing {
+		advice, name = "create it with", job.PullSecret
+	}
+	server, _, _ := strings.Cut(example, "/")
+	message := fmt.Sprintf("Secret %s %s; %s: kubectl create secret docker-registry -n %s %s --docker-server=%s "+
+		"--docker-username=USER --docker-password=PASSWORD", job.PullSecret, problem, advice, namespace, name, server)
 	if example == "" {
 		message = "type host uses it only for template.imageMirrors and the inventory's imageRepository; " +
 			"set one of those, or remove the reference"
