@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/distribution/reference"
 	"github.com/google/go-containerregistry/pkg/authn"
-	"github.com/google/go-containerregistry/pkg/name"
 )
 
 // FromPullSecret returns the entries of a .dockerconfigjson that have a user name. It leaves out malformed entries,
@@ -30,11 +30,10 @@ func FromPullSecret(pullSecret []byte) Config {
 
 // ForImage returns the login for an image, which is empty if no entry applies.
 func (c Config) ForImage(image string) authn.AuthConfig {
-	reference, err := name.ParseReference(image)
+	repository, err := reference.ParseNormalizedNamed(image)
 	if err != nil {
 		return authn.AuthConfig{}
 	}
-	repository := reference.Context()
 	key, found := c.Match(repository.Name())
 	if found {
 		return c.Auths[key]
@@ -42,7 +41,7 @@ func (c Config) ForImage(image string) authn.AuthConfig {
 	// Docker and podman use a key that is written as a URL for its whole registry, whatever its path is.
 	for _, key := range slices.Sorted(maps.Keys(c.Auths)) {
 		host, _, _ := strings.Cut(normalize(key), "/")
-		if strings.Contains(key, "://") && host == normalize(repository.RegistryStr()) {
+		if strings.Contains(key, "://") && host == normalize(reference.Domain(repository)) {
 			return c.Auths[key]
 		}
 	}

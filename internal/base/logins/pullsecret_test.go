@@ -28,6 +28,7 @@ func TestForImage(t *testing.T) {
 		"quay.io/team/disk:1":         "quay.io/team",
 		"quay.io/team/crc:1" + digest: "quay.io/team/crc",
 		"mirror.test:5000/crc:1":      "mirror.test5000",
+		"mirror.test:5000/c:1":        "mirror.test5000",
 		"team/crc:1":                  "https//index.docker.io/v1/",
 		"docker.io/team/crc":          "https//index.docker.io/v1/",
 		"harbor.test/b/crc":           "https//harbor.test/b",
