@@ -430,7 +430,7 @@ func (p *poolPlanner) vacate(slots int) {
 		p.remove(i, "it failed and its slot is needed")
 	}
 	if slots > len(failed) {
-		p.yieldKept()
+		p.yieldKept(len(held))
 	}
 	// A terminating instance is about to free a slot, however slow its teardown is.
 	idle := p.provisioning == 0 && int(p.plan.Status.TerminatingInstances) == p.stuckDeletions

@@ -33,8 +33,9 @@ func (p *poolPlanner) keepOne() {
 }
 
 // yieldKept deletes the kept instance if the leases need more slots than the pool has without it.
-func (p *poolPlanner) yieldKept() {
-	if p.kept != nil && p.claimed+p.Pending >= p.slots {
+// The slots of unhealthy spares do not count, because those spares may recover and a failed instance cannot.
+func (p *poolPlanner) yieldKept(unhealthy int) {
+	if p.kept != nil && p.claimed+p.Pending >= p.slots-unhealthy {
 		p.remove(*p.kept, "it failed and a lease needs its slot")
 	}
 }

@@ -51,6 +51,8 @@ func TestWhenAKeptGuestIsDeleted(t *testing.T) {
 		"not if a slot will be free":       {supply(keeping(2), kept, inSlot(1, ready, deleting)).waiting(1), "[]"},
 		"after another failed instance":    {supply(keeping(2), kept, inSlot(1, failed)).waiting(1), "[pool-1]"},
 		"after a spare that is of no use":  {supply(keeping(2), kept, inSlot(1, rejected)).waiting(1), "[pool-1]"},
+		"before an unreachable spare":      {supply(keeping(2), kept, inSlot(1, spared)).waiting(1), "[pool-0]"},
+		"not for an unreachable spare":     {supply(keeping(2), kept, inSlot(1, spared)), "[]"},
 		"not while the breaker is open":    {supply(keeping(1), kept).waiting(1).afterFailures(3, 0), "[]"},
 		"for a lease that needs its hosts": {supply(keeping(2), blocking), "[pool-0]"},
 		"after its time":                   {supply(keeping(2), inSlot(0, keptSince(4*time.Hour))), "[pool-0]"},
