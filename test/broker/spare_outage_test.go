@@ -271,3 +271,25 @@ func TestSpareThatRefusesWritesIsWithheld(t *testing.T) {
 		w.giveBack()
 	})
 }
+
+// A lease that was created while no controller ran counts as demand only a moment after the start.
+func TestASurplusFromBeforeARestartDeletesNoSpare(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := auditedWorld(t)
+		first := w.start()
+		w.sizedPool(3, 3)
+		w.available(3)
+		spares := []*v1alpha1.ClusterInstance{w.slot(0), w.slot(1), w.slot(2)}
+		w.editPool(poolName, `{"spec": {"warmSpares": 1}}`)
+		time.Sleep(time.Minute)
+		first.Stop()
+		time.Sleep(time.Hour)
+		w.lease(job, nil)
+		w.start()
+		w.bound(job)
+		time.Sleep(time.Minute)
+		w.survive(3, spares...)
+		time.Sleep(2 * time.Minute)
+		w.survive(2, spares...)
+	})
+}

@@ -31,7 +31,14 @@ func (r *Reconciler) observe(pool *v1alpha1.ClusterPool, hash string, allowed v1
 	if allowed.OK {
 		r.markIrreplaceable(pool, facts.Instances)
 	}
+	r.begin.Do(func() { r.began = r.Clock.Now() })
 	r.protectUnhealthy(pool, facts.Instances)
+	// Leases that were created while no controller ran do not count as demand yet, so an earlier surplus proves nothing.
+	began := metav1.NewTime(r.began).Rfc3339Copy() // The status stores whole seconds.
+	clockWentBack := began.After(r.Clock.Now())
+	if facts.Status.SurplusSince.Before(&began) && !clockWentBack {
+		facts.Status.SurplusSince = &began
+	}
 	if facts.Budget, err = r.budget.Plan(pool.Namespace); err != nil {
 		return facts, err
 	}

@@ -12,7 +12,6 @@ import (
 
 // protectUnhealthy amends the facts by which a pool deletes an unhealthy spare for a lease.
 func (r *Reconciler) protectUnhealthy(pool *v1alpha1.ClusterPool, instances []plan.PoolInstance) {
-	r.begin.Do(func() { r.began = r.Clock.Now() })
 	for n, i := range instances {
 		if i.UnreachableSince.IsZero() {
 			continue
