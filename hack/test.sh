@@ -110,7 +110,7 @@ may_leave_out() { [ "$tier" = default ] && [ -z "${CI:-}" ]; }
 
 stage_verify() { hack/verify.sh; }
 
-prepare_unit() { hack/need.sh jq openssl qemu-img:qemu-utils ssh:openssh-client ignition-validate:ignition; }
+prepare_unit() { hack/need.sh curl jq openssl qemu-img:qemu-utils ssh:openssh-client ignition-validate:ignition; }
 stage_unit() {
   local flags=(-p $(($(nproc) + 1)) -tags integration)
   [ "$tier" = default ] || flags+=(-count=1) # Go's cache does not know what the programs of a test have read
