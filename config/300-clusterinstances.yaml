@@ -418,7 +418,8 @@ spec:
                                   type: object
                                   x-kubernetes-validations:
                                   - message: In and NotIn need values; Exists and
-                                      DoesNotExist take none
+                                      DoesNotExist take none; if you delete its last
+                                      entry, a selector matches everything
                                     rule: (self.operator in ['In', 'NotIn']) == (has(self.values)
                                       && size(self.values) > 0)
                                 maxItems: 16
@@ -516,7 +517,8 @@ spec:
                                   type: object
                                   x-kubernetes-validations:
                                   - message: In and NotIn need values; Exists and
-                                      DoesNotExist take none
+                                      DoesNotExist take none; if you delete its last
+                                      entry, a selector matches everything
                                     rule: (self.operator in ['In', 'NotIn']) == (has(self.values)
                                       && size(self.values) > 0)
                                 maxItems: 16
@@ -649,7 +651,8 @@ spec:
                                   type: object
                                   x-kubernetes-validations:
                                   - message: In and NotIn need values; Exists and
-                                      DoesNotExist take none
+                                      DoesNotExist take none; if you delete its last
+                                      entry, a selector matches everything
                                     rule: (self.operator in ['In', 'NotIn']) == (has(self.values)
                                       && size(self.values) > 0)
                                 maxItems: 16

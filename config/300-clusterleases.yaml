@@ -206,7 +206,8 @@ spec:
                       type: object
                       x-kubernetes-validations:
                       - message: In and NotIn need values; Exists and DoesNotExist
-                          take none
+                          take none; if you delete its last entry, a selector matches
+                          everything
                         rule: (self.operator in ['In', 'NotIn']) == (has(self.values)
                           && size(self.values) > 0)
                     maxItems: 16

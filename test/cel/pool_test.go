@@ -150,7 +150,7 @@ func TestPoolAllowedNamespaces(t *testing.T) {
 		{name: "matchLabels", with: "spec: {allowedNamespaces: {matchLabels: {team: a}}}"},
 		{name: "In with values", with: "spec: {allowedNamespaces: {matchExpressions: [{key: a, operator: In, values: [x]}]}}"},
 		{name: "In without values", with: "spec: {allowedNamespaces: {matchExpressions: [{key: a, operator: In}]}}", refused: "In and NotIn need values; Exists and DoesNotExist take none"},
-		{name: "NotIn with an empty list", with: "spec: {allowedNamespaces: {matchExpressions: [{key: a, operator: NotIn, values: []}]}}", refused: "In and NotIn need values"},
+		{name: "NotIn with an empty list", with: "spec: {allowedNamespaces: {matchExpressions: [{key: a, operator: NotIn, values: []}]}}", refused: "a selector matches everything"},
 		{name: "Exists without values", with: "spec: {allowedNamespaces: {matchExpressions: [{key: a, operator: Exists}]}}"},
 		{name: "Exists with an empty list", with: "spec: {allowedNamespaces: {matchExpressions: [{key: a, operator: Exists, values: []}]}}"},
 		{name: "DoesNotExist with values", with: "spec: {allowedNamespaces: {matchExpressions: [{key: a, operator: DoesNotExist, values: [x]}]}}", refused: "In and NotIn need values"},

@@ -144,7 +144,7 @@ type NamespaceSelector struct {
 
 // NamespaceRequirement is one expression of a NamespaceSelector.
 //
-// +kubebuilder:validation:XValidation:rule="(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)",message="In and NotIn need values; Exists and DoesNotExist take none"
+// +kubebuilder:validation:XValidation:rule="(self.operator in ['In', 'NotIn']) == (has(self.values) && size(self.values) > 0)",message="In and NotIn need values; Exists and DoesNotExist take none; if you delete its last entry, a selector matches everything"
 type NamespaceRequirement struct {
 	// Key of the label.
 	// +kubebuilder:validation:MinLength=1
