@@ -108,7 +108,10 @@ func (s *initOptions) run(command *cobra.Command, _ []string) error {
 	}
 	installer := optin.Installer{REST: c.Core.RESTClient(), Dynamic: c.Dynamic}
 	results, err := installer.Run(command.Context(), s.request)
-	if err = errors.Join(err, s.print(results)); err == nil && s.request.CI != "" && !s.request.DryRun {
+	err = errors.Join(err, s.print(results))
+	// The advice names a command that restores deleted RoleBindings, which --tasks-only is meant to avoid.
+	preparesCI := s.request.CI != "" && !s.request.DryRun && !s.request.TasksOnly
+	if err == nil && preparesCI {
 		fmt.Fprintln(s.ErrOut, strings.Join(installer.Advice(command.Context(), s.request.CI), "\n"))
 	}
 	if len(results) > 0 && slices.Contains(s.request.Types, v1alpha1.TypePod) {

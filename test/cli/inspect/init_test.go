@@ -116,6 +116,7 @@ func TestUpdatingTheTasksRestoresNoPermission(t *testing.T) {
 	f.repair("-n $CI", "Task acquire-cluster", "warn")
 	f.match(f.requests.take(), "PUT .*/tasks/acquire-cluster", "POST .*/tasks\n",
 		"not (PUT|POST|PATCH) .*/(namespaces|rolebindings|serviceaccounts)(/[^/]*)?\n")
+	f.run(0, "init --ci $CI --tasks-only", "not --allow-pool|accepts leases")
 	f.run(1, "init --ci $CI --tasks-only --allow-pool $NS/p", "cannot be combined")
 	f.run(0, "init --ci $CI", "rolebinding/guestcluster-lessee-kubeconfig created", "serviceaccount/guestcluster-ci created")
 }
