@@ -149,8 +149,17 @@ var leaseStories = []story[*world]{
 			return ""
 		})
 	},
-		begin:   func(w *world) { w.skip(3 * time.Minute) },
-		missing: func(ctx context.Context, w *world) string { return w.lacksTotal(ctx, 1) }},
+		begin: func(w *world) { w.skip(3 * time.Minute) },
+		missing: func(ctx context.Context, w *world) string {
+			// Each process counts the surplus from its own start, so the clock must jump while it runs.
+			p, err := w.pools.Get(ctx, poolName, metav1.GetOptions{})
+			hasSurplus := err == nil && p.Status.SurplusSince != nil
+			if hasSurplus && !w.server.InMemory {
+				w.skip(time.Minute)
+				time.Sleep(time.Second) // The next jump would conflict with the controller's write.
+			}
+			return w.lacksTotal(ctx, 1)
+		}},
 	failureAndRetry,
 	{name: "holder death", prepare: leasedByHolder,
 		begin:   func(w *world) { w.removeHolder("ci") },
