@@ -30,6 +30,10 @@ func TestHostsGetOnlyTheLoginsThatTheyNeed(t *testing.T) {
 		"nothing could use a login": {name, config, "", "", "set one of those, or remove the reference"},
 		"the Secret is missing":     {"other", config, "a.io", "", "Secret other does not exist"},
 		"the Secret is malformed":   {name, "password", "a.io", "", "Secret pull-secret has no pull secret under key"},
+		"the advice creates a missing Secret for the mirror's host": {"other", config, "a.io:5000/hub", "",
+			" other --docker-server=a.io:5000 --docker-username"},
+		"the advice does not replace an existing Secret": {name, config, "c.io/hub", "",
+			" NAME --docker-server=c.io --docker-username"},
 	} {
 		p, pool := setUp(t, func(f *fixture) { f.inventory.Spec.ImageRepository = tt.imageRepository })
 		_, err := p.Kube.CoreV1().Secrets(pool.Namespace).Create(t.Context(), &corev1.Secret{
