@@ -59,8 +59,10 @@ func TestWeakKeysAreTriedAndNamedWhenRejected(t *testing.T) {
 
 func TestARevokedKeyThatIsUnsupportedStopsNoHost(t *testing.T) {
 	lines := []string{string(ssh.MarshalAuthorizedKey(must(ssh.NewPublicKey(&rsa.PublicKey{N: bits(16385), E: 3}))))}
+	// From Go 1.27, x/crypto parses the composite type, and rejects a key of any other size as damaged.
+	const compositeSize = 1312 + 32
 	for _, keyType := range []string{dsaType, ssh.KeyAlgoMLDSA44Ed25519} {
-		key := ssh.Marshal(struct{ Type, Key string }{keyType, "key"})
+		key := ssh.Marshal(struct{ Type, Key string }{keyType, strings.Repeat("k", compositeSize)})
 		lines = append(lines, keyType+" "+base64.StdEncoding.EncodeToString(key))
 	}
 	for _, line := range lines {
