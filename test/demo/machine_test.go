@@ -34,6 +34,26 @@ func TestDemoRefusesAnUnprivilegedContainerBeforeCompiling(t *testing.T) {
 	}
 }
 
+func TestPreflightRefusesAChroot(t *testing.T) {
+	for name, tt := range map[string]struct {
+		nsenter string
+		status  int
+		want    string
+	}{
+		"the root of the mount namespace": {"echo 8:2", 0, "^$"},
+		"another root":                    {"echo 8:77", 2, "^The test cluster cannot run in a chroot"},
+		"the root cannot be read":         {"echo denied >&2; exit 1", 0, "^$"},
+	} {
+		programs := debianRoot("exit 9", "exit 9")
+		programs["stat"] = "echo 8:2"
+		programs["nsenter"] = tt.nsenter
+		out, status := shell(t, "hack/preflight.sh", programs)
+		if status != tt.status || !regexp.MustCompile(tt.want).MatchString(out) {
+			t.Errorf("%s: status %d, output:\n%s", name, status, out)
+		}
+	}
+}
+
 func TestNeedInstallsOnlyWhatIsMissingAndOnlyAsRoot(t *testing.T) {
 	const (
 		twoMissing = "present absent:its-package /no/such/file:headers"

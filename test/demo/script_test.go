@@ -43,8 +43,9 @@ func TestDemoRefusesBeforeCompiling(t *testing.T) {
 		{"Linux x86_64", "0", "crc microshift", `PRESET 'microshift' is not supported`},
 		{"Linux x86_64", "0", "hcp okd", `use TOPOLOGY=crc with PRESET`},
 	} {
-		out, status := shell(t, "hack/demo.sh "+tt.topology, map[string]string{
-			"uname": "echo " + tt.system, "id": "echo " + tt.user, "unshare": "true", "apt-get": "exit 9", "go": "exit 9"})
+		programs := debianRoot("exit 9", "exit 9")
+		programs["uname"], programs["id"] = "echo "+tt.system, "echo "+tt.user
+		out, status := shell(t, "hack/demo.sh "+tt.topology, programs)
 		if status != 2 || !regexp.MustCompile(tt.want).MatchString(out) {
 			t.Errorf("%+v: status %d, output:\n%s", tt, status, out)
 		}
@@ -95,7 +96,7 @@ func TestCompilerUsesOnlySpareMemory(t *testing.T) {
 // debianRoot returns programs that pass hack/preflight.sh, with these scripts as make and go.
 func debianRoot(makeScript, goScript string) map[string]string {
 	return map[string]string{
-		"uname": "echo Linux x86_64", "id": "echo 0", "unshare": "true", "apt-get": "exit 9",
+		"uname": "echo Linux x86_64", "id": "echo 0", "unshare": "true", "nsenter": "exit 1", "apt-get": "exit 9",
 		"make": makeScript, "go": goScript,
 	}
 }
