@@ -1327,7 +1327,7 @@ spec:
                     description: |-
                       ReleaseImage is, for crc, the URL of a disk image extracted from a bundle; ignored if crcVersion is set. Use
                       https:// or docker://, because the disk is not verified and http:// allows tampering in transit.
-                      For hcp it is the OpenShift release, such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi.
+                      For hcp it is the OpenShift release, such as quay.io/openshift-release-dev/ocp-release:4.20.42-multi.
                       It must not contain a user or password.
                     maxLength: 1024
                     minLength: 1
@@ -1558,7 +1558,7 @@ spec:
               rule: self.type != 'crc' || has(self.template.crcVersion) || (has(self.template.releaseImage)
                 && has(self.template.bundleSSHKeyRef))
             - message: type hcp needs template.releaseImage, the image of an OpenShift
-                release such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi
+                release such as quay.io/openshift-release-dev/ocp-release:4.20.42-multi
               rule: self.type != 'hcp' || (has(self.template.releaseImage) && !self.template.releaseImage.contains('://'))
             - message: template.crcVersion, crcArch and bundleSSHKeyRef are for type
                 crc only

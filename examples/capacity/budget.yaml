@@ -24,7 +24,7 @@ spec:
   warmSpares: 1
   maxSize: 2
   template:
-    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.5-multi
+    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.42-multi
 ---
 # Each instance counts twice as much. A lease of this pool takes the room of the other's spare.
 apiVersion: guestcluster.opdev.io/v1alpha1
@@ -36,5 +36,5 @@ spec:
   type: hcp
   maxSize: 1
   template:
-    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.5-multi
+    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.42-multi
     nodePoolReplicas: 2

@@ -21,5 +21,5 @@ spec:
     exposure: {type: ClusterIP}
     crcPreset: okd
     # A tag of quay.io/crcont/okd-bundle.
-    crcVersion: "4.22.0-okd-scos.6"
+    crcVersion: "4.22.0-okd-scos.10"
     vmCPURequest: 2

@@ -8,7 +8,7 @@ spec:
   type: hcp
   maxSize: 2
   template:
-    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.5-multi
+    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.42-multi
     hcp:
       apiPublishing: NodePort
       catalogs: None

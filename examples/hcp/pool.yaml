@@ -18,7 +18,7 @@ spec:
     maxTTL: 8h
     maxPerNamespace: 1
   template:
-    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.5-multi
+    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.42-multi
     nodePoolReplicas: 1
     # Without a load balancer, or for other networks: network-pool.yaml.
     pullSecretRef:

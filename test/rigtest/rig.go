@@ -90,7 +90,7 @@ func (r *Rig) Exec(ctx context.Context, stdin string, command ...string) (string
 }
 
 // OKDVersion is the version in examples/crc/okd-pool.yaml.
-const OKDVersion = "4.22.0-okd-scos.6"
+const OKDVersion = "4.22.0-okd-scos.10"
 
 // PublishBundle makes the mirror serve the test guest as another version.
 func (r *Rig) PublishBundle(ctx context.Context, version string) error {

@@ -50,7 +50,7 @@ func PresetProblem(preset v1alpha1.CRCPreset, version, arch string) string {
 	case okd && arch != "" && arch != v1alpha1.DefaultArch:
 		return "okd has bundles only for amd64, not for " + arch
 	case okd && version != "" && (!okdVersion || strings.Contains(version, "+")):
-		return "okd has no version " + version + ": write the whole OKD version, such as 4.22.0-okd-scos.6"
+		return "okd has no version " + version + ": write the whole OKD version, such as 4.22.0-okd-scos.10"
 	case !okd && okdVersion:
 		return "must be okd for the OKD version " + version
 	}

@@ -21,7 +21,7 @@ spec:
     maxTTL: 8h
     maxPerNamespace: 1
   template:
-    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.5-multi
+    releaseImage: quay.io/openshift-release-dev/ocp-release:4.20.42-multi
     nodePoolReplicas: 1
     pullSecretRef:
       name: pull-secret

@@ -55,7 +55,7 @@ type ClusterTemplate struct {
 	CRCArch string `json:"crcArch,omitempty"`
 	// ReleaseImage is, for crc, the URL of a disk image extracted from a bundle; ignored if crcVersion is set. Use
 	// https:// or docker://, because the disk is not verified and http:// allows tampering in transit.
-	// For hcp it is the OpenShift release, such as quay.io/openshift-release-dev/ocp-release:4.20.5-multi.
+	// For hcp it is the OpenShift release, such as quay.io/openshift-release-dev/ocp-release:4.20.42-multi.
 	// It must not contain a user or password.
 	// +optional
 	// +kubebuilder:validation:MinLength=1
