@@ -89,6 +89,8 @@ spec:
       env:
         - name: HOME
           value: /tekton/home
+        - name: PIPELINE_RUN
+          valueFrom: {fieldRef: {fieldPath: "metadata.labels['tekton.dev/pipelineRun']"}}
         - name: TEMPLATE
           valueFrom: {fieldRef: {fieldPath: "metadata.annotations['guestcluster.opdev.io/template']"}}
         # The window of zstd takes 128 MiB; the rest is small and short-lived.

@@ -68,7 +68,7 @@ const (
 )
 
 // Annotations of a golden volume. One that carries BundleSHA256Annotation is
-// sealed: it is cloned and never written again.
+// sealed: it is cloned, and written again only if it has no disk.
 const (
 	// PrepareRunAnnotation holds the UID of the prepare-bundle run that writes the volume: a lock.
 	PrepareRunAnnotation = GroupName + "/prepare-run"

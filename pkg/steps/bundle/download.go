@@ -122,7 +122,7 @@ func (d *Download) try(p []byte) (int, error) {
 	complete := read == d.total || d.total < 0 && read >= d.layerSize
 	if errors.Is(err, io.EOF) && complete {
 		if d.total < 0 {
-			d.mirror.hostWithoutLength = d.host
+			d.mirror.hostWithoutLength, d.mirror.received = d.host, read
 		}
 		d.total = read
 		return n, step.ErrAgain // Read sees that this is all

@@ -58,6 +58,8 @@ type Mirror struct {
 	max     int64
 	// hostWithoutLength has ended a download whose length it never stated, so the file may be incomplete.
 	hostWithoutLength string
+	// received is the size of that download.
+	received int64
 }
 
 // NewMirror makes a client that trusts the system's CAs and the Source's own.
@@ -222,7 +224,8 @@ var errNoRange = errors.New("the server rejected the range request")
 // An early end is blamed on the transfer if the server has not stated the file's length.
 func (m *Mirror) Refuse(err error) error {
 	if m.hostWithoutLength != "" && errors.Is(err, io.ErrUnexpectedEOF) {
-		return step.InfraError("%s: %s sent no length, and only a part of a bundle", m.Source.URL(), m.hostWithoutLength)
+		return step.InfraError("%s: %s sent no length, and only %d bytes of a bundle: "+
+			"if that size repeats, the file on the server is incomplete", m.Source.URL(), m.hostWithoutLength, m.received)
 	}
 	return step.UserError("%s: %w: use another bundle, such as those at %s, or fix this one", m.Source.URL(), err, m.Source.publisher())
 }

@@ -9,7 +9,6 @@ import (
 	"net"
 	"time"
 
-	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -70,14 +69,6 @@ func (f *Fetcher) Run(ctx context.Context) error {
 		return err
 	}
 	return step.WriteResults(step.Result{Path: f.SHA256Path, Value: sum})
-}
-
-func (f *Fetcher) claim(ctx context.Context) (claim *corev1.PersistentVolumeClaim, err error) {
-	err = step.Retry(ctx, f.Pause, f.Progress, func(ctx context.Context) (err error) {
-		claim, err = f.Volumes.Mine(ctx, f.GoldenVolume, f.GoldenVolumeUID, f.RunUID)
-		return err
-	})
-	return claim, err
 }
 
 // fill does all of it anew, whatever a killed pod left. The disk comes first,

@@ -172,16 +172,6 @@ func TestWhatAKilledPodLeftIsNoHindrance(t *testing.T) {
 	b.full()
 }
 
-func TestASealedVolumeIsNotTouched(t *testing.T) {
-	b := newBench(t)
-	b.claim(map[string]string{guestcluster.PrepareRunAnnotation: "run-0", guestcluster.BundleSHA256Annotation: "sealed"})
-	b.run(0)
-	b.empty()
-	if sum, _ := os.ReadFile(b.step.SHA256Path); string(sum) != "sealed" || len(b.mirror.Calls()) > 0 {
-		t.Errorf("result %s, %q", sum, b.mirror.Calls())
-	}
-}
-
 func TestAVolumeOfAnotherRunIsNotTouched(t *testing.T) {
 	b := newBench(t)
 	b.claim(map[string]string{guestcluster.PrepareRunAnnotation: "run-2"})
@@ -261,8 +251,8 @@ func TestOnlyAWholeFileOfUnknownLengthIsJudged(t *testing.T) {
 		code         int
 		text         string
 	}{
-		"a part of the bundle":         {whole[:2500], whole, step.ExitInfra, "mirror.openshift.com sent no length"},
-		"all but the last byte":        {whole[:len(whole)-1], whole, step.ExitInfra, "sent no length"},
+		"a part of the bundle":         {whole[:2500], whole, step.ExitInfra, "mirror.openshift.com sent no length, and only 2500 bytes"},
+		"all but the last byte":        {whole[:len(whole)-1], whole, step.ExitInfra, "if that size repeats, the file on the server is incomplete"},
 		"another bundle":               {whole, nil, step.ExitUser, "damaged or replaced"},
 		"a part with its own checksum": {whole[:2500], whole[:2500], step.ExitUser, "although its checksum matches"},
 	} {
