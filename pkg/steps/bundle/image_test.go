@@ -9,6 +9,7 @@ import (
 	"log"
 	"maps"
 	"net/http"
+	"net/http/httptest"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -176,6 +177,30 @@ func TestACutLayerIsReadOn(t *testing.T) {
 	b.source.BundleURL = imageScheme + image
 	if got, _, err := b.download(); err != nil || !bytes.Equal(got, bundletest.Default()) || cuts != 3 {
 		t.Errorf("%d bytes after %d cuts: %v", len(got), cuts, err)
+	}
+}
+
+func TestALayerThatEndsEarlyWithoutALengthIsReadOn(t *testing.T) {
+	b := newBench(t)
+	handler, ends := registry.New(registry.Logger(log.New(io.Discard, "", 0))), 0
+	b.mirror.Before(func(w http.ResponseWriter, r *http.Request) bool {
+		readsBlob := r.Method == http.MethodGet && strings.Contains(r.URL.Path, "/blobs/")
+		if !readsBlob || ends == 0 {
+			handler.ServeHTTP(w, r)
+			return true
+		}
+		ends--
+		whole := httptest.NewRecorder()
+		handler.ServeHTTP(whole, r)
+		w.(http.Flusher).Flush() // The response then has no Content-Length.
+		_, _ = w.Write(whole.Body.Bytes()[:700])
+		return true
+	})
+	b.push(inImage())
+	b.source.BundleURL, ends = imageScheme+image, 1
+	wants(t, b.fetch(), 0)
+	if ends > 0 {
+		t.Error("no layer ended early")
 	}
 }
 

@@ -70,6 +70,19 @@ func TestAFileServerGetsItsLogin(t *testing.T) {
 	}
 }
 
+func TestAServerThatAnswersForbiddenGetsNoLogin(t *testing.T) {
+	b := ownMirror(t)
+	b.setLogins(map[string]string{ownHost: "sesame"})
+	b.mirror.Before(func(w http.ResponseWriter, r *http.Request) bool {
+		if r.Header.Get("Authorization") != "" {
+			t.Errorf("the request for %s has a login", r.URL.Path)
+		}
+		w.WriteHeader(http.StatusForbidden)
+		return true
+	})
+	wants(t, b.fetch(), step.ExitUser, "sent only after a 401")
+}
+
 func TestARedirectCarriesNoLogin(t *testing.T) {
 	passwords := map[string]string{ownHost: "first", otherHost: "second"}
 	for target, tt := range map[string]struct {

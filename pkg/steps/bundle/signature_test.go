@@ -232,6 +232,16 @@ func TestASignedListByItsOwnURL(t *testing.T) {
 	}
 }
 
+func TestASignedListWithoutTextIsAnError(t *testing.T) {
+	b, who := newBench(t), newSigner(t, packet.PubKeyAlgoEdDSA)
+	_, signature, _ := strings.Cut(who.sign(t, "text\n"), "-----BEGIN PGP SIGNATURE-----")
+	list := "-----BEGIN PGP SIGNED MESSAGE-----\nHash: SHA256\n\n-----BEGIN PGP SIGNATURE-----" + signature
+	b.mirror.Put(bundletest.Dir+"sha256sum.txt.sig", []byte(list))
+	b.source.KeysDir = who.folder(t)
+	_, err := b.client().Checksum(t.Context())
+	wants(t, err, step.ExitUser, "sha256sum.txt.sig", "signature is invalid")
+}
+
 func TestAKeyThatIsNone(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "mine"), []byte("no key"), 0o600); err != nil {
