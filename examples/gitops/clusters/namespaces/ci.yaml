@@ -3,6 +3,9 @@ apiVersion: v1
 kind: Namespace
 metadata:
   name: ci
+  annotations:
+    # Argo CD would otherwise delete the namespace with all that is in it. Delete it with kubectl.
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
 ---
 # Allows the controller to manage the kubeconfig Secrets of leases here.
 apiVersion: rbac.authorization.k8s.io/v1

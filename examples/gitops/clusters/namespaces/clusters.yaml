@@ -5,6 +5,9 @@ metadata:
   name: clusters
   labels:
     guestcluster.opdev.io/enabled: "true"
+  annotations:
+    # Argo CD would otherwise delete the namespace with all that is in it. Delete it with kubectl.
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
 kind: RoleBinding
