@@ -462,6 +462,10 @@ func (p *poolPlanner) remove(i PoolInstance, why string) {
 
 func (p *poolPlanner) verdicts() {
 	p.plan.Allowed = p.Allowed
+	if p.haltedByInputs() {
+		p.delay = p.obstacle()
+		p.plan.Allowed = v1alpha1.Verdict{Reason: v1alpha1.ReasonInvalidPullSecret, Message: p.delay}
+	}
 	p.plan.Capacity = p.capacity()
 	p.plan.Healthy = v1alpha1.Verdict{OK: true, Reason: v1alpha1.ReasonProvisioningHealthy}
 	if n := p.plan.Status.ConsecutiveFailures; n > 0 {

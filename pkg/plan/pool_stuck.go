@@ -66,6 +66,19 @@ func (p *poolPlanner) obstacle() string {
 	return p.TooLarge
 }
 
+// haltedByInputs reports whether an unusable Secret makes a full pool withhold all its spares. Usually a new
+// instance reports such a Secret, but this pool has no slot for one.
+func (p *poolPlanner) haltedByInputs() bool {
+	full := p.live >= p.slots && p.provisioning == 0
+	keptSpare := p.first(func(i PoolInstance) bool {
+		spare := i.live() && i.free()
+		return spare && p.withheld(i) && !p.deleting[i.Name]
+	})
+	withholdsAll := keptSpare != "" && p.available == 0
+	unreported := p.Allowed.OK && p.InputsUnusable
+	return unreported && full && withholdsAll
+}
+
 // replacementDelay says why no Ready spare is replaced now; empty if one can be. A pool that
 // is short waits for its last replacement: a template that cannot work must not cost the spares that do.
 func (p *poolPlanner) replacementDelay() string {

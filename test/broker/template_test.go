@@ -59,6 +59,48 @@ func TestUndoingAMisspeltPullSecretBringsTheSpareBack(t *testing.T) {
 	}
 }
 
+// TestUnusableSecret has a full Recreate pool, in which no new instance can report the Secret.
+// The names are short, because type hcp limits that of the namespace.
+func TestUnusableSecret(t *testing.T) {
+	for name, row := range map[string]struct {
+		hosted bool
+		field  string
+		reason v1alpha1.Reason
+	}{
+		"crc pull secret": {field: "pullSecretRef", reason: v1alpha1.ReasonInvalidPullSecret},
+		"crc SSH key":     {field: "bundleSSHKeyRef", reason: v1alpha1.ReasonMissingBundleSSHKey},
+		"hcp pull secret": {hosted: true, field: "pullSecretRef", reason: v1alpha1.ReasonInvalidPullSecret},
+		"hcp SSH key":     {hosted: true, field: "hcpWorkerSSHKeyRef", reason: v1alpha1.ReasonInvalidSSHKey},
+	} {
+		runInMemory(t, name, func(t *testing.T) {
+			var w crcWorld
+			var ofType func(*v1alpha1.ClusterPoolSpec)
+			if row.hosted {
+				w, ofType = runningHCP(t, nil).crcWorld, hcpPool(1, nil)
+			} else {
+				w, ofType = runningCRC(t, nil), crcPool(1)
+			}
+			pool := w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+				ofType(s)
+				s.UpdateStrategy = v1alpha1.UpdateRecreate
+			})
+			w.available(1)
+			spare := w.slot(0)
+			w.editPool(poolName, `{"spec": {"template": {"`+row.field+`": {"name": "misspelt"}}}}`)
+			w.poolCondition(v1alpha1.ConditionReady, row.reason, "/misspelt")
+			w.lease(job, nil)
+			w.reason(job, v1alpha1.ReasonPoolNotProvisioning, "/misspelt")
+			w.poolCondition(v1alpha1.ConditionAllInstancesCurrent, v1alpha1.ReasonStaleInstances, "missing or invalid")
+
+			w.changePool(t, func(s *v1alpha1.ClusterPoolSpec) { s.Template = pool.Spec.Template })
+			if w.phase(job, v1alpha1.LeaseBound).Status.InstanceRef.UID != spare.UID {
+				t.Error("the spare was replaced")
+			}
+			w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonPoolReady)
+		})
+	}
+}
+
 func TestInvalidEgressHarmsNoSpare(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := runningCRC(t, nil)

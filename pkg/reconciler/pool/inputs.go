@@ -2,10 +2,12 @@ package pool
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
+	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
@@ -13,16 +15,22 @@ import (
 // else wakes the pool: the controller does not watch Secrets.
 const inputsPause = 10 * time.Minute
 
-// readInputs notes what the pool's instances would be made from now. While a
-// Secret is of no use, somebody is perhaps about to mend it. It reports whether the inputs are known.
-func (r *Reconciler) readInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (bool, error) {
+// readInputs updates the pool's hash of the inputs of a new instance, and reports whether those are known.
+// If a Secret is missing or invalid, the hash stays and the refusal names that Secret. It is then read again soon.
+func (r *Reconciler) readInputs(
+	ctx context.Context, pool *v1alpha1.ClusterPool,
+) (known bool, refusal *kit.RefusedError, err error) {
 	in, err := r.providers()[pool.Spec.Type].PoolInputs(ctx, pool)
+	if errors.As(err, &refusal) {
+		r.EnqueueAfter(pool, accessPause)
+		return false, refusal, nil
+	}
 	if err != nil {
-		return false, err
+		return false, nil, err
 	}
 	egress, err := provider.Egress(ctx, r.Kube, pool.Namespace, &pool.Spec.Template)
 	if err != nil || (in == nil && egress.TrustedCA == nil) {
-		return err == nil, err
+		return err == nil, nil, err
 	}
 	hash, known := plan.InputsHashWithCA(pool, in, egress.TrustedCA)
 	pool.Status.InputsHash = hash
@@ -31,5 +39,5 @@ func (r *Reconciler) readInputs(ctx context.Context, pool *v1alpha1.ClusterPool)
 	} else {
 		r.EnqueueAfter(pool, accessPause)
 	}
-	return known, nil
+	return known, nil, nil
 }

@@ -88,8 +88,10 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 	// The platform comes before the inputs. Otherwise a new version could be recorded on the spares of the old one.
 	r.setPlatform(pool, cached.Status.Version, allowed.OK)
 	hashIsCurrent := pool.Status.InputsHash == ""
+	var unusableSecret *kit.RefusedError
 	if allowed.OK {
-		if hashIsCurrent, err = r.readInputs(ctx, pool); err != nil {
+		hashIsCurrent, unusableSecret, err = r.readInputs(ctx, pool)
+		if err != nil {
 			return err
 		}
 	}
@@ -111,6 +113,10 @@ func (r *Reconciler) ReconcileKind(ctx context.Context, cached *v1alpha1.Cluster
 		r.EnqueueAfter(pool, denial.RetryInterval)
 	} else if err != nil {
 		return fmt.Errorf("try to create an instance: %w", err)
+	}
+	if unusableSecret != nil && next.Allowed.Reason == v1alpha1.ReasonInvalidPullSecret {
+		// The plan does not know which Secret is at fault.
+		next.Allowed = v1alpha1.Verdict{Reason: unusableSecret.Reason, Message: unusableSecret.Message}
 	}
 	if next.LookAgain > 0 {
 		r.EnqueueAfter(pool, next.LookAgain)

@@ -67,16 +67,19 @@ func ConditionText(object *unstructured.Unstructured, kind string, status metav1
 	return ""
 }
 
-// PullSecret reads and validates the pull secret that the template names.
-func (b *Base) PullSecret(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
-	name := i.Spec.Template.PullSecretName()
-	in, err := b.ReadPullSecret(ctx, i.Namespace, &i.Spec.Template)
+// PullSecret reads and validates the pull secret that the template names, or returns a placeholder if it needs none.
+func (b *Base) PullSecret(ctx context.Context, namespace string, t *v1alpha1.ClusterTemplate) ([]byte, error) {
+	if !t.NeedsPullSecret() {
+		return []byte(placeholderPullSecret), nil
+	}
+	name := t.PullSecretName()
+	in, err := b.ReadSecret(ctx, namespace, name, secrets.PullSecret)
 	if err != nil || in.Problem == "" {
 		return in.Value, err
 	}
 	return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidPullSecret, Message: fmt.Sprintf(
 		"Secret %s/%s %s. Download one from console.redhat.com/openshift/install/pull-secret. %s",
-		i.Namespace, name, in.Problem, SecretAdvice(i.Namespace, name, guestcluster.DockerConfigKey, "./pull-secret.json"))}
+		namespace, name, in.Problem, SecretAdvice(namespace, name, guestcluster.DockerConfigKey, "./pull-secret.json"))}
 }
 
 // SecretAdvice says how to store a file in a Secret without losing the Secret's other keys.
@@ -88,14 +91,6 @@ func SecretAdvice(namespace, name, key, file string) string {
 // placeholderPullSecret names no real registry. OKD's images are public, but its operators need a well-formed
 // pull secret, so crc gives it one too (OkdPullSecret in pkg/crc/constants).
 const placeholderPullSecret = `{"auths":{"fake":{"auth":"bm9uZTpub25l"}}}`
-
-// ReadPullSecret reads the pull secret of a template, or returns a placeholder if it needs none.
-func (b *Base) ReadPullSecret(ctx context.Context, namespace string, t *v1alpha1.ClusterTemplate) (secrets.Input, error) {
-	if !t.NeedsPullSecret() {
-		return secrets.Input{Value: []byte(placeholderPullSecret)}, nil
-	}
-	return b.ReadSecret(ctx, namespace, t.PullSecretName(), secrets.PullSecret)
-}
 
 // ReadSecret reads a Secret with one of the parsers of package secrets.
 func (b *Base) ReadSecret(ctx context.Context, namespace, name string, parse func(*corev1.Secret) secrets.Input) (secrets.Input, error) {

@@ -23,7 +23,7 @@ func (p *Provider) readInputs(ctx context.Context, i *v1alpha1.ClusterInstance, 
 	if identity != nil {
 		return nil, p.keepSource(ctx, i)
 	}
-	pullSecret, err := p.PullSecret(ctx, i)
+	pullSecret, err := p.PullSecret(ctx, i.Namespace, &i.Spec.Template)
 	if err != nil {
 		return nil, err
 	}
@@ -40,21 +40,23 @@ func (p *Provider) bootKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]
 	if i.Bundle() != "" {
 		return p.bundleKey(ctx, i)
 	}
-	ref := i.Spec.Template.BundleSSHKeyRef
+	in, err := p.diskImageKey(ctx, i.Namespace, i.Spec.Template.BundleSSHKeyRef)
+	return in.Value, err
+}
+
+// diskImageKey reads and validates the SSH key that a template names beside a disk image.
+func (p *Provider) diskImageKey(ctx context.Context, namespace string, ref *v1alpha1.LocalReference) (secrets.Input, error) {
 	if ref == nil {
-		return nil, &kit.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: "template.bundleSSHKeyRef is not set: it is required with template.releaseImage"}
+		return secrets.Input{}, &kit.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey,
+			Message: "template.bundleSSHKeyRef is not set: it is required with template.releaseImage"}
 	}
-	secret, err := index.FindSecret(ctx, p.Kube, i.Namespace, ref.Name)
-	if err != nil {
-		return nil, err
+	in, err := p.ReadSecret(ctx, namespace, ref.Name, secrets.BootKey)
+	if err != nil || in.Problem == "" {
+		return in, err
 	}
-	key, problem := keyIn(secret)
-	if problem == "" {
-		return key, nil
-	}
-	return nil, &kit.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: fmt.Sprintf(
-		"Secret %s/%s %s. Take id_ecdsa_crc from the bundle. %s", i.Namespace, ref.Name, problem,
-		provider.SecretAdvice(i.Namespace, ref.Name, guestcluster.BootKeyKey, "./id_ecdsa_crc"))}
+	return in, &kit.RefusedError{Reason: v1alpha1.ReasonMissingBundleSSHKey, Message: fmt.Sprintf(
+		"Secret %s/%s %s. Take id_ecdsa_crc from the bundle. %s", namespace, ref.Name, in.Problem,
+		provider.SecretAdvice(namespace, ref.Name, guestcluster.BootKeyKey, "./id_ecdsa_crc"))}
 }
 
 // keyIn returns the boot key of a Secret, nil for none, or why there is none.

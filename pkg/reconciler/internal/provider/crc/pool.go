@@ -10,7 +10,6 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
-	"opdev.io/guestcluster/internal/inputs/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
@@ -71,11 +70,11 @@ func (p *Provider) passOverride(ctx context.Context, pool *v1alpha1.ClusterPool,
 
 // PoolInputs reads the pull secret and identifies the disk.
 func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
-	pullSecret, err := p.ReadPullSecret(ctx, pool.Namespace, &pool.Spec.Template)
+	pullSecret, err := p.PullSecret(ctx, pool.Namespace, &pool.Spec.Template)
 	if err != nil {
 		return nil, err
 	}
-	in := &plan.PoolInputs{PullSecret: pullSecret.Value}
+	in := &plan.PoolInputs{PullSecret: pullSecret}
 	return in, p.readDiskInputs(ctx, pool, in)
 }
 
@@ -89,7 +88,7 @@ func (p *Provider) readDiskInputs(ctx context.Context, pool *v1alpha1.ClusterPoo
 		in.Bundle = bundle.Status.SHA256
 		return nil
 	}
-	key, err := p.ReadSecret(ctx, pool.Namespace, pool.Spec.Template.BundleSSHKeyRef.Name, secrets.BootKey)
+	key, err := p.diskImageKey(ctx, pool.Namespace, pool.Spec.Template.BundleSSHKeyRef)
 	in.BootKey = key.Stored
 	return err
 }

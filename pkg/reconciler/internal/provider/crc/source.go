@@ -21,7 +21,7 @@ import (
 // anything is made: a bundle that is prepared anew meanwhile has another disk
 // and another key.
 func (p *Provider) chooseBundle(ctx context.Context, i *v1alpha1.ClusterInstance) error {
-	if _, err := p.PullSecret(ctx, i); err != nil {
+	if _, err := p.PullSecret(ctx, i.Namespace, &i.Spec.Template); err != nil {
 		return err
 	}
 	bundle, err := p.Bundles.Get(i.Bundle())

@@ -15,7 +15,6 @@ import (
 
 	"opdev.io/guestcluster/internal/base/hostedcluster"
 	"opdev.io/guestcluster/internal/base/topology"
-	"opdev.io/guestcluster/internal/inputs/secrets"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	instanceinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/clusterinstance"
 	"opdev.io/guestcluster/pkg/plan"
@@ -54,19 +53,12 @@ func (*Provider) CheckNamespace(name string) v1alpha1.Verdict {
 
 // PoolInputs reads the pull secret and the nodes' SSH key.
 func (p *Provider) PoolInputs(ctx context.Context, pool *v1alpha1.ClusterPool) (*plan.PoolInputs, error) {
-	pullSecret, err := p.ReadSecret(ctx, pool.Namespace, pool.Spec.Template.PullSecretName(), secrets.PullSecret)
+	pullSecret, err := p.PullSecret(ctx, pool.Namespace, &pool.Spec.Template)
 	if err != nil {
 		return nil, err
 	}
-	in := &plan.PoolInputs{Hosted: true, PullSecret: pullSecret.Value}
-	if ref := pool.Spec.Template.HCPWorkerSSHKeyRef; ref != nil {
-		key, err := p.ReadSecret(ctx, pool.Namespace, ref.Name, secrets.AuthorizedKeys)
-		if err != nil || key.Problem != "" {
-			return &plan.PoolInputs{Hosted: true}, err // incomplete inputs keep the last hash
-		}
-		in.NodeSSHKey = key.Stored
-	}
-	return in, nil
+	key, err := p.nodeSSHKey(ctx, pool.Namespace, pool.Spec.Template.HCPWorkerSSHKeyRef)
+	return &plan.PoolInputs{Hosted: true, PullSecret: pullSecret, NodeSSHKey: key.Stored}, err
 }
 
 // Prepare reads the inputs and adds the serving certificate and the trusted CA.

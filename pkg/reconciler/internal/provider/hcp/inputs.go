@@ -44,12 +44,14 @@ func (p *Provider) hostedInputs(ctx context.Context, i *v1alpha1.ClusterInstance
 		return nil, err
 	}
 	in := &resources.HostedInputs{}
-	if in.PullSecret, err = p.PullSecret(ctx, i); err != nil {
+	if in.PullSecret, err = p.PullSecret(ctx, i.Namespace, &i.Spec.Template); err != nil {
 		return nil, err
 	}
-	if in.NodeSSHKey, err = p.nodeSSHKey(ctx, i); err != nil {
+	key, err := p.nodeSSHKey(ctx, i.Namespace, i.Spec.Template.HCPWorkerSSHKeyRef)
+	if err != nil {
 		return nil, err
 	}
+	in.NodeSSHKey = key.Value
 	in.Mirrors, err = p.mirrors(ctx, i)
 	return in, err
 }
@@ -76,18 +78,18 @@ func (p *Provider) nameFree(ctx context.Context, i *v1alpha1.ClusterInstance) er
 		"namespace %s exists, and HyperShift would run the control plane in it: delete it if it is unused; the next instance gets another name", name)}
 }
 
-func (p *Provider) nodeSSHKey(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
-	ref := i.Spec.Template.HCPWorkerSSHKeyRef
+// nodeSSHKey reads and validates the SSH keys that a template names for the nodes, if it names any.
+func (p *Provider) nodeSSHKey(ctx context.Context, namespace string, ref *v1alpha1.LocalReference) (secrets.Input, error) {
 	if ref == nil {
-		return nil, nil
+		return secrets.Input{}, nil
 	}
-	in, err := p.ReadSecret(ctx, i.Namespace, ref.Name, secrets.AuthorizedKeys)
+	in, err := p.ReadSecret(ctx, namespace, ref.Name, secrets.AuthorizedKeys)
 	if err != nil || in.Problem == "" {
-		return in.Value, err
+		return in, err
 	}
-	return nil, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidSSHKey, Message: fmt.Sprintf(
-		"Secret %s/%s %s. %s", i.Namespace, ref.Name, in.Problem,
-		provider.SecretAdvice(i.Namespace, ref.Name, guestcluster.NodeSSHKeyKey, "$HOME/.ssh/id_rsa.pub"))}
+	return in, &kit.RefusedError{Reason: v1alpha1.ReasonInvalidSSHKey, Message: fmt.Sprintf(
+		"Secret %s/%s %s. %s", namespace, ref.Name, in.Problem,
+		provider.SecretAdvice(namespace, ref.Name, guestcluster.NodeSSHKeyKey, "$HOME/.ssh/id_rsa.pub"))}
 }
 
 // referencedMirrors reads what template.idmsRef names: an object of either kind, or one of each.
