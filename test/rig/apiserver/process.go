@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"k8s.io/client-go/kubernetes"
@@ -68,6 +69,25 @@ func (s *Server) Restart(ctx context.Context, name string, missing time.Duration
 		return s.waitReady(ctx)
 	}
 	return fmt.Errorf("restart %s: there is no such process", name)
+}
+
+// WhileStopped stops all processes, passes etcd's data directory to a function, and starts the processes again.
+// It returns when the API server answers.
+func (s *Server) WhileStopped(ctx context.Context, use func(etcdData string) error) error {
+	for _, p := range slices.Backward(s.processes) {
+		p.Kill()
+	}
+	err := use(filepath.Join(s.Dir, Etcd))
+	if err != nil {
+		return err
+	}
+	for _, p := range s.processes {
+		err = errors.Join(err, p.start(s.Dir))
+	}
+	if err != nil {
+		return err
+	}
+	return s.waitReady(ctx)
 }
 
 func (s *Server) waitReady(ctx context.Context) error {
