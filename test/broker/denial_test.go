@@ -3,10 +3,12 @@
 package broker_test
 
 import (
+	"context"
 	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
@@ -150,6 +152,37 @@ func TestRecreateKeepsTheSparesWhileTheirReplacementsAreDenied(t *testing.T) {
 	w.available(1)
 	w.survive(1, spare)
 	w.giveBack()
+}
+
+func TestRecreateReplacesTheSparesThatFillAQuota(t *testing.T) {
+	t.Parallel()
+	const one = `{"count/clusterinstances.guestcluster.opdev.io": "1"}`
+	w := running(t, nil)
+	w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+		size(1, 1)(s)
+		s.UpdateStrategy = v1alpha1.UpdateRecreate
+	})
+	w.available(1)
+	spare := w.slot(0)
+	applyManifests(t, fmt.Sprintf("apiVersion: v1\nkind: ResourceQuota\nmetadata: {name: full, namespace: %s}\nspec: {hard: %s}",
+		w.namespace, one))
+	// The quota controller needs up to 30 s to discover a new CRD.
+	status := []byte(`{"status": {"hard": ` + one + `, "used": ` + one + `}}`)
+	quotas := w.server.Kube.CoreV1().ResourceQuotas(w.namespace)
+	_, err := quotas.Patch(t.Context(), "full", types.MergePatchType, status, metav1.PatchOptions{}, "status")
+	w.succeeds(err)
+	w.eventually("the quota to refuse an instance", func(ctx context.Context) string {
+		other := &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Name: "other"}, Spec: v1alpha1.ClusterInstanceSpec{
+			Type: spare.Spec.Type, Provisioning: spare.Spec.Provisioning,
+		}}
+		_, err := w.instances.Create(ctx, other, metav1.CreateOptions{DryRun: []string{metav1.DryRunAll}})
+		if err != nil && strings.Contains(err.Error(), "exceeded quota") {
+			return ""
+		}
+		return fmt.Sprint("got ", err)
+	})
+	w.editPool(poolName, `{"spec": {"template": {"params": {"flavour": "other"}}}}`)
+	w.destroyed(spare)
 }
 
 // gatedWithClock also returns a function that advances the clock and enqueues the lease.
