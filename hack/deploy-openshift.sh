@@ -38,10 +38,13 @@ refuse_foreign_logins() {
 }
 
 open_registry() {
-  local route state config=configs.imageregistry.operator.openshift.io/cluster
+  local route state exposed config=configs.imageregistry.operator.openshift.io/cluster
   state=$(oc get $config -o jsonpath='{.spec.managementState}')
   [ "$state" != Removed ] || refuse "the cluster's registry is turned off, as after an installation on bare metal:" \
     "see docs/install/registry.md#turn-on-the-registry, or use make deploy with another registry"
+  exposed=$(oc get $config -o jsonpath='{.spec.defaultRoute}')
+  [ "$exposed" = true ] || say "turning on the registry's Route, which restarts OpenShift's API servers." \
+    "On a single node this command can fail meanwhile: wait five minutes, and repeat it"
   oc patch $config --type=merge -p '{"spec":{"defaultRoute":true}}'
   oc wait -n openshift-image-registry route/default-route --for=create --timeout=2m
   route=$(oc get route default-route -n openshift-image-registry -o jsonpath='{.spec.host}')

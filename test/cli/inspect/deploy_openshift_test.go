@@ -30,6 +30,7 @@ func onOpenShift(t *testing.T) *fixture {
 	f.file("ko", "#!/bin/sh\n[ $1 = login ] || cat config/100-namespace.yaml")
 	f.file("oc", `#!/bin/sh
 case "$*" in
+*'{.spec.defaultRoute}') echo "$DEFAULT_ROUTE" ;;
 whoami* | *default-route* | *configs.imageregistry* | rollout*) echo stub ;;
 wait*serviceaccount*)
   `+kubectlDir+`/kubectl patch `+controllerLogin+` -p 'imagePullSecrets: [{name: dockercfg}]'
@@ -72,6 +73,12 @@ func TestDeployOpenShiftErasesNothing(t *testing.T) {
 	f.has("namespace guestcluster-system", "enforce: restricted")
 	f.has(settingsMap, "ingress-domain: a.test", "not step-pull-secrets")
 	f.has("rolebindings -n guestcluster-images", "name: system:image-puller", "name: system:serviceaccounts\n")
+}
+
+func TestDeployOpenShiftSaysWhenItRestartsTheAPIServers(t *testing.T) {
+	f := onOpenShift(t)
+	f.match(f.bash(deployOpenShift()), "restarts OpenShift's API servers.*single node")
+	f.match(f.bash("DEFAULT_ROUTE=true "+deployOpenShift()), "not restarts")
 }
 
 func TestDeployOpenShiftRemovesOnlyItsOwnPullSetting(t *testing.T) {
