@@ -59,7 +59,7 @@ func newFixer(progress io.Writer) *Fixer {
 	return &Fixer{
 		Progress: progress, Dial: (&net.Dialer{Timeout: 10 * time.Second}).DialContext, Now: time.Now,
 		Pause: wait.Backoff{Duration: time.Second, Factor: 1.5, Jitter: 0.1, Steps: 6, Cap: 2 * time.Second},
-		Poll:  time.Second, Settle: 5 * time.Second, HashCost: bcrypt.DefaultCost,
+		Poll:  time.Second, Settle: 30 * time.Second, HashCost: bcrypt.DefaultCost,
 	}
 }
 

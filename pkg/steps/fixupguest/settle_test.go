@@ -2,6 +2,8 @@ package fixupguest
 
 import (
 	"encoding/json"
+	"io"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -52,5 +54,23 @@ func TestAProgressingOperatorIsAwaitedForFifteenMinutes(t *testing.T) {
 				t.Errorf("the operator is printed %d times:\n%s", printed, b.out)
 			}
 		})
+	}
+}
+
+// A new ingress certificate makes kube-apiserver roll out a second time, after the operators have looked well for a
+// while. The test runs fifty times as fast as the step.
+func TestTheOperatorsAreWatchedForAMinute(t *testing.T) {
+	const speed = 50
+	b := newBench(t)
+	f := b.fixer()
+	f.Settle = newFixer(io.Discard).Settle / speed
+	b.check(f.Run(t.Context()), 0)
+	printed := regexp.MustCompile(`wait for the operators: done in (\S+) s`).FindStringSubmatch(b.out.String())
+	if printed == nil {
+		t.Fatalf("the phase is not in the log:\n%s", b.out)
+	}
+	took, err := time.ParseDuration(printed[1] + "s")
+	if err != nil || took*speed < time.Minute {
+		t.Errorf("the step would end after %s: %v", took*speed, err)
 	}
 }
