@@ -22,6 +22,8 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
+const allIPv4 = "0.0.0.0/0"
+
 // linkLocal holds the metadata services of clouds.
 const linkLocal = "169.254.0.0/16"
 
@@ -58,35 +60,39 @@ func isolation(i *v1alpha1.ClusterInstance) *networkingv1.NetworkPolicy {
 }
 
 // outsideRules are for connections that leave the cluster.
+//
+// Amazon's network policy agent applies the exceptions of the rule for public addresses to every rule for all
+// addresses. So each rule that must reach a private range names that range.
 func outsideRules(t *v1alpha1.ClusterTemplate) []networkingv1.NetworkPolicyEgressRule {
-	allPods := networkingv1.NetworkPolicyPeer{NamespaceSelector: &metav1.LabelSelector{}}
-	// OpenShift's DNS pods listen on 5353.
-	dns := networkingv1.NetworkPolicyEgressRule{Ports: slices.Concat(ports(corev1.ProtocolUDP, 53, 5353), ports(corev1.ProtocolTCP, 53, 5353))}
-	// A policy cannot name a host, so these ports are open on all of them.
-	proxies := networkingv1.NetworkPolicyEgressRule{Ports: ports(corev1.ProtocolTCP, egressPorts(t)...)}
+	allPods := []networkingv1.NetworkPolicyPeer{{NamespaceSelector: &metav1.LabelSelector{}}}
+	private := blocks(privateRanges...)
+	// OpenShift's DNS pods listen on 5353, and a DNS cache on each node has a link-local address.
+	dns := networkingv1.NetworkPolicyEgressRule{
+		To:    slices.Concat(private, blocks(linkLocal)),
+		Ports: slices.Concat(ports(corev1.ProtocolUDP, 53, 5353), ports(corev1.ProtocolTCP, 53, 5353)),
+	}
 	var rules []networkingv1.NetworkPolicyEgressRule
 	if t.Pod.PublicEgress == v1alpha1.PublicEgressDeny {
-		proxies.To = []networkingv1.NetworkPolicyPeer{allPods}
-		for _, cidr := range privateRanges {
-			proxies.To = append(proxies.To, block(cidr))
-		}
-		dns.To = append(slices.Clone(proxies.To), block(linkLocal)) // for a DNS cache on each node
+		dns.To = slices.Concat(allPods, dns.To)
 		rules = append(rules, dns)
 	} else {
-		proxies.To = []networkingv1.NetworkPolicyPeer{block("0.0.0.0/0", linkLocal), allPods}
-		public := block("0.0.0.0/0", slices.Insert(slices.Clone(privateRanges), 2, linkLocal)...)
-		rules = append(rules, dns, networkingv1.NetworkPolicyEgressRule{To: []networkingv1.NetworkPolicyPeer{public, block("2000::/3")}})
+		// Under Cilium no block matches a pod, so DNS also needs a rule without peers.
+		anyDNS := networkingv1.NetworkPolicyEgressRule{Ports: dns.Ports}
+		public := blocks(allIPv4, "2000::/3")
+		public[0].IPBlock.Except = slices.Insert(slices.Clone(privateRanges), 2, linkLocal)
+		rules = append(rules, anyDNS, dns, networkingv1.NetworkPolicyEgressRule{To: public})
 	}
-	if len(proxies.Ports) > 0 {
-		rules = append(rules, proxies)
+	// A policy cannot name a host, so these ports are open on all of them.
+	proxyPorts := ports(corev1.ProtocolTCP, egressPorts(t)...)
+	if len(proxyPorts) > 0 {
+		rules = append(rules, networkingv1.NetworkPolicyEgressRule{To: slices.Concat(allPods, private), Ports: proxyPorts})
 	}
-	var allowed networkingv1.NetworkPolicyEgressRule
 	ranges, _ := plan.SourceRanges(ptr.Deref(t.Pod.AllowedEgressRanges, nil)) // an invalid template gets no nodes
-	for _, cidr := range ranges {
-		allowed.To = append(allowed.To, block(cidr))
+	if slices.Contains(ranges, allIPv4) {
+		ranges = append(ranges, privateRanges...)
 	}
-	if len(allowed.To) > 0 { // a rule without peers would allow everything
-		rules = append(rules, allowed)
+	if len(ranges) > 0 { // a rule without peers would allow everything
+		rules = append(rules, networkingv1.NetworkPolicyEgressRule{To: blocks(ranges...)})
 	}
 	return rules
 }
@@ -114,8 +120,11 @@ func egressPorts(t *v1alpha1.ClusterTemplate) (numbers []int32) {
 	return slices.Compact(numbers)
 }
 
-func block(cidr string, except ...string) networkingv1.NetworkPolicyPeer {
-	return networkingv1.NetworkPolicyPeer{IPBlock: &networkingv1.IPBlock{CIDR: cidr, Except: except}}
+func blocks(cidrs ...string) (peers []networkingv1.NetworkPolicyPeer) {
+	for _, cidr := range cidrs {
+		peers = append(peers, networkingv1.NetworkPolicyPeer{IPBlock: &networkingv1.IPBlock{CIDR: cidr}})
+	}
+	return peers
 }
 
 func ports(protocol corev1.Protocol, numbers ...int32) (list []networkingv1.NetworkPolicyPort) {
