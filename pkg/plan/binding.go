@@ -99,7 +99,8 @@ func Holds(l *v1alpha1.ClusterLease) bool { return l.Status.InstanceRef != nil &
 // counts nobody: a text that changed with each lease would be written to each.
 func WaitForNamespace(pool *v1alpha1.ClusterPool, w WaitingLease) Wait {
 	return Wait{Reason: v1alpha1.ReasonNamespaceAtLimit, Message: fmt.Sprintf(
-		"pool %s/%s serves at most %s of namespace %s at a time (spec.lease.maxPerNamespace): waiting for one of them to end",
+		"pool %s/%s serves at most %s of namespace %s at a time (spec.lease.maxPerNamespace): "+
+			"waiting for one of them to end (held clusters count too)",
 		pool.Namespace, pool.Name, plural.Count(pool.Spec.Lease.MaxPerNamespace, "lease", "leases"), w.Lease.Namespace)}
 }
 
@@ -162,7 +163,7 @@ func WaitFor(pool *v1alpha1.ClusterPool, position, queued int) Wait {
 		w.Message = quote(conditionMessage(pool, v1alpha1.ConditionCapacityAvailable)) + "; " + numbers
 	case position > int(s.ProvisioningInstances) && conditionReason(pool, v1alpha1.ConditionCapacityAvailable) == v1alpha1.ReasonAtCapacity:
 		w.Reason = v1alpha1.ReasonAtCapacity
-		w.Message = "every slot of the pool is in use: wait for a release or raise maxSize; " + numbers
+		w.Message = "every slot of the pool is in use: wait for a release or raise maxSize (held clusters count too); " + numbers
 		if _, cause, ok := strings.Cut(conditionMessage(pool, v1alpha1.ConditionCapacityAvailable), "; "); ok {
 			w.Message = "every slot of the pool is in use; " + cause + "; " + numbers
 		}

@@ -189,6 +189,19 @@ func find(list []WaitingLease, lease *v1alpha1.ClusterLease) WaitingLease {
 	return WaitingLease{}
 }
 
+func TestALeaseAtItsNamespacesLimitHearsOfHeldClusters(t *testing.T) {
+	pool := busyPool()
+	pool.Spec.Lease = &v1alpha1.LeasePolicy{MaxPerNamespace: 1}
+	lease := &v1alpha1.ClusterLease{}
+	lease.Namespace = "ci"
+	want := "pool clusters/crc serves at most 1 lease of namespace ci at a time (spec.lease.maxPerNamespace): " +
+		"waiting for one of them to end (held clusters count too)"
+	diff := cmp.Diff(want, WaitForNamespace(pool, WaitingLease{Lease: lease}).Message)
+	if diff != "" {
+		t.Errorf("message (-want +got):\n%s", diff)
+	}
+}
+
 func TestEffectivePriority(t *testing.T) {
 	tests := map[string]struct {
 		wanted int32
@@ -259,7 +272,7 @@ func TestWaitFor(t *testing.T) {
 			message: "the pool cannot create instances: no label; " + numbers + "0 provisioning"},
 		"every slot is in use": {
 			pool: busyPool(full), reason: v1alpha1.ReasonAtCapacity,
-			message: "every slot of the pool is in use: wait for a release or raise maxSize; " + numbers + "0 provisioning"},
+			message: "every slot of the pool is in use: wait for a release or raise maxSize (held clusters count too); " + numbers + "0 provisioning"},
 		"every slot is in use, and one of them soon by this lease": {
 			pool: busyPool(full, func(p *v1alpha1.ClusterPool) { p.Status.ProvisioningInstances = 2 }), reason: v1alpha1.ReasonWaitingForCapacity,
 			message: "waiting for an instance; " + numbers + "2 provisioning"},
@@ -274,7 +287,7 @@ func TestWaitFor(t *testing.T) {
 			pool: busyPool(full, func(p *v1alpha1.ClusterPool) {
 				p.Status.LeasedInstances, p.Status.LastFailure = 0, &v1alpha1.FailureStatus{Reason: "RunFailed"}
 			}), reason: v1alpha1.ReasonAtCapacity,
-			message: "every slot of the pool is in use: wait for a release or raise maxSize; " +
+			message: "every slot of the pool is in use: wait for a release or raise maxSize (held clusters count too); " +
 				"position 2 of 5; pool clusters/crc has 3 of 4 instances, 0 leased, 0 provisioning"},
 		"the pool is too small for its spares, which is not the lease's business": {
 			pool: busyPool(tooSmall), reason: v1alpha1.ReasonWaitingForCapacity,
