@@ -4,6 +4,8 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -24,6 +26,8 @@ import (
 const (
 	host       = "gc-demo.apps.example.com"
 	secretPath = "/api/v1/namespaces/clusters/secrets/demo-kubeconfig"
+	// patience only ends a test that hangs.
+	patience = 3 * time.Minute
 )
 
 // bench is the step between a fake management API and a fake guest.
@@ -33,14 +37,14 @@ type bench struct {
 	guest *fakeguest.Guest
 	dir   string
 	out   *buffer
-	limit time.Duration
+	now   func() time.Time
 	// handshake bounds one SSH handshake.
 	handshake time.Duration
 }
 
 func newBench(t *testing.T) *bench {
 	t.Helper()
-	b := &bench{T: t, api: fakeapi.Start(t), guest: fakeguest.Start(t), dir: t.TempDir(), out: &buffer{}, limit: 5 * time.Second, handshake: 2 * time.Second}
+	b := &bench{T: t, api: fakeapi.Start(t), guest: fakeguest.Start(t), dir: t.TempDir(), out: &buffer{}, now: time.Now, handshake: patience}
 	fakeguest.WriteIdentity(t, b.dir, host, b.guest.BootKey)
 	b.api.Put(secretPath, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "demo-kubeconfig", Namespace: "clusters", OwnerReferences: []metav1.OwnerReference{
 		{APIVersion: "guestcluster.opdev.io/v1alpha1", Kind: "ClusterInstance", Name: "demo", UID: "u"},
@@ -57,10 +61,10 @@ func (b *bench) fixer() *Fixer {
 	}
 	return &Fixer{
 		Options: Options{
-			Instance: "demo", Namespace: "clusters", Name: "demo", IdentityDir: b.dir, KubeconfigSecret: "demo-kubeconfig", APIHost: host, Timeout: 30 * time.Second,
+			Instance: "demo", Namespace: "clusters", Name: "demo", IdentityDir: b.dir, KubeconfigSecret: "demo-kubeconfig", APIHost: host, Timeout: patience,
 		},
-		Locator: b.guest, Secrets: secrets, Progress: b.out, Dial: b.guest.Dial, Handshake: b.handshake, Now: time.Now,
-		Pause: wait.Backoff{Duration: 5 * time.Millisecond, Steps: 1}, Poll: 20 * time.Millisecond, Settle: 2 * time.Millisecond, HashCost: bcrypt.MinCost, Limit: func(string) time.Duration { return b.limit },
+		Locator: b.guest, Secrets: secrets, Progress: b.out, Dial: b.guest.Dial, Handshake: b.handshake, Now: b.now,
+		Pause: wait.Backoff{Duration: 5 * time.Millisecond, Steps: 1}, Poll: 20 * time.Millisecond, Settle: 2 * time.Millisecond, HashCost: bcrypt.MinCost,
 	}
 }
 
@@ -86,6 +90,28 @@ func (b *bench) check(err error, code int, texts ...string) {
 			b.Errorf("the step said %q", secret)
 		}
 	}
+}
+
+// timesOut requires that the step stops in a phase, with all of the texts in its message. Only that phase has a short
+// limit, which is raised if a busy machine did not get as far as those texts.
+func (b *bench) timesOut(phase string, texts ...string) {
+	b.Helper()
+	var err error
+	for _, limit := range []time.Duration{1500 * time.Millisecond, 10 * time.Second, time.Minute} {
+		f := b.fixer()
+		f.Limit = func(name string) time.Duration {
+			if name == phase {
+				return limit
+			}
+			return 0
+		}
+		err = f.Run(b.Context())
+		lacksText := slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(fmt.Sprint(err), text) })
+		if step.ExitCode(err) != step.ExitTimeout || !lacksText {
+			break
+		}
+	}
+	b.check(err, step.ExitTimeout, append(texts, strconv.Quote(phase))...)
 }
 
 // until runs the step and cuts its context at the first line of progress with

@@ -1,13 +1,17 @@
 package fixupguest
 
 import (
+	"bytes"
 	"encoding/base64"
 	"encoding/json"
+	"io"
+	"net/http"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/crypto/bcrypt"
 	corev1 "k8s.io/api/core/v1"
@@ -201,11 +205,26 @@ func TestAStepThatIsKilledAtAnyCommandGoesOn(t *testing.T) {
 	}
 }
 
+// The approver shares its connection with the phases, whose commands make this guest drop it. So the approver needs
+// the time between two tries of a phase, which is at least a second in the step.
 func TestAConnectionThatDropsIsMadeAgain(t *testing.T) {
 	b := newBench(t)
 	b.guest.DropAfter = 4
-	b.run(0)
+	b.guest.API.Before(delayApprovals)
+	f := b.fixer()
+	f.Pause = newFixer(io.Discard).Pause
+	b.check(f.Run(t.Context()), 0)
 	b.converged()
+}
+
+// delayApprovals acts as a busy API server, which abandons a request whose connection ends meanwhile.
+func delayApprovals(_ http.ResponseWriter, r *http.Request) (abandoned bool) {
+	if !strings.HasPrefix(r.URL.Path, fakeguest.CSRs) {
+		return false
+	}
+	body, err := io.ReadAll(r.Body) // The server notices the end of a connection only after that.
+	r.Body = io.NopCloser(bytes.NewReader(body))
+	return err != nil || !step.Pause(r.Context(), 200*time.Millisecond)
 }
 
 func TestABundleWithoutOVSKeepsItsResolver(t *testing.T) {

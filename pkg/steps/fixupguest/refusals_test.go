@@ -3,6 +3,7 @@ package fixupguest
 import (
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -13,7 +14,6 @@ import (
 )
 
 func TestBadGuests(t *testing.T) {
-	short := 400 * time.Millisecond
 	for name, row := range map[string]struct {
 		fault func(*bench)
 		code  int
@@ -32,10 +32,11 @@ func TestBadGuests(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := newBench(t)
-			b.limit = short
 			row.fault(b)
-			if row.code == step.ExitTimeout && !b.guest.Refuse && !b.guest.Hang {
-				b.limit = 4 * short
+			if row.code == step.ExitTimeout {
+				phase := strings.Trim(row.texts[0], `"`)
+				b.timesOut(phase, row.texts...)
+				return
 			}
 			b.run(row.code, row.texts...)
 		})

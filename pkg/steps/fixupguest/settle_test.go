@@ -35,22 +35,21 @@ func TestAProgressingOperatorIsAwaitedForFifteenMinutes(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t)
 			b.guest.Stale, b.guest.OperatorsNever = "clusteroperators/dns", tt.unavailable
-			f := b.fixer()
-			f.Now = func() time.Time {
-				if strings.Contains(b.out.String(), "operators are not stable") {
+			b.now = func() time.Time {
+				// The time passes in each run of the step, once that run has found an unstable operator.
+				log := b.out.String()
+				if strings.LastIndex(log, "operators are not stable") > strings.LastIndex(log, "wait for SSH: started") {
 					return time.Now().Add(tt.elapsed)
 				}
 				return time.Now()
 			}
-			f.Limit = func(phase string) time.Duration {
-				if tt.code != 0 && phase == "wait for the operators" {
-					return 3 * time.Second
-				}
-				return b.limit
+			if tt.code == step.ExitTimeout {
+				b.timesOut("wait for the operators", tt.text)
+				return
 			}
-			b.check(f.Run(t.Context()), tt.code, tt.text)
+			b.run(0)
 			printed := strings.Count(b.out.String(), "operator dns is Available but Progressing: Fake")
-			if tt.code == 0 && printed != 1 {
+			if printed != 1 {
 				t.Errorf("the operator is printed %d times:\n%s", printed, b.out)
 			}
 		})

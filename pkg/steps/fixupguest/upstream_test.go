@@ -36,19 +36,6 @@ func writeEgress(t testing.TB, dir string, config egress.Config) {
 	}
 }
 
-// timesOut requires that the step stops in a phase with a message.
-func (b *bench) timesOut(phase, text string) {
-	b.Helper()
-	f := b.fixer()
-	f.Limit = func(name string) time.Duration {
-		if name == phase {
-			return 1500 * time.Millisecond
-		}
-		return b.limit
-	}
-	b.check(f.Run(b.Context()), step.ExitTimeout, phase, text)
-}
-
 func TestTheMachineConfigDaemonDoesNotRestoreTheBundleKey(t *testing.T) {
 	b := newBench(t)
 	b.guest.MCONever = true
@@ -160,7 +147,7 @@ func TestTheNodeTrustsTheRegistryRoute(t *testing.T) {
 func TestTheNodeJoinsAfterAllWrites(t *testing.T) {
 	b := newBench(t)
 	f := b.fixer()
-	f.Poll = 100 * time.Millisecond
+	f.Poll = time.Second // as in the step, which then leaves a minute for the writes
 	b.check(f.Run(t.Context()), 0)
 	said := b.guest.Said()
 	if slices.Index(said, "PATCH "+fakeguest.CSRs+"csr-1/approval") < slices.Index(said, "PATCH "+fakeguest.AdminCA) {
