@@ -66,12 +66,12 @@ func TestArgoCDDeletesPoolsFirst(t *testing.T) {
 	}
 }
 
-// Argo CD adopts a namespace that exists, and deletes it with its Application or when it is removed from Git.
-func TestArgoCDKeepsTheNamespaces(t *testing.T) {
+// Argo CD adopts an object that exists, and deletes it with its Application or when it is removed from Git.
+func TestArgoCDKeepsWhatTeamsOwn(t *testing.T) {
 	for _, object := range manifests(t, "examples/gitops/clusters/*/*.yaml") {
 		options := strings.Split(object.Metadata.Annotations["argocd.argoproj.io/sync-options"], ",")
 		kept := slices.Contains(options, "Delete=false") && slices.Contains(options, "Prune=false")
-		if kept != (object.Kind == "Namespace") {
+		if kept != slices.Contains([]string{"Namespace", "ServiceAccount"}, object.Kind) {
 			t.Errorf("%s %s has the sync options %q", object.Kind, object.Metadata.Name, options)
 		}
 	}

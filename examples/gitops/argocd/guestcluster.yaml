@@ -4,11 +4,12 @@ kind: Application
 metadata:
   name: guestcluster
   namespace: argocd
-  # Deleting the Application uninstalls. From Argo CD 3.3, the chart's hook delays that until no cluster is left.
+  # Deleting the Application uninstalls. Delete all clusters first, because Argo CD can skip the chart's check.
   finalizers: [resources-finalizer.argocd.argoproj.io]
 spec:
   project: default
   source:
+    # Write the registry without oci://.
     repoURL: registry.example.com/guestcluster/charts
     chart: guestcluster
     targetRevision: 0.1.0

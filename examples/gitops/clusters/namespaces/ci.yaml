@@ -28,6 +28,9 @@ kind: ServiceAccount
 metadata:
   name: pipeline
   namespace: ci
+  annotations:
+    # The team's other pipelines use this account too.
+    argocd.argoproj.io/sync-options: Delete=false,Prune=false
 ---
 # Allows runs of ServiceAccount pipeline to create and release leases.
 apiVersion: rbac.authorization.k8s.io/v1
