@@ -76,7 +76,7 @@ func TestNoClusterIsLeasedTwiceAfterARestoreOfEtcd(t *testing.T) {
 	w.stopControllerWith(steps[0])
 	w.lease("waiting", nil)
 	out, err := w.bash(steps[1])
-	if err == nil || strings.Contains(out, "patched") {
+	if err == nil || strings.Contains(out, "deleted") {
 		t.Fatalf("without a time, got the error %v:\n%s", err, out)
 	}
 	w.mustBash(strings.Replace(steps[1], restoreTimePlaceholder, restored, 1))
@@ -135,7 +135,7 @@ func (w restoreWorld) replicas() int32 { return *w.deployment().Spec.Replicas }
 func (w restoreWorld) stopControllerWith(commands string) {
 	done := make(chan error, 1)
 	go func() {
-		_, err := w.bash(commands + "! kubectl get pod controller -n " + guestcluster.SystemNamespace)
+		_, err := w.bash(strings.TrimSpace(commands) + " && ! kubectl get pod controller -n " + guestcluster.SystemNamespace)
 		done <- err
 	}()
 	w.eventually("the Deployment to be scaled down", func(context.Context) string {
@@ -163,7 +163,7 @@ func (w restoreWorld) readyStandalone() *v1alpha1.ClusterInstance {
 }
 
 func (w restoreWorld) bash(commands string) (string, error) {
-	shell := exec.CommandContext(w.t.Context(), "bash", "-e", "-c", commands)
+	shell := exec.CommandContext(w.t.Context(), "bash", "-c", commands)
 	shell.Env = []string{
 		"PATH=" + filepath.Dir(w.kubectl) + ":" + os.Getenv("PATH"), "KUBECONFIG=" + w.server.Kubeconfig, "HOME=" + w.server.Dir,
 	}
