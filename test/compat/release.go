@@ -16,6 +16,7 @@ var Releases = []string{
 	"af8a976c7a1368a3d63e21bcaa0c9218c3f28a71",
 	"c0b44ec926acbf97155e83bdadefe6d34bff4c9d",
 	"3f5d5bf8b317cb8b6724761fc2a9481f65be0270",
+	"84ddab1a997f24c556f444adf8d10f61c18cc5db",
 }
 
 // Export writes the files of a release from a repository into an existing folder.

@@ -146,6 +146,3 @@ steps:
 json:
   - change: "lease: .spec.poolRef: now omitted when empty"
     reason: It is empty only in a lease with a poolSelector, which no release can create.
-exports:
-  - change: "opdev.io/guestcluster/pkg/plan: PoolFacts.InputsUnusable: added"
-    reason: The released function Pool takes this struct, which the pool controller fills.

@@ -32,6 +32,14 @@ func leaseSpareAndCloneBundle(pools, ci Namespace, _ *broker.Guests) {
 	bundles.Await(bundleKind, "{.items[*].status.phase}", string(v1alpha1.BundleReady))
 }
 
+// keepNodeLeasesInBaseline requires that the spare is still expected to renew its Node's Lease.
+func keepNodeLeasesInBaseline(pools, ci Namespace, _ *broker.Guests) {
+	if pools.Get("ClusterInstance/crc-pool-0", "{.status.healthyAtReady.nodeleases}") != "1" {
+		pools.T.Error("the spare no longer requires its Node to renew its Lease")
+	}
+	leaseSpare(pools, ci, "crc-pool")
+}
+
 // finishHostedCluster ends the release's provisioning run, for which a CI run's lease waits.
 func finishHostedCluster(pools, ci Namespace, guests *broker.Guests) {
 	instance, lease := pools.Get("ClusterInstance/hcp-pool-0", "{.metadata.uid}"), ci.Get("ClusterLease", names)

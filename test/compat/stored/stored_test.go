@@ -6,8 +6,10 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -59,12 +61,49 @@ var continuations = map[string]continuation{
 	"c0b44ec/machines": avoidFailedHost,
 }
 
+// repeatedScenarios are like continuations, for later recordings of the same scenarios. Their objects have the same names.
+var repeatedScenarios = map[string]continuation{
+	"3f5d5bf/crc":   keepNodeLeasesInBaseline,
+	"3f5d5bf/reset": keepResetRequestTimes,
+}
+
 // TestStoredObjects restores what TestUpgrade recorded from releases, and starts the current controllers.
-func TestStoredObjects(t *testing.T) {
+func TestStoredObjects(t *testing.T) { continueRecordings(t, continuations, broker.NewGuests(t)) }
+
+// TestStoredObjectsOfRepeatedScenarios does the same on another API server.
+func TestStoredObjectsOfRepeatedScenarios(t *testing.T) {
+	own, err := server.Start(t.Context(), server.Options{Tekton: true, ControllerManager: true, Token: true, Prepare: broker.Install})
+	if err != nil {
+		t.Fatal(err)
+	}
+	first := shared
+	shared = own
+	t.Cleanup(func() {
+		shared = first
+		_ = own.Stop()
+	})
+	apply(t, "../../../pipelines/provision-crc.yaml") // The recorded template needs its params.
+	for _, task := range []string{"create-datavolume", "boot-vm", "fix-up-guest", "gather"} {
+		apply(t, "../../../tasks/"+task+".yaml")
+	}
+	// The guests are as healthy as the recorded spare was.
+	guests := broker.NewGuests(t)
+	guests.HaveNode.Store(true)
+	guests.Respond("/apis/apiregistration.k8s.io/v1/apiservices", http.StatusOK, available(26))
+	guests.Respond("/apis/config.openshift.io/v1/clusteroperators", http.StatusOK, available(14))
+	continueRecordings(t, repeatedScenarios, guests)
+}
+
+// available returns a list of objects that have the condition Available.
+func available(count int) string {
+	const item = `{"status": {"conditions": [{"type": "Available", "status": "True"}]}}`
+	return `{"items": [` + strings.Join(slices.Repeat([]string{item}, count), ",") + `]}`
+}
+
+func continueRecordings(t *testing.T, continuations map[string]continuation, guests *broker.Guests) {
 	apply(t, "testdata/owner-crds.yaml", "../../../tasks/publish-kubeconfig.yaml",
 		"../../../examples/custom-topology/boot-kubernetes.yaml", "../../../examples/custom-topology/single-pod-kubernetes.yaml",
 		"../../rig/standins/crds/datavolumes.yaml", "../../rig/standins/crds/virtualmachines.yaml", "../../rig/standins/crds/virtualmachineinstances.yaml")
-	guests := broker.NewGuests(t)
 	tests := map[string]func(*testing.T){}
 	for name, use := range continuations {
 		namespaces := restore(t, filepath.Join("testdata", name+".jsonl"), guests)
@@ -152,6 +191,14 @@ func finishResetAndRetry(pools, _ Namespace, _ *broker.Guests) {
 	pools.Patch(host, "metadata: {annotations: {"+guestcluster.RetryResetAnnotation+": '"+pools.Get(host, "{.spec.machineID}")+"'}}")
 	pools.Await("PipelineRun", `{.items[?(@.metadata.name=="`+failed+`")].kind}`, "")
 	finishReset(pools, host)
+}
+
+func keepResetRequestTimes(pools, ci Namespace, guests *broker.Guests) {
+	times := pools.Get("Host", "{.items[*].status.resetRequestTime}")
+	if len(strings.Fields(times)) != 2 {
+		pools.T.Errorf("the times of the resets' requests are %q, want one for each Host", times)
+	}
+	finishResetAndRetry(pools, ci, guests)
 }
 
 func deleteMachine(pools, _ Namespace, _ *broker.Guests) {

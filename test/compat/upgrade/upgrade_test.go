@@ -18,6 +18,7 @@ var scenarios = map[string]scenario{
 	"password": rejectedPassword, "labels": outdatedSpareWithLabels,
 	"finally": deferredReleaseAndEndedLease, "remote": remoteLease,
 	"health": spareWithBaseline, "group": admittedAndIncompleteGroups, "kept": keptGuest,
+	"logins": mirrorLoginBeforeProvisioning,
 }
 
 // TestUpgrade replaces the rig's installation by the newest release, and upgrades
