@@ -14,6 +14,7 @@ a lease that --hold-on-failure has held.
 The command inherits stdin, stdout and stderr. KUBECONFIG names a private, writable
 file that is deleted afterwards. GUESTCLUSTER_* variables describe the lease.
 If the command calls this plugin, that call still goes to the management cluster.
+A start-up file that sets KUBECONFIG overrides the lease, so use bash --norc or zsh -f.
 
 With --kind, run puts Guestcluster's replacement for the program kind on the command's PATH:
   kind create cluster  takes the leased cluster, or leases another if that one is taken.
@@ -54,8 +55,8 @@ const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace cl
   # Use a cluster that acquire has leased, or that is held after a failure
   kubectl guestcluster run -n ci --lease dev -- kubectl get nodes
 
-  # Open a shell; leaving it releases the cluster
-  kubectl guestcluster run -n ci --pool clusters/crc-pool -- bash`
+  # Open a shell that reads no start-up file; leaving it releases the cluster
+  kubectl guestcluster run -n ci --pool clusters/crc-pool -- bash --norc`
 
 func newRunCommand(o *cmdutil.Options) *cobra.Command {
 	r := run.NewRunner()

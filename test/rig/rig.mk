@@ -54,7 +54,7 @@ rig-down: rig ## stop the rig and remove its state
 	@$(RIG) down
 
 rig-shell: rig ## a shell inside the rig
-	@$(RIG) exec -- bash
+	@$(RIG) exec -- bash --norc
 
 rig-status: rig ## show what runs in the rig
 	@$(RIG) status
