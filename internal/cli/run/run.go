@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strconv"
 	"strings"
@@ -259,6 +260,7 @@ func commandEnvironment(dir string, lease *v1alpha1.ClusterLease, access session
 	}
 	env := append(os.Environ(), "KUBECONFIG="+kubeconfig, "KUBEADMIN_PASSWORD_FILE="+password,
 		"GUESTCLUSTER_NAMESPACE="+lease.Namespace)
+	env = append(env, wslVariables(runtime.GOOS, os.Getenv)...)
 	for _, result := range lessee.Results(lease) {
 		env = append(env, "GUESTCLUSTER_"+strings.ToUpper(strings.ReplaceAll(result.Name, "-", "_"))+"="+result.Value)
 	}
