@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"os"
 	"strings"
 	"time"
 
@@ -27,12 +28,26 @@ func unresolvedService(ctx context.Context, lease *v1alpha1.ClusterLease) string
 	if ref := lease.Status.InstanceRef; ref == nil || !strings.HasSuffix(host, "."+ref.Namespace+".svc") {
 		return ""
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
-	defer cancel()
-	if _, err := net.DefaultResolver.LookupHost(ctx, host); err == nil {
+	if resolvesService(ctx, host) {
 		return ""
 	}
 	return host
+}
+
+// resolvesService reports whether this machine's resolver knows the name of a Service. Some proxies for laptops, such
+// as Clash, answer every name. So outside a pod, an answer counts only if a name that does not exist gets none.
+func resolvesService(ctx context.Context, host string) bool {
+	ctx, cancel := context.WithTimeout(ctx, lookupTimeout)
+	defer cancel()
+	resolves := func(name string) bool {
+		_, err := net.DefaultResolver.LookupHost(ctx, name)
+		return err == nil
+	}
+	if !resolves(host) {
+		return false
+	}
+	inPod := os.Getenv(cmdutil.ServiceHostVariable) != ""
+	return inPod || !resolves("no-such-name."+host)
 }
 
 // ReportInternal warns that a lease's kubeconfig does not work on this machine, and says what does.

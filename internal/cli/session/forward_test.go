@@ -2,6 +2,7 @@ package session
 
 import (
 	"context"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -11,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"golang.org/x/net/dns/dnsmessage"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
@@ -49,6 +51,59 @@ func TestReportConnectPrintsWhatWorks(t *testing.T) {
 		api.Close()
 		if !strings.Contains(got.String(), tt.want) {
 			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
+	}
+}
+
+// answerDNS answers one query on a stream. Names that start with the prefix have an address, and no other name exists.
+func answerDNS(conn net.Conn, prefix string) {
+	defer conn.Close()
+	query := make([]byte, 1024)
+	n, _ := conn.Read(query)
+	var m dnsmessage.Message
+	if n < 2 || m.Unpack(query[2:n]) != nil {
+		return
+	}
+	m.Response, m.RecursionAvailable = true, true
+	question := m.Questions[0]
+	switch {
+	case !strings.HasPrefix(question.Name.String(), prefix):
+		m.RCode = dnsmessage.RCodeNameError
+	case question.Type == dnsmessage.TypeA:
+		m.Answers = []dnsmessage.Resource{{
+			Header: dnsmessage.ResourceHeader{Name: question.Name, Class: question.Class},
+			Body:   &dnsmessage.AResource{A: [4]byte{127, 0, 0, 1}},
+		}}
+	}
+	answer, _ := m.Pack()
+	_, _ = conn.Write(append(binary.BigEndian.AppendUint16(nil, uint16(len(answer))), answer...))
+}
+
+func TestAPortIsForwardedUnlessTheResolverKnowsTheService(t *testing.T) {
+	resolver := net.DefaultResolver
+	t.Cleanup(func() { net.DefaultResolver = resolver })
+	lease := &v1alpha1.ClusterLease{Status: v1alpha1.ClusterLeaseStatus{
+		APIEndpoint: "https://api.clusters.svc", InstanceRef: &v1alpha1.ObjectReference{Namespace: "clusters"},
+	}}
+	for name, tt := range map[string]struct {
+		known, serviceHost string
+		forwards           bool
+	}{
+		"a laptop's resolver does not know the Service": {known: "other.", forwards: true},
+		"a laptop's resolver answers every name":        {known: "", forwards: true},
+		"a laptop uses the cluster's resolver":          {known: "api."},
+		"a pod's resolver answers every name":           {known: "", serviceHost: "127.0.0.1"},
+		"a pod is in another cluster":                   {known: "other.", serviceHost: "127.0.0.1", forwards: true},
+	} {
+		t.Setenv(cmdutil.ServiceHostVariable, tt.serviceHost)
+		net.DefaultResolver = &net.Resolver{PreferGo: true, Dial: func(context.Context, string, string) (net.Conn, error) {
+			client, server := net.Pipe()
+			go answerDNS(server, tt.known)
+			return client, nil
+		}}
+		forwards := unresolvedService(t.Context(), lease) != ""
+		if forwards != tt.forwards {
+			t.Errorf("%s: forwards is %t", name, forwards)
 		}
 	}
 }
