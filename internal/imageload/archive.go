@@ -149,7 +149,8 @@ func (t temporary) Close() error { return errors.Join(t.File.Close(), os.Remove(
 
 func (s *Images) spool(from io.Reader, report Reporter) (*os.File, int64, error) {
 	noRoom := func(err error) error {
-		return fmt.Errorf("unpack it to a temporary file: %w; set TMPDIR to a directory with enough space", err)
+		return fmt.Errorf("unpack it to a temporary file: %w; "+
+			"set TMPDIR (TMP on Windows) to a directory with enough space", err)
 	}
 	file, err := os.CreateTemp("", "guestcluster-image-")
 	if err != nil {

@@ -164,7 +164,7 @@ func TestRefusedArguments(t *testing.T) {
 	}
 	t.Setenv("TMPDIR", "/nonexistent")
 	_, err := Open(t.Context(), Sources{Args: []string{"-"}, Stdin: strings.NewReader("content")}, quiet)
-	wantError(t, err, "set TMPDIR")
+	wantError(t, err, `set TMPDIR \(TMP on Windows\)`)
 }
 
 var goType = regexp.MustCompile(`Go (struct|value)|v1\.[A-Z]`)

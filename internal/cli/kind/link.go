@@ -94,7 +94,8 @@ type Link struct {
 func NewLink() (_ *Link, err error) {
 	l := &Link{}
 	if l.dir, err = shortTempDir(); err != nil {
-		return nil, fmt.Errorf("create a directory for kind: %w; set TMPDIR to a writable directory with a short path", err)
+		return nil, fmt.Errorf("create a directory for kind: %w; "+
+			"set TMPDIR (TMP on Windows) to a writable directory with a short path", err)
 	}
 	if err = linkSelf(l.Program()); err == nil {
 		l.listener, err = net.Listen("unix", filepath.Join(l.dir, kindSocket))

@@ -136,7 +136,8 @@ func (r *Runner) run(ctx context.Context, existing *v1alpha1.ClusterLease) (err 
 	defer stop()
 	context.AfterFunc(ctx, func() { r.needsNoHold.Store(true) })
 	if r.dir, err = os.MkdirTemp("", "guestcluster-"); err != nil {
-		return fmt.Errorf("create a directory for the kubeconfig: %w; set TMPDIR to a writable directory", err)
+		return fmt.Errorf("create a directory for the kubeconfig: %w; "+
+			"set TMPDIR (TMP on Windows) to a writable directory", err)
 	}
 	defer os.RemoveAll(r.dir)
 	if r.dir, err = filepath.Abs(r.dir); err != nil {
