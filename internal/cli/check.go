@@ -61,7 +61,7 @@ func (s *checkOptions) run(command *cobra.Command, _ []string) error {
 	if err := validateNamespace(c.Namespace); err != nil {
 		return err
 	}
-	request := check.Request{Namespace: c.Namespace, CI: s.ci, Preset: v1alpha1.CRCPreset(s.preset)}
+	request := check.Request{Namespace: c.Namespace, CI: s.ci, Preset: v1alpha1.CRCPreset(s.preset), Clock: c.Clock}
 	if problem := crcbundle.PresetProblem(request.Preset, "", ""); problem != "" {
 		return cmdutil.UsageError(command, fmt.Errorf("--preset %s", problem))
 	}

@@ -39,7 +39,8 @@ or failed and its last log lines. KIND is lease, pool or instance.`,
 			if err != nil {
 				return err
 			}
-			tree, err := describe.Describer{Core: c.Core, Tail: tail}.Describe(command.Context(), c.Namespace, strings.Join(args, "/"))
+			describer := describe.Describer{Core: c.Core, Clock: c.Clock, Tail: tail}
+			tree, err := describer.Describe(command.Context(), c.Namespace, strings.Join(args, "/"))
 			if err != nil {
 				return err
 			}

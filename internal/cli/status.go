@@ -10,6 +10,7 @@ import (
 
 	"github.com/spf13/cobra"
 	"golang.org/x/term"
+	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/internal/cli/cmdutil"
@@ -21,6 +22,8 @@ type statusOptions struct {
 	output     cmdutil.OutputFormat
 	all, watch bool
 	style      status.Style
+	// clock is the API server's, which has set the times in the report.
+	clock clock.PassiveClock
 }
 
 func newStatusCommand(o *cmdutil.Options) *cobra.Command {
@@ -57,6 +60,7 @@ func (s *statusOptions) run(command *cobra.Command, _ []string) error {
 	if err != nil {
 		return err
 	}
+	s.clock = c.Clock
 	if !s.all {
 		s.style.Namespace = c.Namespace
 	}
@@ -82,7 +86,7 @@ func (s *statusOptions) show(report *status.Report) error {
 	if s.output != "" {
 		return cmdutil.PrintStructured(s.Out, s.output, report)
 	}
-	s.style.Now = time.Now()
+	s.style.Now = s.clock.Now()
 	text := report.Text(s.style)
 	if terminal, ok := cmdutil.Unfiltered(s.Out).(*os.File); ok && s.watch && s.style.Blocks {
 		width, height, err := term.GetSize(int(terminal.Fd()))

@@ -15,6 +15,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/optin"
@@ -34,12 +35,15 @@ type Request struct {
 	CI     bool
 	// Pools must accept leases from the namespace.
 	Pools []types.NamespacedName
+	// Clock is the API server's, by which certificates expire. The default is this machine's.
+	Clock clock.PassiveClock
 }
 
 type checker struct {
 	Report
 	client  rest.Interface
 	reviews authorizationclient.AuthorizationV1Interface
+	clock   clock.PassiveClock
 
 	namespace     *corev1.Namespace
 	namespaceErr  error
@@ -54,6 +58,7 @@ type checker struct {
 // Run returns an error only if the cluster does not answer.
 func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interface, request Request) (*Report, error) {
 	c := &checker{Report: Report{Namespace: request.Namespace}, client: reviews.RESTClient(), reviews: reviews, runAccount: optin.PipelineAccount}
+	c.clock = cmp.Or[clock.PassiveClock](request.Clock, clock.RealClock{})
 	if err := c.kubernetes(ctx); err != nil {
 		return nil, err
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/sets"
@@ -77,7 +76,7 @@ func (c *checker) sshCredentials(ctx context.Context, inventory v1alpha1.HostInv
 	}
 	for _, name := range sets.List(names) {
 		c.secret(ctx, name, "--from-literal=sshUser=USER --from-file=sshKey=KEY_FILE", func(s *corev1.Secret) string {
-			if _, problem := sshcreds.Parse(name, s.Data, time.Now()); problem != nil {
+			if _, problem := sshcreds.Parse(name, s.Data, c.clock.Now()); problem != nil {
 				return problem.Message
 			}
 			return ""

@@ -12,6 +12,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
+	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -21,6 +22,8 @@ import (
 // Describer reads trees from a cluster.
 type Describer struct {
 	Core coreclient.CoreV1Interface
+	// Clock is the API server's.
+	Clock clock.PassiveClock
 	// Tail is the number of log lines of each step.
 	Tail int64
 	// OnlyKeptLogs leaves out the logs of pods, and shows those that failures have kept.

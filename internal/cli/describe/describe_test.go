@@ -12,6 +12,7 @@ import (
 
 	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
+	"k8s.io/utils/clock"
 )
 
 // describeFrom describes a target on a server that has these responses, by the last element of their path.
@@ -25,7 +26,7 @@ func describeFrom(t *testing.T, responses map[string]string, target string, tail
 		}
 	}))
 	defer server.Close()
-	d := Describer{Core: coreclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), Tail: tail}
+	d := Describer{Core: coreclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), Clock: clock.RealClock{}, Tail: tail}
 	tree, err := d.Describe(t.Context(), "clusters", target)
 	if err != nil {
 		t.Fatal(err)

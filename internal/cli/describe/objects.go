@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/types"
@@ -34,7 +33,7 @@ func firstOf[T any](n *Node, what string, all []T) []T {
 func (d Describer) lease(ctx context.Context, parent *Node, l *v1alpha1.ClusterLease) {
 	n := parent.child("ClusterLease", l.Namespace, l.Name, string(cmp.Or(l.Status.Phase, v1alpha1.LeasePending)))
 	n.conditions(l.Status.Conditions)
-	n.detail("Position recorded", poolstate.PositionAge(l.Status.QueuePositionTime, time.Now()))
+	n.detail("Position recorded", poolstate.PositionAge(l.Status.QueuePositionTime, d.Clock.Now()))
 	if len(l.Status.Conditions) == 0 {
 		n.detail("Status", "the controller has not reconciled this lease; run 'kubectl guestcluster check -n "+l.Namespace+"'")
 	}

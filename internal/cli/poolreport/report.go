@@ -48,7 +48,7 @@ func Write(ctx context.Context, c *cmdutil.Clients, pool *v1alpha1.ClusterPool, 
 
 // describe shows no live log, because those need the redaction of stepLogs.
 func (r *reporter) describe(ctx context.Context) *describe.Node {
-	describer := describe.Describer{Core: r.Core, Tail: math.MaxInt32, OnlyKeptLogs: true}
+	describer := describe.Describer{Core: r.Core, Clock: r.Clock, Tail: math.MaxInt32, OnlyKeptLogs: true}
 	tree, err := describer.Describe(ctx, r.pool.Namespace, "pool/"+r.pool.Name)
 	if err != nil {
 		r.Missing("describe.txt", err)
@@ -69,7 +69,7 @@ func (r *reporter) reportUnread(n *describe.Node) {
 }
 
 func (r *reporter) check(ctx context.Context) {
-	result, err := check.Run(ctx, r.Authorization, check.Request{Namespace: r.pool.Namespace})
+	result, err := check.Run(ctx, r.Authorization, check.Request{Namespace: r.pool.Namespace, Clock: r.Clock})
 	r.Missing("check.txt", err)
 	if err == nil {
 		r.Text("check.txt", result.Text())
