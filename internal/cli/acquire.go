@@ -59,6 +59,7 @@ func (a *acquirer) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	s.Lasting = a.order.Lasting()
 	lease, err := a.order.Lease(s.Clients)
 	if err != nil {
 		return err

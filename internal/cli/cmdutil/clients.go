@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/dynamic"
@@ -27,6 +28,8 @@ type Clients struct {
 	login     *login
 	// Clock is the API server's, from which that of this machine may differ.
 	Clock *serverclock.Server
+	// Lasting is how long the command expects to need its login. Only the value at the first request counts.
+	Lasting time.Duration
 
 	Guest         guestclient.GuestclusterV1alpha1Interface
 	Core          coreclient.CoreV1Interface
@@ -53,7 +56,7 @@ func (o *Options) Clients() (*Clients, error) {
 		return nil, err
 	}
 	c.Clock = serverclock.Exact()
-	c.http = &http.Client{Transport: c.Clock.Wrap(c.login), Timeout: config.Timeout}
+	c.http = &http.Client{Transport: o.warnOfToken(c, c.Clock.Wrap(c.login)), Timeout: config.Timeout}
 	if c.Guest, err = guestclient.NewForConfigAndClient(config, c.http); err != nil {
 		return nil, err
 	}

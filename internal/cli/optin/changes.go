@@ -12,6 +12,7 @@ import (
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 
+	"opdev.io/guestcluster/internal/base/citoken"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 )
@@ -25,7 +26,7 @@ const (
 	// LesseeRole permits leasing.
 	LesseeRole = "guestcluster-lessee"
 	// ExternalAccount is for CI outside the management cluster.
-	ExternalAccount = "guestcluster-ci"
+	ExternalAccount = citoken.Account
 
 	partOfLabel = "app.kubernetes.io/part-of"
 )

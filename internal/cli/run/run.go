@@ -115,6 +115,7 @@ func (r *Runner) Run(o *cmdutil.Options, command *cobra.Command, args []string) 
 	if err != nil {
 		return err
 	}
+	r.Lasting = r.order.Lasting()
 	if r.description, err = o.DescribeRun(); err != nil {
 		return err
 	}

@@ -53,6 +53,9 @@ func (f *OrderFlags) AddFlags(o *cmdutil.Options, command *cobra.Command) {
 	cmdutil.CompleteFlag(command, lessee.ParamPool, o.CompleteNames("clusterpools"))
 }
 
+// Lasting is the longest wait for a cluster plus the requested ttl.
+func (f *OrderFlags) Lasting() time.Duration { return f.AcquireTimeout.Duration + f.ttl.Duration }
+
 func (f *OrderFlags) Lease(c *cmdutil.Clients) (*v1alpha1.ClusterLease, error) {
 	pool, err := f.target(c)
 	if err != nil {

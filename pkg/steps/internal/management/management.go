@@ -5,13 +5,10 @@ package management
 import (
 	"context"
 	"crypto/tls"
-	"encoding/base64"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
 	"net/url"
-	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -21,6 +18,7 @@ import (
 	"k8s.io/client-go/rest"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/base/citoken"
 	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/internal/base/savedtext"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -117,14 +115,12 @@ func (c *Cluster) check(ctx context.Context) error {
 
 func (c *Cluster) classify(doing string, err error) error {
 	_, unanswered := errors.AsType[*url.Error](err)
-	expiry := tokenExpiry(c.Config.BearerToken)
-	expired := !expiry.IsZero() && c.clock.Now().After(expiry)
+	expired := citoken.Parse(c.Config.BearerToken).Expired(c.clock.Now())
 	switch {
 	case unanswered:
 		return fmt.Errorf("%s: this pod cannot reach the management cluster at %s: %w", doing, c.Config.Host, err)
-	case apierrors.IsUnauthorized(err) && expired:
-		return step.UserError("%s: the token in Secret %s expired at %s; %s",
-			doing, c.secret, expiry.UTC().Format(time.RFC3339), c.renewal())
+	case apierrors.IsUnauthorized(err) && expired != "":
+		return step.UserError("%s: the token in Secret %s %s; %s", doing, c.secret, expired, c.renewal())
 	case apierrors.IsUnauthorized(err): // An API server that starts can refuse a valid token for a moment.
 		return fmt.Errorf("%s: the management cluster refuses the credentials in Secret %s, which may be revoked; %s",
 			doing, c.secret, c.renewal())
@@ -134,33 +130,12 @@ func (c *Cluster) classify(doing string, err error) error {
 
 // WarnOfExpiry prints a warning if the token expires within a week, or before a lease that lasts so long can be released.
 func (c *Cluster) WarnOfExpiry(lasting time.Duration, progress io.Writer) {
-	expiry := tokenExpiry(c.Config.BearerToken)
-	left := expiry.Sub(c.clock.Now())
-	if expiry.IsZero() || left > max(lasting, 7*24*time.Hour) {
-		return
+	expiring := citoken.Parse(c.Config.BearerToken).Expiring(c.clock.Now(), lasting)
+	if expiring != "" {
+		fmt.Fprintf(progress, "warning: the token in Secret %s %s; %s\n", c.secret, expiring, c.renewal())
 	}
-	consequence := "after which no run gets a cluster"
-	if left <= lasting {
-		consequence = "so this run may be unable to release its cluster"
-	}
-	fmt.Fprintf(progress, "warning: the token in Secret %s expires at %s, %s; %s\n",
-		c.secret, expiry.UTC().Format(time.RFC3339), consequence, c.renewal())
 }
 
 func (c *Cluster) renewal() string {
 	return "replace it with the file that this writes on the management cluster: kubectl guestcluster ci-kubeconfig -n " + c.Namespace
-}
-
-// tokenExpiry returns the claim exp of a JSON Web Token, without verifying it. It is zero for any other token.
-func tokenExpiry(token string) time.Time {
-	parts := strings.Split(token, ".")
-	if len(parts) != 3 {
-		return time.Time{}
-	}
-	var claims struct{ Exp int64 }
-	payload, _ := base64.RawURLEncoding.DecodeString(parts[1]) // what does not decode is not JSON either
-	if json.Unmarshal(payload, &claims) != nil || claims.Exp <= 0 {
-		return time.Time{}
-	}
-	return time.Unix(claims.Exp, 0)
 }

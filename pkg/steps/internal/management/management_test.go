@@ -123,18 +123,3 @@ func TestWarnOfExpiry(t *testing.T) {
 		}
 	}
 }
-
-func FuzzTokenExpiry(f *testing.F) {
-	f.Add("sha256~opaque", int64(1))
-	f.Add(tokenUntil(-1), int64(1e9))
-	f.Fuzz(func(t *testing.T, token string, expiry int64) {
-		got := tokenExpiry(token)
-		if !got.IsZero() && strings.Count(token, ".") != 2 {
-			t.Errorf("%q expires at %s", token, got)
-		}
-		got = tokenExpiry(tokenUntil(expiry))
-		if expiry > 0 && got.Unix() != expiry {
-			t.Errorf("got %d, want %d", got.Unix(), expiry)
-		}
-	})
-}
