@@ -70,7 +70,7 @@ func (s *ciKubeconfigOptions) run(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	content, err := ciKubeconfig(ctx, c, token.Token)
+	content, err := ciKubeconfig(ctx, c, token.Status.Token)
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,12 @@ func (s *ciKubeconfigOptions) run(ctx context.Context) error {
 		return err
 	}
 	fmt.Fprintf(s.Out, "Wrote %s for namespace %s at %s. Its token expires at %s.\n",
-		s.file, c.Namespace, c.Config.Host, cmdutil.Timestamp(&token.ExpirationTimestamp))
+		s.file, c.Namespace, c.Config.Host, cmdutil.Timestamp(&token.Status.ExpirationTimestamp))
+	granted := token.Spec.ExpirationSeconds
+	if granted != nil && *granted < int64(s.duration.Seconds()) {
+		fmt.Fprintln(s.ErrOut, "Warning: the API server has shortened the duration. "+
+			"For a token that lasts, follow docs/use/other-ci.md#on-eks-and-gke")
+	}
 	if isLoopback(c.Config.Host) {
 		fmt.Fprintln(s.ErrOut, "Warning: only this machine reaches that address. For another, pass --server.")
 	}
@@ -110,19 +115,19 @@ func refusePools(ctx context.Context, c *cmdutil.Clients) error {
 	return nil
 }
 
-func ciToken(ctx context.Context, c *cmdutil.Clients, duration time.Duration) (authenticationv1.TokenRequestStatus, error) {
+func ciToken(ctx context.Context, c *cmdutil.Clients, duration time.Duration) (*authenticationv1.TokenRequest, error) {
 	request := &authenticationv1.TokenRequest{}
 	request.Spec.ExpirationSeconds = new(int64(duration.Seconds()))
 	accounts := c.Core.ServiceAccounts(c.Namespace)
 	created, err := accounts.CreateToken(ctx, optin.ExternalAccount, request, metav1.CreateOptions{})
 	switch {
 	case apierrors.IsNotFound(err):
-		return request.Status, fmt.Errorf("namespace %[1]s has no ServiceAccount %[2]s; run: kubectl guestcluster init --ci %[1]s",
+		return nil, fmt.Errorf("namespace %[1]s has no ServiceAccount %[2]s; run: kubectl guestcluster init --ci %[1]s",
 			c.Namespace, optin.ExternalAccount)
 	case err != nil:
-		return request.Status, fmt.Errorf("create a token: %w", err)
+		return nil, fmt.Errorf("create a token: %w", err)
 	}
-	return created.Status, nil
+	return created, nil
 }
 
 // ciKubeconfig returns a kubeconfig that the Tasks accept, and with which it has listed the leases.

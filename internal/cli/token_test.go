@@ -83,3 +83,18 @@ func TestThePluginWarnsOnlyOfTheTokenOfCIKubeconfig(t *testing.T) {
 		})
 	}
 }
+
+// The API server returns the request with the duration that it has granted.
+func TestCIKubeconfigSaysWhatToDoAboutAShortenedToken(t *testing.T) {
+	useSkewedServer(t, "", byLastElement(map[string]string{
+		"v1alpha1":      `{"resources":[{"name":"clusterleases"}]}`,
+		"clusterleases": `{"items":[]}`,
+		"token":         `{"spec":{"expirationSeconds":86400},"status":{"token":"t","expirationTimestamp":"2001-09-10T12:00:00Z"}}`,
+	}))
+	for duration, shortened := range map[string]bool{"1d": false, "30d": true} {
+		code, got := runPlugin(t, "ci-kubeconfig --duration "+duration+" --file "+filepath.Join(t.TempDir(), "ci"))
+		if code != 0 || strings.Contains(got, "other-ci.md#on-eks-and-gke") != shortened {
+			t.Errorf("%s: exit status %d:\n%s", duration, code, got)
+		}
+	}
+}

@@ -3,9 +3,14 @@
 package inspect
 
 import (
+	"io"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
+
+	"opdev.io/guestcluster/test/internal/manual"
+	"opdev.io/guestcluster/test/internal/server"
 )
 
 func TestCIKubeconfig(t *testing.T) {
@@ -36,6 +41,25 @@ func TestCIKubeconfig(t *testing.T) {
 	for _, request := range []string{"list secrets", "create pods", "get secrets -n $NS", "create clusterleases -n $NS"} {
 		f.match(can(request), "no")
 	}
+}
+
+func TestTheManualsLastingTokenWorksUntilItsSecretIsDeleted(t *testing.T) {
+	f, _ := initialized(t)
+	f.eventually("the RoleBindings to take effect", func() bool {
+		return f.shell("kubectl auth can-i list clusterleases -n $CI --as system:serviceaccount:$CI:guestcluster-ci || :", "") == "yes\n"
+	})
+	file := filepath.Join(t.TempDir(), "ci.kubeconfig")
+	f.run(0, "ci-kubeconfig -n $CI --duration 1d --file "+file+" --kubeconfig "+shared.Kubeconfig, "not shortened")
+	status := "status --kubeconfig " + file
+	f.run(0, status, "warning: the token in your kubeconfig expires at .* for namespace $CI")
+
+	blocks := manual.Blocks(t, filepath.Join(server.Root(), "docs/use/other-ci.md"), "Create a kubeconfig for the job", "sh")
+	local := strings.NewReplacer("team-a", "$CI", "ci.kubeconfig", file, "examples/", server.Root()+"/examples/")
+	f.shell(local.Replace(blocks[len(blocks)-1]), "")
+	f.run(0, status, "not warning")
+
+	f.shell("kubectl delete secret guestcluster-ci -n $CI", "")
+	f.eventually("the token to be refused", func() bool { return f.main(t.Context(), status, io.Discard, io.Discard) != 0 })
 }
 
 func TestExternalCIAndPoolsShareNoNamespace(t *testing.T) {
