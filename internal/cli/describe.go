@@ -15,8 +15,9 @@ func newDescribeCommand(o *cmdutil.Options) *cobra.Command {
 	var output cmdutil.OutputFormat
 	var tail int64
 	command := &cobra.Command{
-		Use:   "describe [KIND/][NAMESPACE/]NAME",
-		Short: "Show why a lease, pool or instance waits or failed",
+		Use:        "describe [KIND/][NAMESPACE/]NAME",
+		Short:      "Show why a lease, pool or instance waits or failed",
+		SuggestFor: []string{"get"},
 		Long: `Show a lease, pool or instance and what it depends on, down to the step that waits
 or failed and its last log lines. KIND is lease, pool or instance.`,
 		Example: `  # Why is this lease still pending?

@@ -23,8 +23,9 @@ type releaser struct {
 func newReleaseCommand(o *cmdutil.Options) *cobra.Command {
 	r := &releaser{Options: o}
 	command := &cobra.Command{
-		Use:   "release LEASE...",
-		Short: "End leases and destroy their clusters",
+		Use:        "release LEASE...",
+		Short:      "End leases and destroy their clusters",
+		SuggestFor: []string{"delete"},
 		Long: `End leases, whether they are waiting, bound or held. Their clusters are destroyed.
 
 Releasing an ended lease succeeds. An unreachable API server is retried for three

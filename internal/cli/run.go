@@ -61,11 +61,12 @@ const runExamples = `  # Run tests on a cluster of pool crc-pool in namespace cl
 func newRunCommand(o *cmdutil.Options) *cobra.Command {
 	r := run.NewRunner()
 	command := &cobra.Command{
-		Use:     "run (--pool POOL | --selector LABELS | --lease LEASE) [flags] -- COMMAND [ARG...]",
-		Short:   "Lease a cluster, run a command against it, and release it",
-		Long:    runHelp,
-		Example: runExamples,
-		RunE:    func(command *cobra.Command, args []string) error { return r.Run(o, command, args) },
+		Use:        "run (--pool POOL | --selector LABELS | --lease LEASE) [flags] -- COMMAND [ARG...]",
+		Short:      "Lease a cluster, run a command against it, and release it",
+		SuggestFor: []string{"shell"},
+		Long:       runHelp,
+		Example:    runExamples,
+		RunE:       func(command *cobra.Command, args []string) error { return r.Run(o, command, args) },
 	}
 	r.AddFlags(o, command)
 	return command

@@ -29,8 +29,9 @@ type statusOptions struct {
 func newStatusCommand(o *cmdutil.Options) *cobra.Command {
 	s := &statusOptions{Options: o}
 	command := &cobra.Command{
-		Use:   "status",
-		Short: "Show pools, leases, the queue and hosts",
+		Use:        "status",
+		Short:      "Show pools, leases, the queue and hosts",
+		SuggestFor: []string{"list", "get", "ls"},
 		Long: `Show the pools, leases and hosts of a namespace. Pools and leases of other namespaces
 are included if they serve this namespace's leases, or use this namespace's pools.
 
