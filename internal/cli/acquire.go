@@ -55,6 +55,10 @@ interrupted, it releases the lease. For a single command, prefer run.`,
 }
 
 func (a *acquirer) run(ctx context.Context) error {
+	err := a.order.Validate()
+	if err != nil {
+		return err
+	}
 	s, err := session.New(a.Options)
 	if err != nil {
 		return err

@@ -47,3 +47,22 @@ func TestUsageErrorsSayWhatToType(t *testing.T) {
 		}
 	}
 }
+
+func TestRunReportsItsFlagsBeforeAMissingProgram(t *testing.T) {
+	t.Setenv("KUBECONFIG", t.TempDir()+"/none")
+	for line, tt := range map[string]struct {
+		code int
+		want string
+	}{
+		"run clusters/okd-pool -- true":         {125, "--pool is missing"},
+		"run --pool p --selector a=b ./missing": {125, "--pool and --selector are both set"},
+		"run --lease dev --ttl 1h ./missing":    {125, "--lease and --ttl are both set"},
+		"run --pool p ./missing":                {127, "./missing"},
+		"run --lease dev ./missing":             {127, "./missing"},
+	} {
+		code, got := runPlugin(t, line)
+		if code != tt.code || !strings.Contains(got, tt.want) {
+			t.Errorf("%s: exit status %d, want %d and %q in:\n%s", line, code, tt.code, tt.want, got)
+		}
+	}
+}

@@ -14,6 +14,14 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
+// checkTarget checks the flags that choose the cluster.
+func (r *Runner) checkTarget(command *cobra.Command) error {
+	if command.Flags().Changed("lease") {
+		return checkLeaseFlags(command)
+	}
+	return r.order.Validate()
+}
+
 // checkLeaseFlags refuses the flags that would create or change a lease, beside --lease.
 func checkLeaseFlags(command *cobra.Command) (err error) {
 	command.LocalNonPersistentFlags().VisitAll(func(f *pflag.Flag) {
@@ -48,10 +56,6 @@ func (r *Runner) openSession(o *cmdutil.Options, command *cobra.Command) (lease 
 	if !command.Flags().Changed("lease") {
 		r.Session, err = session.New(o)
 		return nil, err
-	}
-	err = checkLeaseFlags(command)
-	if err != nil {
-		return nil, cmdutil.UsageError(command, err)
 	}
 	r.Session, lease, err = session.ForBoundLease(command.Context(), o, r.existing)
 	return lease, err

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -95,7 +96,9 @@ func (r *Runner) Run(o *cmdutil.Options, command *cobra.Command, args []string) 
 	case r.heartbeatTimeout.Duration < session.MinHeartbeatTimeout:
 		return fmt.Errorf("--heartbeat-timeout must be at least %s", cmdutil.ShortDuration(session.MinHeartbeatTimeout))
 	}
-	if err := r.kind.validate(); err != nil {
+	// The flags come before the program: a pool's name without --pool would be reported as a missing file.
+	err = cmp.Or(r.kind.validate(), r.checkTarget(command))
+	if err != nil {
 		return cmdutil.UsageError(command, err)
 	}
 	if r.kind.enabled {

@@ -81,22 +81,28 @@ func (f *OrderFlags) Lease(c *cmdutil.Clients) (*v1alpha1.ClusterLease, error) {
 	return lease, nil
 }
 
-// target returns the pool, which has no name with --selector.
-func (f *OrderFlags) target(c *cmdutil.Clients) (pool types.NamespacedName, err error) {
+// Validate checks the flags that choose the pool. It needs no kubeconfig, and must pass before Lease is called.
+func (f *OrderFlags) Validate() error {
 	switch {
 	case f.pool == "" && f.selector == "":
-		return pool, errors.New("--pool is missing: name a ClusterPool as NAME or NAMESPACE/NAME, or select pools with --selector")
+		return errors.New("--pool is missing: name a ClusterPool as NAME or NAMESPACE/NAME, or select pools with --selector")
 	case f.pool != "" && f.selector != "":
-		return pool, errors.New("--pool and --selector are both set: remove one; --pool-namespace says where to select")
+		return errors.New("--pool and --selector are both set: remove one; --pool-namespace says where to select")
 	case strings.Contains(f.pool, "/") && f.poolNamespace != "":
-		return pool, errors.New("--pool has a namespace: remove it, or remove --pool-namespace")
+		return errors.New("--pool has a namespace: remove it, or remove --pool-namespace")
 	case strings.ContainsAny(f.pool, "=!("):
-		return pool, fmt.Errorf("--pool %q is not a name: select pools by their labels with --selector", f.pool)
+		return fmt.Errorf("--pool %q is not a name: select pools by their labels with --selector", f.pool)
 	case f.selector != "":
 		if _, err := poolselector.Parse(f.selector); err != nil {
-			return pool, fmt.Errorf("--selector %w", err)
+			return fmt.Errorf("--selector %w", err)
 		}
-	default:
+	}
+	return nil
+}
+
+// target returns the pool, which has no name with --selector.
+func (f *OrderFlags) target(c *cmdutil.Clients) (pool types.NamespacedName, err error) {
+	if f.selector == "" {
 		if pool, err = c.Qualify(f.pool); err != nil {
 			return pool, fmt.Errorf("--pool: %w", err)
 		}
