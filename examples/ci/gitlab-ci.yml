@@ -1,4 +1,5 @@
-# Save as .gitlab-ci.yml. See README.md for the prerequisites.
+# Save as .gitlab-ci.yml. See docs/use/other-ci.md in Guestcluster's repository for the prerequisites.
+# With a Docker or Kubernetes executor, add an image that has kubectl and kubectl-guestcluster.
 e2e:
   timeout: 2h
   script:
