@@ -16,6 +16,7 @@ import (
 	"github.com/klauspost/compress/gzip"
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
+	"github.com/ulikunitz/xz/lzma"
 )
 
 const (
@@ -133,9 +134,12 @@ func (d decoder) Read(p []byte) (int, error) {
 }
 
 func (d decoder) explain(err error) error {
+	dictionary, tooLarge := errors.AsType[*lzma.ErrDictSize](err)
 	switch {
 	case err == nil:
 		return nil
+	case tooLarge:
+		return fmt.Errorf("it needs more than %s of memory to decompress: pipe it through xz -d", size(int64(dictionary.ConfigDictCap)))
 	case errors.Is(err, zstd.ErrWindowSizeExceeded), errors.Is(err, zstd.ErrDecoderSizeExceeded):
 		return fmt.Errorf("it needs more than %s of memory to decompress: pipe it through zstd -d --long=31", size(maxWindow))
 	}

@@ -2,7 +2,9 @@ package imageload
 
 import (
 	"bytes"
+	"encoding/binary"
 	"encoding/json"
+	"hash/crc32"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -14,6 +16,7 @@ import (
 	"github.com/google/go-containerregistry/pkg/v1/mutate"
 	"github.com/klauspost/compress/zstd"
 	"github.com/ulikunitz/xz"
+	"github.com/ulikunitz/xz/lzma"
 )
 
 const appName = "docker.io/library/app:dev"
@@ -64,6 +67,24 @@ func TestBzip2(t *testing.T) {
 	defer images.Close()
 	if names := images.list[0].names; !slices.Equal(names, []string{appName}) {
 		t.Errorf("got the names %q", names)
+	}
+}
+
+func TestALargeXZDictionaryIsNoDamage(t *testing.T) {
+	var packed bytes.Buffer
+	writer := must(xz.NewWriter(&packed))
+	must(writer.Write([]byte("an archive")))
+	must(0, writer.Close())
+	// The block's header follows that of the stream. It has the dictionary's size, and ends with its checksum.
+	header := packed.Bytes()[12:24]
+	header[4] = lzma.EncodeDictCap(192 << 20)
+	binary.LittleEndian.PutUint32(header[8:], crc32.ChecksumIEEE(header[:8]))
+	file := filepath.Join(t.TempDir(), "app.tar.xz")
+	must(0, os.WriteFile(file, packed.Bytes(), 0o600))
+
+	_, err := Open(t.Context(), Sources{Args: []string{file}}, quiet)
+	if err == nil || !strings.Contains(err.Error(), "pipe it through xz -d") {
+		t.Errorf("got %v, want the advice to decompress it first", err)
 	}
 }
 
