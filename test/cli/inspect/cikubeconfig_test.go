@@ -54,7 +54,7 @@ func TestTheManualsLastingTokenWorksUntilItsSecretIsDeleted(t *testing.T) {
 	f.run(0, status, "warning: the token in your kubeconfig expires at .* for namespace $CI")
 
 	blocks := manual.Blocks(t, filepath.Join(server.Root(), "docs/use/other-ci.md"), "Create a kubeconfig for the job", "sh")
-	local := strings.NewReplacer("team-a", "$CI", "ci.kubeconfig", file, "examples/", server.Root()+"/examples/")
+	local := strings.NewReplacer("team-a", "$CI", "ci.kubeconfig", file, "CLONE", server.Root())
 	f.shell(local.Replace(blocks[len(blocks)-1]), "")
 	f.run(0, status, "not warning")
 
