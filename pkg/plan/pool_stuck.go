@@ -66,17 +66,18 @@ func (p *poolPlanner) obstacle() string {
 	return p.TooLarge
 }
 
-// haltedByInputs reports whether an unusable Secret makes a full pool withhold all its spares. Usually a new
-// instance reports such a Secret, but this pool has no slot for one.
+// haltedByInputs reports whether an unusable Secret makes a pool withhold all its spares. Usually a new instance
+// reports such a Secret, but this pool creates none: it is full, or the withheld spares count for its waiting leases.
 func (p *poolPlanner) haltedByInputs() bool {
-	full := p.live >= p.slots && p.provisioning == 0
+	coversLeases := p.unserved() > 0 && p.live >= p.wanted
+	full := p.live >= p.slots || coversLeases
 	keptSpare := p.first(func(i PoolInstance) bool {
 		spare := i.live() && i.free()
 		return spare && p.withheld(i) && !p.deleting[i.Name]
 	})
 	withholdsAll := keptSpare != "" && p.available == 0
-	unreported := p.Allowed.OK && p.InputsUnusable
-	return unreported && full && withholdsAll
+	unreported := p.Allowed.OK && p.provisioning == 0
+	return p.InputsUnusable && unreported && full && withholdsAll
 }
 
 // replacementDelay says why no Ready spare is replaced now; empty if one can be. A pool that

@@ -101,6 +101,22 @@ func TestUnusableSecret(t *testing.T) {
 	}
 }
 
+// The withheld spare counts toward minSize, so the pool creates no instance in its free slot.
+func TestUnusableSecretOfAPoolAtItsMinimum(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			crcPool(0)(s)
+			s.MinSize, s.MaxSize, s.UpdateStrategy = 1, 2, v1alpha1.UpdateRecreate
+		})
+		w.available(1)
+		w.editPool(poolName, `{"spec": {"template": {"pullSecretRef": {"name": "misspelt"}}}}`)
+		w.available(0)
+		w.lease(job, nil)
+		w.reason(job, v1alpha1.ReasonPoolNotProvisioning, "/misspelt")
+	})
+}
+
 func TestInvalidEgressHarmsNoSpare(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := runningCRC(t, nil)

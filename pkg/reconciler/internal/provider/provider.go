@@ -37,7 +37,7 @@ type Provider interface {
 	// refine that verdict. A positive duration requeues the pool.
 	PreparePool(ctx context.Context, pool *v1alpha1.ClusterPool, allowed *v1alpha1.Verdict) (time.Duration, error)
 	// PoolInputs reads what goes into status.inputsHash; nil for nothing.
-	// It returns a *kit.RefusedError if a Secret is missing or invalid.
+	// It returns a *kit.RefusedError if an input, such as a Secret, is missing or invalid.
 	PoolInputs(context.Context, *v1alpha1.ClusterPool) (*plan.PoolInputs, error)
 	// Platform is the version and architecture of a pool's new clusters. It reads only caches.
 	Platform(*v1alpha1.ClusterPool) plan.Platform
