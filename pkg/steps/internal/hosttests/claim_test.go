@@ -222,3 +222,37 @@ func TestResetModes(t *testing.T) {
 		w.sh(0, "test -e /etc/ours; test ! -e "+sshhost.ClaimFile)
 	})
 }
+
+// A restored backup has the claim and the baseline of a lease that ended long ago.
+func TestForcedResetOfAnOldClaimDeletesNothing(t *testing.T) {
+	w := newWorld(t, 31)
+	const owners = "/var/lib/containerd/owners"
+	old, _ := w.claim(0, "")
+	w.wantReport(w.reset(old, v1alpha1.HostResetNormal), "")
+	laterLease := func() {
+		later, _ := w.claim(0, "")
+		w.wantReport(w.reset(later, v1alpha1.HostResetNormal), "")
+	}
+	for _, c := range []struct {
+		name  string
+		event func()
+	}{
+		{"the last release was of this claim", func() {}},
+		{"another lease has come and gone", laterLease},
+		{"the record of the last release is empty", func() { w.sh(0, ": >/var/lib/guestcluster/released") }},
+	} {
+		w.run(c.name, func(*testing.T) {
+			c.event()
+			w.sh(0, "install -D /dev/null "+owners)
+			defer w.sh(0, "rm -rf /var/lib/containerd")
+			w.wantReport(w.reset(old, v1alpha1.HostResetForce), v1alpha1.ReasonHostOccupied, owners)
+			w.sh(0, "test -e "+owners+"; test ! -e "+sshhost.ClaimFile)
+		})
+	}
+	w.run("a deleted claim file is still recovered on a host that was used before", func(*testing.T) {
+		laterLease()
+		target, _ := w.claim(0, `install -D /dev/null /etc/kubernetes/admin.conf; rm "$claim_file"`)
+		w.wantReport(w.reset(target, v1alpha1.HostResetForce), "")
+		w.sh(0, "test ! -e /etc/kubernetes")
+	})
+}

@@ -36,8 +36,9 @@ type Facts struct {
 	// Claim is the content of the claim file, if there is a valid one.
 	Claim *v1alpha1.HostClaim
 
-	hasClaimFile bool
-	claimActive  bool
+	hasClaimFile    bool
+	claimActive     bool
+	hasReleasedFile bool
 	// released is the claim that the last reset removed.
 	released  *v1alpha1.HostClaim
 	missing   []string
@@ -93,6 +94,7 @@ func parseFacts(s sections, preferred string) *Facts {
 		missing:      s.lines("missing"),
 		occupants:    slices.Compact(slices.Sorted(slices.Values(s.lines("occupants")))),
 	}
+	f.hasReleasedFile = s.has("released")
 	if id := s.text("machine-id"); machineIDPattern.MatchString(id) {
 		f.MachineID = id
 	}

@@ -73,15 +73,15 @@ func (r *reset) run(ctx context.Context) error {
 		return err
 	}
 	force := r.job.Mode == v1alpha1.HostResetForce
-	// After its release, whatever is on the host is someone else's.
-	released := sameClaim(r.facts.released, r.target.Claim)
-	before := cmp.Or(r.stored, parseBaseline(s.text("baseline"), *r.target.Claim))
+	onHost := parseBaseline(s.text("baseline"), *r.target.Claim)
+	before := cmp.Or(r.stored, onHost)
+	lostClaimFile := r.stored != nil && !r.facts.showsRelease(r.target.Claim, onHost)
 	switch {
 	case r.job.Mode == v1alpha1.HostResetAcceptState:
 		if err = r.facts.occupied(); err == nil && r.facts.hasClaimFile {
 			err = r.cleaner(before).lapsingRefusal(ctx)
 		}
-	case r.facts.hasClaimFile || force && r.stored != nil && !released:
+	case r.facts.hasClaimFile || force && lostClaimFile:
 		if !r.job.MayClean(r.now()) {
 			return sshconn.Problem(v1alpha1.ReasonResetFailed,
 				"the reset changed nothing, because it may no longer clean the host unattended. "+hostreset.Warning)
@@ -100,6 +100,13 @@ func (r *reset) run(ctx context.Context) error {
 	}
 	_, err = r.Run(ctx, sshconn.Command{Name: "remove the claim", Script: releaseScript})
 	return err
+}
+
+// showsRelease reports whether a claim has ended on a host that has no claim file, so that whatever is on the host
+// is someone else's. The host remembers only its last release, but it keeps its copy of a claim's baseline
+// until that claim is released or another one begins.
+func (f *Facts) showsRelease(claim *v1alpha1.HostClaim, baselineCopy *baseline) bool {
+	return sameClaim(f.released, claim) || f.hasReleasedFile && baselineCopy == nil
 }
 
 // observe updates the facts, and refuses a host that is not this reset's.

@@ -45,7 +45,7 @@ section disks; stat -f -c '%n %S %b %a %c %d' / /var/lib{,/containerd} /var/cach
 section nodefs; print_file_system /var/lib/kubelet
 section imagefs; print_file_system /var/lib/containerd
 if exists "$claim_file"; then section claim; head -c 1024 "$claim_file" || true; fi
-section released; print_file "$state_dir/released"
+if exists "$state_dir/released"; then section released; print_file "$state_dir/released"; fi
 
 missing=()
 for name in "${required[@]}"; do have "$name" || missing+=("$name"); done
