@@ -117,6 +117,8 @@ func TestHostAnnotations(t *testing.T) {
 		"retry on another machine":    {hostAfter(resetReports(leftovers)), "retry-reset", "true", refused},
 		"retry without a release":     {hostAfter(hostLost), "retry-reset", id, refused},
 		"retry after a restore":       {hostAfter(hostReleased, hostRestored), "retry-reset", id, refused},
+		"force from a backup":         {hostAfter(hostLost, hostRestored), "force-reset", id, refused},
+		"accept from a backup":        {hostAfter(resetReports(leftovers), hostRestored), "accept-state", id, refused},
 		"accept":                      {hostAfter(resetReports(leftovers)), "accept-state", id, "Resetting AcceptState a"},
 		"force a lost host":           {hostAfter(hostLost), "force-reset", id, "Resetting Force a"},
 		"force an earlier claim":      {hostAfter(checkReports(otherClaim)), "force-reset", id, "Resetting Force other"},
