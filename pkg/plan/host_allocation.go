@@ -53,10 +53,11 @@ type BindTimes map[types.UID]time.Time
 func (d HostDemand) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance, now time.Time, machines ...*infrav1.SSHMachine) HostAllocation {
 	assigned := make(map[types.UID][]*v1alpha1.Host)
 	free := make([]*v1alpha1.Host, 0, len(hosts))
+	open := !inventory.Spec.Paused && inventory.DeletionTimestamp == nil
 	for _, h := range hosts {
 		if ref := h.Spec.ConsumerRef; ref != nil {
 			assigned[ref.UID] = append(assigned[ref.UID], h)
-		} else if allocatable(h) && !inventory.Spec.Paused && inventory.DeletionTimestamp == nil {
+		} else if open && allocatable(h) && !checkOutdated(h, now) {
 			free = append(free, h)
 		}
 	}

@@ -210,3 +210,19 @@ func BenchmarkAllocateHosts(b *testing.B) {
 	}
 	b.ReportMetric(float64(spent[1])/float64(spent[0]), "1000/100")
 }
+
+func TestHostWithARestoredCheckWaitsForTheNextOne(t *testing.T) {
+	f, later := availableFacts(), hostNow.AddDate(0, 1, 0)
+	grants := func() int {
+		instances := []*v1alpha1.ClusterInstance{hostInstance("a", 0)}
+		return len(AllocateHosts(f.Inventory, []*v1alpha1.Host{f.Host}, instances, later).Grants)
+	}
+	due, _ := DueChecks([]HostFacts{f}, later)
+	if grants() != 0 || len(due) != 1 {
+		t.Errorf("a month after its check, the host gets %d grants and %d checks, want 0 and 1", grants(), len(due))
+	}
+	f.Host.Status.LastCheck.Time.Time = later
+	if grants() != 1 {
+		t.Error("the host is not allocated after its next check")
+	}
+}

@@ -23,6 +23,8 @@ const (
 	firstCheckBackoff = 15 * time.Second
 	// checkInterval is the longest backoff, and the interval for Available hosts.
 	checkInterval = 10 * time.Minute
+	// checkLifetime is how long a check that has passed allows an allocation.
+	checkLifetime = 24 * time.Hour
 )
 
 // checkInputs hashes the settings whose change invalidates a check.
@@ -39,6 +41,12 @@ func (f HostFacts) checkInputs() string {
 func (f HostFacts) checked() bool {
 	check := f.Host.Status.LastCheck
 	return check != nil && check.Inputs == f.checkInputs()
+}
+
+// checkOutdated is true for a check as old as one from a restored snapshot of etcd. The host may have joined a cluster
+// since then, and an SSHMachine that gets it would delete its Node. The next check is already due.
+func checkOutdated(h *v1alpha1.Host, now time.Time) bool {
+	return now.Sub(h.Status.LastCheck.Time.Time) > checkLifetime
 }
 
 // LoginFailed says whether the host is Unavailable because its last check got no root shell with these credentials.

@@ -135,6 +135,7 @@ func (w *hostTraffic) advance(by time.Duration, term func() time.Duration) bool 
 	over := func(name string) bool { end, ok := w.ends[name]; return ok && !end.After(w.now) }
 	w.instances = slices.DeleteFunc(w.instances, func(i *v1alpha1.ClusterInstance) bool { return over(i.Name) })
 	for _, h := range w.hosts {
+		h.Status.LastCheck.Time.Time = w.now // Checks and resets keep passing.
 		if ref := h.Spec.ConsumerRef; ref != nil && over(ref.Name) {
 			h.Spec.ConsumerRef, h.Spec.Claim, h.Status.Phase = nil, nil, v1alpha1.HostAvailable
 			h.Status.Conditions[0].LastTransitionTime.Time = w.now
