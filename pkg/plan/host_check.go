@@ -182,6 +182,9 @@ func (f HostFacts) EndReset(report *hostjob.Report, cause string, timedOut bool,
 		if want := h.Spec.NodeAddress; want != "" && report.NodeInfo != nil && report.NodeInfo.InternalIP != want {
 			h.Status.LastCheck = nil // the entry changed during the reset, or the host lacks the address; a check tells which
 		}
+		if report.Recheck {
+			h.Status.LastCheck = nil
+		}
 	case report != nil && hostreset.MetAnotherClaim(reset, report.Problem):
 		h = f.postponeReset(report.Problem, now)
 	case hostreset.MetAnotherClaim(reset, reset.Failure) && (report == nil || report.Problem.Reason == v1alpha1.ReasonHostUnreachable):

@@ -69,6 +69,10 @@ var (
 	twinClaimed = twinNamed("z", func(h *v1alpha1.Host) { h.Spec.Claim = otherClaim.Claim })
 )
 
+func resetAsksForACheck(f *HostFacts) {
+	f.Host = f.EndReset(&hostjob.Report{Recheck: true}, "", false, hostNow)
+}
+
 func TestHostState(t *testing.T) {
 	for name, tt := range map[string]struct {
 		facts     HostFacts
@@ -89,6 +93,7 @@ func TestHostState(t *testing.T) {
 		"released and paused":   {hostAfter(hostReleased, func(f *HostFacts) { f.Host.Spec.Paused = true }), "Resetting HostPaused", false},
 		"released and restored": {hostAfter(hostReleased, hostRestored), "Quarantined ConsumerLost", true},
 		"reset passed":          {hostAfter(resetReports(nil)), "Available HostAvailable", true},
+		"reset, but unfit":      {hostAfter(hostReleased, resetAsksForACheck), "Checking HostChecking", true},
 		"reset failed":          {hostAfter(resetReports(leftovers)), "Quarantined VerificationFailed", true},
 		"draining":              {hostAfter(hostClaimed, hostDrained), "InUse HostDraining", false},
 		"released and draining": {hostAfter(hostReleased, hostDrained), "Resetting HostResetting", false},

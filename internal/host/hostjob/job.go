@@ -172,6 +172,8 @@ type Report struct {
 	ID string `json:"id"`
 	// Problem is nil when the host is fit for a consumer.
 	Problem *v1alpha1.HostProblem `json:"problem,omitempty"`
+	// Recheck is true if a reset has passed on a host that a check would refuse.
+	Recheck bool `json:"recheck,omitempty"`
 	// HostKey and BastionHostKey are the keys that the step accepted.
 	HostKey        string `json:"hostKey,omitempty"`
 	BastionHostKey string `json:"bastionHostKey,omitempty"`

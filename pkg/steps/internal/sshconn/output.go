@@ -1,6 +1,13 @@
 package sshconn
 
-import "bytes"
+import (
+	"bytes"
+	"strings"
+)
+
+// Merged reports whether a command's output comes from a login that sends standard error to standard output, as
+// session recording does. Each stream begins with a marker, so one of the two is left. The command must not print it.
+func Merged(out string) bool { return strings.HasPrefix(out, readyMarker) }
 
 // output collects the end of one stream of a session. It discards what the
 // login printed before readyMarker. Only the channels may be read while the session runs.

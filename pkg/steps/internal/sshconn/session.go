@@ -112,6 +112,7 @@ func (s *session) answerSudo(ctx context.Context, stdin io.Writer, ended <-chan 
 	case <-ended:
 		return nil
 	case <-s.stderr.prompt:
+	case <-s.stdout.prompt: // A login that records the session has only this stream.
 	}
 	password := s.server.credentials.Password
 	if password == "" {
@@ -130,6 +131,7 @@ func (s *session) answerSudo(ctx context.Context, stdin io.Writer, ended <-chan 
 	case <-ended:
 		outcome = s.lastAnswer()
 	case <-s.stderr.prompt:
+	case <-s.stdout.prompt:
 	}
 	if end(outcome); outcome == passwordlog.Rejected {
 		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf(
@@ -140,11 +142,11 @@ func (s *session) answerSudo(ctx context.Context, stdin io.Writer, ended <-chan 
 
 // lastAnswer judges a session that ended after the password. With passwd_tries=1, sudo does not ask again.
 func (s *session) lastAnswer() passwordlog.Outcome {
-	said := strings.ToLower(string(s.stderr.text))
+	said := strings.ToLower(string(s.stdout.text) + string(s.stderr.text))
 	switch {
 	case s.stdout.started:
 		return passwordlog.Accepted
-	case s.stderr.prompts > 1, strings.Contains(said, "incorrect"), strings.Contains(said, "authentication fail"):
+	case s.stdout.prompts+s.stderr.prompts > 1, strings.Contains(said, "incorrect"), strings.Contains(said, "authentication fail"):
 		return passwordlog.Rejected
 	}
 	return passwordlog.Unanswered

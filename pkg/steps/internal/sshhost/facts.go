@@ -46,6 +46,11 @@ type Facts struct {
 	disks     []disk
 	// required is the Node address that the target names.
 	required string
+	// missingModules are the kernel modules that an installation needs and cannot load.
+	missingModules []string
+	// mergesStreams is true if the login sends standard error to standard output.
+	mergesStreams bool
+	loginShell    string
 }
 
 type disk struct {
@@ -67,7 +72,9 @@ func (h *Host) inspect(ctx context.Context, command sshconn.Command) (*Facts, se
 		return nil, nil, err
 	}
 	s := parseSections(out)
-	return targetFacts(s, h.target), s, nil
+	facts := targetFacts(s, h.target)
+	facts.mergesStreams = sshconn.Merged(out)
+	return facts, s, nil
 }
 
 // parseFacts keeps every value within the bounds of HostNodeInfo. The Node gets the preferred address if the host has it.
@@ -95,6 +102,7 @@ func parseFacts(s sections, preferred string) *Facts {
 		occupants:    slices.Compact(slices.Sorted(slices.Values(s.lines("occupants")))),
 	}
 	f.hasReleasedFile = s.has("released")
+	f.missingModules, f.loginShell = s.lines("missing-modules"), bounded(s.text("login-shell"), maxItemLength)
 	if id := s.text("machine-id"); machineIDPattern.MatchString(id) {
 		f.MachineID = id
 	}

@@ -22,7 +22,7 @@ var minFreeMiB = map[string]int64{imageDir: 2048, "/var/lib": 512, "/var/cache":
 
 // unfit returns the first reason why a new consumer cannot have the host.
 func (f *Facts) unfit() error {
-	return cmp.Or(f.claimedByOther(nil), f.unsupported(), f.addressMissing(), f.occupied(), f.diskFull())
+	return cmp.Or(f.claimedByOther(nil), f.unsupported(), f.cannotInstall(), f.addressMissing(), f.occupied(), f.diskFull())
 }
 
 func (f *Facts) unsupported() error {
@@ -40,6 +40,21 @@ func (f *Facts) unsupported() error {
 		return nil
 	}
 	return sshconn.Problem(v1alpha1.ReasonHostUnsupported, message)
+}
+
+// cannotInstall returns what makes every installation fail. Unlike what unsupported returns, it does not stop a reset.
+func (f *Facts) cannotInstall() error {
+	switch {
+	case f.mergesStreams:
+		return sshconn.Problem(v1alpha1.ReasonHostUnsupported, fmt.Sprintf(
+			"the login mixes error messages into the output of commands, as session recording does (the login shell is %q); "+
+				"exclude the SSH user from recording, or give it an ordinary shell", f.loginShell))
+	case len(f.missingModules) > 0:
+		return sshconn.Problem(v1alpha1.ReasonHostUnsupported, "the host cannot load the kernel module "+summary(f.missingModules)+
+			"; install it (kernel-modules-extra on RHEL 10), or remove what disables it: an install line in /etc/modprobe.d, "+
+			"or the sysctl kernel.modules_disabled")
+	}
+	return nil
 }
 
 func (f *Facts) otherMachine(expected string) error {

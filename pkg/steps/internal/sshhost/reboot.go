@@ -76,7 +76,7 @@ func (r *reset) leaveBoot(ctx context.Context, bootID string) error {
 		problem, _ := errors.AsType[*v1alpha1.HostProblem](err)
 		pause := rebootPause
 		switch {
-		case err == nil && out == "":
+		case err == nil && !strings.HasSuffix(out, "pending\n"):
 			return nil
 		case err == nil:
 			// A host that is shutting down may reject a correct password, which is then not sent again.

@@ -108,6 +108,7 @@ func (r *Reporter) run(ctx context.Context, target hostjob.Target, work func(con
 	facts, err := work(r.passwords.For(ctx, target), host)
 	if facts != nil {
 		report.NodeInfo = &facts.HostNodeInfo
+		report.Recheck = err == nil && facts.cannotInstall() != nil
 	}
 	report.HostKey, report.BastionHostKey = host.client.HostKeys()
 	return report, err

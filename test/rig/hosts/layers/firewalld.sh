@@ -13,5 +13,5 @@ Pin: release n=trixie
 Pin-Priority: -1
 END
 apt-get -qq -o Acquire::Languages=none --error-on=any update
-apt-get -qq install --no-install-recommends firewalld ipset # RHEL installs ipset with firewalld
+apt-get -qq install --no-install-recommends firewalld ipset tlog # RHEL installs ipset with firewalld, and records with tlog
 rm /etc/apt/sources.list.d/trixie.list /etc/apt/preferences.d/trixie

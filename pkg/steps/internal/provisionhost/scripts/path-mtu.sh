@@ -6,7 +6,13 @@ refuse() {
   exit "$unsuitable"
 }
 
-[[ -d /sys/module/vxlan ]] || modprobe -qn vxlan || refuse "the pod network needs the kernel module vxlan; install it"
+if [[ ! -d /sys/module/vxlan ]]; then
+  steps=$(modprobe -nv vxlan 2>/dev/null) || refuse "the pod network needs the kernel module vxlan; install it"
+  # The dry run also succeeds for a module that a hardening guide has disabled.
+  if grep -qE '^install (\S*/)?(true|false)\b' <<<"$steps"; then
+    refuse "the pod network needs the kernel module vxlan; remove the install line in /etc/modprobe.d that disables it"
+  fi
+fi
 smallest=65535
 for peer; do
   route=$(ip -oneline route get "$peer" from "$address" 2>&1) ||

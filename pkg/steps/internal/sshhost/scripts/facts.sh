@@ -29,6 +29,15 @@ print_ancestor_sockets() {
   done
 }
 
+# can_load MODULE fails for a module that is absent or disabled. modprobe's dry run succeeds for any install command.
+# Hardening guides disable a module with the command true or false. Others, such as firewalld's, do load it.
+can_load() {
+  local steps
+  [[ ! -d /sys/module/$1 ]] || return 0
+  [[ $(print_file /proc/sys/kernel/modules_disabled) != 1 ]] || return 1
+  steps=$(modprobe -nv "$1" 2>/dev/null) && ! grep -qE '^install (\S*/)?(true|false)\b' <<<"$steps"
+}
+
 # print_some COMMAND... bounds the output of a command that may fail or be missing.
 print_some() { timeout 20 "$@" 2>/dev/null | head -c 400K || true; }
 
@@ -51,9 +60,14 @@ missing=()
 for name in "${required[@]}"; do have "$name" || missing+=("$name"); done
 have iptables || have nft || missing+=("iptables or nft")
 [[ -d /run/systemd/system ]] || missing+=("a running systemd")
-[[ -d /proc/sys/net/bridge ]] || modprobe -qn br_netfilter || missing+=("the kernel module br_netfilter (kernel-modules-extra on RHEL 10)")
 section missing; printf '%s\n' "${missing[@]}"
 ((${#missing[@]} == 0)) || exit 0
+
+section missing-modules
+grep -qw overlay /proc/filesystems || can_load overlay || echo overlay
+[[ -d /proc/sys/net/bridge ]] || can_load br_netfilter || echo br_netfilter
+[[ -e /proc/sys/net/netfilter/nf_conntrack_max ]] || can_load nf_conntrack || echo nf_conntrack
+section login-shell; print_some getent passwd -- "$login" | sed 's/.*://'
 
 section addresses; ip -o -4 address show scope global
 section default-routes; ip -o -4 route show default
