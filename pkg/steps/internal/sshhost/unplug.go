@@ -38,7 +38,7 @@ func unplug(before snapshot, seen sections, t traces) removals {
 	v4, v6 := routeCommands(before, now, seen, t)
 	r.add("ip6", v6...)
 	r.add("ip", slices.Concat(v4, addressCommands(before, now, seen, t), linkCommands(before, now, seen, t))...)
-	r = append(r, firewallRemovals(before, seen)...)
+	r = append(r, firewallRemovals(before, seen, t)...)
 	for _, name := range before.added(now, kindIPSet) {
 		r = append(r, "ipset", name)
 	}
@@ -165,16 +165,16 @@ func isPodVeth(line string) bool {
 	return vethLink.MatchString(linkName(line)) && (onClusterBridge || toSandbox)
 }
 
-func firewallRemovals(before snapshot, now sections) removals {
+// firewallRemovals returns the removal of the cluster's new tables, chains and rules.
+func firewallRemovals(before snapshot, now sections, t traces) removals {
 	var args removals
-	// iptables-nft and nft show the same rules. Each must be deleted only once.
-	hasIptables := now.has("iptables-nft") || now.has("iptables")
 	tables := map[string][]firewallEntry{}
 	for _, e := range parseFirewall(now) {
-		if e.ignored() || before.has(kindFirewall, e.String()) || e.tool == nft && hasIptables && builtinTable.MatchString(e.table) {
+		if e.ignored() || before.has(kindFirewall, e.String()) || leftToIptables(e, now) {
 			continue
 		}
-		if clusterTable.MatchString(e.table) || clusterChain.MatchString(e.chain) || clusterChain.MatchString(e.target()) || clusterRule.MatchString(e.rule) {
+		named := clusterTable.MatchString(e.table) || clusterChain.MatchString(e.chain) || clusterChain.MatchString(e.target())
+		if named || clusterRule.MatchString(e.rule) || t.isPodNetworkRule(e) {
 			tables[e.tool+" "+e.table] = append(tables[e.tool+" "+e.table], e)
 		}
 	}
@@ -186,6 +186,17 @@ func firewallRemovals(before snapshot, now sections) removals {
 		}
 	}
 	return args
+}
+
+// leftToIptables is true for nft's view of an entry that iptables shows too, because each must be deleted only once.
+// iptables shows nothing of a table in which it cannot read a rule that was written with nft.
+func leftToIptables(e firewallEntry, now sections) bool {
+	if e.tool != nft || !builtinTable.MatchString(e.table) {
+		return false
+	}
+	tool, table := word(e.table, 0)+"tables", word(e.table, 1)
+	saved := slices.Concat(now.lines(tool+"-nft"), now.lines(tool))
+	return slices.Contains(saved, "*"+table)
 }
 
 // iptablesCommands deletes entries of one table. A chain precedes its rules in entries.

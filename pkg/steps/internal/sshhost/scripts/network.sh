@@ -28,7 +28,9 @@ fi
 if have nft; then section nft; nft --handle --stateless --terse list ruleset; fi
 for family in ip ip6; do
   if have "${family}tables-nft-save"; then
-    section "${family}tables-nft"; "${family}tables-nft-save"
+    section "${family}tables-nft"
+    # It ends halfway with code 3 at some rules that were written with nft. Then nft alone shows the tables.
+    if saved=$("${family}tables-nft-save"); then printf '%s\n' "$saved"; else (($? == 3)); have nft; fi
   elif have "${family}tables-save"; then
     section "${family}tables"; "${family}tables-save"
   fi
