@@ -52,11 +52,7 @@ type lab struct {
 // newLab gives the script one firewall program. The router drops and counts packets with a pod or multicast address.
 func newLab(t *testing.T, firewall string) *lab {
 	l := &lab{t: t, path: t.TempDir()}
-	for _, name := range []string{"ip", "bridge", "sed", "sync", firewall} {
-		program, err := exec.LookPath(name)
-		l.must(err)
-		l.must(os.Symlink(program, filepath.Join(l.path, name)))
-	}
+	l.addPrograms("ip", "bridge", "sed", "sync", "unshare", firewall)
 	l.addNamespace("router")
 	l.sh("router", `ip link add switch up type bridge; ip address add 192.0.2.1/24 dev switch
 		nft 'add table ip check; add counter ip check dropped; add chain ip check in { type filter hook prerouting priority 0; }
@@ -64,6 +60,14 @@ func newLab(t *testing.T, firewall string) *lab {
 		add rule ip check in iifname "port*" ip daddr { 10.244.0.0/16, 224.0.0.0/4 } counter name dropped drop'
 		[ ! -d /proc/sys/net/bridge ] || echo 0 >/proc/sys/net/bridge/bridge-nf-call-iptables`)
 	return l
+}
+
+func (l *lab) addPrograms(names ...string) {
+	for _, name := range names {
+		program, err := exec.LookPath(name)
+		l.must(err)
+		l.must(os.Symlink(program, filepath.Join(l.path, name)))
+	}
 }
 
 func (l *lab) must(err error) {

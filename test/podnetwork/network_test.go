@@ -6,9 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -135,14 +132,13 @@ func TestTunnelCanKeepTheAddressOfANode(t *testing.T) {
 // kube-router accepts what the policies allow, before kube-proxy's rules and ours.
 func TestServiceWithoutRulesIsRefusedBehindAPolicyController(t *testing.T) {
 	l := newLab(t, "iptables")
-	nft, err := exec.LookPath("nft")
-	l.must(err)
-	l.must(os.Symlink(nft, filepath.Join(l.path, "nft")))
+	l.addPrograms("nft")
 	l.addNode("192.0.2.10/24")
 	l.keepNodeSource = true
 	l.install(0)
 	l.run(0, "once")
 	l.sh(node(0), "iptables -I FORWARD -j ACCEPT")
+	var err error
 	l.in(pod(0), func() error {
 		_, err = net.DialTimeout("tcp", "10.96.0.1:443", 2*time.Second)
 		return nil
@@ -150,6 +146,29 @@ func TestServiceWithoutRulesIsRefusedBehindAPolicyController(t *testing.T) {
 	if !errors.Is(err, syscall.ECONNREFUSED) {
 		t.Errorf("got %v, want a refused connection", err)
 	}
+}
+
+// iptables can add a rule to a chain that has one of nft's own, but it cannot find it there.
+func TestEachRuleIsAddedOnceBesideRulesThatIptablesCannotRead(t *testing.T) {
+	l := newLab(t, "iptables")
+	l.addPrograms("nft")
+	l.addNode("192.0.2.10/24")
+	l.addNode("192.0.2.11/24")
+	l.sh(node(0), `nft 'table ip filter { chain FORWARD { type filter hook forward priority 0; policy drop; ct state invalid drop; }; }
+		table ip nat { chain POSTROUTING { type nat hook postrouting priority 100; ct status dnat accept; }; }
+		table ip mangle { chain PREROUTING { type filter hook prerouting priority -150; ct state invalid drop; }; }'`)
+	l.keepNodeSource = true
+	l.install(tunnelMTU)
+	const ours = "nft --stateless list ruleset 2>/dev/null | grep ' counter ' | sort"
+	first := l.sh(node(0), ours)
+	l.equal("the number of rules", fmt.Sprint(strings.Count(first, " counter ")), "6")
+	l.run(0, "once")
+	l.equal("after another round", l.sh(node(0), ours), first)
+	l.equal("pod to pod", l.exchange(pod(0), "", pod(1), podIP(1), 100), podIP(0))
+
+	l.sh(node(0), "nft 'flush chain ip filter FORWARD; add rule ip filter FORWARD ct state invalid drop'")
+	l.run(0, "once")
+	l.equal("after the owner has reloaded the chain", l.sh(node(0), ours), first)
 }
 
 // neighbours returns three nodes on the switch.

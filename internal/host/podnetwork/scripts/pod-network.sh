@@ -66,10 +66,22 @@ connect() {
   [[ $KEEP_NODE_SOURCE == false ]] || route_replies
 }
 
+# has_rule TABLE CHAIN MATCH... asks nft if the chain has a rule that iptables cannot read.
+# To learn how nft prints our rule, it adds that in an empty network namespace.
+has_rule() {
+  local printed
+  if iptables -w -t "$1" -C "${@:2}"; then return 0; fi
+  if iptables -w -t "$1" -S "$2" >/dev/null; then return 1; fi
+  # shellcheck disable=SC2016 # the inner shell expands these
+  printed=$(unshare --net "$BASH" -c 'iptables -t "$1" -A "${@:2}" && nft --stateless list chain ip "$1" "$2"' bash "$@" |
+    sed -n '/ counter /p')
+  [[ $printed && $(nft --stateless list chain ip "$1" "$2") == *"$printed"$'\n'* ]]
+}
+
 # rule TABLE CHAIN MATCH...
 rule() {
   local match=(-m comment --comment guestcluster "${@:3}")
-  iptables -w -t "$1" -C "$2" "${match[@]}" 2>/dev/null || iptables -w -t "$1" -A "$2" "${match[@]}"
+  has_rule "$1" "$2" "${match[@]}" 2>/dev/null || iptables -w -t "$1" -A "$2" "${match[@]}"
 }
 
 # refuse_services uses a table of its own, because kube-router accepts a pod's packets before the other rules of iptables.
