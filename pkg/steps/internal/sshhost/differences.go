@@ -19,6 +19,9 @@ const (
 	maxDifference  = 512
 )
 
+// netplanDropIn lists the network cards that exist when netplan writes it, which it does at each reload of systemd.
+const netplanDropIn = "/run/systemd/system/systemd-networkd-wait-online.service.d/10-netplan.conf"
+
 type change string
 
 const (
@@ -72,6 +75,8 @@ func (d difference) harmless(before, now string) bool {
 	switch d.kind {
 	case kindPath: // a reboot empties /run, the kubelet deletes old pod logs, and kubeadm reset deletes lost+found
 		return d.change == missing && (strings.HasPrefix(d.name, "/run/") || strings.HasPrefix(d.name, "/var/log/") || strings.HasSuffix(d.name, "/lost+found"))
+	case kindFile:
+		return d.change == changed && d.name == netplanDropIn
 	case kindPackage:
 		return d.change != added || kernelPackage.MatchString(d.name)
 	case kindListener:

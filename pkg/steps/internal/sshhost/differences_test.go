@@ -72,3 +72,17 @@ func TestWhenAResetReboots(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheContentOfNetplansDropInMayChange(t *testing.T) {
+	const dir = "/run/systemd/system/systemd-networkd-wait-online.service.d/"
+	for name, c := range map[string]struct{ before, now, want string }{
+		"a reload rewrites the file":     {"1  " + dir + "10-netplan.conf", "2  " + dir + "10-netplan.conf", ""},
+		"the host had no such file":      {"", "2  " + dir + "10-netplan.conf", "new file " + dir + "10-netplan.conf"},
+		"another file there has changed": {"1  " + dir + "20.conf", "2  " + dir + "20.conf", "changed file " + dir + "20.conf"},
+	} {
+		before, now := parseSnapshot(sections{"files": {c.before}}), parseSnapshot(sections{"files": {c.now}})
+		if got := strings.Join(texts(before.differences(now)), ", "); got != c.want {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
