@@ -115,10 +115,14 @@ func (b *bootstrapper) install(ctx context.Context, facts *sshhost.Facts) error 
 		}
 	}
 	fmt.Fprintf(b.progress, "%s: installing Kubernetes %s\n", b.job.Host.Name, b.job.KubernetesVersion.Tag())
-	return b.software.Install(ctx, b.host, hostinstall.Node{
+	warnings, err := b.software.Install(ctx, b.host, hostinstall.Node{
 		Facts: facts, ControlPlane: b.job.ControlPlane, Failover: true,
 		Machine: &hostinstall.Machine{PodCIDRs: b.job.PodCIDRs, ServiceCIDRs: b.job.ServiceCIDRs},
 	})
+	for _, warning := range warnings {
+		fmt.Fprintf(b.progress, "warning: %s\n", warning)
+	}
+	return err
 }
 
 func (b *bootstrapper) apply(ctx context.Context, config *cloudconfig.Config) error {

@@ -58,11 +58,17 @@ type Machine struct {
 }
 
 // Install leaves containerd running and kubelet waiting for its configuration. It may be repeated.
-func (s *Software) Install(ctx context.Context, host *sshhost.Host, node Node) error {
-	_, err := host.Unit(ctx, "install", sshconn.Command{
+// It returns warnings for the step's log.
+func (s *Software) Install(ctx context.Context, host *sshhost.Host, node Node) (warnings []string, err error) {
+	out, err := host.Unit(ctx, "install", sshconn.Command{
 		Name: "install", Script: downloadScript + configureScript + installScript, Vars: s.variables(node), Args: node.podNetworkFiles(),
 	})
-	return err
+	for line := range strings.Lines(out) {
+		if warning, ok := strings.CutPrefix(line, "warning: "); ok {
+			warnings = append(warnings, sshconn.Printable(warning))
+		}
+	}
+	return warnings, err
 }
 
 // podNetworkFiles returns pairs of a path and its content.

@@ -215,8 +215,12 @@ func (p *provisioner) installSpec(n *node) hostinstall.Node {
 
 func (p *provisioner) install(ctx context.Context, n *node) error {
 	p.report("host " + n.Name + ": installing")
-	if err := p.software.Install(ctx, n.host, p.installSpec(n)); err != nil {
+	warnings, err := p.software.Install(ctx, n.host, p.installSpec(n))
+	if err != nil {
 		return err
+	}
+	for _, warning := range warnings {
+		fmt.Fprintf(p.progress, "warning: host %s: %s\n", n.Name, warning)
 	}
 	p.report("host " + n.Name + ": installed")
 	return nil

@@ -14,6 +14,7 @@ configure_system() {
   disable_swap
   selinux_permissive
   systemctl --quiet is-active firewalld.service || return 0
+  warn_of_source_zones
   # This opens the ports of etcd and kubelet to the other nodes, and to no other host.
   for source in $pod_cidr $peers; do firewalld_add trusted source "$source"; done
   [[ $control_plane == false ]] || ports+=("$api_port")
@@ -26,6 +27,18 @@ configure_system() {
   # The management cluster connects to the address by which the host is listed.
   [[ $control_plane == false || ${ssh_interface:-$interface} == "$interface" ]] ||
     firewalld_add "$(firewall-cmd --get-zone-of-interface="$ssh_interface" 2>/dev/null || true)" port "$api_port/tcp"
+}
+
+# firewalld selects a zone by the source before it looks at the interface, and the first of several by name.
+# Such a zone may be meant to refuse its sources, so nothing is opened there.
+warn_of_source_zones() {
+  local zone first rest
+  while read -r first rest; do
+    [[ $first == *: ]] || zone=$first
+    [[ $first == sources: && $zone != trusted ]] || continue
+    echo "warning: firewalld applies its zone $zone to the sources $rest, and Guestcluster opens nothing there;" \
+      "if they include the cluster's hosts, its pods or the management cluster, allow the cluster's traffic in that zone"
+  done < <(firewall-cmd --get-active-zones)
 }
 
 # environment NAME VALUE prints a line of a systemd EnvironmentFile.

@@ -188,12 +188,16 @@ selinux_permissive() {
 # firewalld_add ZONE KIND VALUE avoids a reload, which drops the owner's runtime rules.
 firewalld_add() {
   have firewall-cmd && systemctl is-active --quiet firewalld || return 0
-  local scope firewall setting=$2${3:+=$3}
+  local scope firewall said setting=$2${3:+=$3}
   for scope in --permanent ''; do
     firewall=(firewall-cmd --quiet ${scope:+"$scope"} ${1:+"--zone=$1"})
     if "${firewall[@]}" "--query-$setting"; then continue; fi
     [[ -z $scope ]] || journal add_zone "${1:-$(firewall-cmd --get-default-zone)}"
     on_reset "${firewall[@]}" "--remove-$setting"
-    "${firewall[@]}" "--add-$setting"
+    # With --quiet, firewall-cmd gives no reason for a failure.
+    said=$(firewall-cmd "${firewall[@]:2}" "--add-$setting" 2>&1) && continue
+    echo "firewalld cannot add the $2 ${3-} to its zone ${1:-$(firewall-cmd --get-default-zone)}: $said;" \
+      "see firewall-cmd --get-active-zones, because a source can be in only one zone" >&2
+    exit 1
   done
 }
