@@ -53,11 +53,6 @@ var (
 	// throwRoute is Calico's, in its table for WireGuard, if it leads to a pod subnet.
 	throwRoute = regexp.MustCompile(`^throw \S+( dev lo)? table \S+( metric 1024 pref medium)?\s*$`)
 
-	// nft does not show the comment of a rule that iptables has added. It leaves a second space, or names the match.
-	hiddenComment = regexp.MustCompile(`  |xt match "?comment\b`)
-	// nodeSubnetMatch captures the subnet with which the pod network's rules begin, except that for its tunnel.
-	nodeSubnetMatch = regexp.MustCompile(`^ip [sd]addr (\S+/24) `)
-
 	firewalldSourcePair = regexp.MustCompile(`^nft inet firewalld \w+_POLICIES ip6? saddr \S+ ip6? daddr `)
 )
 

@@ -4,8 +4,6 @@ import (
 	"net/netip"
 	"slices"
 	"strings"
-
-	"opdev.io/guestcluster/internal/host/podnetwork"
 )
 
 // traces is what a stopped cluster says about itself. It identifies the routes
@@ -45,21 +43,6 @@ func (t traces) isPodSubnet(text string) bool {
 	return err == nil && slices.ContainsFunc(t.podCIDRs, func(cidr netip.Prefix) bool {
 		return cidr.Contains(subnet.Addr()) && subnet.Bits() > cidr.Bits()
 	})
-}
-
-// isPodNetworkRule is true for a rule that the built-in pod network has added with iptables, as nft shows it.
-func (t traces) isPodNetworkRule(e firewallEntry) bool {
-	builtin := builtinTable.MatchString(e.table) && builtinChain.MatchString(e.chain)
-	if !builtin || !hiddenComment.MatchString(e.rule) {
-		return false
-	}
-	match := nodeSubnetMatch.FindStringSubmatch(e.rule)
-	if match == nil {
-		return wordAfter(e.rule, "oifname") == `"`+podnetwork.Link+`"`
-	}
-	// The subnet of a cluster's only node can be the whole pod CIDR.
-	subnet, err := netip.ParsePrefix(match[1])
-	return err == nil && slices.ContainsFunc(t.podCIDRs, subnet.Overlaps)
 }
 
 // isNodeRoute is true for a route that Flannel would add: to another node's subnet, or a blackhole for this node's.

@@ -16,11 +16,6 @@ func address(link, text string) string {
 	return "2: " + link + "    inet " + text + " scope global " + link + `\       valid_lft forever preferred_lft forever`
 }
 
-// nftRule returns what nft prints for a table with one rule.
-func nftRule(table, rule string) string {
-	return "table " + table + " {\n\tchain OUTPUT {\n\t\t" + rule + "\n\t}\n}"
-}
-
 // leftover is a line that a script prints, and the command that removes it.
 type leftover struct{ section, line, removal string }
 
@@ -53,11 +48,6 @@ var clusterLeftovers = []leftover{
 	{"iptables", "*filter\n-A FORWARD -i kube-bridge -m comment --comment \"allow outbound traffic from pods\" -j ACCEPT", "-D FORWARD -i kube-bridge"},
 	{"iptables", "*filter\n-A FORWARD -s 10.244.0.0/16 -m comment --comment guestcluster -j ACCEPT", "-D FORWARD -s 10.244.0.0/16"},
 	{"iptables", "*filter\n-A FORWARD -d 10.244.0.0/16 -m comment --comment \"flanneld forward\" -j ACCEPT", "-D FORWARD -d 10.244.0.0/16"},
-	{"nft", nftRule("ip raw", `ip saddr 10.244.0.0/24 ip daddr 10.96.0.0/12  counter reject # handle 5`), "ip raw OUTPUT handle 5"},
-	{"nft", nftRule("ip raw", `ip daddr 10.244.0.0/24 xt match "comment" counter accept # handle 6`), "ip raw OUTPUT handle 6"},
-	{"nft", nftRule("ip raw", `oifname "guestcluster0" ip saddr != 10.244.0.0/16  counter masquerade # handle 7`), "ip raw OUTPUT handle 7"},
-	{"nft", nftRule("ip raw", `ip saddr != 10.244.0.0/16 oifname "guestcluster0"  counter masquerade # handle 8`), "ip raw OUTPUT handle 8"},
-	{"nft", nftRule("ip6 filter", ` counter jump KUBE-FIREWALL # handle 9`), "ip6 filter OUTPUT handle 9"},
 	{"nft", "table ip guestcluster {\n}", "delete table ip guestcluster\n"},
 	{"nft", "table inet istio-ambient-nat {\n}", "delete table inet istio-ambient-nat"},
 	{"ipsets", "istio-inpod-probes-v4", "istio-inpod-probes-v4"},
@@ -93,11 +83,6 @@ var ownerChanges = []leftover{
 	{section: "iptables", line: "*filter\n-A INPUT -m comment --comment \"guestcluster API\" -j ACCEPT\n:GUESTCLUSTER-PORTS - [0:0]"},
 	{section: "iptables", line: "*filter\n-A INPUT -m comment --comment \"cilium health\" -j ACCEPT\n-A INPUT -m comment --comment flanneld -j ACCEPT"},
 	{section: "nft", line: "table inet guestcluster-ports {\n}"},
-	{section: "nft", line: nftRule("ip raw", `ip saddr 10.244.0.0/24 counter accept # handle 21`)},
-	{section: "nft", line: nftRule("ip raw", `ip saddr 10.244.0.0/16  counter accept # handle 22`)},
-	{section: "nft", line: nftRule("ip raw", `ip saddr 192.0.2.0/24  counter accept # handle 23`)},
-	{section: "nft", line: nftRule("ip raw", `oifname "guestcluster0" counter accept # handle 24`)},
-	{section: "nft", line: nftRule("ip owner", `ip saddr 10.244.0.0/24  counter accept # handle 25`)},
 	{section: "ipsets", line: "blocklist"},
 	{section: "iscsi-targets", line: "192.0.2.7:3260,1 iqn.2001-04.com.example:disk"},
 	{section: "tc-filters", line: "dev eth0 egress filter protocol all pref 2 bpf chain 0 handle 0x1 shaper.o:[tc] direct-action"},
