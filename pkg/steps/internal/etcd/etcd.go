@@ -45,6 +45,7 @@ func (h Host) callAt(ctx context.Context, member, method, request string) (reply
 	if err != nil {
 		return reply, err
 	}
+	out, _ = sshconn.CutMerged(out)
 	err = json.Unmarshal([]byte(out), &reply)
 	if err != nil || reply.Message != "" {
 		return reply, fmt.Errorf("%.200s", sshconn.Printable(cmp.Or(reply.Message, out)))

@@ -26,6 +26,7 @@ func TestOnlyAVoterAmongOthersIsRemoved(t *testing.T) {
 		"a learner":         {flags: joined, list: learner, passes: true},
 		"a removed member":  {flags: joined, list: `{"members":[{"ID":"1"}]}`, passes: true},
 		"a voter":           {flags: joined, list: voter, removal: "{}", passes: true},
+		"a recorded login":  {flags: joined, list: "guestcluster ready\n" + voter, removal: "guestcluster ready\n{}", passes: true},
 		"without a quorum":  {flags: joined, list: voter, removal: `{"message":"etcdserver: unhealthy cluster"}`},
 		"no answer in JSON": {flags: joined, list: "Bad Gateway"},
 	} {

@@ -35,24 +35,25 @@ func TestRecordedSessionsAreRefusedAndReset(t *testing.T) {
 	w.secret("lab-ssh", map[string]string{"sshPassword": "the-password"})
 	for name, c := range map[string]struct {
 		sudo   string
+		cause  string
 		reboot v1alpha1.HostRebootPolicy
 	}{
-		"sudo needs no password, and the reset reboots": {"NOPASSWD", v1alpha1.HostRebootAlways},
-		"sudo needs a password":                         {"PASSWD", v1alpha1.HostRebootNever},
+		"sudo needs no password, and the reset reboots": {"NOPASSWD", recorder, v1alpha1.HostRebootAlways},
+		"sudo needs a password":                         {"PASSWD", "session recording", v1alpha1.HostRebootNever},
 	} {
 		w.run(name, func(*testing.T) {
 			w.sh(0, "usermod -s /bin/bash ops; echo 'ops ALL=(ALL) "+c.sudo+": ALL' >/etc/sudoers.d/zz")
 			target, _ := w.claim(0, "put_file /etc/ours 644")
 			w.sh(0, "usermod -s "+recorder+" ops")
 			policy := v1alpha1.HostResetPolicy{Reboot: c.reboot, IgnoreDifferences: []v1alpha1.HostDifferencePattern{"changed user ops"}}
-			w.wantRefusedAfterItsReset(target, policy, recorder, "exclude the SSH user")
+			w.wantRefusedAfterItsReset(target, policy, c.cause, "exclude the SSH user")
 			w.sh(0, "test ! -e /etc/ours")
 		})
 	}
-	w.run("sudo rejects the password", func(t *testing.T) {
+	w.run("a check sends no password", func(t *testing.T) {
 		w.sh(0, "echo 'ops ALL=(ALL) PASSWD: ALL' >/etc/sudoers.d/zz")
 		w.secret("lab-ssh", map[string]string{"sshPassword": "wrong"})
-		w.wantReport(w.check(w.target(0))[0], v1alpha1.ReasonSudoFailed, "rejected the password")
+		w.wantReport(w.check(w.target(0))[0], v1alpha1.ReasonHostUnsupported, "session recording")
 	})
 	recording := w.sh(0, "journalctl --sync; journalctl -a -o cat | grep -F out_txt")
 	if strings.Contains(recording, "the-password") {

@@ -72,6 +72,9 @@ func New(target hostjob.Target, options Options) (*Client, error) {
 // ExpectBoot says that the host may be booting, although this client has not seen it go down.
 func (c *Client) ExpectBoot() { c.host.mayBeBooting.Store(true) }
 
+// AnswerRecordedSudo allows the password to be sent through a login that records the session, and may record input.
+func (c *Client) AnswerRecordedSudo() { c.host.answersRecordedSudo.Store(true) }
+
 // AwaitDisconnect returns when the connection to the host has ended, or after the limit.
 func (c *Client) AwaitDisconnect(ctx context.Context, limit time.Duration) {
 	ctx, cancel := context.WithTimeout(ctx, limit)

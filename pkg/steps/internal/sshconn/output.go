@@ -5,9 +5,13 @@ import (
 	"strings"
 )
 
-// Merged reports whether a command's output comes from a login that sends standard error to standard output, as
-// session recording does. Each stream begins with a marker, so one of the two is left. The command must not print it.
-func Merged(out string) bool { return strings.HasPrefix(out, readyMarker) }
+// RecordedLogin is the cause and the remedy for a login that sends standard error to standard output.
+const RecordedLogin = "the login mixes error messages into the output of commands, as session recording does; " +
+	"exclude the SSH user from recording, or give it an ordinary shell"
+
+// CutMerged reports whether a command's output comes from such a login. Each stream begins with a marker, so one of
+// the two is left, which CutMerged removes. The command must not print that marker.
+func CutMerged(out string) (rest string, merged bool) { return strings.CutPrefix(out, readyMarker) }
 
 // output collects the end of one stream of a session. It discards what the
 // login printed before readyMarker. Only the channels may be read while the session runs.

@@ -40,6 +40,8 @@ type server struct {
 	passwordRejected bool
 	// passwordLogsIn is set once a login has needed the password.
 	passwordLogsIn atomic.Bool
+	// answersRecordedSudo is set if sudo may get the password through a login that records the session.
+	answersRecordedSudo atomic.Bool
 
 	mu sync.Mutex
 	// pin is nil before the first contact.

@@ -113,6 +113,9 @@ func (s *session) answerSudo(ctx context.Context, stdin io.Writer, ended <-chan 
 		return nil
 	case <-s.stderr.prompt:
 	case <-s.stdout.prompt: // A login that records the session has only this stream.
+		if !s.server.answersRecordedSudo.Load() {
+			return Problem(v1alpha1.ReasonHostUnsupported, RecordedLogin)
+		}
 	}
 	password := s.server.credentials.Password
 	if password == "" {
@@ -179,7 +182,7 @@ func (s *session) result(err error) (string, error) {
 func (s *session) startProblem() error {
 	user := s.server.credentials.User
 	said := excerpt(string(s.stdout.text) + " " + string(s.stderr.text))
-	if s.stderr.prompts > 0 || strings.Contains(said, "sudo") || strings.Contains(said, "Sorry, user") {
+	if s.stdout.prompts+s.stderr.prompts > 0 || strings.Contains(said, "sudo") || strings.Contains(said, "Sorry, user") {
 		return Problem(v1alpha1.ReasonSudoFailed, fmt.Sprintf("user %q cannot use sudo: %s; install sudo and allow all commands without requiretty, or log in as root", user, said))
 	}
 	return Problem(v1alpha1.ReasonHostUnsupported, fmt.Sprintf("user %q cannot run bash: %s; install bash, and give the user a login shell and no forced command", user, said))

@@ -73,7 +73,7 @@ func (h *Host) inspect(ctx context.Context, command sshconn.Command) (*Facts, se
 	}
 	s := parseSections(out)
 	facts := targetFacts(s, h.target)
-	facts.mergesStreams = sshconn.Merged(out)
+	_, facts.mergesStreams = sshconn.CutMerged(out)
 	return facts, s, nil
 }
 

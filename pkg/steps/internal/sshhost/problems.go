@@ -46,9 +46,8 @@ func (f *Facts) unsupported() error {
 func (f *Facts) cannotInstall() error {
 	switch {
 	case f.mergesStreams:
-		return sshconn.Problem(v1alpha1.ReasonHostUnsupported, fmt.Sprintf(
-			"the login mixes error messages into the output of commands, as session recording does (the login shell is %q); "+
-				"exclude the SSH user from recording, or give it an ordinary shell", f.loginShell))
+		return sshconn.Problem(v1alpha1.ReasonHostUnsupported,
+			fmt.Sprintf("%s; the login shell is %q", sshconn.RecordedLogin, f.loginShell))
 	case len(f.missingModules) > 0:
 		return sshconn.Problem(v1alpha1.ReasonHostUnsupported, "the host cannot load the kernel module "+summary(f.missingModules)+
 			"; install it (kernel-modules-extra on RHEL 10), or remove what disables it: an install line in /etc/modprobe.d, "+

@@ -38,6 +38,7 @@ func (h *Host) Reset(ctx context.Context, store *Store, job hostjob.Reset, now f
 	if err != nil {
 		return nil, err
 	}
+	h.client.AnswerRecordedSudo() // Otherwise the cluster would keep running on such a host.
 	r := &reset{Host: h, job: job, now: now, store: store, log: log, storedSize: len(text), stored: parseBaseline(text, *h.target.Claim)}
 	if err = r.run(ctx); errors.Is(err, ErrFenced) {
 		err = h.lostRace(ctx)
