@@ -79,7 +79,8 @@ func (f HostFacts) requestReset(h *v1alpha1.Host, annotation, value string) erro
 	switch known := value != "" && value == h.Spec.MachineID; {
 	case hostReady(f.Host) == nil:
 		// The annotation answers no state that this object has shown, so it may be as old as a backup.
-		return errors.New("the Host has no status yet, so it may have been restored with this annotation; annotate it again if you still want that")
+		return errors.New("the Host has no status yet, so it may have been restored with this annotation; " +
+			"annotate it again if you still want that")
 	case acceptable && value == differences:
 		repeatReset(h)
 		h.Spec.Reset.AcceptedDifferences = differences

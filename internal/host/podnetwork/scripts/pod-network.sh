@@ -66,7 +66,7 @@ connect() {
   [[ $KEEP_NODE_SOURCE == false ]] || route_replies
 }
 
-# has_rule TABLE CHAIN MATCH... asks nft if the chain has a rule that iptables cannot read.
+# has_rule TABLE CHAIN MATCH... asks iptables, or nft if iptables cannot read the chain because of an owner's rule.
 # To learn how nft prints our rule, it adds that in an empty network namespace.
 has_rule() {
   local printed

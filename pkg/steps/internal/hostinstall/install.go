@@ -64,7 +64,8 @@ func (s *Software) Install(ctx context.Context, host *sshhost.Host, node Node) (
 		Name: "install", Script: downloadScript + configureScript + installScript, Vars: s.variables(node), Args: node.podNetworkFiles(),
 	})
 	for line := range strings.Lines(out) {
-		if warning, ok := strings.CutPrefix(line, "warning: "); ok {
+		warning, found := strings.CutPrefix(line, "warning: ")
+		if found {
 			warnings = append(warnings, sshconn.Printable(warning))
 		}
 	}

@@ -30,7 +30,13 @@ for family in ip ip6; do
   if have "${family}tables-nft-save"; then
     section "${family}tables-nft"
     # It ends halfway with code 3 at some rules that were written with nft. Then nft alone shows the tables.
-    if saved=$("${family}tables-nft-save"); then printf '%s\n' "$saved"; else (($? == 3)); have nft; fi
+    code=0
+    saved=$("${family}tables-nft-save") || code=$?
+    if ((code == 0)); then
+      printf '%s\n' "$saved"
+    elif ((code != 3)) || ! have nft; then
+      exit "$code"
+    fi
   elif have "${family}tables-save"; then
     section "${family}tables"; "${family}tables-save"
   fi
