@@ -17,8 +17,13 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-// runNameVariable is the environment variable in which the Task passes the name of its PipelineRun.
-const runNameVariable = "PIPELINE_RUN"
+// runName returns the name of the PipelineRun, by which other runs find the holder of a lock.
+func (f *Fetcher) runName() string {
+	if f.getenv == nil {
+		return ""
+	}
+	return f.getenv("PIPELINE_RUN")
+}
 
 // claim returns the golden volume, which is either sealed with its disk or locked by this run.
 func (f *Fetcher) claim(ctx context.Context) (claim *corev1.PersistentVolumeClaim, err error) {
@@ -48,7 +53,7 @@ func (f *Fetcher) unseal(ctx context.Context, claim *corev1.PersistentVolumeClai
 		guestcluster.BundleSHA256Annotation:   "",
 		guestcluster.ProgressAnnotation:       "",
 		guestcluster.PrepareRunAnnotation:     f.RunUID,
-		guestcluster.PrepareRunNameAnnotation: os.Getenv(runNameVariable),
+		guestcluster.PrepareRunNameAnnotation: f.runName(),
 	}}, nil)
 	if err != nil {
 		return nil, err

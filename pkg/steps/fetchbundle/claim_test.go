@@ -58,8 +58,8 @@ func TestASealedVolumeIsNotTouched(t *testing.T) {
 }
 
 func TestASealedVolumeWithoutADiskIsLockedAndFilled(t *testing.T) {
-	t.Setenv("PIPELINE_RUN", "prepare")
 	b := newSealedBench(t)
+	b.step.getenv = func(name string) string { return map[string]string{"PIPELINE_RUN": "prepare"}[name] }
 	b.api.Put("/apis/tekton.dev/v1/namespaces/guestcluster-bundles/pipelineruns/prepare",
 		&bundle.Run{Metadata: metav1.ObjectMeta{Name: "prepare", UID: "run-1"}})
 	b.mirror.Before(func(http.ResponseWriter, *http.Request) bool {

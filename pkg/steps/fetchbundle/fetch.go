@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os"
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -31,6 +32,9 @@ type Fetcher struct {
 	Now func() time.Time
 	// Dial reaches the mirror; nil is the network.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+
+	// getenv reads the step's environment. It is nil in a Fetcher that another package has created.
+	getenv func(name string) string
 }
 
 // Command is the step as a subcommand.
@@ -39,7 +43,7 @@ func Command() step.Command {
 		Name:  "fetch-bundle",
 		Short: "download a bundle, check it and write its disk to the golden volume",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
-			f := &Fetcher{Progress: progress, Pause: step.Backoff(), Now: time.Now}
+			f := &Fetcher{Progress: progress, Pause: step.Backoff(), Now: time.Now, getenv: os.Getenv}
 			f.Bind(flags)
 			return kube.Connected(f, f.connect)
 		},
