@@ -23,7 +23,8 @@ import (
 )
 
 // This example leases a cluster from the pool that the variable POOL names, reads its kubeconfig and releases it.
-// It uses the current context of kubectl, whose namespace has the pool and gets the lease.
+// It uses the current context of kubectl, whose namespace has the pool and gets the lease. Outside the management
+// cluster, the pool must be exposed. Until a release is published, your go.mod needs a replace directive for a clone.
 func Example() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -33,7 +34,7 @@ func Example() {
 		return nil
 	})
 	if err != nil {
-		log.Print(err)
+		log.Fatal(err)
 	}
 }
 
