@@ -46,7 +46,8 @@ done`)
 	c.equal("differences", strings.Join(report.Differences, "\n"), "new firewall entry nft ip filter FORWARD "+resemblesOurs)
 	c.sh(0, "nft delete rule ip filter FORWARD $(nft -as list chain ip filter FORWARD | sed -n 's|.*"+resemblesOurs+" #||p')")
 	c.release()
-	if diff := cmp.Diff(before, c.sh(0, rules)); diff != "" {
+	diff := cmp.Diff(before, c.sh(0, rules))
+	if diff != "" {
 		c.t.Error(diff)
 	}
 }

@@ -81,7 +81,8 @@ func TestOnlyTheContentOfNetplansDropInMayChange(t *testing.T) {
 		"another file there has changed": {"1  " + dir + "20.conf", "2  " + dir + "20.conf", "changed file " + dir + "20.conf"},
 	} {
 		before, now := parseSnapshot(sections{"files": {c.before}}), parseSnapshot(sections{"files": {c.now}})
-		if got := strings.Join(texts(before.differences(now)), ", "); got != c.want {
+		got := strings.Join(texts(before.differences(now)), ", ")
+		if got != c.want {
 			t.Errorf("%s: got %q, want %q", name, got, c.want)
 		}
 	}
