@@ -20,6 +20,10 @@ func mirrorLoginBeforeProvisioning(c *cluster) {
 	template.ImageMirrors = []v1alpha1.ImageMirror{
 		{Source: "registry.example.com", Mirrors: []v1alpha1.ImageLocation{"mirror.example.com"}},
 	}
+	c.pools.Await("PipelineRun", names, "") // The check's run is deleted a moment after its report.
+	// The quota would also keep the host from being reset after a failure.
+	deleteQuota := func() { c.kubectl("delete", "quota", "no-pods", "--namespace", c.pools.Name, "--ignore-not-found") }
+	c.t.Cleanup(deleteQuota)
 	c.kubectl("create", "quota", "no-pods", "--hard=pods=0", "--namespace", c.pools.Name)
 	c.pools.Await("ResourceQuota/no-pods", "{.status.hard.pods}", "0")
 	c.awaitOthers()
@@ -32,7 +36,7 @@ func mirrorLoginBeforeProvisioning(c *cluster) {
 
 	c.upgrade()
 	c.kubectl("delete", "pipelinerun", run, "--namespace", c.pools.Name) // It has the release's step.
-	c.kubectl("delete", "quota", "no-pods", "--namespace", c.pools.Name)
+	deleteQuota()
 	c.pools.Await(instance, phase, string(v1alpha1.InstanceReady))
 	file := c.sh(pool.Machines[0], "cat /etc/containerd/certs.d/registry.example.com/hosts.toml")
 	if !strings.Contains(file, "Basic "+login) {
