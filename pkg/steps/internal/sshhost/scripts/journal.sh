@@ -196,8 +196,8 @@ firewalld_add() {
     on_reset "${firewall[@]}" "--remove-$setting"
     # With --quiet, firewall-cmd gives no reason for a failure.
     said=$(firewall-cmd "${firewall[@]:2}" "--add-$setting" 2>&1) && continue
+    [[ $2 != source ]] || said+="; see firewall-cmd --get-active-zones, because a source can be in only one zone"
     echo "firewalld cannot add the $2 ${3-} to its zone ${1:-$(firewall-cmd --get-default-zone)}: $said" >&2
-    [[ $2 != source ]] || echo "a source can be in only one zone: see firewall-cmd --get-active-zones" >&2
     exit 1
   done
 }
