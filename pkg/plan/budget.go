@@ -137,7 +137,7 @@ func (b Budget) share(size amount) (largest float64) {
 	return largest
 }
 
-const raiseBudget = "wait for a release or raise the quota"
+const raiseBudget = "wait for a release or raise the quota (held clusters count too)"
 
 // shortage says why size does not fit; empty if it does. It leaves out what is taken, which
 // would rewrite the status of every waiting instance, pool and lease at each change.

@@ -165,6 +165,15 @@ func TestBudgetIsTheLowestLimit(t *testing.T) {
 	}
 }
 
+func TestAWaitForTheBudgetNamesHeldClusters(t *testing.T) {
+	w := coreBudget(1).pool("p", 1, asLeased, asReserved)
+	const want = "wait for a release or raise the quota (held clusters count too)"
+	got := w.Budget.Confirm(w.Instances[1], w.Instances)
+	if !strings.HasSuffix(got, want) {
+		t.Errorf("got %q, want the advice %q", got, want)
+	}
+}
+
 func TestTheQueueSharesABudget(t *testing.T) {
 	paused := func(p *worldPool) { p.Pool.Spec.Paused = true }
 	oneSlot := func(p *worldPool) { p.Pool.Spec.MaxSize = 1 }
