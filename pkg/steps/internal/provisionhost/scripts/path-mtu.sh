@@ -6,12 +6,10 @@ refuse() {
   exit "$unsuitable"
 }
 
-if [[ ! -d /sys/module/vxlan ]]; then
-  steps=$(modprobe -nv vxlan 2>/dev/null) || refuse "the pod network needs the kernel module vxlan; install it"
-  # The dry run also succeeds for a module that a hardening guide has disabled.
-  if grep -qE '^install (\S*/)?(true|false)\b' <<<"$steps"; then
-    refuse "the pod network needs the kernel module vxlan; remove the install line in /etc/modprobe.d that disables it"
-  fi
+# Only commands on a host have the function can_load. A node that is a pod has already loaded the module.
+if [[ ! -d /sys/module/vxlan ]] && ! can_load vxlan; then
+  refuse "the pod network needs the kernel module vxlan; install it, or remove what disables it:" \
+    "an install line in /etc/modprobe.d, or the sysctl kernel.modules_disabled"
 fi
 smallest=65535
 for peer; do

@@ -28,6 +28,15 @@ have() { type -P "$1" >/dev/null; }
 exists() { [[ -e $1 || -L $1 ]]; }
 uses_dpkg() { have dpkg-query && [[ -s /var/lib/dpkg/status ]]; }
 
+# can_load MODULE fails for a module that is absent or disabled. modprobe's dry run succeeds for any install command.
+# Hardening guides disable a module with the command true or false. Others, such as firewalld's, do load it.
+can_load() {
+  local steps
+  [[ ! -d /sys/module/$1 ]] || return 0
+  ! grep -qsx 1 /proc/sys/kernel/modules_disabled || return 1
+  steps=$(modprobe -nv "$1" 2>/dev/null) && ! grep -qE '^install (\S*/)?(true|false)\b' <<<"$steps"
+}
+
 # sync FILE... flushes only those files. Without --data, uutils flushes every file system and blocks
 # on a dead NFS mount. It also flushes nothing if one file is missing.
 sync() {

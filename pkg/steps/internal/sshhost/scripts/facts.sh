@@ -29,15 +29,6 @@ print_ancestor_sockets() {
   done
 }
 
-# can_load MODULE fails for a module that is absent or disabled. modprobe's dry run succeeds for any install command.
-# Hardening guides disable a module with the command true or false. Others, such as firewalld's, do load it.
-can_load() {
-  local steps
-  [[ ! -d /sys/module/$1 ]] || return 0
-  [[ $(print_file /proc/sys/kernel/modules_disabled) != 1 ]] || return 1
-  steps=$(modprobe -nv "$1" 2>/dev/null) && ! grep -qE '^install (\S*/)?(true|false)\b' <<<"$steps"
-}
-
 # print_some COMMAND... bounds the output of a command that may fail or be missing.
 print_some() { timeout 20 "$@" 2>/dev/null | head -c 400K || true; }
 
