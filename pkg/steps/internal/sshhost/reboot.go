@@ -73,10 +73,11 @@ func (r *reset) leaveBoot(ctx context.Context, bootID string) error {
 	last, sudoFailed := errors.New("it has not shut down"), false
 	for {
 		out, err := r.Run(wait, sshconn.Command{Name: "reboot", Script: rebootScript, Vars: map[string]string{"boot_id": bootID}, Timeout: cleanTimeout})
+		out, _ = sshconn.CutMerged(out)
 		problem, _ := errors.AsType[*v1alpha1.HostProblem](err)
 		pause := rebootPause
 		switch {
-		case err == nil && !strings.HasSuffix(out, "pending\n"):
+		case err == nil && out == "":
 			return nil
 		case err == nil:
 			// A host that is shutting down may reject a correct password, which is then not sent again.
