@@ -23,7 +23,7 @@ const (
 var podNetworkRules = []*regexp.Regexp{
 	regexp.MustCompile(`^ip filter FORWARD ip [sd]addr ` + nodeSubnet + hiddenComment + `counter accept$`),
 	regexp.MustCompile(`^ip filter FORWARD ip saddr ` + nodeSubnet + ` ip daddr \S+` + hiddenComment +
-		`counter (?:reject|reject with icmp .*port-unreachable|xt target "?REJECT"?)$`),
+		`counter (?:reject|xt target "?REJECT"?)$`),
 	regexp.MustCompile(`^ip nat POSTROUTING ip saddr ` + nodeSubnet + ` ip daddr != \S+` + hiddenComment +
 		`(?:fib daddr type != multicast|xt match "?addrtype"?) ` + masquerade),
 	regexp.MustCompile(`^ip nat POSTROUTING (?:` + tunnelOutput + ` ip saddr != \S+|ip saddr != \S+ ` + tunnelOutput + `)` +
