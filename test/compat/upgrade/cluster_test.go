@@ -39,7 +39,7 @@ type cluster struct {
 	name      string
 	pools, ci stored.Namespace
 
-	markPrepared, markReady func()
+	markPrepared, markReady, markEnded func()
 }
 
 func (c *cluster) start(t *testing.T, name string) {
@@ -69,6 +69,12 @@ func (c *cluster) awaitOthers() {
 	c.t.Log(time.Now().Format(time.TimeOnly), "prepared")
 	c.markPrepared()
 	c.prepared.Wait()
+}
+
+// awaitEndOfOthers returns when the other scenarios have deleted their clusters, which leaves the CPUs to this one.
+func (c *cluster) awaitEndOfOthers() {
+	c.markEnded()
+	c.running.Wait()
 }
 
 // record saves the objects of the scenario's namespaces and of others for the test in package stored, if -record is set.

@@ -27,6 +27,8 @@ type installation struct {
 	bin, lesseeTasks string
 	// prepared and ready count the scenarios that have not yet called awaitOthers and upgrade.
 	prepared, ready sync.WaitGroup
+	// running counts the scenarios that have neither ended nor called awaitEndOfOthers.
+	running sync.WaitGroup
 	// deployHead installs the working tree, once.
 	deployHead func() error
 }
@@ -81,9 +83,10 @@ func (i *installation) replaceController() error {
 func (i *installation) runAll(t *testing.T, scenarios map[string]scenario) {
 	i.prepared.Add(len(scenarios))
 	i.ready.Add(len(scenarios))
+	i.running.Add(len(scenarios))
 	var all sync.WaitGroup
 	// On two cores, more scenarios at once slow each other down until their clusters time out.
-	preparing := make(chan struct{}, 5)
+	preparing := make(chan struct{}, 3)
 	prepared := func() {
 		<-preparing
 		i.prepared.Done()
@@ -92,7 +95,9 @@ func (i *installation) runAll(t *testing.T, scenarios map[string]scenario) {
 		preparing <- struct{}{}
 		play := scenarios[name]
 		c := &cluster{installation: i, markPrepared: sync.OnceFunc(prepared), markReady: sync.OnceFunc(i.ready.Done)}
+		c.markEnded = sync.OnceFunc(i.running.Done)
 		all.Go(func() {
+			defer c.markEnded()
 			defer c.leave() // if -run excludes the scenario
 			t.Run(name, func(t *testing.T) {
 				defer c.leave()

@@ -35,6 +35,7 @@ func mirrorLoginBeforeProvisioning(c *cluster) {
 	c.record()
 
 	c.upgrade()
+	c.awaitEndOfOthers()
 	c.kubectl("delete", "pipelinerun", run, "--namespace", c.pools.Name) // It has the release's step.
 	deleteQuota()
 	c.pools.Await(instance, phase, string(v1alpha1.InstanceReady))
