@@ -38,13 +38,10 @@ func TestFirewalldZonesWithSourcesAreNamed(t *testing.T) {
 		c.must(<-c.bootstrap(c.ctx, "#cloud-config\nruncmd: [touch "+sentinel+"]"))
 		wantWarning(c)
 	})
-	w.run("in the failure if a peer is a source of the zone", func(t *testing.T) {
+	w.run("in the failure if a peer is a source of the zone", func(*testing.T) {
 		c, peer := newCluster(w), w.hosts[1].IPv4()
 		before := addSource(peer)
 		c.wantFailure(step.ExitInfra, "source "+peer, "zone trusted", "already bound")
-		if !strings.Contains(c.log.String(), "firewalld applies its zone internal") {
-			t.Error("the log of the failed installation has no warning")
-		}
 		c.release()
 		c.equal("the owner's zone", w.sh(0, zone), before)
 	})

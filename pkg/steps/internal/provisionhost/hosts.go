@@ -216,11 +216,11 @@ func (p *provisioner) installSpec(n *node) hostinstall.Node {
 func (p *provisioner) install(ctx context.Context, n *node) error {
 	p.report("host " + n.Name + ": installing")
 	warnings, err := p.software.Install(ctx, n.host, p.installSpec(n))
-	for _, warning := range warnings {
-		fmt.Fprintf(p.progress, "warning: host %s: %s\n", n.Name, warning)
-	}
 	if err != nil {
 		return err
+	}
+	for _, warning := range warnings {
+		fmt.Fprintf(p.progress, "warning: host %s: %s\n", n.Name, warning)
 	}
 	p.report("host " + n.Name + ": installed")
 	return nil
