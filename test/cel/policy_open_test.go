@@ -31,8 +31,14 @@ func TestOpeningAPoolGetsAWarning(t *testing.T) {
 	update := func(selector string) string {
 		warnings.Reset()
 		patch := []byte(`{"spec": {"allowedNamespaces": ` + selector + `}}`)
-		_, err := pools.Patch(t.Context(), "p", types.MergePatchType, patch, metav1.PatchOptions{})
+		updated, err := pools.Patch(t.Context(), "p", types.MergePatchType, patch, metav1.PatchOptions{})
 		must(t, err)
+		// The API server first tries a patch on its cached object, and keeps that try's warnings even if the object
+		// was stale. A read of this resourceVersion succeeds only when the cache has it.
+		eventually(t, "the update in the API server's cache", func(ctx context.Context) (bool, error) {
+			_, err := pools.Get(ctx, "p", metav1.GetOptions{ResourceVersion: updated.GetResourceVersion()})
+			return err == nil, nil
+		})
 		return warnings.String()
 	}
 	eventually(t, "the first warning", func(context.Context) (bool, error) {
