@@ -66,6 +66,11 @@ const unloadModules = `grep -vw overlay /proc/filesystems >/run/filesystems; mou
 for dir in /sys/module /proc/sys/net; do mount -t tmpfs empty $dir; done
 mkdir -p /etc/modprobe.d /proc/sys/net/ipv4; echo 32768 60999 >/proc/sys/net/ipv4/ip_local_port_range`
 
+// forbidModules simulates the sysctl kernel.modules_disabled, because the real one would hold for the whole machine
+// until its reboot.
+const forbidModules = `mkdir -p /run/kernel/random; cat /proc/sys/kernel/random/boot_id >/run/kernel/random/boot_id
+echo 1 >/run/kernel/modules_disabled; mount --bind /run/kernel /proc/sys/kernel`
+
 func TestDisabledModulesAreRefusedAndReset(t *testing.T) {
 	w := newWorld(t, 30, 31)
 	w.sh(0, unloadModules)
@@ -89,6 +94,13 @@ done >/etc/modprobe.d/test.conf`
 		target, _ := w.claim(0, "")
 		w.sh(0, "rm /etc/modprobe.d/test.conf")
 		w.wantRefusedAfterItsReset(target, v1alpha1.HostResetPolicy{}, "overlay, br_netfilter, nf_conntrack")
+	})
+	w.run("a sysctl forbids the loading of modules", func(*testing.T) {
+		w.sh(0, loadable)
+		w.sh(0, forbidModules)
+		defer w.sh(0, "umount /proc/sys/kernel")
+		report := w.check(w.target(0))[0]
+		w.wantReport(report, v1alpha1.ReasonHostUnsupported, "overlay, br_netfilter, nf_conntrack", "kernel.modules_disabled")
 	})
 	w.run("vxlan is disabled, and the pool needs a tunnel", func(*testing.T) {
 		w.sh(0, loadable)
