@@ -21,12 +21,15 @@ func inside(t *testing.T, script string, args ...string) string {
 	return strings.TrimSpace(string(out))
 }
 
+// The check briefly takes the instances that it counts, so it must not run before each tail has opened its own.
 func TestInotifyInstancesOfOtherProcessesCount(t *testing.T) {
 	got := inside(t, `echo 10 >/proc/sys/user/max_inotify_instances
 		mount -t tmpfs tmpfs /tmp; echo line >/tmp/file
 		check_inotify 10
-		for _ in 1 2 3; do exec {holder}< <(tail -f /tmp/file); done
-		until [[ $(free_inotify 10) == 7 ]] || ((SECONDS > 5)); do sleep 0.1; done
+		for _ in 1 2 3; do
+			tail -f /tmp/file >/dev/null &
+			until grep -qs ^inotify /proc/$!/fdinfo/*; do ((SECONDS < 120)); sleep 0.1; done
+		done
 		check_inotify 7
 		! check_inotify 8`)
 	if !strings.Contains(got, "7 are free and 8 are needed; raise the sysctl fs.inotify.max_user_instances") {
