@@ -14,9 +14,3 @@ spec:
     - {}
   egress:
     - {}
-    # Amazon's VPC CNI opens a private range only for a rule that names it.
-    - to:
-        - ipBlock: {cidr: 10.0.0.0/8}
-        - ipBlock: {cidr: 100.64.0.0/10}
-        - ipBlock: {cidr: 172.16.0.0/12}
-        - ipBlock: {cidr: 192.168.0.0/16}

@@ -3,6 +3,7 @@ package pod
 import (
 	"cmp"
 	"context"
+	"net/netip"
 	"net/url"
 	"slices"
 	"strconv"
@@ -22,12 +23,14 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
-const allIPv4 = "0.0.0.0/0"
-
 // linkLocal holds the metadata services of clouds.
 const linkLocal = "169.254.0.0/16"
 
 var privateRanges = []string{"10.0.0.0/8", "100.64.0.0/10", "172.16.0.0/12", "192.168.0.0/16"}
+
+// publicRanges lists the remaining IPv4 addresses, because Amazon's network policy agent mishandles exceptions.
+// Depending on its version, it closes an excepted range to other rules, or opens all its ports if a rule names it.
+var publicRanges = without(netip.MustParsePrefix("0.0.0.0/0"), append([]string{linkLocal}, privateRanges...))
 
 // EnsureNetwork isolates the nodes and exposes the API. It is first called before the pods exist.
 func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstance) error {
@@ -60,38 +63,30 @@ func isolation(i *v1alpha1.ClusterInstance) *networkingv1.NetworkPolicy {
 }
 
 // outsideRules are for connections that leave the cluster.
-//
-// Amazon's network policy agent applies the exceptions of the rule for public addresses to every rule for all
-// addresses. So each rule that must reach a private range names that range.
 func outsideRules(t *v1alpha1.ClusterTemplate) []networkingv1.NetworkPolicyEgressRule {
+	// Under Cilium no block matches a pod.
 	allPods := []networkingv1.NetworkPolicyPeer{{NamespaceSelector: &metav1.LabelSelector{}}}
-	private := blocks(privateRanges...)
-	// OpenShift's DNS pods listen on 5353, and a DNS cache on each node has a link-local address.
+	inside := slices.Concat(allPods, blocks(privateRanges...))
+	// OpenShift's DNS pods listen on 5353.
 	dns := networkingv1.NetworkPolicyEgressRule{
-		To:    slices.Concat(private, blocks(linkLocal)),
 		Ports: slices.Concat(ports(corev1.ProtocolUDP, 53, 5353), ports(corev1.ProtocolTCP, 53, 5353)),
 	}
 	var rules []networkingv1.NetworkPolicyEgressRule
 	if t.Pod.PublicEgress == v1alpha1.PublicEgressDeny {
-		dns.To = slices.Concat(allPods, dns.To)
+		dns.To = slices.Concat(inside, blocks(linkLocal)) // for a DNS cache on each node
 		rules = append(rules, dns)
 	} else {
-		// Under Cilium no block matches a pod, so DNS also needs a rule without peers.
-		anyDNS := networkingv1.NetworkPolicyEgressRule{Ports: dns.Ports}
-		public := blocks(allIPv4, "2000::/3")
-		public[0].IPBlock.Except = slices.Insert(slices.Clone(privateRanges), 2, linkLocal)
-		rules = append(rules, anyDNS, dns, networkingv1.NetworkPolicyEgressRule{To: public})
+		public := slices.Concat(blocks(publicRanges...), blocks("2000::/3"))
+		rules = append(rules, dns, networkingv1.NetworkPolicyEgressRule{To: public})
 	}
 	// A policy cannot name a host, so these ports are open on all of them.
 	proxyPorts := ports(corev1.ProtocolTCP, egressPorts(t)...)
 	if len(proxyPorts) > 0 {
-		rules = append(rules, networkingv1.NetworkPolicyEgressRule{To: slices.Concat(allPods, private), Ports: proxyPorts})
+		rules = append(rules, networkingv1.NetworkPolicyEgressRule{To: inside, Ports: proxyPorts})
 	}
 	ranges, _ := plan.SourceRanges(ptr.Deref(t.Pod.AllowedEgressRanges, nil)) // an invalid template gets no nodes
-	if slices.Contains(ranges, allIPv4) {
-		ranges = append(ranges, privateRanges...)
-	}
-	if len(ranges) > 0 { // a rule without peers would allow everything
+	// A rule without peers would allow everything.
+	if len(ranges) > 0 {
 		rules = append(rules, networkingv1.NetworkPolicyEgressRule{To: blocks(ranges...)})
 	}
 	return rules
@@ -118,6 +113,21 @@ func egressPorts(t *v1alpha1.ClusterTemplate) (numbers []int32) {
 	}
 	slices.Sort(numbers)
 	return slices.Compact(numbers)
+}
+
+// without returns the fewest ranges that have all addresses of an IPv4 range, except those of the excluded ranges.
+func without(whole netip.Prefix, excluded []string) []string {
+	overlaps := func(cidr string) bool { return netip.MustParsePrefix(cidr).Overlaps(whole) }
+	switch {
+	case slices.Contains(excluded, whole.String()):
+		return nil
+	case !slices.ContainsFunc(excluded, overlaps):
+		return []string{whole.String()}
+	}
+	bits, middle := whole.Bits(), whole.Addr().As4()
+	middle[bits/8] |= 0x80 >> (bits % 8)
+	lower, upper := netip.PrefixFrom(whole.Addr(), bits+1), netip.PrefixFrom(netip.AddrFrom4(middle), bits+1)
+	return slices.Concat(without(lower, excluded), without(upper, excluded))
 }
 
 func blocks(cidrs ...string) (peers []networkingv1.NetworkPolicyPeer) {

@@ -146,6 +146,22 @@ func TestNodesReachExactlyWhatTheManualLists(t *testing.T) {
 	}
 }
 
+// No closed range is narrower than /16, so one address of each such network stands for all.
+func TestEveryPublicAddressIsOpenAndNoOther(t *testing.T) {
+	var open []netip.Prefix
+	for _, cidr := range publicRanges {
+		open = append(open, netip.MustParsePrefix(cidr))
+	}
+	for n := range 1 << 16 {
+		address := netip.AddrFrom4([4]byte{byte(n >> 8), byte(n), 255, 255})
+		got := slices.ContainsFunc(open, func(p netip.Prefix) bool { return p.Contains(address) })
+		closed := inRanges(address, "10.0.0.0/8", "100.64.0.0/10", "169.254.0.0/16", "172.16.0.0/12", "192.168.0.0/16")
+		if got == closed {
+			t.Fatalf("%s is open: %t", address, got)
+		}
+	}
+}
+
 // examplePolicies returns all NetworkPolicies of the examples.
 func examplePolicies(t *testing.T) []*networkingv1.NetworkPolicy {
 	t.Helper()
@@ -180,50 +196,36 @@ func examplePolicies(t *testing.T) []*networkingv1.NetworkPolicy {
 // The policy of a crc VM has only ingress rules, which are those of a node.
 func TestAmazonsAgentAdmitsWhatTheSpecificationDoes(t *testing.T) {
 	examples := examplePolicies(t)
-	for seed := range uint64(120) {
-		random := rand.New(rand.NewPCG(seed, 1))
-		s := newPolicyScene(random)
-		policies := []*networkingv1.NetworkPolicy{isolation(s.instance)}
-		example := examples[int(seed)%len(examples)]
-		// A policy that selects all pods is for one of Guestcluster's own namespaces, where no node runs.
-		if example.Spec.PodSelector.Size() == 0 {
-			s.compareEngines(t, seed, []*networkingv1.NetworkPolicy{example})
-		} else {
-			policies = append(policies, example)
-		}
-		s.compareEngines(t, seed, policies)
+	for _, version := range []agentVersion{oldAgent, newAgent} {
+		t.Run(string(version), func(t *testing.T) {
+			for seed := range uint64(120) {
+				s := newPolicyScene(rand.New(rand.NewPCG(seed, 1)))
+				policies := []*networkingv1.NetworkPolicy{isolation(s.instance)}
+				example := examples[int(seed)%len(examples)]
+				// A policy that selects all pods is for one of Guestcluster's own namespaces, where no node runs.
+				if example.Spec.PodSelector.Size() == 0 {
+					s.compareEngines(t, version, seed, example)
+				} else {
+					policies = append(policies, example)
+				}
+				s.compareEngines(t, version, seed, policies...)
+			}
+		})
 	}
 }
 
-func (s policyScene) compareEngines(t *testing.T, seed uint64, policies []*networkingv1.NetworkPolicy) {
+func (s policyScene) compareEngines(t *testing.T, version agentVersion, seed uint64, policies ...*networkingv1.NetworkPolicy) {
 	for _, pod := range s.pods[1:] {
 		for _, direction := range []networkingv1.PolicyType{ingressRules, egressRules} {
 			rules := rulesOf(policies, pod, direction)
-			table := newAgentTable(rules, s.pods)
+			table := newAgentTable(version, rules, s.pods)
 			s.connections(func(other party, to service) {
 				got, want := table.admits(other.address, to), specificationAdmits(rules, other, to)
-				// No rule names the link-local range for other ports, because it has the metadata services of clouds.
-				mayBeClosed := inRanges(other.address, linkLocal) && to.port != 53 && to.port != 5353
-				tolerated := mayBeClosed && !got
-				if got != want && !tolerated {
+				if got != want {
 					t.Fatalf("seed %d, policy %s, %s of the pod %v: the agent admits %v of %s: %t, the specification: %t",
 						seed, policies[len(policies)-1].Name, direction, pod.tags, to, other.address, got, want)
 				}
 			})
-		}
-	}
-}
-
-func TestTheLinkLocalRangeIsNamedOnlyForDNS(t *testing.T) {
-	i := instance()
-	i.Spec.Template.Proxy = &v1alpha1.Proxy{HTTPProxy: "http://proxy.example.org"}
-	i.Spec.Template.Pod.AllowedEgressRanges = &[]string{"0.0.0.0/0"}
-	pods := podsIn("10.20.0")
-	table := newAgentTable(rulesOf(append(examplePolicies(t), isolation(i)), pods[0], egressRules), pods)
-	for _, port := range triedPorts {
-		got := table.admits(netip.MustParseAddr("169.254.20.10"), service{corev1.ProtocolTCP, port})
-		if got != (port == 53 || port == 5353) {
-			t.Errorf("port %d is admitted: %t", port, got)
 		}
 	}
 }

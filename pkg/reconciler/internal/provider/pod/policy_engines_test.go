@@ -100,9 +100,18 @@ func specificationAdmits(rules []policyRule, other party, s service) bool {
 
 // agentTable models the table of Amazon's network policy agent, which has one entry for each range. It is written from
 // pkg/resolvers of aws/amazon-network-policy-controller-k8s (ecc7e6a), and from pkg/fwruleprocessor and pkg/ebpf/c of
-// aws/aws-network-policy-agent (c8619c0). It leaves out IPv6, the addresses of Services, and that the agent keeps only
-// 24 ports of an entry.
+// aws/aws-network-policy-agent. It leaves out IPv6, the addresses of Services, and that the agent keeps only 24 ports
+// of an entry.
 type agentTable map[netip.Prefix]agentEntry
+
+// agentVersion is a version of the agent's source.
+type agentVersion string
+
+const (
+	// oldAgent, of VPC CNI 1.20.0, gives a range the ports of every wider one, even if that one excepts the range.
+	oldAgent agentVersion = "v1.2.3"
+	newAgent agentVersion = "c8619c0"
+)
 
 type agentEntry struct {
 	prefix netip.Prefix
@@ -135,7 +144,7 @@ func agentEntries(rules []policyRule, pods []party) []agentEntry {
 	return entries
 }
 
-func newAgentTable(rules []policyRule, pods []party) agentTable {
+func newAgentTable(version agentVersion, rules []policyRule, pods []party) agentTable {
 	entries := agentEntries(rules, pods)
 	slices.SortStableFunc(entries, func(a, b agentEntry) int { return a.prefix.Bits() - b.prefix.Bits() })
 	table := agentTable{}
@@ -145,7 +154,7 @@ func newAgentTable(rules []policyRule, pods []party) agentTable {
 			// The exceptions of one rule thereby apply to all other rules for that range.
 			entry.except, entry.rules = slices.Concat(entry.except, same.except), slices.Concat(entry.rules, same.rules)
 		} else {
-			entry.rules = slices.Concat(entry.rules, table.inherited(entry.prefix.Addr()))
+			entry.rules = slices.Concat(entry.rules, table.inherited(version, entry.prefix.Addr()))
 		}
 		table[entry.prefix] = entry
 	}
@@ -163,10 +172,11 @@ func newAgentTable(rules []policyRule, pods []party) agentTable {
 }
 
 // inherited returns the rules that a new range takes from the wider ones. Only its first address is compared.
-func (t agentTable) inherited(first netip.Addr) []policyRule {
+func (t agentTable) inherited(version agentVersion, first netip.Addr) []policyRule {
 	var rules []policyRule
 	for prefix, wider := range t {
-		if prefix.Contains(first) && !inRanges(first, wider.except...) {
+		excepted := version == newAgent && inRanges(first, wider.except...)
+		if prefix.Contains(first) && !excepted {
 			rules = append(rules, wider.rules...)
 		}
 	}
