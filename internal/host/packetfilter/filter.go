@@ -22,9 +22,13 @@ type Packet struct {
 // Rules are the filter tables of a host.
 type Rules struct{ tables []*table }
 
-// Parse reads the output of nft --json list ruleset, and that of iptables-save
-// for each backend. It leaves out firewalld's rules, and output that is incomplete.
+// Parse reads the output of nft --json list ruleset, and that of iptables-save for each backend, nftables first.
+// It leaves out firewalld's rules, and output that is incomplete.
 func Parse(nft string, iptables ...string) Rules {
+	ruleset := readRuleset(nft)
+	if len(iptables) > 0 && ruleset.misleadsIPTables() {
+		iptables = iptables[1:]
+	}
 	var tables []*table
 	saved := false
 	for _, text := range iptables {
@@ -35,7 +39,7 @@ func Parse(nft string, iptables ...string) Rules {
 			}
 		}
 	}
-	return Rules{append(tables, parseNFTables(nft, saved)...)}
+	return Rules{append(tables, ruleset.tables(saved)...)}
 }
 
 // Blocker names the firewall that certainly drops a packet; empty if it may pass.

@@ -90,6 +90,25 @@ func TestChainsOfIPTablesAreReadOnce(t *testing.T) {
 	}
 }
 
+// The rules of iptables are what iptables-nft-save 1.8.9 prints for each file's ruleset.
+func TestSetsThatIPTablesLeavesOutStillCount(t *testing.T) {
+	for name, c := range map[string]struct{ iptables, want string }{
+		"sets-in-ip-filter": {saved("ACCEPT", "-A INPUT -j DROP", "-A INPUT -p tcp -j DROP"), "2379"},
+		"map-in-ip-filter":  {saved("DROP", "-A INPUT -p tcp"), "2379 2380 10250"},
+		// These sets are in a table that iptables does not read.
+		"sets": {saved("ACCEPT", "-A INPUT -p tcp -m tcp --dport 6443 -j DROP"), "2379 2380 6443"},
+	} {
+		text, err := os.ReadFile("testdata/" + name + ".json")
+		if err != nil {
+			t.Fatal(err)
+		}
+		got := blocked(Parse(string(text), c.iptables))
+		if got != c.want {
+			t.Errorf("%s blocks %q, want %q", name, got, c.want)
+		}
+	}
+}
+
 // Each unknown match is decided in every possible way. The packet is blocked exactly if all of them drop it.
 func TestBlockedMeansDroppedWhateverIsUnknown(t *testing.T) {
 	matches := map[string]truth{"": yes, "-p udp": no, "-s 192.0.2.1/32": maybe}

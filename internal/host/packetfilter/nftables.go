@@ -3,6 +3,7 @@ package packetfilter
 import (
 	"encoding/json"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 )
@@ -28,14 +29,40 @@ type nftTable struct {
 	sets map[string][]json.RawMessage
 }
 
-// parseNFTables returns the tables that see IPv4. If saved is true, iptables-save has printed the chains of iptables.
-func parseNFTables(text string, saved bool) (tables []*table) {
-	var ruleset struct {
-		Nftables []struct{ Table, Chain, Rule, Set, Map *nftObject }
-	}
+// nftRuleset is the output of nft --json list ruleset.
+type nftRuleset struct {
+	Nftables []struct{ Table, Chain, Rule, Set, Map *nftObject }
+}
+
+// setLookup matches a statement that uses an anonymous or a named set or map.
+var setLookup = regexp.MustCompile(`"set":|"@`)
+
+// readRuleset returns an empty ruleset for output that is incomplete.
+func readRuleset(text string) (ruleset nftRuleset) {
 	if json.Unmarshal([]byte(text), &ruleset) != nil {
-		return nil
+		return nftRuleset{}
 	}
+	return ruleset
+}
+
+// misleadsIPTables reports whether a rule in iptables' table filter uses a set or a map.
+// iptables-save prints such a rule without that part, so that a rule for a few addresses seems to drop everything.
+func (ruleset nftRuleset) misleadsIPTables() bool {
+	for _, item := range ruleset.Nftables {
+		if item.Rule == nil || item.Rule.Family+" "+item.Rule.Table != "ip filter" {
+			continue
+		}
+		for _, statement := range item.Rule.Expr {
+			if setLookup.Match(statement["match"]) || setLookup.Match(statement["vmap"]) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// tables returns the tables that see IPv4. If saved is true, iptables-save has printed the chains of iptables.
+func (ruleset nftRuleset) tables(saved bool) (tables []*table) {
 	byName := map[string]nftTable{}
 	for _, item := range ruleset.Nftables {
 		// Any flag may mean dormant, for which nft 1.0 prints other words.
