@@ -9,7 +9,7 @@ stringData:
     [host."https://mirror.example.com:5000/v2/hub"]
     capabilities = ["pull", "resolve"]
     override_path = true
-    # The output of: printf %s USER:PASSWORD | base64 -w 0
+    # The output of: printf %s USER:PASSWORD | base64 | tr -d '\n'
     header.Authorization = "Basic VVNFUjpQQVNTV09SRA=="
 ---
 apiVersion: guestcluster.opdev.io/v1alpha1
