@@ -37,6 +37,12 @@ ip route add blackhole 10.245.8.0/26 proto 80; ip route add 10.245.9.0/26 via 10
 nft add table ip kube-proxy
 `
 
+// freezePod leaves the pod of smallInstall as a runc does that is killed while it starts a container.
+const freezePod = `cd /sys/fs/cgroup
+[[ -d freezer ]] || { echo 1 >kubepods.slice/cgroup.freeze; exit; }
+mkdir -p freezer/kubepods.slice/pod/container; cd freezer/kubepods.slice/pod/container
+pgrep -xf '.*sleep infinity' >cgroup.procs; echo FROZEN >freezer.state`
+
 // ownerState does not share code with verification.
 const ownerState = `find /etc /opt /usr/local /var/lib/kubele[t] -printf '%p %m %u %l\n' 2>/dev/null | sort
 cat /etc/issue /proc/sys/net/ipv4/ip_{forward,default_ttl}; ls /sys/class/net; ip route; pgrep -fa 'infinit[y]' || true`
@@ -56,6 +62,7 @@ func TestResetRestoresTheHost(t *testing.T) {
 	for name, event := range map[string]func(){
 		"running":            func() {},
 		"after a reboot":     func() { w.reboot(0) },
+		"a frozen pod":       func() { w.sh(0, freezePod) },
 		"torn journal entry": func() { w.sh(0, `printf 'created\0/etc/hostname' >/var/lib/guestcluster/journal/99999.entry`) },
 	} {
 		w.run(name, func(*testing.T) {

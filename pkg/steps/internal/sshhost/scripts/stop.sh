@@ -20,6 +20,15 @@ abort_volumes() {
   done
 }
 
+# thaw_pods lets the killed processes of pods exit. With cgroup v1, a frozen process outlasts SIGKILL.
+# runc freezes each container for a moment, and leaves it frozen if it is killed in that moment.
+thaw_pods() {
+  local state
+  while read -r state; do
+    echo THAWED 2>/dev/null >"$state" || true # the cgroup may be gone
+  done < <(find /sys/fs/cgroup/freezer/{kubepods,kubepods.slice,k8s.io} -name freezer.state 2>/dev/null)
+}
+
 # kill_all LIST kills the processes whose /proc files LIST prints, until none is left.
 # The limit outlasts the two minutes for which iSCSI waits for a lost target.
 kill_all() {
@@ -32,7 +41,9 @@ kill_all() {
     kill -KILL "${pids[@]}" 2>/dev/null || true
     # Most processes are gone within milliseconds.
     if ((round <= 3)); then sleep 0.02; else sleep 0.1; fi
-    ((round % 10 != 0)) || abort_volumes
+    ((round % 10 == 0)) || continue
+    thaw_pods
+    abort_volumes
   done
   echo "processes ${pids[*]} survive SIGKILL; reboot the host, or set spec.reset.reboot to OnDifference in the inventory" >&2
   exit 1
