@@ -121,6 +121,9 @@ func TestCutKeepsTheDiskAndWipeDeletesIt(t *testing.T) {
 	conn, err := lab.Dial(ctx, "tcp", h.IPv4()+":22")
 	must(t, err)
 	defer conn.Close()
+	// With cgroup v1, a frozen process would keep the host's PID namespace from ending.
+	run(t, h, `cd /sys/fs/cgroup/freezer || exit 0
+mkdir frozen && pgrep -x cron >frozen/cgroup.procs && echo FROZEN >frozen/freezer.state`)
 
 	must(t, h.Cut(ctx))
 	must(t, conn.SetReadDeadline(time.Now().Add(time.Second)))

@@ -31,7 +31,11 @@ func Serve(ctx context.Context, h hosts.Host) error {
 	if err != nil {
 		return err
 	}
-	err = errors.Join(runInit(ctx, h, cgroups), os.RemoveAll(h.PIDFile()))
+	return errors.Join(runInit(ctx, h, cgroups), os.RemoveAll(h.PIDFile()), removeCgroups(h, cgroups))
+}
+
+// removeCgroups also thaws them. With cgroup v1, a frozen process outlasts SIGKILL and keeps init from exiting.
+func removeCgroups(h hosts.Host, cgroups []hierarchy) (err error) {
 	for _, c := range cgroups {
 		err = errors.Join(err, confine.RemoveCgroup(filepath.Join(c.parent, cgroupName(h))))
 	}
@@ -48,7 +52,7 @@ func runInit(ctx context.Context, h hosts.Host, cgroups []hierarchy) error {
 	// The link is deleted first, so that peers do not see connections close.
 	cmd.Cancel = func() error {
 		unplug(ctx, h)
-		return cmd.Process.Kill()
+		return errors.Join(cmd.Process.Kill(), removeCgroups(h, cgroups))
 	}
 	proceed, err := cmd.StdinPipe()
 	if err != nil {
