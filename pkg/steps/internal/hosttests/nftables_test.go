@@ -4,6 +4,7 @@ package hosttests_test
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -12,6 +13,8 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
+
+var unreadableTable = regexp.MustCompile(`warning: .* iptables cannot read its table (\w+).*kube-proxy`)
 
 func TestResetCleansTablesThatIptablesCannotRead(t *testing.T) {
 	w := newWorld(t, 43, 44)
@@ -36,6 +39,11 @@ iptables -N CNI-FORWARD; iptables -A FORWARD -j CNI-FORWARD`, rule))
 	c.job.Template.CNI = v1alpha1.HostCNIVXLAN
 	c.job.Template.KubeadmPatches += "---\nkind: KubeletConfiguration\nmaxPod: 10"
 	c.wantFailure(step.ExitUser, "maxPod")
+	var warned []string
+	for _, match := range unreadableTable.FindAllStringSubmatch(c.log.String(), -1) {
+		warned = append(warned, match[1])
+	}
+	c.equal("the tables in warnings", strings.Join(warned, " "), "filter nat")
 	c.sh(0, `for tool in iptables 'iptables -t nat' 'iptables -t mangle' ip6tables; do
   $tool -N KUBE-A; $tool -N KUBE-B; $tool -A KUBE-B -j KUBE-A; $tool -I INPUT -m comment --comment kubernetes -j KUBE-B
 done`)

@@ -13,6 +13,7 @@ configure_system() {
   write /etc/sysctl.d/99-zz-guestcluster.conf <<<$'net.ipv4.ip_forward = 1\nnet.bridge.bridge-nf-call-iptables = 1'
   disable_swap
   selinux_permissive
+  warn_of_unreadable_tables
   systemctl --quiet is-active firewalld.service || return 0
   warn_of_source_zones
   # This opens the ports of etcd and kubelet to the other nodes, and to no other host.
@@ -27,6 +28,18 @@ configure_system() {
   # The management cluster connects to the address by which the host is listed.
   [[ $control_plane == false || ${ssh_interface:-$interface} == "$interface" ]] ||
     firewalld_add "$(firewall-cmd --get-zone-of-interface="$ssh_interface" 2>/dev/null || true)" port "$api_port/tcp"
+}
+
+# kube-proxy keeps running but serves no Service if its iptables cannot parse a rule that was written with nft.
+# The legacy backend does not see such rules, and listing its tables would load their modules.
+warn_of_unreadable_tables() {
+  have iptables-nft || return 0
+  local table
+  for table in filter nat; do
+    iptables-nft -t "$table" -S &>/dev/null && continue
+    echo "warning: iptables cannot read its table $table, so kube-proxy's default mode can fail, and with it Services" \
+      "and cluster DNS; move the rules that were written with nft to a table of your own, or use the mode nftables"
+  done
 }
 
 # firewalld selects a zone by the source before it looks at the interface, and the first of several by name.
