@@ -22,21 +22,23 @@ type Packet struct {
 // Rules are the filter tables of a host.
 type Rules struct{ tables []*table }
 
-// Parse reads the output of nft --json list ruleset, and that of iptables-save for each backend, nftables first.
+// Parse reads the output of nft --json list ruleset, and that of iptables-save for each backend.
+// The first backend is nftables, if the host's iptables has it.
 // It leaves out firewalld's rules, and output that is incomplete.
 func Parse(nft string, iptables ...string) Rules {
 	ruleset := readRuleset(nft)
-	if len(iptables) > 0 && ruleset.misleadsIPTables() {
-		iptables = iptables[1:]
-	}
 	var tables []*table
 	saved := false
-	for _, text := range iptables {
-		if t := parseIPTables(text); t != nil {
-			saved = true
-			if _, firewalld := t.chains["INPUT_ZONES"]; !firewalld {
-				tables = append(tables, t)
-			}
+	for n, text := range iptables {
+		t, sharedWithNFT := parseIPTables(text), n == 0
+		misleading := sharedWithNFT && ruleset.mayMisleadIPTables()
+		if t == nil || misleading {
+			continue
+		}
+		saved = saved || sharedWithNFT
+		_, firewalld := t.chains["INPUT_ZONES"]
+		if !firewalld {
+			tables = append(tables, t)
 		}
 	}
 	return Rules{append(tables, ruleset.tables(saved)...)}

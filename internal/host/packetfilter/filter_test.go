@@ -91,10 +91,14 @@ func TestChainsOfIPTablesAreReadOnce(t *testing.T) {
 }
 
 // The rules of iptables are what iptables-nft-save 1.8.9 prints for each file's ruleset.
-func TestSetsThatIPTablesLeavesOutStillCount(t *testing.T) {
+func TestMatchesThatIPTablesLeavesOutStillCount(t *testing.T) {
 	for name, c := range map[string]struct{ iptables, want string }{
 		"sets-in-ip-filter": {saved("ACCEPT", "-A INPUT -j DROP", "-A INPUT -p tcp -j DROP"), "2379"},
 		"map-in-ip-filter":  {saved("DROP", "-A INPUT -p tcp"), "2379 2380 10250"},
+		"headers-in-ip-filter": {
+			saved("ACCEPT", "-A INPUT -p tcp -j DROP", "-A INPUT -p tcp -j DROP", "-A INPUT -p tcp -m tcp --dport 2379 -j DROP"),
+			"2379",
+		},
 		// These sets are in a table that iptables does not read.
 		"sets": {saved("ACCEPT", "-A INPUT -p tcp -m tcp --dport 6443 -j DROP"), "2379 2380 6443"},
 	} {
@@ -106,6 +110,19 @@ func TestSetsThatIPTablesLeavesOutStillCount(t *testing.T) {
 		if got != c.want {
 			t.Errorf("%s blocks %q, want %q", name, got, c.want)
 		}
+		got = blocked(Parse(string(text), c.iptables, saved("ACCEPT")))
+		if got != c.want {
+			t.Errorf("beside an empty legacy table, %s blocks %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestOnlyTheLegacyBackendIsJudgedIfNFTWasCutOff(t *testing.T) {
+	const nft = `{"nftables": [{"table": {"family": "ip", "name": "filter"}}, {"set": {"elem": ["192.0.2.1", "192.`
+	legacy := saved("ACCEPT", "-A INPUT -p tcp -m tcp --dport 6443 -j DROP")
+	got := blocked(Parse(nft, saved("ACCEPT", "-A INPUT -j DROP"), legacy))
+	if got != "6443" {
+		t.Errorf("%q is blocked, want 6443", got)
 	}
 }
 

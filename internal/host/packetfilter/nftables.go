@@ -32,33 +32,37 @@ type nftTable struct {
 // nftRuleset is the output of nft --json list ruleset.
 type nftRuleset struct {
 	Nftables []struct{ Table, Chain, Rule, Set, Map *nftObject }
+	// incomplete is true if nft's output was cut off, so that its rules are not known.
+	incomplete bool
 }
 
-// setLookup matches a statement that uses an anonymous or a named set or map.
-var setLookup = regexp.MustCompile(`"set":|"@`)
+// omittedByIPTables matches the statements that iptables-save leaves out without an error. They use a set, a map,
+// raw bytes of the packet, or a field of TCP or UDP other than the ports and flags.
+var omittedByIPTables = regexp.MustCompile(
+	`"set":|"@|"base":|"field": ?"(sequence|ackseq|doff|reserved|window|checksum|urgptr|length)"`)
 
 // readRuleset returns an empty ruleset for output that is incomplete.
 func readRuleset(text string) (ruleset nftRuleset) {
 	if json.Unmarshal([]byte(text), &ruleset) != nil {
-		return nftRuleset{}
+		return nftRuleset{incomplete: text != ""}
 	}
 	return ruleset
 }
 
-// misleadsIPTables reports whether a rule in iptables' table filter uses a set or a map.
-// iptables-save prints such a rule without that part, so that a rule for a few addresses seems to drop everything.
-func (ruleset nftRuleset) misleadsIPTables() bool {
+// mayMisleadIPTables reports whether iptables-save may print a rule of its table filter without one of its matches.
+// A rule for a few addresses would then seem to drop everything.
+func (ruleset nftRuleset) mayMisleadIPTables() bool {
 	for _, item := range ruleset.Nftables {
 		if item.Rule == nil || item.Rule.Family+" "+item.Rule.Table != "ip filter" {
 			continue
 		}
 		for _, statement := range item.Rule.Expr {
-			if setLookup.Match(statement["match"]) || setLookup.Match(statement["vmap"]) {
+			if omittedByIPTables.Match(statement["match"]) || omittedByIPTables.Match(statement["vmap"]) {
 				return true
 			}
 		}
 	}
-	return false
+	return ruleset.incomplete
 }
 
 // tables returns the tables that see IPv4. If saved is true, iptables-save has printed the chains of iptables.
