@@ -89,6 +89,9 @@ func TestCheckAgreesWithTheFirewall(t *testing.T) {
 		"sets":     fmt.Sprintf(input, `tcp dport @open accept; iifname "eth*" tcp dport 6000-7000 accept; ct state new drop`),
 		"iptables": "iptables -N own; iptables -A INPUT -j own; iptables -A own -p tcp -m multiport --dports 22,10250 -j RETURN; " +
 			"iptables -A own -m conntrack --ctstate NEW -m comment --comment '-j ACCEPT' -j DROP",
+		"a long list of banned addresses": `nft 'table ip filter { set banned { type ipv4_addr; }
+  chain INPUT { type filter hook input priority 0; ip saddr @banned drop; tcp dport 6443 drop; }; }'
+for n in {0..127}; do nft add element ip filter banned { 198.18.$n.{1..250}, }; done`,
 	} {
 		w.run(name, func(t *testing.T) {
 			w.sh(0, "nft flush ruleset; "+rules)

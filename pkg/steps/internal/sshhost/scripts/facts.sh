@@ -29,8 +29,18 @@ print_ancestor_sockets() {
   done
 }
 
+most_bytes=$((400 * 1024))
+
 # print_some COMMAND... bounds the output of a command that may fail or be missing.
-print_some() { timeout 20 "$@" 2>/dev/null | head -c 400K || true; }
+print_some() { timeout 20 "$@" 2>/dev/null | head -c "$most_bytes" || true; }
+
+# print_ruleset leaves out the elements of named sets if they do not fit, as with a long list of banned addresses.
+print_ruleset() {
+  local options=(--json --stateless) bytes
+  bytes=$(print_some nft "${options[@]}" list ruleset | wc -c)
+  ((bytes < most_bytes)) || options+=(--terse)
+  print_some nft "${options[@]}" list ruleset
+}
 
 section machine-id; print_file /etc/machine-id
 section boot-id; print_file /proc/sys/kernel/random/boot_id
@@ -70,7 +80,7 @@ for name in /etc/resolv.conf /run/{NetworkManager/no-stub-,dnsmasq/}resolv.conf;
 if systemctl --quiet is-active systemd-resolved.service; then
   section "resolver /run/systemd/resolve/resolv.conf"; print_file /run/systemd/resolve/resolv.conf
 fi
-section filter-nft; print_some nft --json --stateless list ruleset
+section filter-nft; print_ruleset
 section filter-iptables; if have iptables-nft-save; then print_some iptables-nft-save; else print_some iptables-save; fi
 if grep -qsx filter /proc/net/ip_tables_names; then section filter-iptables-legacy; print_some iptables-legacy-save -t filter; fi
 section occupants; print_occupants
