@@ -19,3 +19,16 @@ func TestOnlyRootCanReadALogin(t *testing.T) {
 		t.Errorf("got %q, %v", out, err)
 	}
 }
+
+// These functions answer as iptables 1.8.9 does if both backends are installed, the legacy one is in use,
+// and nft has written a rule with ct state.
+func TestAHostWithLegacyIPTablesGetsNoWarningOfNFTRules(t *testing.T) {
+	const script = `have() { true; }
+iptables() { [[ $1 != --version ]] || echo 'iptables v1.8.9 (legacy)'; }
+iptables-nft() { false; }
+warn_of_unreadable_tables`
+	out, err := runScript(t, sshconn.Command{Script: configureScript + script})
+	if err != nil || strings.Contains(out, "warning") {
+		t.Errorf("got %q, %v", out, err)
+	}
+}

@@ -33,10 +33,10 @@ configure_system() {
 # kube-proxy keeps running but serves no Service if its iptables cannot parse a rule that was written with nft.
 # The legacy backend does not see such rules, and listing its tables would load their modules.
 warn_of_unreadable_tables() {
-  have iptables-nft || return 0
+  [[ $(iptables --version 2>/dev/null) == *nf_tables* ]] || return 0
   local table
   for table in filter nat; do
-    iptables-nft -t "$table" -S &>/dev/null && continue
+    iptables -t "$table" -S &>/dev/null && continue
     echo "warning: iptables cannot read its table $table, so kube-proxy's default mode can fail, and with it Services" \
       "and cluster DNS; move the rules that were written with nft to a table of your own, or use the mode nftables"
   done
