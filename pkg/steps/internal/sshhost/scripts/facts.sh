@@ -36,10 +36,10 @@ print_some() { timeout 20 "$@" 2>/dev/null | head -c "$most_bytes" || true; }
 
 # print_ruleset leaves out the elements of named sets if they do not fit, as with a long list of banned addresses.
 print_ruleset() {
-  local options=(--json --stateless) bytes
-  bytes=$(print_some nft "${options[@]}" list ruleset | wc -c)
-  ((bytes < most_bytes)) || options+=(--terse)
-  print_some nft "${options[@]}" list ruleset
+  local rules
+  rules=$(print_some nft --json --stateless list ruleset)
+  ((${#rules} < most_bytes)) || rules=$(print_some nft --json --stateless --terse list ruleset)
+  printf '%s\n' "$rules"
 }
 
 section machine-id; print_file /etc/machine-id
