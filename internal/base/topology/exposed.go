@@ -47,3 +47,9 @@ func tooWide(cidr string) bool {
 	holds := func(network netip.Prefix) bool { return network.Bits() <= prefix.Bits() && network.Overlaps(prefix) }
 	return err == nil && prefix.Bits() < widest && !slices.ContainsFunc(notPublic, holds)
 }
+
+// HasOwnPipeline reports whether a Pipeline other than the built-in one provisions the clusters. Such a Pipeline may
+// connect to port 6443 of an instance's Service, so even a Service of type LoadBalancer gets that port.
+func HasOwnPipeline(kind v1alpha1.ClusterType, p *v1alpha1.Provisioning) bool {
+	return kind == v1alpha1.TypeCustom || v1alpha1.PipelineName(kind, p) != v1alpha1.PipelineName(kind, nil)
+}

@@ -87,6 +87,8 @@ type Target struct {
 	// The backends are Hosts, which EnsureEndpoints lists, or else the pods that match Selector.
 	Selector map[string]string
 	Hosts    bool
+	// OwnPipeline gives a new Service of type LoadBalancer port 6443 too, unless the backends are Hosts.
+	OwnPipeline bool
 	// IgnoreReadiness is for a single pod that never restarts a container. One that admission
 	// has injected would otherwise take the API out of the Service for good when it exits.
 	IgnoreReadiness bool

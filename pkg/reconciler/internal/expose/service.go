@@ -24,6 +24,8 @@ import (
 const (
 	// httpsPort is where Pipelines expect param api-host to answer.
 	httpsPort = 443
+	// directPort is the name of port 6443, for Pipelines that use param service.
+	directPort = "direct"
 	// loadBalancerGrace is how long a load balancer may be pending before its pool reports it.
 	loadBalancerGrace = 3 * time.Minute
 )
@@ -84,9 +86,9 @@ func (t Target) ensureAPIService(ctx context.Context) (*corev1.Service, error) {
 	spec.Type = corev1.ServiceType(t.Type)
 	if t.Hosts {
 		spec.IPFamilies = []corev1.IPFamily{corev1.IPv4Protocol} // that of its EndpointSlice
-	} else {
-		spec.Ports = append(spec.Ports, spec.Ports[0]) // for Pipelines that use param service
-		spec.Ports[1].Name = "direct"
+	} else if t.OwnPipeline || spec.Type != corev1.ServiceTypeLoadBalancer {
+		// The load balancer of k3s would open this port on every node, where it is that of the management API.
+		spec.Ports = append(spec.Ports, newDirectPort())
 	}
 	spec.Ports[0].Port = httpsPort
 	if endpoint, err := url.Parse(t.Endpoint); err == nil && spec.Type == corev1.ServiceTypeNodePort {
@@ -104,6 +106,24 @@ func (t Target) ensureAPIService(ctx context.Context) (*corev1.Service, error) {
 	return t.EnsureService(ctx, service)
 }
 
+func newDirectPort() corev1.ServicePort {
+	port := resources.APIService(metav1.ObjectMeta{}).Spec.Ports[0]
+	port.Name = directPort
+	return port
+}
+
+// withDirectPortOf returns the wanted Service with the port direct only if the live one has it.
+// Clients may depend on that port, and an administrator may have removed it to free the management API's port.
+func withDirectPortOf(live, want *corev1.Service) *corev1.Service {
+	isDirect := func(port corev1.ServicePort) bool { return port.Name == directPort }
+	want = want.DeepCopy()
+	want.Spec.Ports = slices.DeleteFunc(want.Spec.Ports, isDirect)
+	if slices.ContainsFunc(live.Spec.Ports, isDirect) {
+		want.Spec.Ports = append(want.Spec.Ports, newDirectPort())
+	}
+	return want
+}
+
 // EnsureService creates or repairs a Service.
 func (t Target) EnsureService(ctx context.Context, want *corev1.Service) (*corev1.Service, error) {
 	services := t.Kube.CoreV1().Services(want.Namespace)
@@ -118,7 +138,11 @@ func (t Target) EnsureService(ctx context.Context, want *corev1.Service) (*corev
 			fixed.Spec.LoadBalancerSourceRanges, fixed.Spec.AllocateLoadBalancerNodePorts = nil, nil
 		}
 		fixed.Spec.PublishNotReadyAddresses = fixed.Spec.PublishNotReadyAddresses || want.Spec.PublishNotReadyAddresses
-		return cmp.Or(resources.RepairService(fixed, want), fixed)
+		wanted := want
+		if want.Spec.Type == corev1.ServiceTypeLoadBalancer && !t.Hosts {
+			wanted = withDirectPortOf(live, want)
+		}
+		return cmp.Or(resources.RepairService(fixed, wanted), fixed)
 	}
 	return kit.Repair(ctx, t.Repairs, t.child("Service", want.Name), live, fix, func(fixed *corev1.Service) (*corev1.Service, error) {
 		err := t.Owner.Fresh()

@@ -16,6 +16,7 @@ import (
 	corelisters "k8s.io/client-go/listers/core/v1"
 	"k8s.io/utils/clock"
 
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned"
@@ -128,6 +129,7 @@ func (b *Base) Target(ctx context.Context, i *v1alpha1.ClusterInstance) expose.T
 		Endpoint:     i.Status.APIEndpoint,
 		Selector:     resources.Service(i).Spec.Selector,
 		Hosts:        i.Spec.Template.Host != nil,
+		OwnPipeline:  topology.HasOwnPipeline(i.Spec.Type, i.Spec.Provisioning),
 		CheckNode:    meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable),
 		Field:        "template",
 		Alternatives: "NodePort or ClusterIP",
