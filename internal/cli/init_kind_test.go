@@ -2,6 +2,7 @@ package cli
 
 import (
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -11,6 +12,20 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
+
+func TestInitFromKindNamesOpenShiftIfThePoolEnforcesPolicies(t *testing.T) {
+	t.Setenv("KUBECONFIG", "missing")
+	for networking, want := range map[string]int{"{}": 1, "{disableDefaultCNI: true}": 0} {
+		streams, in, out, errOut := genericiooptions.NewTestIOStreams()
+		in.WriteString("{kind: Cluster, apiVersion: kind.x-k8s.io/v1alpha4, networking: " + networking + "}")
+		status := Main(t.Context(), strings.Fields("plugin init --from-kind -"), streams)
+		notes := regexp.MustCompile(`(?m)^Note: .*OpenShift`).FindAllString(errOut.String(), -1)
+		enforced := strings.Count(out.String(), "  networkPolicies: Enforce\n")
+		if status != 0 || [2]int{len(notes), enforced} != [2]int{want, want} {
+			t.Errorf("networking %s: status %d, want %d notes and policies in\n%s%s", networking, status, want, errOut, out)
+		}
+	}
+}
 
 func TestInitFromKind(t *testing.T) {
 	t.Chdir(t.TempDir())

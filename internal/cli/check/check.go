@@ -45,6 +45,8 @@ type checker struct {
 	reviews authorizationclient.AuthorizationV1Interface
 	clock   clock.PassiveClock
 
+	// k3s is set if the version of the API server names that distribution.
+	k3s           bool
 	namespace     *corev1.Namespace
 	namespaceErr  error
 	controller    *appsv1.Deployment

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"strings"
 
 	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -37,6 +38,7 @@ func (c *checker) kubernetes(ctx context.Context) error {
 	info, err := kubeapi.Decode[version.Info](ctx, c.client.Get().AbsPath("/version"), "connect to the cluster")
 	if err == nil {
 		c.atLeast("Kubernetes version", info.GitVersion, minKubernetes, "")
+		c.k3s = strings.Contains(info.GitVersion, "k3s")
 	}
 	return err
 }

@@ -39,6 +39,25 @@ func (c *checker) loadBalancer(ctx context.Context, spec v1alpha1.ClusterPoolSpe
 		"each cluster needs one, but no Service has one, and there is neither an address pool of MetalLB nor a node in a cloud; install an implementation, or "+otherwise, fix)
 }
 
+// k3sAPIPort warns of load balancers that have port 6443, which the ServiceLB of k3s takes on every node.
+// MetalLB usually replaces ServiceLB, so the warning is only a note if MetalLB has addresses.
+func (c *checker) k3sAPIPort(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
+	balanced := spec.Template.Exposure != nil && spec.Template.Exposure.Type == v1alpha1.ExposureLoadBalancer
+	hasPort := spec.Type != v1alpha1.TypeHost && topology.HasOwnPipeline(spec.Type, spec.Provisioning)
+	atRisk := c.k3s && balanced && hasPort
+	if !atRisk {
+		return
+	}
+	severity := Warn
+	pools, _ := kubeapi.List[metav1.TypeMeta](ctx, c.client, metalLBPools, "", "")
+	if len(pools.Items) > 0 {
+		severity = Note
+	}
+	c.add(severity, "Load balancer of k3s", "the Services for Pipeline "+v1alpha1.PipelineName(spec.Type, spec.Provisioning)+
+		" have port 6443, which ServiceLB takes on every node, so the management API can become unreachable; "+
+		"start k3s with --disable=servicelb and use MetalLB, or choose another template.exposure.type", "")
+}
+
 // suggestsLoadBalancers returns an error only if it found no sign of them.
 func (c *checker) suggestsLoadBalancers(ctx context.Context) (bool, error) {
 	pools, poolsErr := kubeapi.List[metav1.TypeMeta](ctx, c.client, metalLBPools, "", "")

@@ -9,6 +9,7 @@ import (
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/optin"
+	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -47,5 +48,13 @@ func (c *checker) podNodes(ctx context.Context, use usage) {
 	}
 	if len(use.inventories) > 0 || slices.ContainsFunc(use.specs, func(s v1alpha1.ClusterPoolSpec) bool { return s.Type != v1alpha1.TypePod }) {
 		c.add(Warn, "Other pools apart from node pods", "this namespace also has inventories or pools of another type: their editors and Pipelines are root on the management cluster's nodes too; give type pod its own namespace", "")
+	}
+}
+
+// enforcedPolicies notes what the guests' NetworkPolicies can do to the machines of OpenShift.
+func (c *checker) enforcedPolicies(ctx context.Context, template *v1alpha1.PodTemplate) {
+	enforces := template != nil && template.NetworkPolicies == v1alpha1.NetworkPoliciesEnforce
+	if enforces && c.served(ctx, constraints) == nil {
+		c.add(Note, "NetworkPolicies in guests", podnode.EnforcementNote, "")
 	}
 }

@@ -38,6 +38,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 		c.pipelines(ctx, spec)
 		c.exposure(ctx, spec)
 		c.ifReadable(func() { c.loadBalancer(ctx, spec) })
+		c.k3sAPIPort(ctx, spec)
 		c.asNotes(func() { c.proxy(ctx, spec) })
 		switch spec.Type {
 		case v1alpha1.TypeCRC:
@@ -51,6 +52,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 			c.inventoryExists(spec.Template.Host, use)
 		case v1alpha1.TypePod:
 			c.podNodes(ctx, use)
+			c.enforcedPolicies(ctx, spec.Template.Pod)
 		}
 		c.inputs(ctx, spec)
 	}

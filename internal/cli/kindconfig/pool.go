@@ -70,6 +70,8 @@ func (c *Config) Pool(name string) *Pool {
 	if c.OwnCNI {
 		p.Lost.Add(CNI, "disableDefaultCNI is set, but a cluster needs a pod network before it is leased; set cni: None, and install yours through manifestsRef")
 		p.Template.NetworkPolicies = "" // they are the job's network's to enforce
+	} else {
+		p.Notes = append(p.Notes, podnode.EnforcementNote)
 	}
 	nodes := append([]Node{c.Nodes[0]}, c.Nodes[c.count(false):][:p.Template.Workers]...)
 	p.setImage(nodes)

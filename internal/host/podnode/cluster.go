@@ -35,6 +35,12 @@ conntrack: {maxPerCore: 0}
 // noFsync suits etcd, whose data does not outlive the pod. etcd exits if it also gets the flag.
 const noFsync = `{kind: ClusterConfiguration, etcd: {local: {extraEnvs: [{name: ETCD_UNSAFE_NO_FSYNC, value: "true"}]}}}`
 
+// EnforcementNote describes a risk of networkPolicies: Enforce. OpenShift drops forwarded packets by default, and
+// br_netfilter subjects the machine's bridges to that rule. It is not among the Warnings, which apply everywhere.
+const EnforcementNote = "networkPolicies: Enforce loads br_netfilter on the machines, which on OpenShift can cut off " +
+	"other VMs and pods that use a Linux bridge; avoid such machines with template.vmNodeSelector, or set " +
+	"template.pod.networkPolicies to Ignore (docs/pools/pod.md#enforce-networkpolicies)"
+
 // Validate returns the reason why no cluster can be built from a job, or nil. It starts with the name of a field of template.pod.
 func Validate(job *podjob.Job) error {
 	if _, err := Cluster(job, ""); err != nil {
