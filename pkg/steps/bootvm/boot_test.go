@@ -19,6 +19,7 @@ const (
 	noNode   = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/3 nodes are available: insufficient memory'}]}"
 	noClaim  = "status: {phase: Pending, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: 'PVC clusters/x does not exist, waiting for it to appear'}]}"
 	noKVM    = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/3 nodes are available: 3 Insufficient devices.kubevirt.io/kvm'}]}"
+	noSpace  = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/1 nodes are available: 1 node(s) did not have enough free storage'}]}"
 	noVolume = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: SchedulerError, message: 'binding volumes: context deadline exceeded'}]}"
 	oddSpec  = "status: {phase: Scheduled, conditions: [{type: Synchronized, status: 'False', reason: Synchronizing with the Domain failed., message: 'cannot find UEFI firmware'}]}"
 	fullDisk = "status: {phase: Running, interfaces: [{name: default, ipAddress: 10.88.0.7}], conditions: [{type: Paused, status: 'True', reason: PausedIOError, message: 'VMI was paused, low-level IO error detected'}]}"
@@ -92,6 +93,8 @@ func TestWhatEndsTheWait(t *testing.T) {
 			step.ExitInfra, "(waited 2 min; a longer provisioning.schedulingTimeout waits longer)"},
 		"no node has KVM": {[]frame{{vmi: noKVM}, {wait: 3 * time.Minute}},
 			step.ExitInfra, "nested virtualization"},
+		"no node has storage": {[]frame{{vmi: noSpace}, {wait: 3 * time.Minute}},
+			step.ExitInfra, "enough free storage; free up or add storage"},
 		"its disk is deleted": {[]frame{{do: func(b *bench) { b.api.Remove(volumePath) }}},
 			step.ExitInfra, "DataVolume clusters/" + name + " is missing"},
 		"an image cannot be pulled": {[]frame{status("ImagePullBackOff"), {wait: 10 * time.Minute}},
@@ -262,10 +265,35 @@ func TestFlagsThatMakeNoSense(t *testing.T) {
 }
 
 func TestAWaitThatLastsShowsItsCause(t *testing.T) {
-	starting := frame{vm: "status: {printableStatus: Starting}", warning: "FailedMount: the volume is attached elsewhere"}
-	b := newBench(t, starting, frame{wait: 30 * time.Second}, running)
-	b.expect(0, "")
-	if !strings.Contains(b.out.String(), "the volume is attached elsewhere; see the events") {
-		t.Errorf("the log lacks the cause:\n%s", b.out)
+	const (
+		// The bench's clock starts at 00:01:00, and each frame takes 15 seconds.
+		cloned   = "status: {phase: Succeeded, conditions: [{type: Ready, status: 'True', lastTransitionTime: '2030-01-01T00:01:15Z'}]}"
+		cloning  = "status: {phase: PrepClaimInProgress, progress: N/A}"
+		starting = "status: {printableStatus: Starting, conditions: [{type: Ready, status: 'False', message: Guest VM is not reported as running}]}"
+		harmless = "Error: claim guestcluster-bundles/tmp-pvc-1 does not exist"
+		mount    = "FailedMount: the volume is attached elsewhere"
+	)
+	for name, tc := range map[string]struct {
+		script []frame
+		text   string
+	}{
+		"a volume that is not mounted": {
+			[]frame{{vm: starting, warning: mount}}, "the volume is attached elsewhere; see the events"},
+		"a clone that waited for the VM": {
+			[]frame{{volume: "{spec: {source: {pvc: {namespace: guestcluster-bundles, name: crc}}}, " + cloning + "}"}},
+			"disk: PrepClaimInProgress; the clone shows no progress; if that lasts, run: kubectl -n guestcluster-bundles describe"},
+		"after a warning of a healthy clone": {
+			[]frame{{volume: cloning, warning: harmless}, {wait: time.Second, volume: cloned, vm: starting}},
+			"vm: Starting; Guest VM is not reported as running"},
+		"a warning after the clone": {
+			[]frame{{volume: cloned, warning: harmless}, {vm: starting, warning: mount}}, "vm: Starting; warning on VirtualMachineInstance: " + mount},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t, append(tc.script, frame{wait: 30 * time.Second}, frame{volume: cloned}, running)...)
+			b.expect(0, "")
+			if !strings.Contains(b.out.String(), tc.text) {
+				t.Errorf("the log lacks %q:\n%s", tc.text, b.out)
+			}
+		})
 	}
 }

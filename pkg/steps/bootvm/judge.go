@@ -113,6 +113,10 @@ func trouble(vm *virtv1.VirtualMachine, vmi *virtv1.VirtualMachineInstance, sche
 	if strings.Contains(scheduled, "devices.kubevirt.io/kvm") {
 		scheduled += "; nodes without KVM need hardware or nested virtualization"
 	}
+	if strings.Contains(scheduled, "enough free storage") {
+		return infra(schedule, scheduleGrace,
+			"no node fits: "+scheduled+"; free up or add storage, or lower template.rootVolumeSize")
+	}
 	if scheduled != "" {
 		return infra(schedule, scheduleGrace, "no node fits: "+scheduled+"; lower template.memory or cores, correct vmNodeSelector, or add nodes")
 	}

@@ -56,7 +56,10 @@ func TestAFailedTransferNamesItsCause(t *testing.T) {
 			step.ExitInfra, []string{"unknown authority", "template.trustedCARef"}},
 		"an importer that is killed": {
 			[]frame{transferring("ImportInProgress", 2, "False", "OOMKilled", ""), importing(3)},
-			step.ExitInfra, []string{"restarted 3 times: OOMKilled;"}},
+			step.ExitInfra, []string{"restarted 3 times: OOMKilled;", "podResourceRequirements"}},
+		"a copy that is killed": {
+			[]frame{transferring("CloneInProgress", 2, "False", "OOMKilled", "the end of its log"), hidden},
+			step.ExitInfra, []string{"restarted 3 times: the end of its log; raise the memory limit in spec.config.podResourceRequirements"}},
 		"a clone": {
 			[]frame{cloning(2, start+"tar: disk.img: Read error: Input/output error"), cloning(3, "")},
 			step.ExitInfra, []string{"Input/output error", "pod 1234-source-pod in namespace guestcluster-bundles"}},

@@ -18,10 +18,22 @@ import (
 
 func phase(p string) frame { return frame{volume: "status: {phase: " + p + "}"} }
 
+// byStorage has the status that CDI 1.65 reports for a clone by the storage, whether that is healthy or stuck.
+func byStorage(phase, warning string) frame {
+	return frame{warning: warning, volume: "status: {phase: " + phase + `, progress: N/A, conditions: [
+ {type: Bound, status: 'False', reason: Pending, message: target PVC Pending},
+ {type: Ready, status: 'False', reason: TransferRunning}, {type: Running, status: 'True', reason: Populator is running}]}`}
+}
+
+var overQuota = transferring("CSICloneInProgress", 0, "False", "Error", `persistentvolumeclaims "tmp-pvc-1" is forbidden: exceeded quota: q`)
+
 func TestTheDiskIsUsable(t *testing.T) {
 	for name, script := range map[string][]frame{
 		"when it is cloned":                                 {{}, phase("Pending"), phase("CloneScheduled"), {volume: "status: {phase: CloneInProgress, progress: 41.5%}"}, phase("Succeeded")},
 		"when it is cloned by the storage":                  {phase("CSICloneInProgress"), phase("Succeeded")},
+		"after a slow csi-clone":                            {byStorage("CSICloneInProgress", "Pending: Clone Pending"), {wait: time.Hour}, byStorage("PrepClaimInProgress", ""), {wait: time.Hour}, byStorage("RebindInProgress", ""), phase("Succeeded")},
+		"after a slow snapshot":                             {byStorage("SnapshotForSmartCloneInProgress", ""), {wait: time.Hour}, byStorage("CloneFromSnapshotSourceInProgress", ""), {wait: time.Hour}, phase("Succeeded")},
+		"after the quota had no room for a clone":           {overQuota, {wait: time.Hour}, phase("Succeeded")},
 		"when it is cloned by a snapshot":                   {phase("SnapshotForSmartCloneInProgress"), phase("NamespaceTransferInProgress"), phase("Succeeded")},
 		"while it waits for its consumer":                   {phase("WaitForFirstConsumer")},
 		"while newer CDI waits for its consumer":            {phase("PendingPopulation")},
@@ -108,6 +120,7 @@ func TestTheDeadlineSaysWhatWasSeenLast(t *testing.T) {
 		"a quota":           {[]frame{{volume: "status: {phase: Pending}", warning: "ErrExceededQuota: exceeded quota: q"}}, "ErrExceededQuota: exceeded quota: q; raise the ResourceQuota"},
 		"a refused pod":     {[]frame{{volume: "status: {phase: CloneScheduled, conditions: [{type: Running, status: 'False', reason: ErrStartingPod, message: 'Error starting pod'}]}"}}, "Error starting pod; a LimitRange or another policy"},
 		"a stuck clone":     {[]frame{{volume: "status: {phase: CSICloneInProgress}", warning: "ProvisioningFailed: storage is full"}}, "disk: CSICloneInProgress; warning on PersistentVolumeClaim: ProvisioningFailed: storage is full"},
+		"a clone's quota":   {[]frame{overQuota}, "exceeded quota: q; raise the ResourceQuota of the namespace, for a clone also that of guestcluster-bundles"},
 		"no node":           {[]frame{{volume: "status: {phase: ImportScheduled, conditions: [{type: Running, status: 'False', reason: Unschedulable, message: 'Importer pod cannot be scheduled'}]}"}}, "Importer pod cannot be scheduled"},
 		"no CDI":            {nil, "not reconciled by CDI yet"},
 		"a slow clone":      {[]frame{{volume: "status: {phase: CloneInProgress, progress: 49.99%}"}}, "disk: CloneInProgress 40%"},
@@ -359,10 +372,49 @@ func TestFlagsThatMakeNoSense(t *testing.T) {
 }
 
 func TestAWaitThatLastsShowsItsCause(t *testing.T) {
-	pending := frame{volume: "status: {phase: Pending}", warning: "ProvisioningFailed: the pool is full"}
-	b := newBench(t, pending, frame{wait: 30 * time.Second}, phase("Succeeded"))
-	b.expect(0, "")
-	if !strings.Contains(b.out.String(), "the pool is full; check template.storageClassName") {
-		t.Errorf("the log lacks the cause:\n%s", b.out)
+	const (
+		idle = "the clone shows no progress; if that lasts, run: " +
+			"kubectl -n guestcluster-bundles describe pvc,volumesnapshot,pod -l cdi.kubevirt.io/OwnedByUID"
+		refusal = "ProvisioningFailed: rpc error"
+	)
+	for name, tc := range map[string]struct {
+		stuck frame
+		text  string
+	}{
+		"no volume": {
+			frame{volume: "status: {phase: Pending}", warning: "ProvisioningFailed: the pool is full"},
+			"the pool is full; check template.storageClassName"},
+		"a clone that is not scheduled": {phase("CloneScheduled"), ""},
+		"a refused csi-clone":           {byStorage("CSICloneInProgress", refusal), "; warning on PersistentVolumeClaim: " + refusal},
+		"a refused snapshot":            {byStorage("SnapshotForSmartCloneInProgress", ""), ""},
+		"a refused restore":             {byStorage("CloneFromSnapshotSourceInProgress", "Pending: Clone Pending"), "Clone Pending"},
+		"a refused resize":              {byStorage("PrepClaimInProgress", "VolumeResizeFailed: no space"), "no space"},
+		"a volume that is not rebound":  {byStorage("RebindInProgress", ""), ""},
+		"a quota":                       {overQuota, ""},
+		"a copy that does not start":    {frame{volume: "status: {phase: CloneInProgress, progress: N/A}", warning: refusal}, refusal},
+		"a copy that has stopped":       {frame{volume: "status: {phase: CloneInProgress, progress: 41.01%}"}, "app=containerized-data-importer"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t, tc.stuck, frame{wait: 30 * time.Second}, phase("Succeeded"))
+			b.expect(0, "")
+			if !strings.Contains(b.out.String(), idle) || !strings.Contains(b.out.String(), tc.text) {
+				t.Errorf("the log lacks the command or %q:\n%s", tc.text, b.out)
+			}
+		})
+	}
+}
+
+func TestOnlyAnIdleCloneIsCalledSo(t *testing.T) {
+	progress := func(percent string) frame {
+		return frame{wait: 20 * time.Second, volume: "status: {phase: CloneInProgress, progress: " + percent + "}"}
+	}
+	slow := newBench(t, progress("41.01%"), progress("41.02%"), progress("41.03%"), progress("41.04%"), phase("Succeeded"))
+	imported := newBench(t, importing(0), frame{wait: time.Minute}, phase("Succeeded"))
+	imported.step.SourceVolume, imported.step.SourceURL = "", "https://files.example.com/crc.qcow2"
+	for _, b := range []*bench{slow, imported} {
+		b.expect(0, "")
+		if strings.Contains(b.out.String(), "no progress") {
+			t.Errorf("the log reports an idle clone:\n%s", b.out)
+		}
 	}
 }

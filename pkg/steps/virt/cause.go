@@ -27,12 +27,15 @@ type cause struct {
 	// reported is the last error of the DataVolume, which never has that of a clone's source pod.
 	reported             string
 	sourcePod, sourceLog string
+	// outOfMemory is set if the last error was a kill for lack of memory.
+	outOfMemory bool
 }
 
 func (d *Disks) followCause(ctx context.Context, volume *cdiv1.DataVolume) {
 	running := condition(volume, cdiv1.DataVolumeRunning)
 	if podFailed(running) {
 		d.cause.reported = cmp.Or(running.Message, running.Reason)
+		d.cause.outOfMemory = strings.Contains(running.Reason, "OOMKilled")
 	}
 	if volume.Status.Phase != cdiv1.CloneInProgress || running.Status != corev1.ConditionFalse {
 		return
@@ -85,6 +88,9 @@ func (c cause) restarted(volume *cdiv1.DataVolume) Trouble {
 
 func (c cause) advice(volume *cdiv1.DataVolume) string {
 	switch source := clonedFrom(volume); {
+	case c.outOfMemory:
+		return "raise the memory limit in spec.config.podResourceRequirements of the CDI object, " +
+			"or in spec.resourceRequirements.storageWorkloads of HyperConverged"
 	case source != nil && c.sourcePod != "":
 		return fmt.Sprintf("check the storage, and the log of CDI's pod %s in namespace %s", c.sourcePod, source.Namespace)
 	case source != nil:

@@ -3,7 +3,10 @@ package virt
 import (
 	"cmp"
 	"context"
+	"slices"
 	"strconv"
+	"strings"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -31,6 +34,8 @@ type Disk struct {
 	usual bool
 	// cause is what CDI says of a disk that waits without trouble.
 	cause string
+	// idle tells where to look if a clone shows no progress. A healthy clone by the storage shows none either.
+	idle string
 }
 
 // Words are what is said of the disk, with its trouble.
@@ -41,15 +46,10 @@ func (d Disk) Words() string {
 	return d.Said + "; " + d.Trouble.Text
 }
 
-// WithCause is Words with what else CDI says of a disk that is not filled.
+// WithCause describes a disk that is not filled, with all that may explain the wait.
 func (d Disk) WithCause() string {
-	if d.Trouble.Text != "" {
-		return d.Said + "; " + d.Trouble.Text
-	}
-	if d.cause != "" {
-		return d.Said + "; " + d.cause
-	}
-	return d.Said
+	parts := []string{d.Said, d.Trouble.Text, d.cause, d.idle}
+	return strings.Join(slices.DeleteFunc(parts, func(part string) bool { return part == "" }), "; ")
 }
 
 // Disks looks at an instance's disk.
@@ -81,7 +81,7 @@ func (d *Disks) Look(ctx context.Context, name string) (Disk, error) {
 	disk := judge(volume, d.cause)
 	d.followTransfer(ctx, &disk)
 	noStatus := volume.Status.Phase == cdiv1.PhaseUnset && len(volume.Status.Conditions) == 0
-	warning := d.Warnings.Newest(ctx, name, volume.CreationTimestamp.Time)
+	warning := d.Warnings.Newest(ctx, name, warningsSince(volume))
 	knownWarning := warning != nil && known[warning.Reason].Text != ""
 	switch {
 	case disk.Trouble.Kind != "":
@@ -92,7 +92,18 @@ func (d *Disks) Look(ctx context.Context, name string) (Disk, error) {
 	case waiting(volume):
 		disk.cause = waitCause(volume, d.Warnings.Text())
 	}
+	d.followClone(&disk)
 	return disk, nil
+}
+
+// warningsSince returns the time from which warnings matter. Even a healthy clone causes some, so those
+// from before the disk was ready explain no later fault. Times have whole seconds, so the last one is left out too.
+func warningsSince(volume *cdiv1.DataVolume) time.Time {
+	ready := condition(volume, cdiv1.DataVolumeReady)
+	if ready.Status == corev1.ConditionTrue && !ready.LastTransitionTime.IsZero() {
+		return ready.LastTransitionTime.Add(time.Second)
+	}
+	return volume.CreationTimestamp.Time
 }
 
 func waitCause(volume *cdiv1.DataVolume, warning string) string {

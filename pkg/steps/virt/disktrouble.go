@@ -3,6 +3,7 @@ package virt
 import (
 	"cmp"
 	"fmt"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -31,7 +32,7 @@ var known = map[string]Trouble{
 	"ErrClaimLost":          {Code: step.ExitInfra, Grace: flap, Text: "the storage lost the volume"},
 	"ClaimLost":             {Code: step.ExitInfra, Grace: flap, Text: "the storage lost the volume"},
 	"Unschedulable":         {Code: step.ExitInfra, Grace: Forever, Text: "check the nodes' capacity and CDI's workload placement"},
-	"ErrExceededQuota":      {Code: step.ExitInfra, Grace: Forever, Text: "raise the ResourceQuota of the namespace, or lower maxSize of the pool"},
+	"ErrExceededQuota":      {Code: step.ExitInfra, Grace: Forever, Text: "raise the ResourceQuota of the namespace, for a clone also that of guestcluster-bundles, or lower maxSize of the pool"},
 	"ErrStartingPod":        {Code: step.ExitInfra, Grace: Forever, Text: "a LimitRange or another policy may refuse CDI's pod; the log of cdi-deployment has the cause"},
 	"CloneSourceInUse":      {Code: step.ExitInfra, Grace: Forever, Text: "a pod still mounts the golden volume: delete it"},
 }
@@ -61,6 +62,8 @@ func ownTrouble(volume *cdiv1.DataVolume, c cause) Trouble {
 		return explain(bound.Reason, bound.Message)
 	case running.Status == corev1.ConditionFalse && known[running.Reason].Text != "":
 		return explain(running.Reason, running.Message)
+	case running.Status == corev1.ConditionFalse && strings.Contains(running.Message, "exceeded quota"):
+		return explain("ErrExceededQuota", running.Message) // For a clone's temporary claim, the reason is only Error.
 	case running.Status == corev1.ConditionFalse && c.text() != "":
 		return Trouble{Kind: "error", Code: step.ExitInfra, Grace: Forever, Text: "the transfer failed and is being retried: " + why}
 	}

@@ -3,6 +3,7 @@ package virt
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -31,6 +32,9 @@ type Warnings struct {
 
 // Newest returns the newest warning since a time, or nil.
 func (w *Warnings) Newest(ctx context.Context, name string, since time.Time) *corev1.Event {
+	if w.newest != nil && Happened(w.newest).Before(since) {
+		w.newest = nil
+	}
 	if !w.listed.IsZero() && w.Now().Sub(w.listed) < listPause {
 		return w.newest
 	}
@@ -54,6 +58,14 @@ func (w *Warnings) Text() string {
 	}
 	e := w.newest
 	return fmt.Sprintf("warning on %s: %s: %s", e.InvolvedObject.Kind, e.Reason, Brief(e.Message))
+}
+
+// unlessIn is Text, or empty if another text already quotes the warning.
+func (w *Warnings) unlessIn(text string) string {
+	if w.newest == nil || strings.Contains(text, Brief(w.newest.Message)) {
+		return ""
+	}
+	return w.Text()
 }
 
 // Happened is when an event was last seen, by either of the two event APIs.

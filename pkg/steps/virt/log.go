@@ -75,7 +75,8 @@ func (l *Log) Explain(ctx context.Context, err error, warnings *Warnings) error 
 			known = append(known, topic+": "+l.last[topic])
 		}
 	}
-	if warning := warnings.Text(); warning != "" && !strings.Contains(err.Error(), Brief(warnings.newest.Message)) {
+	warning := warnings.unlessIn(err.Error() + strings.Join(known, "; "))
+	if warning != "" {
 		known = append(known, warning)
 	}
 	if len(known) > 0 {

@@ -1,6 +1,7 @@
 package virt
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"strconv"
@@ -57,6 +58,23 @@ func (d *Disks) followTransfer(ctx context.Context, disk *Disk) {
 			"DataVolume %s has stayed at %s for over %s (%s); the storage or the link is very slow, or CDI's pod is stuck",
 			disk.Volume.Name, t.progress, stallLimit, disk.Said)}
 	}
+}
+
+// followClone describes a clone that shows no progress. That is no trouble, because a slow clone looks the same as one
+// that the storage refuses. The error is on CDI's temporary objects, which the step may not read.
+func (d *Disks) followClone(disk *Disk) {
+	source := clonedFrom(disk.Volume)
+	advances := d.Warnings.Now().Sub(d.transfer.since) < causeAfter
+	unfilledClone := source != nil && !disk.Filled
+	if !unfilledClone || advances {
+		return
+	}
+	disk.idle = "the clone shows no progress; if that lasts, run: kubectl -n " + source.Namespace +
+		" describe pvc,volumesnapshot,pod -l cdi.kubevirt.io/OwnedByUID (omit volumesnapshot if it is not served)"
+	if disk.Volume.Status.Phase == cdiv1.CloneInProgress {
+		disk.idle += "; the pods of a copy have the label app=containerized-data-importer instead"
+	}
+	disk.cause = cmp.Or(disk.cause, d.Warnings.unlessIn(disk.Trouble.Text))
 }
 
 func copyReason(claim *corev1.PersistentVolumeClaim) string {
