@@ -4,11 +4,13 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/types"
@@ -32,11 +34,16 @@ func (w crcWorld) disk(i *v1alpha1.ClusterInstance) {
 	w.succeeds(err)
 }
 
+// diskPhase sets the phase of the DataVolume. A percentage may follow it after a space.
 func (w crcWorld) diskPhase(i *v1alpha1.ClusterInstance, phase string) {
 	w.t.Helper()
+	phase, progress, found := strings.Cut(phase, " ")
+	if !found {
+		progress = "N/A"
+	}
 	ready := map[bool]string{true: "True", false: "False"}[phase == "Succeeded"]
-	patch := fmt.Appendf(nil, `{"status": {"phase": %q, "conditions": [{"type": "Ready", "status": %q, "lastTransitionTime": %q}]}}`,
-		phase, ready, time.Now().UTC().Format(time.RFC3339))
+	patch := fmt.Appendf(nil, `{"status": {"phase": %q, "progress": %q, "conditions": [{"type": "Ready", "status": %q, "lastTransitionTime": %q}]}}`,
+		phase, progress, ready, time.Now().UTC().Format(time.RFC3339))
 	_, err := w.server.Dynamic.Resource(broker.DataVolumeGVR).Namespace(w.namespace).Patch(w.t.Context(), i.DerivedName(), types.MergePatchType, patch, metav1.PatchOptions{}, "status")
 	w.succeeds(err)
 }
@@ -81,6 +88,93 @@ func TestAGoldenVolumeIsReplacedDuringTheRun(t *testing.T) {
 			w.instanceCondition(alone, v1alpha1.ConditionReady, row.want)
 		})
 	}
+}
+
+// A finalizer keeps the golden volume while a pod copies it, or while a csi-clone is pending. A snapshot does not keep it.
+func TestAGoldenVolumeIsDeletedDuringAClone(t *testing.T) {
+	t.Parallel()
+	const fails, goesOn = v1alpha1.ReasonBundleChanged, v1alpha1.ReasonInstanceReady
+	for name, row := range map[string]struct {
+		phase string
+		kept  bool
+		want  v1alpha1.Reason
+	}{
+		"a csi-clone":                   {"CSICloneInProgress", true, fails},
+		"a csi-clone for its consumer":  {"PrepClaimInProgress", true, fails},
+		"a snapshot":                    {"SnapshotForSmartCloneInProgress", false, fails},
+		"the restore of a snapshot":     {"CloneFromSnapshotSourceInProgress", false, fails},
+		"the resize after a restore":    {"PrepClaimInProgress", false, fails},
+		"a clone that has not started":  {"PendingPopulation", true, fails},
+		"a running copy":                {"CloneInProgress 0.00%", true, goesOn},
+		"a copy whose pod cannot start": {"CloneInProgress", true, fails},
+		"a copy that has no pod yet":    {"CloneInProgress", false, fails},
+		"a complete disk that is moved": {"RebindInProgress", false, goesOn},
+		"a complete disk":               {"Succeeded", false, goesOn},
+		"the same, beside other clones": {"Succeeded", true, goesOn},
+	} {
+		runInMemory(t, name, func(t *testing.T) {
+			g := newBundle(t)
+			g.ready()
+			w := runningCRC(t, always(broker.Act{Delay: 3 * time.Minute}))
+			w.instance(g.template())
+			i := w.instanceCondition(alone, v1alpha1.ConditionReady, v1alpha1.ReasonRunQueued)
+			w.disk(i)
+			w.diskPhase(i, row.phase)
+			volumes := w.server.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace)
+			if row.kept {
+				finalizer := []byte(`{"metadata": {"finalizers": ["provisioner.storage.kubernetes.io/cloning-protection"]}}`)
+				_, err := volumes.Patch(t.Context(), g.bundle.Name, types.MergePatchType, finalizer, metav1.PatchOptions{})
+				w.succeeds(err)
+			}
+			w.succeeds(volumes.Delete(t.Context(), g.bundle.Name, metav1.DeleteOptions{}))
+			time.Sleep(2 * time.Minute)
+			if row.want == fails && w.hasDisk(i) {
+				t.Error("the DataVolume still exists, so the storage keeps the golden volume")
+			}
+			w.instanceCondition(alone, v1alpha1.ConditionReady, row.want)
+		})
+	}
+}
+
+func TestKeepFailedKeepsNoCloneOfADeletedGoldenVolume(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct {
+		phase string
+		// failsFirst makes the run fail before the volume is deleted.
+		failsFirst, kept bool
+	}{
+		"a pending clone":            {"CSICloneInProgress", false, false},
+		"a kept, pending clone":      {"CSICloneInProgress", true, false},
+		"a kept guest with its disk": {"Succeeded", true, true},
+	} {
+		runInMemory(t, name, func(t *testing.T) {
+			g := newBundle(t)
+			g.ready()
+			w := runningCRC(t, always(broker.Act{Hang: !row.failsFirst, Delay: 10 * time.Second, Fail: row.failsFirst, ExitCode: 11}))
+			w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+				crcPool(1)(s)
+				s.Template, s.Provisioning.KeepFailed = g.template(), duration(time.Hour)
+			})
+			i := w.instanceCondition(firstInstance, v1alpha1.ConditionReady, v1alpha1.ReasonRunQueued)
+			w.disk(i)
+			w.diskPhase(i, row.phase)
+			if row.failsFirst {
+				w.instanceCondition(firstInstance, v1alpha1.ConditionKept, v1alpha1.ReasonKeepFailed)
+			}
+			volumes := w.server.Kube.CoreV1().PersistentVolumeClaims(guestcluster.BundleNamespace)
+			w.succeeds(volumes.Delete(t.Context(), g.bundle.Name, metav1.DeleteOptions{}))
+			time.Sleep(3 * time.Minute)
+			if w.hasDisk(i) != row.kept {
+				t.Errorf("the DataVolume exists: %t, want %t", !row.kept, row.kept)
+			}
+		})
+	}
+}
+
+func (w crcWorld) hasDisk(i *v1alpha1.ClusterInstance) bool {
+	volumes := w.server.Dynamic.Resource(broker.DataVolumeGVR).Namespace(w.namespace)
+	_, err := volumes.Get(w.t.Context(), i.DerivedName(), metav1.GetOptions{})
+	return !apierrors.IsNotFound(err)
 }
 
 // runningCRCWithShippedParams adds the optional params, which the stand-in for provision-crc lacks like a user's older copy.

@@ -34,8 +34,8 @@ type child struct {
 }
 
 // FinalizeKind implements the generated Finalizer: the finalizer goes when live
-// GETs say that run, key and volume are gone. Clones that still run keep the
-// volume, by Kubernetes' own protection, until they are done.
+// GETs say that run, key and volume are gone. A running copy keeps the volume until it is
+// done. The instance controller ends any other clone, which could keep it for ever.
 func (r *Reconciler) FinalizeKind(ctx context.Context, b *v1alpha1.CRCBundle) reconciler.Event {
 	if err := r.stillThere(ctx, b); err != nil {
 		return err

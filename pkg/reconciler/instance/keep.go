@@ -12,14 +12,17 @@ import (
 
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
 // maxKeptFailure leaves room in a condition's message for what is said about keeping the guest.
 const maxKeptFailure = 900
 
-// nothingToInspect are the failures of a guest that was deleted, or that works.
-var nothingToInspect = []v1alpha1.Reason{v1alpha1.ReasonGuestLost, v1alpha1.ReasonCredentialsChanged}
+// nothingToInspect are the failures of a guest that was deleted, that works, or whose bundle was deleted.
+var nothingToInspect = []v1alpha1.Reason{
+	v1alpha1.ReasonGuestLost, v1alpha1.ReasonCredentialsChanged, v1alpha1.ReasonBundleChanged,
+}
 
 // considerKeeping decides whether the guest of an instance that fails now is kept, and says so in the failure.
 // Both are stored in one write, so the pool never sees a kept instance as an ordinary failed one. The pool ends
@@ -56,17 +59,32 @@ func (r *Reconciler) considerKeeping(i *v1alpha1.ClusterInstance, failure *v1alp
 }
 
 // keepGuest ends the runs of a kept instance and their permissions. It repairs the guest's isolation as during provisioning.
+// It gives up a guest whose pending clone would block the deletion of a bundle.
 func (r *Reconciler) keepGuest(ctx context.Context, i *v1alpha1.ClusterInstance) (time.Duration, error) {
 	r.prober.Forget(keyOf(i))
 	stopErr := r.stopRuns(ctx, i)
 	var repairErr error
 	if r.repaired.due(i.UID, r.clock.Now(), repairEvery) {
+		if r.blocksBundle(ctx, i) {
+			meta.RemoveStatusCondition(&i.Status.Conditions, v1alpha1.ConditionKept)
+			return time.Second, stopErr
+		}
 		repairErr = r.provider(i).EnsureNetwork(ctx, i)
 	}
 	if repairErr != nil {
 		r.repaired.forget(i.UID)
 	}
 	return repairEvery, errors.Join(stopErr, repairErr)
+}
+
+// blocksBundle reports whether the bundle of an instance was deleted while the instance's clone is still pending.
+func (r *Reconciler) blocksBundle(ctx context.Context, i *v1alpha1.ClusterInstance) bool {
+	if i.ChosenBundle() == nil {
+		return false
+	}
+	_, err := r.provider(i).Follow(ctx, i)
+	refused, ok := errors.AsType[*kit.RefusedError](err)
+	return ok && refused.Reason == v1alpha1.ReasonBundleChanged
 }
 
 // stopRuns has a timer of its own, because a reconcile that does not see the failure yet can restart that of repairs.

@@ -18,8 +18,8 @@ import (
 	"opdev.io/guestcluster/pkg/plan"
 )
 
-// unstartedPhases are those of a DataVolume before CDI reads its source.
-var unstartedPhases = []string{"", "Pending", "PVCBound", "WaitForFirstConsumer", "PendingPopulation", "CloneScheduled"}
+// completePhases are those of a DataVolume whose disk has all its data.
+var completePhases = []string{"RebindInProgress", "Succeeded"}
 
 // Follow fails an instance whose golden volume was deleted or replaced before its disk was filled.
 // It also reports a launcher pod that cannot start.
@@ -27,6 +27,7 @@ func (p *Provider) Follow(ctx context.Context, i *v1alpha1.ClusterInstance) (tim
 	return 0, cmp.Or(p.checkClone(ctx, i), p.checkLauncher(ctx, i))
 }
 
+// checkClone treats the chosen volume as gone once it is terminating, because a pending clone keeps it in that state.
 func (p *Provider) checkClone(ctx context.Context, i *v1alpha1.ClusterInstance) error {
 	chosen := i.ChosenBundle()
 	if chosen == nil {
@@ -37,10 +38,10 @@ func (p *Provider) checkClone(ctx context.Context, i *v1alpha1.ClusterInstance) 
 	case apierrors.IsNotFound(err):
 	case err != nil:
 		return fmt.Errorf("read golden volume %s: %w", chosen.Name, err)
-	case claim.UID == chosen.VolumeUID:
-		return nil
-	default:
+	case claim.UID != chosen.VolumeUID:
 		facts.Volume, facts.VolumeCreated = claim.UID, claim.CreationTimestamp.Time
+	case claim.DeletionTimestamp == nil:
+		return nil
 	}
 	if err := p.readClone(ctx, i, &facts); err != nil {
 		return err
@@ -60,13 +61,17 @@ func (p *Provider) readClone(ctx context.Context, i *v1alpha1.ClusterInstance, f
 	var volume struct {
 		Status struct {
 			Phase      string             `json:"phase"`
+			Progress   string             `json:"progress"`
 			Conditions []metav1.Condition `json:"conditions"`
 		} `json:"status"`
 	}
 	if err := runtime.DefaultUnstructuredConverter.FromUnstructured(object.Object, &volume); err != nil {
 		return fmt.Errorf("read DataVolume %s: %w", i.DerivedName(), err)
 	}
-	facts.Started = !slices.Contains(unstartedPhases, volume.Status.Phase)
+	// Only a running copy can finish after the deletion of its source, and its progress is N/A until its pod runs.
+	// The kubelet mounts no terminating claim, the provisioner clones none, and CDI needs the source of a snapshot.
+	copies := volume.Status.Phase == "CloneInProgress" && volume.Status.Progress != "N/A"
+	facts.Started = copies || slices.Contains(completePhases, volume.Status.Phase)
 	if ready := meta.FindStatusCondition(volume.Status.Conditions, "Ready"); ready != nil && ready.Status == metav1.ConditionTrue {
 		facts.Filled = ready.LastTransitionTime.Time
 	}
