@@ -24,6 +24,10 @@ const (
 	minKubernetes = "1.29.0"
 	minTekton     = "1.3.1"
 	installTekton = "kubectl apply -f https://infra.tekton.dev/tekton-releases/pipeline/latest/release.yaml"
+
+	// These feature flags of Tekton give its init containers a security context. The second needs the first.
+	securityFlag = "set-security-context"
+	readOnlyFlag = "set-security-context-read-only-root-filesystem"
 )
 
 var (
@@ -100,10 +104,7 @@ func (c *checker) tekton(ctx context.Context, specs []v1alpha1.ClusterPoolSpec) 
 		return
 	}
 	enabled := setsSecurityContext(flags.Data, version)
-	fix := fmt.Sprintf(`kubectl patch configmap feature-flags -n %s --type=merge -p '{"data":{"set-security-context":"%t"}}'`, flags.Namespace, !openShift)
-	if operator {
-		fix = fmt.Sprintf(`kubectl patch tektonconfig config --type=merge -p '{"spec":{"pipeline":{"set-security-context":%t}}}'`, !openShift)
-	}
+	fix := c.setTektonFlag(ctx, flags.Namespace, securityFlag, !openShift)
 	if openShift {
 		c.recommend(name, !enabled, nil, "it is on, which breaks image builds on OpenShift", fix)
 		return
@@ -111,9 +112,22 @@ func (c *checker) tekton(ctx context.Context, specs []v1alpha1.ClusterPoolSpec) 
 	c.require(name, enabled, nil, "it is off, so Pod Security rejects Tekton's pods in namespace "+restricted+"; the fix affects all TaskRuns", fix)
 }
 
+// setTektonFlag returns the command that sets a feature flag. Tekton's operator would revert an edit of the ConfigMap.
+func (c *checker) setTektonFlag(ctx context.Context, namespace, flag string, value bool) string {
+	data := fmt.Sprintf(`{"data":{%q:"%t"}}`, flag, value)
+	if c.served(ctx, tektonConfigs) != nil {
+		return "kubectl patch configmap feature-flags -n " + namespace + " --type=merge -p '" + data + "'"
+	}
+	setting := fmt.Sprintf(`%q:%t`, flag, value)
+	if flag == readOnlyFlag { // The TektonConfig has no field for it.
+		setting = `"options":{"configMaps":{"feature-flags":` + data + `}}`
+	}
+	return `kubectl patch tektonconfig config --type=merge -p '{"spec":{"pipeline":{` + setting + `}}}'`
+}
+
 // setsSecurityContext reads Tekton's feature flags. Without the flag, it is on from Tekton 1.16.
 func setsSecurityContext(flags map[string]string, tektonVersion string) bool {
-	value, found := flags["set-security-context"]
+	value, found := flags[securityFlag]
 	if found {
 		enabled, _ := strconv.ParseBool(value)
 		return enabled
@@ -135,16 +149,24 @@ func (c *checker) restrictedNamespace(specs []v1alpha1.ClusterPoolSpec) string {
 
 // tektonConfigMap records the check as unknown if it finds no ConfigMap.
 func (c *checker) tektonConfigMap(ctx context.Context, check, name string) (*corev1.ConfigMap, bool) {
-	problem := "no ConfigMap " + name + " in openshift-pipelines or tekton-pipelines"
+	found, problem := c.findTektonConfigMap(ctx, name)
+	if found == nil {
+		c.add(Unknown, check, problem, "")
+	}
+	return found, found != nil
+}
+
+// findTektonConfigMap returns a ConfigMap of Tekton, or else why it cannot be read.
+func (c *checker) findTektonConfigMap(ctx context.Context, name string) (_ *corev1.ConfigMap, problem string) {
+	problem = "no ConfigMap " + name + " in openshift-pipelines or tekton-pipelines"
 	for _, namespace := range tektonNamespaces {
 		found, err := kubeapi.Get[corev1.ConfigMap](ctx, c.client, kubeapi.ConfigMaps, namespace, name)
 		if err == nil {
-			return found, true
+			return found, ""
 		}
 		if !apierrors.IsNotFound(err) {
 			problem = err.Error()
 		}
 	}
-	c.add(Unknown, check, problem, "")
-	return nil, false
+	return nil, problem
 }

@@ -95,10 +95,7 @@ func (c *checker) cloneStrategy(ctx context.Context, spec v1alpha1.ClusterPoolSp
 		c.recommend(name, override != "copy", nil, "the cloneStrategyOverride of CDI is copy"+copies+"remove it, or allow for the time in provisioning.timeout", "")
 		return
 	}
-	class, err := c.diskClass(ctx, spec), error(nil)
-	if class == "" {
-		class, err = c.defaultDiskClass(ctx)
-	}
+	class, err := c.effectiveDiskClass(ctx, spec)
 	if c.unknown(name, err) || class == "" {
 		return
 	}
@@ -119,7 +116,7 @@ func (c *checker) defaultDiskClass(ctx context.Context) (string, error) {
 	slices.SortStableFunc(classes.Items, func(a, b metav1.PartialObjectMetadata) int {
 		return b.CreationTimestamp.Compare(a.CreationTimestamp.Time)
 	})
-	for _, annotation := range []string{"storageclass.kubevirt.io/is-default-virt-class", isDefault} {
+	for _, annotation := range []string{isVirtDefault, isDefault} {
 		for _, class := range classes.Items {
 			if class.Annotations[annotation] == "true" {
 				return class.Name, nil

@@ -25,8 +25,6 @@ import (
 
 const (
 	dryRuns = "Dry run of pods"
-	// tektonSizes is a key of Tekton's ConfigMap config-defaults.
-	tektonSizes = "default-container-resource-requirements"
 	// labelAdvice precedes a refusal, which can be long.
 	labelAdvice = "the API server refuses it; labels and annotations that a policy requires go in "
 )
@@ -169,30 +167,6 @@ type sizedTask struct {
 			ComputeResources corev1.ResourceRequirements
 		}
 	}
-}
-
-// initContainer tries an admitted pod with a container like the one that Tekton adds, which has no resources by default.
-func (c *checker) initContainer(ctx context.Context, pod *corev1.Pod) {
-	prepare := *pod.Spec.Containers[0].DeepCopy()
-	prepare.Name, prepare.Resources = "prepare", corev1.ResourceRequirements{}
-	pod.Spec.InitContainers = []corev1.Container{prepare}
-	refusal := c.dryRun(ctx, pod)
-	if refusal == nil {
-		return
-	}
-	severity := Warn
-	if c.tektonMaySizeContainers(ctx) {
-		severity = Note
-	}
-	c.judgePod("Tekton's init containers", refusal, severity, "a container without resources is refused; add a LimitRange with defaults, or set Tekton's "+tektonSizes, "")
-}
-
-// tektonMaySizeContainers is also true if Tekton's defaults cannot be read.
-func (c *checker) tektonMaySizeContainers(ctx context.Context) bool {
-	return slices.ContainsFunc(tektonNamespaces, func(namespace string) bool {
-		defaults, err := kubeapi.Get[corev1.ConfigMap](ctx, c.client, kubeapi.ConfigMaps, namespace, "config-defaults")
-		return !apierrors.IsNotFound(err) && (err != nil || defaults.Data[tektonSizes] != "")
-	})
 }
 
 // dryRun returns the API server's answer to the creation of a pod.

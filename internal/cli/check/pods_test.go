@@ -40,12 +40,25 @@ func (s refusingPods) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	})
 }
 
+const limitRangesPath = "/api/v1/namespaces/clusters/limitranges"
+
+// dryRunObjects let the user try the pods of a crc pool and of the Task acquire-cluster.
+func dryRunObjects() objects {
+	all := objects{
+		poolsPath: crcPool(""), limitRangesPath: "items: []", "/api/v1/namespaces/clusters": "metadata: {name: clusters}",
+		"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews":                      "{apiVersion: authorization.k8s.io/v1, kind: SelfSubjectAccessReview, status: {allowed: true}}",
+		"/api/v1/namespaces/guestcluster-system/configmaps/guestcluster-lessee-tasks": "data: {image: steps, a.yaml: '{apiVersion: tekton.dev/v1, kind: Task, metadata: {name: acquire-cluster}}'}",
+		"/apis/tekton.dev/v1/namespaces/clusters/tasks/acquire-cluster":               "spec: {steps: [{image: steps}]}",
+	}
+	maps.Copy(all, openShift)
+	return all
+}
+
 // A setup that works gets no warning, because that fails --strict.
 func TestDryRunsWarnOnlyOfWhatFails(t *testing.T) {
 	const (
-		limitRangesPath = "/api/v1/namespaces/clusters/limitranges"
-		cdiConfigPath   = "/apis/cdi.kubevirt.io/v1beta1/cdiconfigs/config"
-		noDefaults      = "failed quota: q: must specify limits.cpu for: prepare"
+		cdiConfigPath = "/apis/cdi.kubevirt.io/v1beta1/cdiconfigs/config"
+		noDefaults    = "failed quota: q: must specify limits.cpu for: prepare"
 	)
 	podMinimum := "items: [{spec: {limits: [{type: Pod, min: {cpu: 200m}}]}}]"
 	for name, tt := range map[string]struct {
@@ -76,13 +89,7 @@ func TestDryRunsWarnOnlyOfWhatFails(t *testing.T) {
 			server: refusingPods{objects: objects{limitRangesPath: podMinimum, cdiConfigPath: "status: {defaultPodResourceRequirements: {requests: {cpu: 200m}, limits: {cpu: 750m}}}"}},
 			want:   "pass +LimitRanges for type crc", absent: "LimitRanges for CDI"},
 	} {
-		all := objects{
-			poolsPath: crcPool(""), limitRangesPath: "items: []", "/api/v1/namespaces/clusters": "metadata: {name: clusters}",
-			"/apis/authorization.k8s.io/v1/selfsubjectaccessreviews":                      "{apiVersion: authorization.k8s.io/v1, kind: SelfSubjectAccessReview, status: {allowed: true}}",
-			"/api/v1/namespaces/guestcluster-system/configmaps/guestcluster-lessee-tasks": "data: {image: steps, a.yaml: '{apiVersion: tekton.dev/v1, kind: Task, metadata: {name: acquire-cluster}}'}",
-			"/apis/tekton.dev/v1/namespaces/clusters/tasks/acquire-cluster":               "spec: {steps: [{image: steps}]}",
-		}
-		maps.Copy(all, openShift)
+		all := dryRunObjects()
 		maps.Copy(all, tt.server.objects)
 		tt.server.objects = all
 		server := httptest.NewServer(tt.server)

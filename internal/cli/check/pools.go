@@ -21,7 +21,8 @@ import (
 )
 
 const (
-	isDefault = "storageclass.kubernetes.io/is-default-class"
+	isDefault     = "storageclass.kubernetes.io/is-default-class"
+	isVirtDefault = "storageclass.kubevirt.io/is-default-virt-class"
 	// accessDelay is how long the controller can take to notice a RoleBinding.
 	accessDelay = 15 * time.Second
 	accessPoll  = 250 * time.Millisecond
@@ -46,6 +47,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 			c.asNotes(func() { c.crcMachines(ctx, spec) })
 		case v1alpha1.TypeHCP:
 			c.virtualization(ctx, spec)
+			c.accessModes(ctx, spec)
 			c.hyperShift(ctx)
 			c.ifReadable(func() { c.hostedNetworks(ctx, spec) })
 		case v1alpha1.TypeHost:
@@ -165,7 +167,11 @@ func (c *checker) virtualization(ctx context.Context, spec v1alpha1.ClusterPoolS
 		return
 	}
 	classes, err := kubeapi.List[metav1.PartialObjectMetadata](ctx, c.client, storageClasses, "", "")
-	found := slices.ContainsFunc(classes.Items, func(class metav1.PartialObjectMetadata) bool { return class.Annotations[isDefault] == "true" })
+	found := slices.ContainsFunc(classes.Items, func(class metav1.PartialObjectMetadata) bool {
+		// The default for virtualization does not apply to the etcd of a hosted cluster.
+		forDisks := spec.Type == v1alpha1.TypeCRC && class.Annotations[isVirtDefault] == "true"
+		return forDisks || class.Annotations[isDefault] == "true"
+	})
 	c.require("Default StorageClass", found, err, "there is none; set template.storageClassName, or choose a default for the whole cluster",
 		"kubectl annotate --overwrite storageclass CLASS "+isDefault+"=true")
 }

@@ -16,10 +16,7 @@ import (
 // reclaimPolicy notes a StorageClass that keeps the disks of deleted clusters.
 // The check of the class itself reports one that is missing or cannot be read.
 func (c *checker) reclaimPolicy(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
-	name := c.diskClass(ctx, spec)
-	if name == "" {
-		name, _ = c.defaultDiskClass(ctx)
-	}
+	name, _ := c.effectiveDiskClass(ctx, spec)
 	class, err := kubeapi.Get[storagev1.StorageClass](ctx, c.client, storageClasses, "", name)
 	if err != nil {
 		return

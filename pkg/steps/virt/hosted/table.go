@@ -147,7 +147,8 @@ func table(cluster *hyperv1.HostedCluster) []row {
 		ofPool("IgnitionEndpointAvailable", no).during(nodes).
 			stage("is waiting for its ignition server", "see Route and pod ignition-server in "+namespace),
 		ofPool("AllMachinesReady", no).saying(`DVNotReady`).during(nodes).
-			stage("is waiting for the disks of its nodes", "the DataVolumes in "+namespace+" show their progress"),
+			stage("is waiting for the disks of its nodes", "the DataVolumes in "+namespace+" show their progress; "+
+				"none starts if the StorageProfile of their class has no claimPropertySets"),
 		ofPool("AllMachinesReady", no).during(nodes).stage("is waiting for the VMs of its nodes", adviceVMs),
 		ofPool("AllMachinesReady", unknown).during(nodes).stage("is waiting for Cluster API", adviceOperator),
 		ofPool("ValidGeneratedPayload", unknown).during(nodes).
