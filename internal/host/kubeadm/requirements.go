@@ -126,8 +126,7 @@ func (d demands) addKubelet(n *hostfit.Needs, remote, runsDNS bool) {
 	if (d.Patches.Directory != "" && d.Patches.Directory != PatchesDir) || given("config") || given("config-dir") {
 		return
 	}
-	ownResolver := given("resolv-conf") || (d.ResolvConf != nil && *d.ResolvConf != ResolvConf)
-	n.Resolver = n.Resolver || (runsDNS && !ownResolver)
+	n.Resolver = n.Resolver || (runsDNS && !d.ownResolver())
 
 	hard, soft := d.EvictionHard.WithDefaults(d.MergeDefaultEvictionSettings), d.EvictionSoft
 	if given("eviction-hard") {
@@ -142,6 +141,13 @@ func (d demands) addKubelet(n *hostfit.Needs, remote, runsDNS bool) {
 			n.EvictionHard = append(n.EvictionHard, threshold)
 		}
 	}
+}
+
+// ownResolver reports whether a flag or the configuration names another resolver file than the default.
+func (d demands) ownResolver() bool {
+	_, flagged := lastFlag(d.NodeRegistration.KubeletExtraArgs, "resolv-conf")
+	configured := d.ResolvConf != nil && *d.ResolvConf != ResolvConf
+	return flagged || configured
 }
 
 // kubeletListens is false if the kubelet's server is off, or on loopback. Flags override the configuration file.

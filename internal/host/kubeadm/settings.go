@@ -77,3 +77,13 @@ func lastFlag(flags []argument, name string) (value string, set bool) {
 	}
 	return value, set
 }
+
+// SetsResolvConf reports whether the patches give the kubelet of a node a resolver file of their own.
+func (c *Cluster) SetsResolvConf(name string, worker bool) bool {
+	kind := initKind
+	if worker {
+		kind = joinKind
+	}
+	d, _ := c.For(name).demands(kind, kubeletKind) // kubeadm refuses what is not readable
+	return d.ownResolver()
+}

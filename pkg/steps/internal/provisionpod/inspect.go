@@ -7,10 +7,12 @@ import (
 	"fmt"
 	"net/netip"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 
 	"opdev.io/guestcluster/internal/base/manifest"
+	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -94,6 +96,22 @@ func complete(b *provisionhost.Booted, job *podjob.Job, nodes []*node) (err erro
 	storage, err := manifest.Parse(map[string]string{storageFile: first.storage})
 	b.Manifests = append(storage, b.Manifests...)
 	return err
+}
+
+// warnOfNameServers names the first node that has only IPv6 name servers, which the guest's IPv4 pods cannot reach.
+// It does not fail, because many tests need no outside names.
+func warnOfNameServers(cluster *kubeadm.Cluster, nodes []*node) {
+	isIPv4 := func(server string) bool { return !strings.Contains(server, ":") }
+	for _, n := range nodes {
+		name, servers := podnode.Name(n.index), strings.Fields(n.facts.resolvers)
+		onlyIPv6 := len(servers) > 0 && !slices.ContainsFunc(servers, isIPv4)
+		if onlyIPv6 && !cluster.SetsResolvConf(name, n.index > 0) {
+			fmt.Fprintf(n.Progress, "warning: node %s has only IPv6 name servers (%s), so pods resolve no outside name; "+
+				"put an IPv4 name server in a file of template.pod.files, and name that file as the kubelet's resolvConf "+
+				"in template.pod.kubeadmPatches\n", name, strings.Join(servers, ", "))
+			return
+		}
+	}
 }
 
 // neighbours returns the addresses that show the management cluster's networks to a node.

@@ -64,6 +64,7 @@ func boot(ctx context.Context, attempt provisionhost.Attempt, filter *secretFilt
 	if err := complete(booted, job, nodes); err != nil {
 		return nil, step.UserError("%w", err)
 	}
+	warnOfNameServers(booted.Cluster, nodes)
 	if err := each(ctx, nodes, func(n *node, ctx context.Context) error { return n.customize(ctx, booted.Cluster) }); err != nil {
 		return nil, err
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -49,6 +48,8 @@ type management struct {
 	denied string
 	// webhookDown fails each exec.
 	webhookDown bool
+	// log is the step's.
+	log strings.Builder
 }
 
 func newManagement() *management {
@@ -148,7 +149,47 @@ func (m *management) boot(t *testing.T, timeout time.Duration) (*provisionhost.B
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
-	return boot(ctx, provisionhost.Attempt{Namespace: "ci", InstanceUID: "uid", IdentityDir: dir, Config: &rest.Config{Host: server.URL}, Parallel: 2, Progress: io.Discard}, &secretFilter{})
+	return boot(ctx, provisionhost.Attempt{Namespace: "ci", InstanceUID: "uid", IdentityDir: dir, Config: &rest.Config{Host: server.URL}, Parallel: 2, Progress: lockedLog{m}}, &secretFilter{})
+}
+
+// lockedLog lets the nodes write to the step's log concurrently.
+type lockedLog struct{ *management }
+
+func (l lockedLog) Write(text []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.log.Write(text)
+}
+
+func TestOnlyIPv6NameServersCauseAWarning(t *testing.T) {
+	const (
+		ipv6    = "fd00:10:96::a"
+		field   = "{kind: KubeletConfiguration, resolvConf: /etc/pods.conf}"
+		flagged = "{kind: InitConfiguration, nodeRegistration: {kubeletExtraArgs: [{name: resolv-conf, value: /etc/pods.conf}]}}"
+	)
+	for name, tt := range map[string]struct{ servers, patches, node string }{
+		"an IPv6 DNS Service":       {ipv6, "", "control-plane"},
+		"also an IPv4 name server":  {ipv6 + "\n10.96.0.10", "", ""},
+		"no name server":            {"", "", ""},
+		"the template's resolvConf": {ipv6, field, ""},
+		"a flag for one node":       {ipv6, flagged, "worker-1"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newManagement()
+			m.exec, m.job.Template.KubeadmPatches = reports("v1.36.4", tt.servers), tt.patches
+			_, err := m.boot(t, time.Minute)
+			if err != nil {
+				t.Fatal(err)
+			}
+			want, count := "warning: node "+tt.node+" has only IPv6 name servers ("+ipv6+")", 1
+			if tt.node == "" {
+				want, count = "warning:", 0
+			}
+			if strings.Count(m.log.String(), want) != count {
+				t.Errorf("want %q %d times in:\n%s", want, count, &m.log)
+			}
+		})
+	}
 }
 
 func TestBootedNodes(t *testing.T) {
