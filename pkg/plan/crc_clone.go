@@ -66,10 +66,10 @@ func CloneSourceLost(chosen v1alpha1.BundleIdentity, bundle *v1alpha1.CRCBundle,
 
 // CloneFacts describe a clone and the golden volume that has the name of its source now.
 type CloneFacts struct {
-	// Volume is the UID of that volume, or empty if there is none.
+	// Volume is the UID of that volume, or empty if there is none or the chosen one is terminating.
 	Volume        types.UID
 	VolumeCreated time.Time
-	// Started is true once CDI reads the source.
+	// Started is true once the clone can finish although its source is deleted.
 	Started bool
 	// Filled is when the clone succeeded, or zero.
 	Filled time.Time

@@ -179,7 +179,12 @@ func (r *hostRequest) waiting(namespace string, inventory *v1alpha1.HostInventor
 		parts = append(parts, need.describe(hosts))
 	}
 	waiting := fmt.Sprintf("waiting for hosts of HostInventory %s: %s", inventory.Name, strings.Join(parts, ", "))
-	for _, cause := range []string{r.obstacle(inventory, hosts), r.unsuitable(hosts)} {
+	obstacle := r.obstacle(inventory, hosts)
+	checks := blockage(inventory.Status.Conditions, v1alpha1.ConditionReady)
+	if obstacle == "" && checks != "" { // An Available host is not allocated once its last check is outdated.
+		obstacle = "HostInventory " + inventory.Name + ": " + checks
+	}
+	for _, cause := range []string{obstacle, r.unsuitable(hosts)} {
 		if cause != "" {
 			waiting += "; " + cause
 		}

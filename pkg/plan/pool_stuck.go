@@ -67,10 +67,10 @@ func (p *poolPlanner) obstacle() string {
 }
 
 // haltedByInputs reports whether an unusable Secret makes a pool withhold all its spares. Usually a new instance
-// reports such a Secret, but this pool creates none: it is full, or the withheld spares count for its waiting leases.
+// reports such a Secret, but this pool creates none: it is full, or the withheld spares count toward its size.
+// Waiting leases must not be a condition, or one with a selector would leave the pool and return for ever.
 func (p *poolPlanner) haltedByInputs() bool {
-	coversLeases := p.unserved() > 0 && p.live >= p.wanted
-	full := p.live >= p.slots || coversLeases
+	full := p.live >= min(p.slots, p.wanted)
 	keptSpare := p.first(func(i PoolInstance) bool {
 		spare := i.live() && i.free()
 		return spare && p.withheld(i) && !p.deleting[i.Name]

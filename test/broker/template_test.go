@@ -111,7 +111,7 @@ func TestUnusableSecretOfAPoolAtItsMinimum(t *testing.T) {
 		})
 		w.available(1)
 		w.editPool(poolName, `{"spec": {"template": {"pullSecretRef": {"name": "misspelt"}}}}`)
-		w.available(0)
+		w.poolCondition(v1alpha1.ConditionReady, v1alpha1.ReasonInvalidPullSecret, "/misspelt")
 		w.lease(job, nil)
 		w.reason(job, v1alpha1.ReasonPoolNotProvisioning, "/misspelt")
 	})
