@@ -24,7 +24,7 @@ func TestOnlyRootCanReadALogin(t *testing.T) {
 // and nft has written a rule with ct state.
 func TestAHostWithLegacyIPTablesGetsNoWarningOfNFTRules(t *testing.T) {
 	const script = `have() { true; }
-iptables() { [[ $1 != --version ]] || echo 'iptables v1.8.9 (legacy)'; }
+iptables() { [[ $1 == --version ]] && echo 'iptables v1.8.9 (legacy)'; }
 iptables-nft() { false; }
 warn_of_unreadable_tables`
 	out, err := runScript(t, sshconn.Command{Script: configureScript + script})
