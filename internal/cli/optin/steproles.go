@@ -26,7 +26,7 @@ func (in Installer) stepRoleChanges(ctx context.Context, request Request) (chang
 		pipeline, err := kubeapi.Get[metav1.PartialObjectMetadata](ctx, in.REST, kubeapi.Pipelines, guestcluster.SystemNamespace, name)
 		switch {
 		case apierrors.IsNotFound(err):
-			return nil, fmt.Errorf("%w; list them with 'kubectl get pipelines -n %s'", err, guestcluster.SystemNamespace)
+			return nil, fmt.Errorf("%w; list them with 'kubectl get pipelines.tekton.dev -n %s'", err, guestcluster.SystemNamespace)
 		case apierrors.IsForbidden(err):
 			return nil, fmt.Errorf("%w; ask a cluster administrator to run this command", err)
 		case err != nil:

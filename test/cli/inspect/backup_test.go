@@ -18,6 +18,15 @@ func TestAFailedBackupKeepsThePreviousFile(t *testing.T) {
 	f.apply("apiVersion: networking.k8s.io/v1, kind: NetworkPolicy, metadata: {namespace: $NS, name: registry}, spec: {}", "")
 	f.apply("apiVersion: policy/v1, kind: PodDisruptionBudget, metadata: {namespace: $NS, name: b}, spec: {}", "")
 	f.apply("apiVersion: tekton.dev/v1beta1, kind: StepAction, metadata: {namespace: $NS, name: s}, spec: {image: i}", "")
+	f.apply("apiVersion: tekton.dev/v1, kind: Task, metadata: {namespace: $NS, name: t}, spec: {steps: [{name: s, image: i}]}", "")
+	f.apply("apiVersion: tekton.dev/v1, kind: Pipeline, metadata: {namespace: $NS, name: p}, spec: {}", "")
+	f.quarantinedHost()
+	// kubectl takes a plural without a group from the group that sorts first.
+	foreign := map[string]string{"getambassador.io": "Host", "pipelines.kubeflow.org": "Pipeline", "stash.appscode.com": "Task"}
+	for group, kind := range foreign {
+		f.serve(group, "v1", kind, "Namespaced")
+		f.shell("kubectl wait --for=condition=Established crd/"+strings.ToLower(kind)+"s."+group, "")
+	}
 	block := manual.Blocks(t, filepath.Join(server.Root(), "docs/operate/backup.md"), "Back up", "sh")[0]
 	dir := t.TempDir()
 	// backUp runs the manual's commands for a namespace, with more flags for kubectl.
@@ -41,6 +50,7 @@ func TestAFailedBackupKeepsThePreviousFile(t *testing.T) {
 	good := saved()
 	f.match(out, `4-clusters.json: \d+`)
 	f.match(good, `"kind": "ClusterPool"`, `"kind": "NetworkPolicy"`, `"kind": "PodDisruptionBudget"`, `"kind": "StepAction"`)
+	f.match(good, `"kind": "Host"`, `"kind": "Pipeline"`, `"kind": "Task"`)
 
 	for name, tt := range map[string]struct{ namespace, flags string }{
 		"a user without permissions": {f.ns, "--as=nobody"},
