@@ -23,8 +23,12 @@ import (
 )
 
 // This example leases a cluster from the pool that the variable POOL names, reads its kubeconfig and releases it.
-// It uses the current context of kubectl, whose namespace has the pool and gets the lease. Outside the management
-// cluster, the pool must be exposed. Until a release is published, your go.mod needs a replace directive for a clone.
+// It uses the current context of kubectl, whose namespace gets the lease. If the pool is in another namespace, name
+// that in the variable POOL_NAMESPACE. Outside the management cluster, the pool must be exposed.
+//
+// To use it in your own module, run this there, with the path of your clone of Guestcluster as CLONE:
+//
+//	go mod edit -require opdev.io/guestcluster@v0.0.0 -replace opdev.io/guestcluster=CLONE && go mod tidy
 func Example() {
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -57,7 +61,7 @@ func withCluster(ctx context.Context, pool string, use func(*rest.Config) error)
 	lease, err := leases.Create(ctx, &v1alpha1.ClusterLease{
 		ObjectMeta: metav1.ObjectMeta{GenerateName: "example-"},
 		Spec: v1alpha1.ClusterLeaseSpec{
-			PoolRef: v1alpha1.PoolReference{Name: pool},
+			PoolRef: v1alpha1.PoolReference{Namespace: os.Getenv("POOL_NAMESPACE"), Name: pool},
 			// These limits end the lease even if this program is killed.
 			AcquireTimeout: &v1alpha1.Duration{Duration: metav1.Duration{Duration: 30 * time.Minute}},
 			TTL:            &v1alpha1.Duration{Duration: metav1.Duration{Duration: time.Hour}},
@@ -107,5 +111,7 @@ func leasedConfig(ctx context.Context, management *rest.Config, lease *v1alpha1.
 	if err != nil {
 		return nil, err
 	}
+	// Whoever can write Secrets in this namespace can change the kubeconfig, and make it run a program on your machine.
+	// If you do not trust them, check it as in docs/reference/plugin.md#when-a-kubeconfig-is-refused.
 	return clientcmd.RESTConfigFromKubeConfig(secret.Data[guestcluster.KubeconfigKey])
 }
