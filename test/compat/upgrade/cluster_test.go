@@ -39,7 +39,7 @@ type cluster struct {
 	name      string
 	pools, ci stored.Namespace
 
-	markPrepared, markReady, markEnded func()
+	markPrepared, markReady func()
 }
 
 func (c *cluster) start(t *testing.T, name string) {
@@ -71,10 +71,13 @@ func (c *cluster) awaitOthers() {
 	c.prepared.Wait()
 }
 
-// awaitEndOfOthers returns when the other scenarios have deleted their clusters, which leaves the CPUs to this one.
-func (c *cluster) awaitEndOfOthers() {
-	c.markEnded()
-	c.running.Wait()
+// recordedRunOf waits until an instance has recorded the UID of its PipelineRun, and returns the run's name.
+// The controller writes that UID after it has created the run, so an earlier snapshot would differ after the upgrade.
+func (c *cluster) recordedRunOf(instance string) string {
+	c.t.Helper()
+	run := c.pools.RunOf(instance)
+	c.pools.Await(instance, "{.status.run.uid}", c.pools.Get("PipelineRun/"+run, uid))
+	return run
 }
 
 // record saves the objects of the scenario's namespaces and of others for the test in package stored, if -record is set.

@@ -6,6 +6,8 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"sync"
 	"testing"
@@ -18,49 +20,67 @@ import (
 	"opdev.io/guestcluster/test/rigtest"
 )
 
-// installation is a release on the rig. Its scenarios share one upgrade.
-type installation struct {
+// versions has a release and the working tree, both compiled.
+type versions struct {
 	commit string
 	// head and release read manifests from the working tree and from the release.
 	head, release *rigtest.Rig
 	// bin has the release's programs, and lesseeTasks its Tasks for CI namespaces.
 	bin, lesseeTasks string
-	// prepared and ready count the scenarios that have not yet called awaitOthers and upgrade.
-	prepared, ready sync.WaitGroup
-	// running counts the scenarios that have neither ended nor called awaitEndOfOthers.
-	running sync.WaitGroup
-	// deployHead installs the working tree, once.
-	deployHead func() error
+	// headManifests is the file that installs the working tree, and headTasks has its Tasks for CI namespaces.
+	headManifests, headTasks string
 }
 
-// install replaces any installation by a release. The working tree is
-// installed when the test ends, even if it fails.
-func install(t *testing.T, commit string) *installation {
+// installation is a release on the rig. Its scenarios share one upgrade.
+type installation struct {
+	*versions
+	// prepared and ready count the scenarios that have not yet called awaitOthers and upgrade.
+	prepared, ready sync.WaitGroup
+	// deployRelease and deployHead install the release and the working tree, each once.
+	deployRelease, deployHead func() error
+}
+
+// build pushes the images of both versions before any cluster competes for the CPUs.
+func build(t *testing.T, commit string) *versions {
 	head, err := rigtest.Connect()
 	must(t, err)
 	release := *head
 	release.Root = t.TempDir()
-	i := &installation{commit: commit, head: head, release: &release, bin: t.TempDir()}
-	i.deployHead = sync.OnceValue(i.replaceController)
+	v := &versions{commit: commit, head: head, release: &release, bin: t.TempDir()}
 	must(t, compat.Export(head.Root, commit, release.Root))
-	// Compile first: the rig cannot download modules, and a run in flight has a deadline.
-	for _, tree := range []*rigtest.Rig{i.head, i.release} {
-		run(t, tree, "go", "build", "./cmd/...", "./examples/...")
+	// ko runs in the rig, which cannot download modules.
+	for _, tree := range []*rigtest.Rig{v.head, v.release} {
+		run(t, tree, "go", "list", "-export", "./cmd/...", "./examples/...")
 	}
-	run(t, i.release, "go", "build", "-o", i.bin, "./cmd/"+plugin)
-	t.Cleanup(func() { must(t, i.deployHead()) })
-	run(t, head, "env", "ON="+head.Program()+" exec --", "hack/undeploy.sh")
-	run(t, i.release, "hack/rig-deploy.sh")
-	must(t, release.Apply(t.Context(), "", "examples/hcp/rbac.yaml", "examples/custom-topology/rbac.yaml",
-		"examples/custom-topology/boot-kubernetes.yaml", "examples/custom-topology/single-pod-kubernetes.yaml"))
-	i.lesseeTasks, err = release.Exec(t.Context(), "", "ko", "resolve", "-f", "tasks/lessee/")
+	run(t, v.release, "go", "build", "-o", v.bin, "./cmd/"+plugin)
+	manifests, err := head.Exec(t.Context(), "", "ko", "resolve", "-f", "config/", "-f", "tasks/", "-f", "pipelines/")
 	must(t, err)
-	return i
+	v.headManifests = filepath.Join(t.TempDir(), "head.yaml")
+	must(t, os.WriteFile(v.headManifests, []byte(manifests), 0o600))
+	v.headTasks, err = head.Exec(t.Context(), "", "ko", "resolve", "-f", "tasks/lessee/")
+	must(t, err)
+	v.lesseeTasks, err = release.Exec(t.Context(), "", "ko", "resolve", "-f", "tasks/lessee/")
+	must(t, err)
+	return v
+}
+
+// installRelease replaces any installation by the release.
+func (v *versions) installRelease(ctx context.Context) error {
+	_, err := compat.Output(v.head.Root, "env", "ON="+v.head.Program()+" exec --", "hack/undeploy.sh")
+	if err != nil {
+		return err
+	}
+	_, err = compat.Output(v.release.Root, "hack/rig-deploy.sh")
+	if err != nil {
+		return err
+	}
+	return v.release.Apply(ctx, "", "examples/hcp/rbac.yaml", "examples/custom-topology/rbac.yaml",
+		"examples/custom-topology/boot-kubernetes.yaml", "examples/custom-topology/single-pod-kubernetes.yaml")
 }
 
 // replaceController installs the working tree and waits until the old controller has exited.
 func (i *installation) replaceController() error {
-	if _, err := compat.Output(i.head.Root, "hack/rig-deploy.sh"); err != nil {
+	if _, err := compat.Output(i.head.Root, "hack/rig-deploy.sh", i.headManifests); err != nil {
 		return err
 	}
 	return rigtest.Wait(context.Background(), "the exit of the old controller", patience, func(ctx context.Context) (bool, string, error) {
@@ -79,11 +99,17 @@ func (i *installation) replaceController() error {
 	})
 }
 
-// runAll runs the scenarios concurrently. Each waits for all others, so t.Parallel, which limits their number, cannot be used.
-func (i *installation) runAll(t *testing.T, scenarios map[string]scenario) {
+// run runs a batch concurrently. Each scenario waits for all others, so t.Parallel, which limits their number, cannot
+// be used. The first that -run selects installs the release. The working tree is installed afterwards, even if all fail.
+func (v *versions) run(t *testing.T, scenarios batch) {
+	i, installed := &installation{versions: v}, false
+	i.deployHead = sync.OnceValue(i.replaceController)
+	i.deployRelease = sync.OnceValue(func() error {
+		installed = true
+		return v.installRelease(t.Context())
+	})
 	i.prepared.Add(len(scenarios))
 	i.ready.Add(len(scenarios))
-	i.running.Add(len(scenarios))
 	var all sync.WaitGroup
 	// On two cores, more scenarios at once slow each other down until their clusters time out.
 	preparing := make(chan struct{}, 3)
@@ -95,18 +121,20 @@ func (i *installation) runAll(t *testing.T, scenarios map[string]scenario) {
 		preparing <- struct{}{}
 		play := scenarios[name]
 		c := &cluster{installation: i, markPrepared: sync.OnceFunc(prepared), markReady: sync.OnceFunc(i.ready.Done)}
-		c.markEnded = sync.OnceFunc(i.running.Done)
 		all.Go(func() {
-			defer c.markEnded()
 			defer c.leave() // if -run excludes the scenario
 			t.Run(name, func(t *testing.T) {
 				defer c.leave()
+				must(t, i.deployRelease())
 				c.start(t, name)
 				play(c)
 			})
 		})
 	}
 	all.Wait()
+	if installed {
+		must(t, i.deployHead())
+	}
 }
 
 func run(t *testing.T, tree *rigtest.Rig, command ...string) {

@@ -31,11 +31,10 @@ func mirrorLoginBeforeProvisioning(c *cluster) {
 	login := base64.StdEncoding.EncodeToString([]byte("ci:sesame"))
 	c.pools.Await("Secret", "{.items[*].data.registry-login-0}", login)
 	instance := "ClusterInstance/" + pool.Pool.Name + "-0"
-	run := c.pools.RunOf(instance)
+	run := c.recordedRunOf(instance)
 	c.record()
 
 	c.upgrade()
-	c.awaitEndOfOthers()
 	c.kubectl("delete", "pipelinerun", run, "--namespace", c.pools.Name) // It has the release's step.
 	deleteQuota()
 	c.pools.Await(instance, phase, string(v1alpha1.InstanceReady))

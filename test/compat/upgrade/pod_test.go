@@ -68,7 +68,7 @@ func leasedPodClusterAndWaitingSelector(c *cluster) {
 // egress range in the template of the namespace's only instance.
 func (c *cluster) requireQueueAndEgress(instance string) {
 	c.t.Helper()
-	queue := c.pools.Get("PipelineRun/"+c.pools.RunOf(instance), `{.metadata.labels.kueue\.x-k8s\.io/queue-name}`)
+	queue := c.pools.Get("PipelineRun/"+c.recordedRunOf(instance), `{.metadata.labels.kueue\.x-k8s\.io/queue-name}`)
 	if queue != "ci" {
 		c.t.Errorf("the provisioning run is in the queue %q, want ci", queue)
 	}

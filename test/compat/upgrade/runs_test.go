@@ -97,7 +97,7 @@ func remoteLease(c *cluster) {
 	c.record(tenant)
 
 	c.upgrade(tenant)
-	c.must(c.head.Apply(c.t.Context(), tenant.Name, "tasks/lessee/")) // Tekton reads a Task when its pipeline task starts.
+	c.apply(tenant.Name, c.headTasks) // Tekton reads a Task when its pipeline task starts.
 	c.finishRun(tenant, "remote")
 	got := tenant.Get("TaskRun/remote-release", "{.status.taskSpec.steps[0].image}")
 	want := c.kubectl("get", "task", "release-cluster", "--namespace", tenant.Name, "--output=jsonpath={.spec.steps[0].image}")

@@ -46,6 +46,7 @@ func provisioningInFlight(c *cluster) {
 	c.awaitOthers()
 	c.startCIRun(hcpPool)
 	c.pools.AwaitChange("HostedCluster", names, "")
+	c.recordedRunOf("ClusterInstance/" + hcpPool + "-0")
 	instance := c.pools.Get("ClusterInstance/"+hcpPool+"-0", uid)
 	c.record()
 

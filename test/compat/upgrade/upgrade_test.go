@@ -11,18 +11,30 @@ import (
 // scenario creates objects with a release, calls upgrade, and checks that they still work.
 type scenario func(*cluster)
 
-// scenarios are keyed by the name that their namespaces and recordings have.
-var scenarios = map[string]scenario{
-	"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight, "pod": leasedPodClusterAndWaitingSelector,
-	"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machines": runningAndFailedMachines,
-	"password": rejectedPassword, "labels": outdatedSpareWithLabels,
-	"finally": deferredReleaseAndEndedLease, "remote": remoteLease,
-	"health": spareWithBaseline, "group": admittedAndIncompleteGroups, "kept": keptGuest,
-	"logins": mirrorLoginBeforeProvisioning,
+// batch has the scenarios that share one upgrade, by the name that their namespaces and recordings have.
+type batch map[string]scenario
+
+// Each batch runs at most six clusters at once, and fewer if they have nodes. On two cores, many more starve Tekton's webhook.
+var batches = []batch{
+	{
+		"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight,
+		"password": rejectedPassword, "logins": mirrorLoginBeforeProvisioning,
+	},
+	{
+		"finally": deferredReleaseAndEndedLease, "remote": remoteLease, "group": admittedAndIncompleteGroups,
+		"health": spareWithBaseline, "labels": outdatedSpareWithLabels,
+	},
+	{
+		"pod": leasedPodClusterAndWaitingSelector, "kept": keptGuest,
+		"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machines": runningAndFailedMachines,
+	},
 }
 
-// TestUpgrade replaces the rig's installation by the newest release, and upgrades
-// to the working tree, which stays installed.
+// TestUpgrade replaces the rig's installation by the newest release, and upgrades to the working tree,
+// once for each batch. The working tree stays installed.
 func TestUpgrade(t *testing.T) {
-	install(t, compat.Releases[len(compat.Releases)-1]).runAll(t, scenarios)
+	programs := build(t, compat.Releases[len(compat.Releases)-1])
+	for _, scenarios := range batches {
+		programs.run(t, scenarios)
+	}
 }
