@@ -58,7 +58,12 @@ func restore(t *testing.T, file string, guests *broker.Guests) []Namespace {
 			if owners := o.GetOwnerReferences(); len(owners) > 0 && owners[0].Kind == "HostedCluster" {
 				continue // broker.HyperShift writes one with the guest's new credentials
 			}
-			n.editSecret(o, func(key string, value []byte) []byte { return n.credential(key, string(value), guests) })
+			n.editSecret(o, func(key string, value []byte) []byte {
+				if o.GetName() == "mirror-login" {
+					return []byte(mirrorLogin)
+				}
+				return n.credential(key, string(value), guests)
+			})
 		}
 		n.store(o)
 		if o.GetKind() != "Namespace" {

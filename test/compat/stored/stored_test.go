@@ -59,6 +59,7 @@ var continuations = map[string]continuation{
 	"c0b44ec/group":    serveAdmittedGroup,
 	"c0b44ec/kept":     endKeeping,
 	"c0b44ec/machines": avoidFailedHost,
+	"84ddab1/logins":   keepMirrorLogin,
 }
 
 // repeatedScenarios are like continuations, for later recordings of the same scenarios. Their objects have the same names.
