@@ -26,7 +26,8 @@ import (
 // It uses the current context of kubectl, whose namespace gets the lease. If the pool is in another namespace, name
 // that in the variable POOL_NAMESPACE. Outside the management cluster, the pool must be exposed.
 //
-// To use it in your own module, run this there, with the path of your clone of Guestcluster as CLONE:
+// To use it in your own module, rename the package and this function to main. Then run this there, with the path of
+// your clone of Guestcluster as CLONE:
 //
 //	go mod edit -require opdev.io/guestcluster@v0.0.0 -replace opdev.io/guestcluster=CLONE && go mod tidy
 func Example() {
