@@ -69,8 +69,8 @@ func (d *Disks) followClone(disk *Disk) {
 	if !unfilledClone || advances {
 		return
 	}
-	disk.idle = "the clone shows no progress; if that lasts, run: kubectl -n " + source.Namespace +
-		" describe pvc,volumesnapshot,pod -l cdi.kubevirt.io/OwnedByUID (omit volumesnapshot if it is not served)"
+	command := fmt.Sprintf("kubectl -n %s describe pvc,volumesnapshot,pod -l cdi.kubevirt.io/OwnedByUID", source.Namespace)
+	disk.idle = "the clone shows no progress; if that lasts, run: " + command + " (omit volumesnapshot if it is not served)"
 	if disk.Volume.Status.Phase == cdiv1.CloneInProgress {
 		disk.idle += "; the pods of a copy have the label app=containerized-data-importer instead"
 	}
