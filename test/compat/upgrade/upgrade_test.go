@@ -14,7 +14,8 @@ type scenario func(*cluster)
 // batch has the scenarios that share one upgrade, by the name that their namespaces and recordings have.
 type batch map[string]scenario
 
-// Each batch runs at most six clusters at once, and fewer if they have nodes. On two cores, many more starve Tekton's webhook.
+// Each batch runs about six clusters at once, and fewer if they have nodes.
+// On two cores, many more starve Tekton's webhook.
 var batches = []batch{
 	{
 		"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight,
