@@ -14,8 +14,8 @@ type scenario func(*cluster)
 // batch has the scenarios that share one upgrade, by the name that their namespaces and recordings have.
 type batch map[string]scenario
 
-// Each batch runs about six clusters at once, and fewer if they have nodes.
-// On two cores, many more starve Tekton's webhook.
+// Each batch runs at most about six clusters at once. Nodes need much more CPU, so a batch runs at most two of them.
+// On two slow cores, many more starve Tekton's webhook.
 var batches = []batch{
 	{
 		"custom": heldAndHeartbeatLeases, "crc": crcSpare, "hcp": provisioningInFlight,
@@ -25,10 +25,9 @@ var batches = []batch{
 		"finally": deferredReleaseAndEndedLease, "remote": remoteLease, "group": admittedAndIncompleteGroups,
 		"health": spareWithBaseline, "labels": outdatedSpareWithLabels,
 	},
-	{
-		"pod": leasedPodClusterAndWaitingSelector, "kept": keptGuest,
-		"host": leasedHostCluster, "reset": resetInFlightAndQuarantine, "machines": runningAndFailedMachines,
-	},
+	{"pod": leasedPodClusterAndWaitingSelector, "kept": keptGuest},
+	{"host": leasedHostCluster, "machines": runningAndFailedMachines},
+	{"reset": resetInFlightAndQuarantine},
 }
 
 // TestUpgrade replaces the rig's installation by the newest release, and upgrades to the working tree,
