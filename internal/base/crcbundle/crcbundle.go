@@ -1,4 +1,4 @@
-// Package crcbundle decides from a bundle's version and build time whether it can work.
+// Package crcbundle decides from a bundle's version and build time whether it can work, and names its networks.
 package crcbundle
 
 import (

@@ -20,6 +20,10 @@ type NetworkConfig struct {
 		} `json:"clusterNetwork"`
 		Services []string `json:"serviceNetwork"`
 	} `json:"spec"`
+	Status struct {
+		// PodMTU is zero if the network plugin does not report it.
+		PodMTU int `json:"clusterNetworkMTU"`
+	} `json:"status"`
 }
 
 // Pods returns the CIDRs of the pod networks.

@@ -45,6 +45,7 @@ func (c *checker) poolNamespace(ctx context.Context, use usage) {
 		case v1alpha1.TypeCRC:
 			c.virtualization(ctx, spec)
 			c.asNotes(func() { c.crcMachines(ctx, spec) })
+			c.ifReadable(func() { c.bundleNetworks(ctx) })
 		case v1alpha1.TypeHCP:
 			c.virtualization(ctx, spec)
 			c.accessModes(ctx, spec)
