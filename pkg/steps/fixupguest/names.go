@@ -19,7 +19,9 @@ const (
 	dnsmasqConf = "/etc/dnsmasq.d/crc-dnsmasq.conf"
 	dnsmasqUnit = "/etc/systemd/system/dnsmasq.service.d/guestcluster.conf"
 	nodeIPConf  = "/etc/systemd/system/kubelet.service.d/80-nodeip.conf"
-	// internalIP is the node's address in every bundle, whatever the VM's network.
+	// internalIP is the node's address in every bundle, whatever the VM's network. It must stay on the bundle's dummy
+	// interface, which has an MTU of 1500. OVN starts only if the interface with the node's address has at least 1458,
+	// and the VM's own interface has the MTU of its pod, which is 1400 on a default OpenShift.
 	internalIP = "192.168.126.11"
 	searchName = "crc.testing"
 )

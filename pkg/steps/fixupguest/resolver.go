@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/pkg/steps/guest"
 )
 
@@ -38,6 +39,10 @@ func (f *fixup) configureResolver(ctx context.Context) error {
 	wanted := append([]string{f.address}, without(present, f.address)...)
 	if len(wanted) == 1 {
 		fmt.Fprintln(f.out, "the guest has no upstream name server: it resolves only its own names")
+	} else if !slices.ContainsFunc(wanted[1:], staysReachable) {
+		fmt.Fprintf(f.out, "warning: the guest can lose its name servers (%s), because they lie in its own networks; "+
+			"if it resolves no outside name, give the management cluster's pods another name server "+
+			"(docs/reference/crc.md#limits)\n", strings.Join(wanted[1:], ", "))
 	}
 	kept, err := f.keepServers(ctx, wanted)
 	if err != nil || kept && slices.Equal(present, wanted) {
@@ -49,6 +54,15 @@ func (f *fixup) configureResolver(ctx context.Context) error {
 		}
 	}
 	return f.writeResolvConf(ctx, wanted)
+}
+
+// staysReachable reports whether a name server lies outside the networks that the guest has once OVN runs.
+func staysReachable(server string) bool {
+	address, _ := netip.ParseAddr(server) // parseServers returns only valid addresses.
+	own := []netip.Prefix{
+		crcbundle.MasqueradeNetwork, crcbundle.PodNetwork, crcbundle.ServiceNetwork, crcbundle.NodeNetwork,
+	}
+	return !slices.ContainsFunc(own, func(network netip.Prefix) bool { return network.Contains(address) })
 }
 
 // startOVS starts the unit that makes the bridge of OVN bundles; false when
