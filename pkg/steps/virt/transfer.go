@@ -62,11 +62,12 @@ func (d *Disks) followTransfer(ctx context.Context, disk *Disk) {
 
 // followClone describes a clone that shows no progress. That is no trouble, because a slow clone looks the same as one
 // that the storage refuses. The error is on CDI's temporary objects, which the step may not read.
+// A disk that is usable is either filled or waits for its VM, and then CDI has not begun the clone.
 func (d *Disks) followClone(disk *Disk) {
 	source := clonedFrom(disk.Volume)
 	advances := d.Warnings.Now().Sub(d.transfer.since) < causeAfter
-	unfilledClone := source != nil && !disk.Filled
-	if !unfilledClone || advances {
+	cloning := source != nil && !disk.Usable
+	if !cloning || advances {
 		return
 	}
 	command := fmt.Sprintf("kubectl -n %s describe pvc,volumesnapshot,pod -l cdi.kubevirt.io/OwnedByUID", source.Namespace)
