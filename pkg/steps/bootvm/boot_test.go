@@ -13,13 +13,25 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
+func TestADiskThatWaitsForItsVMIsNoIdleClone(t *testing.T) {
+	const source = "spec: {source: {pvc: {namespace: guestcluster-bundles, name: crc}}}"
+	b := newBench(t, frame{volume: "{" + source + ", status: {phase: PendingPopulation}}", vmi: noNode},
+		frame{wait: 30 * time.Second}, frame{wait: 3 * time.Minute})
+	b.expect(step.ExitInfra, "no node fits")
+	if strings.Contains(b.out.String(), "no progress") {
+		t.Errorf("the log reports an idle clone:\n%s", b.out)
+	}
+}
+
 const (
-	runs     = "status: {phase: Running, interfaces: [{name: default, ipAddress: 10.88.0.7, infoSource: domain}]}"
-	noQuota  = "status: {phase: Pending, conditions: [{type: Synchronized, status: 'False', reason: FailedCreate, message: 'failed to create virtual machine pod: exceeded quota: memory'}]}"
-	noNode   = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/3 nodes are available: insufficient memory'}]}"
-	noClaim  = "status: {phase: Pending, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: 'PVC clusters/x does not exist, waiting for it to appear'}]}"
-	noKVM    = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/3 nodes are available: 3 Insufficient devices.kubevirt.io/kvm'}]}"
-	noSpace  = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/1 nodes are available: 1 node(s) did not have enough free storage'}]}"
+	runs    = "status: {phase: Running, interfaces: [{name: default, ipAddress: 10.88.0.7, infoSource: domain}]}"
+	noQuota = "status: {phase: Pending, conditions: [{type: Synchronized, status: 'False', reason: FailedCreate, message: 'failed to create virtual machine pod: exceeded quota: memory'}]}"
+	noNode  = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/3 nodes are available: insufficient memory'}]}"
+	noClaim = "status: {phase: Pending, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: 'PVC clusters/x does not exist, waiting for it to appear'}]}"
+	noKVM   = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/3 nodes are available: 3 Insufficient devices.kubevirt.io/kvm'}]}"
+	noSpace = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, message: '0/1 nodes are available: 1 node(s) did not have enough free storage'}]}"
+	noRoom  = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: Unschedulable, " +
+		"message: '0/4 nodes are available: 1 node(s) did not have enough free storage, 3 Insufficient memory'}]}"
 	noVolume = "status: {phase: Scheduling, conditions: [{type: PodScheduled, status: 'False', reason: SchedulerError, message: 'binding volumes: context deadline exceeded'}]}"
 	oddSpec  = "status: {phase: Scheduled, conditions: [{type: Synchronized, status: 'False', reason: Synchronizing with the Domain failed., message: 'cannot find UEFI firmware'}]}"
 	fullDisk = "status: {phase: Running, interfaces: [{name: default, ipAddress: 10.88.0.7}], conditions: [{type: Paused, status: 'True', reason: PausedIOError, message: 'VMI was paused, low-level IO error detected'}]}"
@@ -95,6 +107,8 @@ func TestWhatEndsTheWait(t *testing.T) {
 			step.ExitInfra, "nested virtualization"},
 		"no node has storage": {[]frame{{vmi: noSpace}, {wait: 3 * time.Minute}},
 			step.ExitInfra, "enough free storage; free up or add storage"},
+		"one node has no storage, and the others no memory": {[]frame{{vmi: noRoom}, {wait: 3 * time.Minute}},
+			step.ExitInfra, "lower template.rootVolumeSize; lower template.memory or cores"},
 		"its disk is deleted": {[]frame{{do: func(b *bench) { b.api.Remove(volumePath) }}},
 			step.ExitInfra, "DataVolume clusters/" + name + " is missing"},
 		"an image cannot be pulled": {[]frame{status("ImagePullBackOff"), {wait: 10 * time.Minute}},

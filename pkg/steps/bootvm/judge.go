@@ -114,8 +114,7 @@ func trouble(vm *virtv1.VirtualMachine, vmi *virtv1.VirtualMachineInstance, sche
 		scheduled += "; nodes without KVM need hardware or nested virtualization"
 	}
 	if strings.Contains(scheduled, "enough free storage") {
-		return infra(schedule, scheduleGrace,
-			"no node fits: "+scheduled+"; free up or add storage, or lower template.rootVolumeSize")
+		scheduled += "; free up or add storage, or lower template.rootVolumeSize"
 	}
 	if scheduled != "" {
 		return infra(schedule, scheduleGrace, "no node fits: "+scheduled+"; lower template.memory or cores, correct vmNodeSelector, or add nodes")
