@@ -82,7 +82,9 @@ func (c *checker) size(ctx context.Context, spec v1alpha1.ClusterPoolSpec, limit
 	if spec.Type == v1alpha1.TypeCRC {
 		if changes := limits.Changes(c.transferSize(ctx)); len(changes) > 0 {
 			c.add(Warn, "LimitRanges for CDI", "they refuse the pods that fill a VM's disk, where "+strings.Join(changes, ", ")+
-				"; change them, or set spec.config.podResourceRequirements of the CDI object, or spec.resourceRequirements.storageWorkloads of HyperConverged", fix)
+				"; change them, or set spec.config.podResourceRequirements of the CDI object, "+
+				"or HyperConverged's spec.storage.workloadResourceRequirements (v1) "+
+				"or spec.resourceRequirements.storageWorkloads (v1beta1)", fix)
 		}
 		// CDI's default overhead of a file system.
 		claim := resource.NewQuantity(topology.SizeOf(spec.Type, &spec.Template).Storage*106/100>>20<<20, resource.BinarySI)

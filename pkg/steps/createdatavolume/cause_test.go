@@ -56,7 +56,8 @@ func TestAFailedTransferNamesItsCause(t *testing.T) {
 			step.ExitInfra, []string{"unknown authority", "template.trustedCARef"}},
 		"an importer that is killed": {
 			[]frame{transferring("ImportInProgress", 2, "False", "OOMKilled", ""), importing(3)},
-			step.ExitInfra, []string{"restarted 3 times: OOMKilled;", "podResourceRequirements"}},
+			step.ExitInfra, []string{"restarted 3 times: OOMKilled;", "podResourceRequirements",
+				"spec.storage.workloadResourceRequirements", "spec.resourceRequirements.storageWorkloads"}},
 		"a copy that is killed": {
 			[]frame{transferring("CloneInProgress", 2, "False", "OOMKilled", "the end of its log"), hidden},
 			step.ExitInfra, []string{"restarted 3 times: the end of its log; raise the memory limit in spec.config.podResourceRequirements"}},

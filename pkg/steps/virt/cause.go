@@ -90,7 +90,8 @@ func (c cause) advice(volume *cdiv1.DataVolume) string {
 	switch source := clonedFrom(volume); {
 	case c.outOfMemory:
 		return "raise the memory limit in spec.config.podResourceRequirements of the CDI object, " +
-			"or in spec.resourceRequirements.storageWorkloads of HyperConverged"
+			"or in HyperConverged's spec.storage.workloadResourceRequirements (v1) " +
+			"or spec.resourceRequirements.storageWorkloads (v1beta1)"
 	case source != nil && c.sourcePod != "":
 		return fmt.Sprintf("check the storage, and the log of CDI's pod %s in namespace %s", c.sourcePod, source.Namespace)
 	case source != nil:
