@@ -62,7 +62,7 @@ type Order struct {
 	AcquireTimeout time.Duration
 	// Priority of the lease.
 	Priority int
-	// RequestedBy says who asks, for people.
+	// RequestedBy says who asks, for people. The lease gets only the end of a text that is too long for it.
 	RequestedBy string
 	// Labels and Annotations of the lease have one key=value on each line. Commas also separate labels.
 	Labels, Annotations string
@@ -186,7 +186,7 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 		},
 		Spec: v1alpha1.ClusterLeaseSpec{
 			TTL:            ttl,
-			RequestedBy:    o.RequestedBy,
+			RequestedBy:    shortRequester(o.RequestedBy),
 			Priority:       int32(o.Priority),
 			AcquireTimeout: duration(o.AcquireTimeout),
 			HolderRef:      o.Holder.Ref(),
@@ -207,6 +207,16 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 		metav1.SetMetaDataAnnotation(&lease.ObjectMeta, runAnnotation, o.Holder.RunName)
 	}
 	return lease
+}
+
+// shortRequester fits a text into spec.requestedBy. It keeps the end, where a job's URL has the build's number.
+func shortRequester(text string) string {
+	const limit, gap = 253, "..."
+	characters := []rune(text)
+	if len(characters) <= limit {
+		return text
+	}
+	return gap + string(characters[len(characters)-limit+len(gap):])
 }
 
 // Conflict refuses a lease of the same name that is not this holder's, or is
