@@ -101,7 +101,9 @@ olm_tests=(TestOLM)
 # Stage operator has these tests of test/demo, which compile operator-sdk.
 operator_tests=(TestOperatorDemo)
 # These tests of stage unit need a user namespace, which Ubuntu and Docker deny by default.
-user_namespace_tests=(TestAnyUserCanEnterACell TestResetAgainstARandomOwner TestVolumesWithoutRoom)
+user_namespace_tests=(
+  TestAnyUserCanEnterACell TestResetAgainstARandomOwner TestVolumesWithoutRoom TestARefusalInAPodNamesAMissingKubeconfig
+)
 
 # Only a developer's make test adapts to the machine. CI and the larger tiers fail instead.
 may_leave_out() { [ "$tier" = default ] && [ -z "${CI:-}" ]; }

@@ -19,13 +19,18 @@ import (
 	guestclient "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 )
 
+// PodToken is where the kubelet mounts the token of a pod's ServiceAccount.
+const PodToken = "/var/run/secrets/kubernetes.io/serviceaccount/token"
+
 // Clients share one connection to the management cluster.
 type Clients struct {
 	// Namespace comes from --namespace, the context or the pod's ServiceAccount.
 	Namespace string
 	Config    *rest.Config
-	http      *http.Client
-	login     *login
+	// UsesPodAccount is set if client-go has used the pod's ServiceAccount for lack of a kubeconfig.
+	UsesPodAccount bool
+	http           *http.Client
+	login          *login
 	// Clock is the API server's, from which that of this machine may differ.
 	Clock *serverclock.Server
 	// Lasting is how long the command expects to need its login. Only the value at the first request counts.
@@ -47,7 +52,7 @@ func (o *Options) Clients() (*Clients, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Clients{Config: config}
+	c := &Clients{Config: config, UsesPodAccount: config.BearerTokenFile == PodToken && !o.selectsCluster()}
 	if c.Namespace, _, err = o.Kube.ToRawKubeConfigLoader().Namespace(); err != nil {
 		return nil, err
 	}
@@ -85,14 +90,19 @@ func (o *Options) restConfig() (*rest.Config, error) {
 		return nil, err
 	}
 	// Without a context, client-go falls back to localhost:8080.
-	raw, err := o.Kube.ToRawKubeConfigLoader().RawConfig()
-	if err == nil && config.Host == clientcmd.ClusterDefaults.Server && raw.CurrentContext+*o.Kube.Context+*o.Kube.APIServer == "" {
+	if config.Host == clientcmd.ClusterDefaults.Server && !o.selectsCluster() {
 		return nil, errors.New("no cluster is configured: select the cluster that runs Guestcluster with KUBECONFIG, --kubeconfig or --context")
 	}
 	config.UserAgent = "kubectl-guestcluster/" + version.String()
 	config.QPS, config.Burst = 50, 100
 	config.WarningHandler = rest.NewWarningWriter(o.ErrOut, rest.WarningWriterOptions{Deduplicate: true})
 	return config, nil
+}
+
+// selectsCluster reports whether the kubeconfig or a flag names a context or a server.
+func (o *Options) selectsCluster() bool {
+	raw, err := o.Kube.ToRawKubeConfigLoader().RawConfig()
+	return err != nil || raw.CurrentContext+*o.Kube.Context+*o.Kube.APIServer != ""
 }
 
 // Qualify parses NAME or NAMESPACE/NAME.

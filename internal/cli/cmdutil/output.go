@@ -73,6 +73,12 @@ func TerminalWidth(w io.Writer) int {
 	return width
 }
 
+// IsTerminal is also true for a terminal whose width is unknown.
+func IsTerminal(w io.Writer) bool {
+	file, ok := Unfiltered(w).(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
+}
+
 // Piped returns nil for a terminal, where nobody would type an archive.
 func Piped(stdin io.Reader) io.Reader {
 	if file, ok := stdin.(*os.File); ok && term.IsTerminal(int(file.Fd())) {

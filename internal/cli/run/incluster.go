@@ -9,9 +9,6 @@ import (
 	"opdev.io/guestcluster/internal/cli/cmdutil"
 )
 
-// podToken is where the kubelet mounts the token of a pod's ServiceAccount.
-const podToken = "/var/run/secrets/kubernetes.io/serviceaccount/token"
-
 // guardInClusterConfig deals with commands that prefer the pod's ServiceAccount to KUBECONFIG, and would test the
 // pod's own cluster. It hides the cluster's address if this run or an enclosing one was told to, and warns otherwise.
 func (r *Runner) guardInClusterConfig(hiddenByEnclosingRun, tokenFile string) {

@@ -122,7 +122,7 @@ func (r *Runner) Run(o *cmdutil.Options, command *cobra.Command, args []string) 
 	if r.description, err = o.DescribeRun(); err != nil {
 		return err
 	}
-	r.guardInClusterConfig(o.Enclosing.ServiceHost, podToken)
+	r.guardInClusterConfig(o.Enclosing.ServiceHost, cmdutil.PodToken)
 	r.managementNames = kindNamesOfManagement(o)
 	if len(r.load.Args) > 0 {
 		r.load.Stdin = cmdutil.Piped(o.In)
@@ -173,9 +173,7 @@ func (r *Runner) run(ctx context.Context, existing *v1alpha1.ClusterLease) (err 
 	if !failed && !hung {
 		r.needsNoHold.Store(true)
 	}
-	for _, t := range remaining {
-		r.end(ctx, t, ending{diagnose: completed || hung, hold: failed || hung, failed: failed})
-	}
+	r.endAll(ctx, remaining, ending{diagnose: completed || hung, hold: failed || hung, failed: failed})
 	return exitWith(ctx, status, err)
 }
 

@@ -128,37 +128,6 @@ func (r *Runner) loadImages(ctx context.Context, t *tenancy) error {
 	return r.images.Load(ctx, t.access.Kubeconfig, r.NodePods(t.lease), nil, r.Reporter())
 }
 
-// ending says what precedes or replaces a release.
-type ending struct {
-	diagnose, hold bool
-	// failed is set if the command has exited with an error by itself. Any other hold follows a timeout.
-	failed bool
-}
-
-func (e ending) outcome() string {
-	if e.failed {
-		return "failed"
-	}
-	return "timed out"
-}
-
-// end releases or holds a lease that the caller has reserved.
-func (r *Runner) end(ctx context.Context, t *tenancy, e ending) {
-	t.whileUsed.run()
-	// The command may call kind delete cluster in its grace period, which must not undo the hold.
-	stopped := t.holdRequested.Load() && !r.needsNoHold.Load()
-	e.hold = e.hold || stopped
-	if e.hold && r.diagnostics.Dir != "" {
-		t.whileUsed.add(r.holdBeforeExpiry(ctx, t))
-	}
-	r.saveDiagnostics(ctx, t, e)
-	t.whileUsed.run()
-	if !e.hold || !r.Hold(ctx, t.lease, e.outcome()) {
-		r.ReleaseOrWarn(ctx, t.lease)
-	}
-	t.whileLeased.run()
-}
-
 // diagnosticsOf gives each of several clusters its own directory.
 func (r *Runner) diagnosticsOf(t *tenancy) session.DiagnosticsFlags {
 	r.mu.Lock()

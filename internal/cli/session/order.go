@@ -155,10 +155,20 @@ func (s *Session) authorize(ctx context.Context, role string, request authorizat
 	case err != nil:
 		return fmt.Errorf("connect to %s: %w", s.Config.Host, err)
 	case !review.Status.Allowed:
-		return fmt.Errorf("%w to %s %s in namespace %s: select your CI namespace with -n, or ask an administrator for a RoleBinding to ClusterRole %s",
-			errNoPermission, request.Verb, request.Resource, request.Namespace, role)
+		return s.refusal(role, request)
 	}
 	return nil
+}
+
+// refusal names a missing kubeconfig first. A role for a CI runner's ServiceAccount would serve all of its projects.
+func (s *Session) refusal(role string, request authorizationv1.ResourceAttributes) error {
+	refused := fmt.Errorf("%w to %s %s in namespace %s", errNoPermission, request.Verb, request.Resource, request.Namespace)
+	advice := "select your CI namespace with -n, or ask an administrator for a RoleBinding to ClusterRole " + role
+	if s.UsesPodAccount {
+		return fmt.Errorf("the kubeconfig is missing or empty, so the pod's ServiceAccount was used, which has %w: "+
+			"set KUBECONFIG; to use that account, if that is intended, %s", refused, advice)
+	}
+	return fmt.Errorf("%w: %s", refused, advice)
 }
 
 // Create creates the lease once, however often the request is sent.
