@@ -8,6 +8,12 @@ jobs:
     runs-on: self-hosted
     timeout-minutes: 120
     steps:
+      - name: Write the management cluster's kubeconfig
+        env:
+          CONTENT: ${{ secrets.GUESTCLUSTER_KUBECONFIG }}
+        run: |
+          test -n "$CONTENT" || { echo "This job did not get the secret GUESTCLUSTER_KUBECONFIG." >&2; exit 1; }
+          umask 077 && printenv CONTENT > "$RUNNER_TEMP/management.kubeconfig"
       - uses: actions/checkout@v4
         with:
           repository: OWNER/REPO # Guestcluster's repository
@@ -24,11 +30,8 @@ jobs:
           echo "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
           rm -rf guestcluster-source
       - uses: actions/checkout@v4
-      - name: Write the management cluster's kubeconfig
-        env:
-          CONTENT: ${{ secrets.GUESTCLUSTER_KUBECONFIG }}
-        run: umask 077 && printenv CONTENT > "$RUNNER_TEMP/management.kubeconfig"
       - name: Test on a leased cluster
+        id: test
         # The runner kills a cancelled step within seconds, so the grace period is short.
         run: |
           exec kubectl guestcluster run -n team-a --pool clusters/okd-pool --grace-period 5s \
@@ -38,7 +41,7 @@ jobs:
         env:
           KUBECONFIG: ${{ runner.temp }}/management.kubeconfig
       - uses: actions/upload-artifact@v4
-        if: failure()
+        if: failure() && steps.test.outcome == 'failure'
         with:
           name: diagnostics
           path: diagnostics

@@ -3,7 +3,12 @@
 e2e:
   timeout: 2h
   script:
-    - export KUBECONFIG="$GUESTCLUSTER_KUBECONFIG" # a variable of type File
+    - |
+      if ! test -s "$GUESTCLUSTER_KUBECONFIG"; then
+        echo "This job did not get the variable GUESTCLUSTER_KUBECONFIG as a file. Give it the type File, and protect it only if this branch is protected." >&2
+        exit 1
+      fi
+    - export KUBECONFIG="$GUESTCLUSTER_KUBECONFIG"
     - |
       kubectl guestcluster run -n team-a --pool clusters/okd-pool --requested-by "$CI_JOB_URL" \
         --no-in-cluster-config --acquire-timeout 50m --ttl 1h \

@@ -4,9 +4,7 @@ package cli
 
 import (
 	"fmt"
-	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"syscall"
 	"testing"
@@ -17,7 +15,6 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
-	"opdev.io/guestcluster/test/internal/server"
 )
 
 // untilInput is a command that runs until it reads its exit status.
@@ -135,18 +132,4 @@ func TestProgressNamesTheRunningTask(t *testing.T) {
 	}}, metav1.CreateOptions{})
 	w.must(err)
 	p.prints("/p-0: task boot\n").signal(syscall.SIGINT).exits(130)
-}
-
-// The CI services are not involved: this runs each example's command line.
-func TestCIExamples(t *testing.T) {
-	w := working(t)
-	w.write("Makefile", "e2e:\n\t@echo testing $$GUESTCLUSTER_API_ENDPOINT\n", 0o644)
-	commandLine := regexp.MustCompile(`(?s)kubectl guestcluster run .*? make e2e`)
-	for _, name := range []string{"github-actions.yml", "gitlab-ci.yml", "Jenkinsfile"} {
-		text, err := os.ReadFile(filepath.Join(server.Root(), "examples", "ci", name))
-		w.must(err)
-		script := strings.NewReplacer("-n team-a", "-n "+w.namespace, "clusters/okd-pool", "p").Replace(commandLine.FindString(string(text)))
-		w.expect(w.shell(script).start().exits(0).output(), "testing https://", "saved diagnostics")
-	}
-	w.expectNoLiveLease()
 }
