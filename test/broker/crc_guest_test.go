@@ -3,6 +3,7 @@ package broker_test
 import (
 	"context"
 	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -57,13 +58,20 @@ func (w crcWorld) restarted(before *v1alpha1.ClusterInstance) *v1alpha1.ClusterI
 // event waits for an Event about an object of a name.
 func (w *world) event(name string, reason v1alpha1.Reason) {
 	w.t.Helper()
+	w.eventSaying(name, reason, "")
+}
+
+// eventSaying waits for a warning on an object whose message contains a text.
+func (w *world) eventSaying(name string, reason v1alpha1.Reason, text string) {
+	w.t.Helper()
 	w.eventually("Event "+string(reason), func(ctx context.Context) string {
 		list, err := w.server.Kube.CoreV1().Events(w.namespace).List(ctx, metav1.ListOptions{FieldSelector: "involvedObject.name=" + name})
 		if err != nil {
 			return err.Error()
 		}
 		for _, e := range list.Items {
-			if e.Reason == string(reason) && e.Type == corev1.EventTypeWarning {
+			warns := e.Reason == string(reason) && e.Type == corev1.EventTypeWarning
+			if warns && strings.Contains(e.Message, text) {
 				return ""
 			}
 		}

@@ -167,6 +167,9 @@ func TestKeepFailedKeepsNoCloneOfADeletedGoldenVolume(t *testing.T) {
 			if w.hasDisk(i) != row.kept {
 				t.Errorf("the DataVolume exists: %t, want %t", !row.kept, row.kept)
 			}
+			if row.failsFirst && !row.kept {
+				w.eventSaying(firstInstance, v1alpha1.ReasonBundleChanged, "no longer kept")
+			}
 		})
 	}
 }

@@ -6,9 +6,11 @@ import (
 	"slices"
 	"time"
 
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/labels"
+	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -66,6 +68,8 @@ func (r *Reconciler) keepGuest(ctx context.Context, i *v1alpha1.ClusterInstance)
 	var repairErr error
 	if r.repaired.due(i.UID, r.clock.Now(), repairEvery) {
 		if r.blocksBundle(ctx, i) {
+			controller.GetEventRecorder(ctx).Event(i, corev1.EventTypeWarning, string(v1alpha1.ReasonBundleChanged),
+				"The guest is no longer kept, because its bundle was deleted or replaced before its disk was cloned")
 			meta.RemoveStatusCondition(&i.Status.Conditions, v1alpha1.ConditionKept)
 			return time.Second, stopErr
 		}
