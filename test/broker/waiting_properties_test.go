@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -61,8 +62,17 @@ func (w *world) waitingLeases() (states []string) {
 // The observed minute follows the deletion of surplus spares. A circuit breaker may move a lease whenever it closes.
 func TestAWaitingLeaseSettlesOnOnePool(t *testing.T) {
 	t.Parallel()
-	for seed := range uint64(24) {
+	const seeds, fewestCompared = 24, 12
+	var ran, compared atomic.Int32
+	t.Cleanup(func() {
+		// The flag -run may have selected only some of the seeds.
+		if ran.Load() == seeds && compared.Load() < fewestCompared {
+			t.Errorf("only %d seeds had a waiting lease and no failing pool, want %d", compared.Load(), fewestCompared)
+		}
+	})
+	for seed := range uint64(seeds) {
 		runInMemory(t, fmt.Sprint("seed ", seed), func(t *testing.T) {
+			ran.Add(1)
 			random, w := rand.New(rand.NewPCG(seed, 0)), runningCRC(t, nil)
 			w.randomCRCPool("a", random, false)
 			w.randomCRCPool("b", random, true)
@@ -79,6 +89,9 @@ func TestAWaitingLeaseSettlesOnOnePool(t *testing.T) {
 			pools, err := w.pools.List(t.Context(), metav1.ListOptions{})
 			w.succeeds(err)
 			failing := slices.ContainsFunc(pools.Items, func(p v1alpha1.ClusterPool) bool { return p.Status.ConsecutiveFailures > 0 })
+			if !failing && len(before) > 0 {
+				compared.Add(1)
+			}
 			if !failing && !slices.Equal(before, after) {
 				t.Errorf("within a minute, the waiting leases changed from %q to %q", before, after)
 			}
