@@ -77,7 +77,7 @@ func synthetic(b *testing.B, dir string, size int64) (file, sum string) {
 	info := bundletest.Info()
 	top := filepath.Join(dir, bundletest.Top)
 	script := fmt.Sprintf(`set -o pipefail; mkdir -p %[1]q one other; cd %[1]q
-(find /usr /root/go/pkg/mod -type f -size +1k 2>/dev/null | sort | head -400000 | tr '\n' '\0' | xargs -0 cat 2>/dev/null || true) | head -c %[2]d > ../raw || true
+(find /usr "$(go env GOMODCACHE)" -type f -size +1k 2>/dev/null | sort | head -400000 | tr '\n' '\0' | xargs -0 cat 2>/dev/null || true) | head -c %[2]d > ../raw || true
 truncate -s %[3]d ../raw
 qemu-img convert -f raw -O qcow2 ../raw crc.qcow2; rm ../raw; stat -c %%s crc.qcow2`, top, size*4/5, size)
 	disk := strings.TrimSpace(shellOutput(b, dir, script))
