@@ -177,7 +177,8 @@ func TestNoCachedResultDecidesARelease(t *testing.T) {
 func TestOnlyADevelopersRunLeavesOutTheTestsThatNeedUserNamespaces(t *testing.T) {
 	c := newCheckout(t)
 	c.copy("hack/test.sh", "hack/test-env.sh")
-	const names = "TestAnyUserCanEnterACell TestResetAgainstARandomOwner TestVolumesWithoutRoom"
+	const names = "TestAnyUserCanEnterACell TestResetAgainstARandomOwner TestVolumesWithoutRoom " +
+		"TestARefusalInAPodNamesAMissingKubeconfig"
 	for name, tt := range map[string]struct {
 		unshare, command string
 		leftOut          bool
