@@ -165,8 +165,9 @@ func (s *Session) refusal(role string, request authorizationv1.ResourceAttribute
 	refused := fmt.Errorf("%w to %s %s in namespace %s", errNoPermission, request.Verb, request.Resource, request.Namespace)
 	advice := "select your CI namespace with -n, or ask an administrator for a RoleBinding to ClusterRole " + role
 	if s.UsesPodAccount {
-		return fmt.Errorf("the kubeconfig is missing or empty, so the pod's ServiceAccount was used, which has %w: "+
-			"set KUBECONFIG; to use that account, if that is intended, %s", refused, advice)
+		return fmt.Errorf("the kubeconfig is missing or empty, or has no current context, "+
+			"so the pod's ServiceAccount was used, which has %w: "+
+			"check KUBECONFIG; to use that account, if that is intended, %s", refused, advice)
 	}
 	return fmt.Errorf("%w: %s", refused, advice)
 }
