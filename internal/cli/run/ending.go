@@ -8,7 +8,7 @@ import (
 	"opdev.io/guestcluster/internal/cli/cmdutil"
 )
 
-// holdDelay allows for GitLab's Docker executor, which pauses for a second after each process that it signals.
+// holdDelay allows for GitLab's Docker executor, which waits one to six seconds for each process that it signals.
 const holdDelay = 10 * time.Second
 
 // ending says what precedes or replaces a release.
