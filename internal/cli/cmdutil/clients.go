@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"syscall"
 	"time"
 
 	"k8s.io/apimachinery/pkg/types"
@@ -86,6 +87,10 @@ func (c *Clients) CurrentConfig() *rest.Config {
 
 func (o *Options) restConfig() (*rest.Config, error) {
 	config, err := o.Kube.ToRESTConfig()
+	if err != nil && strings.Contains(err.Error(), syscall.ENAMETOOLONG.Error()) {
+		// client-go's error quotes the name, which has the token if a CI job has passed its secret as text.
+		return nil, errors.New("the kubeconfig's file name is too long: KUBECONFIG and --kubeconfig take a path, not the file's content")
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -16,3 +16,16 @@ func TestMissingKubeconfigDoesNotMeanLocalhost(t *testing.T) {
 		t.Errorf("got error %v", err)
 	}
 }
+
+func TestAKubeconfigsContentInPlaceOfItsPathIsNotPrinted(t *testing.T) {
+	token := strings.Repeat("sesame", 100)
+	t.Setenv("KUBECONFIG", "users:\n- user:\n    token: "+token)
+	o := &Options{Kube: genericclioptions.NewConfigFlags(true)}
+	_, err := o.Clients()
+	if err == nil {
+		t.Fatal("got no error")
+	}
+	if strings.Contains(err.Error(), token) || !strings.Contains(err.Error(), "take a path") {
+		t.Errorf("got error %v", err)
+	}
+}

@@ -166,8 +166,8 @@ func (s *Session) refusal(role string, request authorizationv1.ResourceAttribute
 	advice := "select your CI namespace with -n, or ask an administrator for a RoleBinding to ClusterRole " + role
 	if s.UsesPodAccount {
 		return fmt.Errorf("the kubeconfig is missing or empty, or has no current context, "+
-			"so the pod's ServiceAccount was used, which has %w: "+
-			"check KUBECONFIG; to use that account, if that is intended, %s", refused, advice)
+			"so the pod's ServiceAccount was used, which has %w. "+
+			"Check KUBECONFIG, or keep that account if that is intended: %s", refused, advice)
 	}
 	return fmt.Errorf("%w: %s", refused, advice)
 }

@@ -36,11 +36,11 @@ func TestARefusalInAPodNamesAMissingKubeconfig(t *testing.T) {
 	}
 	server := refusingClusterOfThisPod(t)
 	const (
-		refused = "no permission to list clusterleases in namespace team-a: "
+		refused = "no permission to list clusterleases in namespace team-a"
 		advice  = "select your CI namespace with -n, or ask an administrator for a RoleBinding"
 		missing = "the kubeconfig is missing or empty, or has no current context, " +
 			"so the pod's ServiceAccount was used, which has " + refused +
-			"check KUBECONFIG; to use that account, if that is intended, " + advice
+			". Check KUBECONFIG, or keep that account if that is intended: " + advice
 	)
 	withPodToken := fmt.Sprintf(`{current-context: c, contexts: [{name: c, context: {cluster: c, user: u}}],
  clusters: [{name: c, cluster: {server: %q, certificate-authority: %s/ca.crt}}],
@@ -48,9 +48,9 @@ func TestARefusalInAPodNamesAMissingKubeconfig(t *testing.T) {
 	for name, tt := range map[string]struct{ kubeconfig, token, want string }{
 		"no kubeconfig":                     {want: missing},
 		"an empty line":                     {kubeconfig: "\n", want: missing},
-		"a kubeconfig with the pod's token": {kubeconfig: withPodToken, want: refused + advice},
+		"a kubeconfig with the pod's token": {kubeconfig: withPodToken, want: refused + ": " + advice},
 		"no current context":                {kubeconfig: strings.Replace(withPodToken, "current-context: c,", "", 1), want: missing},
-		"the flag --token":                  {token: "mine", want: refused + advice},
+		"the flag --token":                  {token: "mine", want: refused + ": " + advice},
 	} {
 		file := filepath.Join(t.TempDir(), "kubeconfig")
 		t.Setenv("KUBECONFIG", file)
