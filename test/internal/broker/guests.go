@@ -25,7 +25,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/grpc/test/bufconn"
 	"k8s.io/client-go/tools/clientcmd"
 	clientcmdapi "k8s.io/client-go/tools/clientcmd/api"
 )
@@ -83,7 +82,7 @@ func NewGuests(t testing.TB) *Guests {
 // NewGuestsInMemory is for a synctest bubble, whose clock stops while a goroutine waits for a socket.
 func NewGuestsInMemory(t testing.TB) *Guests {
 	t.Helper()
-	listener := bufconn.Listen(8 << 10)
+	listener := newMemoryListener()
 	return startGuests(t, listener, listener.DialContext)
 }
 
