@@ -343,7 +343,7 @@ func (a *Audit) seeBound(l *v1alpha1.ClusterLease) {
 // seeEnd: 6, no credential and no living instance outlives its lease.
 func (a *Audit) seeEnd(l *v1alpha1.ClusterLease, how string) {
 	if secret := a.secrets[l.Namespace+"/"+l.AccessSecretName()]; secret != nil && metav1.IsControlledBy(secret, l) {
-		a.breach("6: lease %s %s, its Secret is left", l.Name, how)
+		a.breach("6: lease %s %s, its Secret is left: %s", l.Name, how, l.Status.BoundMessage())
 	}
 	uid, ok := a.served[l.UID]
 	if i := a.instances[uid]; ok && i != nil && i.DeletionTimestamp == nil {
