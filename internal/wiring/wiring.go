@@ -15,6 +15,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
 
+	"opdev.io/guestcluster/internal/base/serverstart"
 	controllerconfig "opdev.io/guestcluster/internal/config"
 	"opdev.io/guestcluster/internal/inputs/settings"
 	"opdev.io/guestcluster/pkg/reconciler/access"
@@ -58,6 +59,7 @@ type serverClockKey struct{}
 // Connect wraps the transport of config and waits until the settings, Pipelines and Tasks are read.
 // The controllers need the context that it returns.
 func Connect(ctx context.Context, config *rest.Config, s Settings) (context.Context, error) {
+	serverstart.RetryRefusals(config)
 	if s.ServerClock == nil {
 		server := &clocks.Server{}
 		config.Wrap(server.Wrap)

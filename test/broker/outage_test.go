@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
@@ -54,6 +55,35 @@ func TestAccessSecretIsDeletedWhenPermissionsReturn(t *testing.T) {
 			return note
 		})
 		w.noSecret("job")
+	})
+}
+
+// The API server is down when the controller turns to the Secret, and then forbids it while it reads its RoleBindings.
+func TestStartingAPIServerLeavesNoAccessSecret(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := auditedWorld(t)
+		var down atomic.Bool
+		starting := pathOutage{on: &atomic.Bool{}, texts: []string{"/secrets/job-access"}, code: http.StatusForbidden}
+		restarted := w.mustHappen("a restart")
+		w.start(starting.wrap, func(next http.RoundTripper) http.RoundTripper {
+			return transport(func(r *http.Request) (*http.Response, error) {
+				if !strings.HasSuffix(r.URL.Path, starting.texts[0]) || !down.Swap(false) {
+					return next.RoundTrip(r)
+				}
+				restarted()
+				starting.on.Store(true)
+				time.AfterFunc(3*time.Second, func() { starting.on.Store(false) })
+				return nil, syscall.ECONNREFUSED
+			})
+		})
+		w.sizedPool(1, 0)
+		w.lease("job", nil)
+		w.bound("job")
+		down.Store(true)
+		w.release("job")
+		w.phase("job", v1alpha1.LeaseReleased)
+		w.noSecret("job")
+		w.end()
 	})
 }
 

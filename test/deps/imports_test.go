@@ -96,7 +96,7 @@ var mayImport = map[string][]string{
 	"internal/imageload":       baseLayer,
 	"internal/inputs":          inputsLayer,
 	"internal/version":         nil,
-	"internal/wiring":          {"pkg/reconciler", "internal/config", "internal/inputs"},
+	"internal/wiring":          {"pkg/reconciler", "internal/base", "internal/config", "internal/inputs"},
 	"pkg/apis":                 {"pkg/apis/guestcluster"},
 	"pkg/client":               {"pkg/apis", "pkg/client"},
 	"pkg/lessee":               baseLayer,

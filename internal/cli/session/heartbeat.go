@@ -11,6 +11,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/base/serverstart"
 	"opdev.io/guestcluster/internal/base/sleep"
 	"opdev.io/guestcluster/internal/cli/cmdutil"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -56,7 +57,7 @@ func (s *Session) AwaitLoss(ctx context.Context, lease *v1alpha1.ClusterLease) (
 			return RequireBound(lease)
 		case errors.Is(err, errLeaseDeleted):
 			return err
-		case !sleep.For(ctx, serverStartup): // the heartbeat reports refusals
+		case !sleep.For(ctx, serverstart.Window): // the heartbeat reports refusals
 			return nil
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/util/wait"
 
+	"opdev.io/guestcluster/internal/base/serverstart"
 	"opdev.io/guestcluster/internal/base/sleep"
 )
 
@@ -19,9 +20,6 @@ const (
 	RequestTimeout = 20 * time.Second
 	// OutageLimit is how long a single request is retried.
 	OutageLimit = 3 * time.Minute
-	// serverStartup is how long after an outage 401 and 403 are retried:
-	// a starting API server refuses requests until its caches are filled.
-	serverStartup = 15 * time.Second
 )
 
 // Retry repeats a request until it succeeds, is refused or ctx ends.
@@ -40,7 +38,7 @@ func (s *Session) Retry(ctx context.Context, action string, request func(context
 			return fmt.Errorf("%s: %w", action, cmp.Or(last, err))
 		case transient(err):
 			failed = time.Now()
-		case time.Since(failed) > serverStartup, !apierrors.IsForbidden(err) && !apierrors.IsUnauthorized(err):
+		case time.Since(failed) > serverstart.Window, !apierrors.IsForbidden(err) && !apierrors.IsUnauthorized(err):
 			return fmt.Errorf("%s: %w", action, err)
 		}
 		if last == nil {

@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/base/denial"
+	"opdev.io/guestcluster/internal/base/serverstart"
 	client "opdev.io/guestcluster/pkg/client/clientset/versioned/typed/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -24,6 +25,7 @@ func InCluster() (*rest.Config, error) {
 		return nil, step.UserError("a step must run in a pod with a ServiceAccount: %w", err)
 	}
 	config.UserAgent = "guestcluster-steps"
+	serverstart.RetryRefusals(config)
 	return config, nil
 }
 

@@ -21,6 +21,7 @@ import (
 	"opdev.io/guestcluster/internal/base/citoken"
 	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/internal/base/savedtext"
+	"opdev.io/guestcluster/internal/base/serverstart"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/steps/kube"
 	"opdev.io/guestcluster/pkg/steps/step"
@@ -93,7 +94,9 @@ func fromSecret(secret *corev1.Secret) (*Cluster, error) {
 	if file.Namespace() == "" {
 		return nil, errors.New("the current context of the kubeconfig names no namespace for the leases")
 	}
-	return &Cluster{Config: file.RESTConfig(), Namespace: file.Namespace(), secret: secret.Name}, nil
+	config := file.RESTConfig()
+	serverstart.RetryRefusals(config)
+	return &Cluster{Config: config, Namespace: file.Namespace(), secret: secret.Name}, nil
 }
 
 func (c *Cluster) check(ctx context.Context) error {

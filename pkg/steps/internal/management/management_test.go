@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"regexp"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -81,6 +82,29 @@ func TestConnectNamesTheCause(t *testing.T) {
 				t.Errorf("the leases are in namespace %q", cluster.Namespace)
 			}
 		})
+	}
+}
+
+func TestConnectWaitsForAStartingManagementCluster(t *testing.T) {
+	local, api := fakeapi.Start(t), fakeapi.Start(t)
+	var requests atomic.Int32
+	api.Before(func(w http.ResponseWriter, _ *http.Request) bool {
+		switch requests.Add(1) {
+		case 1:
+			panic(http.ErrAbortHandler) // This closes the connection without a response.
+		case 2:
+			w.WriteHeader(http.StatusForbidden)
+			return true
+		}
+		return false
+	})
+	_, kubeconfig := managementtest.Serve(t, api, "token")
+	local.Put(managementtest.SecretPath, managementtest.SecretWith(map[string][]byte{"kubeconfig": kubeconfig}))
+	source := Source{Local: local.Config(), Namespace: "ci", Secret: managementtest.Secret, Clock: clock.RealClock{},
+		Patience: time.Minute, Pause: wait.Backoff{Duration: 20 * time.Millisecond}}
+	_, err := source.Connect(t.Context(), io.Discard)
+	if err != nil || requests.Load() != 3 {
+		t.Errorf("got %v after %d requests, want success after 3", err, requests.Load())
 	}
 }
 
