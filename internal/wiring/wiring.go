@@ -59,7 +59,7 @@ type serverClockKey struct{}
 // Connect wraps the transport of config and waits until the settings, Pipelines and Tasks are read.
 // The controllers need the context that it returns.
 func Connect(ctx context.Context, config *rest.Config, s Settings) (context.Context, error) {
-	serverstart.RetryRefusals(config)
+	config.Wrap(new(serverstart.Guard).Wrap)
 	if s.ServerClock == nil {
 		server := &clocks.Server{}
 		config.Wrap(server.Wrap)

@@ -5,65 +5,78 @@
 package serverstart
 
 import (
-	"context"
 	"errors"
 	"net/http"
 	"sync"
 	"time"
 
-	"k8s.io/client-go/rest"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	//lint:ignore SA1019 client-go returns the errors of this package, not those of k8s.io/streaming.
+	"k8s.io/apimachinery/pkg/util/httpstream"
 )
 
 // Window is how long after an outage the API server may still be starting.
 const Window = 15 * time.Second
 
-// RetryRefusals makes the clients of config repeat a request that gets 401 or 403 soon after any of them has failed
-// to reach the API server. A refusal that lasts is returned after at most ten seconds.
-func RetryRefusals(config *rest.Config) {
-	last := &outage{}
-	config.Wrap(func(next http.RoundTripper) http.RoundTripper { return transport{next: next, last: last} })
+var errStarting = errors.New("the API server has refused the request just after an outage, and may still be starting")
+
+// Guard replaces 401 and 403 with an error of the connection, for a Window after a connection has failed.
+// Callers then repeat the request as they did during the outage. The clients of one API server share one Guard.
+type Guard struct {
+	mu     sync.Mutex
+	failed time.Time
 }
 
-// outage has the time of the last request that got no response.
-type outage struct {
-	mu sync.Mutex
-	at time.Time
+// Wrap is the argument of rest.Config.Wrap.
+func (g *Guard) Wrap(next http.RoundTripper) http.RoundTripper {
+	return transport{guard: g, next: next}
 }
 
-func (o *outage) record() {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	o.at = time.Now()
+func (g *Guard) recordOutage() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.failed = time.Now()
 }
 
-func (o *outage) recent() bool {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return time.Since(o.at) < Window
+// distrusts reports whether a response with this status code may be that of a starting API server.
+func (g *Guard) distrusts(code int) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	refused := code == http.StatusForbidden || code == http.StatusUnauthorized
+	return refused && time.Since(g.failed) < Window
 }
 
 type transport struct {
-	next http.RoundTripper
-	last *outage
+	guard *Guard
+	next  http.RoundTripper
 }
 
 // RoundTrip implements http.RoundTripper.
 func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	response, err := t.next.RoundTrip(request)
-	if err != nil {
-		if !errors.Is(request.Context().Err(), context.Canceled) {
-			t.last.record()
-		}
-		return nil, err
+	// The transport of a WebSocket returns every response but an upgrade as an error.
+	answer, notUpgraded := errors.AsType[*httpstream.UpgradeFailureError](err)
+	switch {
+	case err == nil && t.guard.distrusts(response.StatusCode):
+		_ = response.Body.Close()
+		return nil, errStarting
+	case notUpgraded && t.guard.distrusts(statusCode(answer.Cause)):
+		return nil, errStarting
+	case notUpgraded, request.Context().Err() != nil:
+		// The API server has answered, or the caller has given up. Neither is an outage.
+	case err != nil:
+		t.guard.recordOutage()
 	}
-	refused := response.StatusCode == http.StatusForbidden || response.StatusCode == http.StatusUnauthorized
-	if refused && t.last.recent() {
-		// client-go repeats such a request ten times. Then it returns the Status in the body, which is the refusal.
-		response.StatusCode = http.StatusServiceUnavailable
-		response.Header.Set("Retry-After", "1")
-	}
-	return response, nil
+	return response, err
 }
 
-// WrappedRoundTripper lets client-go find the transport whose idle connections it closes.
+// WrappedRoundTripper lets client-go close idle connections.
 func (t transport) WrappedRoundTripper() http.RoundTripper { return t.next }
+
+func statusCode(err error) int {
+	status, found := errors.AsType[*apierrors.StatusError](err)
+	if !found {
+		return 0
+	}
+	return int(status.Status().Code)
+}

@@ -2,7 +2,7 @@ package serverstart
 
 import (
 	"context"
-	"encoding/json"
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
@@ -13,96 +13,75 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	coreclient "k8s.io/client-go/kubernetes/typed/core/v1"
-	"k8s.io/client-go/rest"
+	//lint:ignore SA1019 client-go returns the errors of this package, not those of k8s.io/streaming.
+	"k8s.io/apimachinery/pkg/util/httpstream"
 )
 
-// server cannot be reached while it is down, refuses requests until it is ready, and then echoes their bodies.
-type server struct {
-	down    bool
-	ready   time.Time
-	refusal metav1.Status
+// outcome is a transport that gives every request one result, after a pause.
+type outcome struct {
+	pause time.Duration
+	code  int
+	err   error
 }
 
-func (s *server) RoundTrip(r *http.Request) (*http.Response, error) {
-	if s.down {
-		return nil, syscall.ECONNREFUSED
+func (o outcome) RoundTrip(*http.Request) (*http.Response, error) {
+	time.Sleep(o.pause)
+	if o.err != nil {
+		return nil, o.err
 	}
-	w := httptest.NewRecorder()
-	w.Header().Set("Content-Type", "application/json")
-	if time.Now().Before(s.ready) {
-		w.WriteHeader(int(s.refusal.Code))
-		err := json.NewEncoder(w).Encode(s.refusal)
-		return w.Result(), err
-	}
-	_, err := io.Copy(w, r.Body)
-	return w.Result(), err
+	return &http.Response{StatusCode: o.code, Body: http.NoBody}, nil
 }
 
-func TestRetryRefusals(t *testing.T) {
-	forbidden := apierrors.NewForbidden(corev1.Resource("secrets"), "a", io.EOF).Status()
-	unauthorized := apierrors.NewUnauthorized("no").Status()
-	conflict := apierrors.NewConflict(corev1.Resource("secrets"), "a", io.EOF).Status()
-	const moment, always = 300 * time.Millisecond, time.Hour
+func TestGuard(t *testing.T) {
+	down, forbidden := outcome{err: syscall.ECONNREFUSED}, outcome{code: http.StatusForbidden}
+	execForbidden := outcome{err: &httpstream.UpgradeFailureError{
+		Cause: apierrors.NewForbidden(corev1.Resource("pods"), "node", io.EOF)}}
+	noWebSocket := outcome{err: &httpstream.UpgradeFailureError{Cause: io.EOF}}
+	after := func(pause time.Duration, o outcome) outcome {
+		o.pause = pause
+		return o
+	}
+	const timeout = time.Minute
 	for name, tt := range map[string]struct {
-		outage, cancelled bool
-		// The request is sent after pause, and the server then refuses it for lasts.
-		pause, lasts time.Duration
-		refusal      metav1.Status
-		want         metav1.StatusReason
-		takes        time.Duration
+		earlier  []outcome
+		last     outcome
+		replaced bool
 	}{
-		"403 after an outage": {outage: true, refusal: forbidden, lasts: moment, takes: time.Second},
-		"401 after an outage": {outage: true, refusal: unauthorized, lasts: moment, takes: time.Second},
-		"403 that lasts": {
-			outage: true, refusal: forbidden, lasts: always, want: forbidden.Reason, takes: 10 * time.Second},
-		"403 that outlasts the window": {outage: true, pause: Window - 2*time.Second,
-			refusal: forbidden, lasts: always, want: forbidden.Reason, takes: 2 * time.Second},
-		"403 without an outage": {refusal: forbidden, lasts: moment, want: forbidden.Reason},
-		"403 after a cancelled request": {
-			outage: true, cancelled: true, refusal: forbidden, lasts: moment, want: forbidden.Reason},
-		"another error after an outage": {outage: true, refusal: conflict, lasts: moment, want: conflict.Reason},
+		"403 after an outage":         {[]outcome{down}, after(Window-time.Second, forbidden), true},
+		"401 after an outage":         {[]outcome{down}, outcome{code: http.StatusUnauthorized}, true},
+		"403 after a success":         {[]outcome{down, {code: http.StatusOK}}, forbidden, true},
+		"an exec after an outage":     {[]outcome{down}, execForbidden, true},
+		"409 after an outage":         {[]outcome{down}, outcome{code: http.StatusConflict}, false},
+		"a proxy without WebSockets":  {[]outcome{down}, noWebSocket, false},
+		"403 without an outage":       {nil, forbidden, false},
+		"403 that lasts":              {[]outcome{down, after(Window/2, forbidden)}, after(Window/2, forbidden), false},
+		"403 after a refused exec":    {[]outcome{execForbidden}, forbidden, false},
+		"403 after a failing webhook": {[]outcome{{code: http.StatusInternalServerError}}, forbidden, false},
+		"403 after a slow request":    {[]outcome{{pause: 2 * timeout, err: context.DeadlineExceeded}}, forbidden, false},
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				api := &server{down: true, refusal: tt.refusal}
-				api.refusal.Kind, api.refusal.APIVersion = "Status", "v1"
-				config := &rest.Config{Transport: api, QPS: -1}
-				config.ContentType = "application/json"
-				RetryRefusals(config)
-				create := func(ctx context.Context) (*corev1.Secret, error) {
-					secrets := coreclient.NewForConfigOrDie(config).Secrets("ci") // Each request has its own client.
-					return secrets.Create(ctx, &corev1.Secret{Type: "sent"}, metav1.CreateOptions{})
+				var guard Guard
+				send := func(o outcome) (*http.Response, error) {
+					ctx, cancel := context.WithTimeout(t.Context(), timeout)
+					defer cancel()
+					return guard.Wrap(o).RoundTrip(httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil))
 				}
-				ctx, cancel := context.WithCancel(t.Context())
-				defer cancel()
-				if tt.cancelled {
-					config.Transport = cancelling{cancel}
+				for _, o := range tt.earlier {
+					_, _ = send(o)
 				}
-				if tt.outage {
-					_, _ = create(ctx)
+				response, err := send(tt.last)
+				want := tt.last.err
+				if tt.replaced {
+					want = errStarting
 				}
-				time.Sleep(tt.pause)
-
-				start := time.Now()
-				config.Transport, api.down, api.ready = api, false, start.Add(tt.lasts)
-				secret, err := create(t.Context())
-				if apierrors.ReasonForError(err) != tt.want || time.Since(start) != tt.takes {
-					t.Errorf("got %v after %s, want reason %q after %s", err, time.Since(start), tt.want, tt.takes)
+				if !errors.Is(err, want) {
+					t.Fatalf("got %v, want %v", err, want)
 				}
-				if tt.want == "" && secret.Type != "sent" {
-					t.Errorf("the repeated request has created %v: %v", secret, err)
+				if err == nil && response.StatusCode != tt.last.code {
+					t.Errorf("got status %d, want %d", response.StatusCode, tt.last.code)
 				}
 			})
 		})
 	}
-}
-
-// cancelling is a transport whose caller gives up during the request.
-type cancelling struct{ cancel context.CancelFunc }
-
-func (c cancelling) RoundTrip(r *http.Request) (*http.Response, error) {
-	c.cancel()
-	return nil, r.Context().Err()
 }

@@ -25,7 +25,7 @@ func InCluster() (*rest.Config, error) {
 		return nil, step.UserError("a step must run in a pod with a ServiceAccount: %w", err)
 	}
 	config.UserAgent = "guestcluster-steps"
-	serverstart.RetryRefusals(config)
+	config.Wrap(new(serverstart.Guard).Wrap)
 	return config, nil
 }
 

@@ -60,6 +60,7 @@ func (s Source) Connect(ctx context.Context, progress io.Writer) (*Cluster, erro
 	ctx, cancel := context.WithTimeout(ctx, s.Patience)
 	defer cancel()
 	var cluster *Cluster
+	var guard serverstart.Guard
 	err = step.Retry(ctx, s.Pause, progress, func(ctx context.Context) error {
 		secret, err := secrets.Get(ctx, s.Secret)
 		if err != nil {
@@ -71,6 +72,7 @@ func (s Source) Connect(ctx context.Context, progress io.Writer) (*Cluster, erro
 				"kubectl guestcluster ci-kubeconfig -n NAMESPACE", s.Namespace, s.Secret, err)
 		}
 		cluster.clock = s.Clock
+		cluster.Config.Wrap(guard.Wrap)
 		return cluster.check(ctx)
 	})
 	return cluster, err
@@ -94,9 +96,7 @@ func fromSecret(secret *corev1.Secret) (*Cluster, error) {
 	if file.Namespace() == "" {
 		return nil, errors.New("the current context of the kubeconfig names no namespace for the leases")
 	}
-	config := file.RESTConfig()
-	serverstart.RetryRefusals(config)
-	return &Cluster{Config: config, Namespace: file.Namespace(), secret: secret.Name}, nil
+	return &Cluster{Config: file.RESTConfig(), Namespace: file.Namespace(), secret: secret.Name}, nil
 }
 
 func (c *Cluster) check(ctx context.Context) error {

@@ -92,7 +92,7 @@ func TestConnectWaitsForAStartingManagementCluster(t *testing.T) {
 		switch requests.Add(1) {
 		case 1:
 			panic(http.ErrAbortHandler) // This closes the connection without a response.
-		case 2:
+		case 2, 3: // client-go repeats the first request by itself, so the third is that of another attempt.
 			w.WriteHeader(http.StatusForbidden)
 			return true
 		}
@@ -103,8 +103,8 @@ func TestConnectWaitsForAStartingManagementCluster(t *testing.T) {
 	source := Source{Local: local.Config(), Namespace: "ci", Secret: managementtest.Secret, Clock: clock.RealClock{},
 		Patience: time.Minute, Pause: wait.Backoff{Duration: 20 * time.Millisecond}}
 	_, err := source.Connect(t.Context(), io.Discard)
-	if err != nil || requests.Load() != 3 {
-		t.Errorf("got %v after %d requests, want success after 3", err, requests.Load())
+	if err != nil || requests.Load() != 4 {
+		t.Errorf("got %v after %d requests, want success after 4", err, requests.Load())
 	}
 }
 
