@@ -6,6 +6,7 @@ package serverstart
 
 import (
 	"errors"
+	"fmt"
 	"net/http"
 	"sync"
 	"time"
@@ -19,6 +20,9 @@ import (
 const Window = 15 * time.Second
 
 var errStarting = errors.New("the API server has refused the request just after an outage, and may still be starting")
+
+// refusedEarly leaves out the API server's message, because callers recognize a refusal by its text too.
+func refusedEarly(code int) error { return fmt.Errorf("%w (status %d)", errStarting, code) }
 
 // Guard replaces 401 and 403 with an error of the connection, for a Window after a connection has failed.
 // Callers then repeat the request as they did during the outage. The clients of one API server share one Guard.
@@ -59,9 +63,9 @@ func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
 	switch {
 	case err == nil && t.guard.distrusts(response.StatusCode):
 		_ = response.Body.Close()
-		return nil, errStarting
+		return nil, refusedEarly(response.StatusCode)
 	case notUpgraded && t.guard.distrusts(statusCode(answer.Cause)):
-		return nil, errStarting
+		return nil, refusedEarly(statusCode(answer.Cause))
 	case notUpgraded, request.Context().Err() != nil:
 		// The API server has answered, or the caller has given up. Neither is an outage.
 	case err != nil:

@@ -1,11 +1,14 @@
 package serverstart
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"syscall"
 	"testing"
 	"testing/synctest"
@@ -80,6 +83,10 @@ func TestGuard(t *testing.T) {
 				}
 				if err == nil && response.StatusCode != tt.last.code {
 					t.Errorf("got status %d, want %d", response.StatusCode, tt.last.code)
+				}
+				code := cmp.Or(tt.last.code, http.StatusForbidden) // The exec has its status in its error.
+				if tt.replaced && !strings.HasSuffix(err.Error(), fmt.Sprintf("(status %d)", code)) {
+					t.Errorf("got %q, want it to name status %d", err, code)
 				}
 			})
 		})
