@@ -95,7 +95,7 @@ func TestAnEndpointOnTheOnlyControlPlaneAllowsNoOther(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := newCAPIWorld(t, nil)
 		w.start()
-		w.inventory(hostA, hostB)
+		w.inventory(hostA) // The other host comes later, because the first control plane takes any that is free.
 		w.exposedCluster("inventoryRef: {name: " + broker.InventoryName + "}, controlPlaneEndpoint: {host: " + hostA + "}")
 		w.connect()
 		w.clusterWarns(infrav1.ConditionEndpointIndependent, infrav1.ReasonEndpointOnHost, "is the address of Host")
@@ -103,6 +103,8 @@ func TestAnEndpointOnTheOnlyControlPlaneAllowsNoOther(t *testing.T) {
 		if w.inUse(hostA).Spec.ConsumerRef.Name != "cp-1" {
 			t.Fatal("the first control plane is elsewhere")
 		}
+		w.list(hostA, hostB)
+		w.free(hostB)
 		time.Sleep(time.Minute)
 		w.machine("cp-2", cloudConfig)
 		w.machineIs("cp-2", infrav1.ReasonEndpointOnHost, hostA, "virtual IP")
