@@ -43,6 +43,11 @@ func (o *options) loadAssets() error {
 	if err != nil {
 		return err
 	}
+	// The installer requires no pods for a bootstrap in place. Until the reboot, there is only the temporary API server.
+	o.InPlace = len(o.RequiredPods) == 0 && o.Replicas <= 1 && manifest.Has(objects, "ClusterVersion", "version")
+	if o.InPlace {
+		o.Endpoint = nil
+	}
 	// State files hold the ID, so what it covers must not change. Hidden files are no part of it.
 	secrets := maps.Clone(o.Secrets)
 	maps.DeleteFunc(secrets, func(name string, _ []byte) bool { return hidden(name) })

@@ -73,6 +73,7 @@ func (o *options) readKubeconfig(file string) (*rest.Config, *url.URL, error) {
 		return nil, nil, err
 	}
 	config.Timeout, config.UserAgent = requestTimeout, "cluster-bootstrap/"+version.String()
+	config.WarningHandlerWithContext = o.warnings
 	server, _, err := rest.DefaultServerUrlFor(config)
 	return config, server, err
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/spf13/pflag"
+	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/bootstrap"
 )
@@ -18,6 +19,7 @@ type options struct {
 	assetDir, kubernetesDir, temporaryAPI string
 	tearDownEvent                         string
 	requiredPods                          []string
+	warnings                              rest.WarningHandlerWithContext
 }
 
 func (o *options) flags() *pflag.FlagSet {
@@ -43,7 +45,7 @@ func (o *options) flags() *pflag.FlagSet {
 }
 
 func parseFlags(args []string, help, log io.Writer) (o options, err error) {
-	o.Log = log
+	o.Log, o.Manifests.Log, o.warnings = log, log, bootstrap.LogWarnings(log)
 	flags := o.flags()
 	flags.SetOutput(help)
 	if err := flags.Parse(args); err != nil {

@@ -30,29 +30,50 @@ func bootstrapInPlace(ctx context.Context, args []string, stdout, stderr io.Writ
 	if err := unexpectedArgument(flags); err != nil {
 		warn(stderr, err)
 	}
-	text, err := os.ReadFile(*input)
-	if err != nil {
-		return fmt.Errorf("--input: %w", err)
-	}
 	if sameFile(*input, *output) {
 		return fmt.Errorf("--output %s would replace the input: name another file", *output)
 	}
-	assets, err := os.OpenRoot(*assetDir)
+	// Neither the translation nor a read from a pipe can be cancelled, so they are left to end with the process.
+	done := make(chan error, 1)
+	go func() { done <- translate(ctx, *input, *assetDir, *output, *pretty, stderr) }()
+	select {
+	case err := <-done:
+		return err
+	case <-ctx.Done():
+		_ = os.Remove(temporaryName(followLinks(*output))) // it exists only while the output is written
+		return context.Cause(ctx)
+	}
+}
+
+func translate(ctx context.Context, input, assetDir, output string, pretty bool, log io.Writer) error {
+	text, err := os.ReadFile(input)
+	if err != nil {
+		return fmt.Errorf("--input: %w", err)
+	}
+	assets, err := os.OpenRoot(assetDir)
 	if err != nil {
 		return fmt.Errorf("--asset-dir: %w", err)
 	}
 	defer assets.Close()
-	config, err := butane.Translate(text, assets.FS(), *pretty)
+	config, err := butane.Translate(text, assets.FS(), pretty)
 	if err != nil {
-		return fmt.Errorf("%s: %w", *input, err)
+		return fmt.Errorf("%s: %w", input, err)
 	}
 	if err := context.Cause(ctx); err != nil {
 		return err
 	}
-	if err := writeOutput(*output, config, stderr); err != nil {
+	if err := writeOutput(output, config, log); err != nil {
 		return fmt.Errorf("--output: %w", err)
 	}
 	return nil
+}
+
+// followLinks returns the name unchanged if the file does not exist.
+func followLinks(name string) string {
+	if target, err := filepath.EvalSymlinks(name); err == nil {
+		return target
+	}
+	return name
 }
 
 // sameFile reports whether both names lead to one regular file. A terminal can be both input and output.
@@ -67,9 +88,7 @@ func writeOutput(name string, config []byte, log io.Writer) error {
 	if info, err := os.Stat(name); err == nil && !info.Mode().IsRegular() {
 		return os.WriteFile(name, config, 0o600)
 	}
-	if target, err := filepath.EvalSymlinks(name); err == nil {
-		name = target
-	}
+	name = followLinks(name)
 	if _, err := os.Stat(filepath.Dir(name)); err != nil {
 		return err
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"encoding/base64"
 	"encoding/json"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // masterUpdate has the forms of openshift/installer's bootstrap-in-place/master-update.fcc.
@@ -192,5 +194,28 @@ func TestInPlaceOutputForms(t *testing.T) {
 	want := files{"pipe": compact, "link": compact, "default": "{\n  \"ignition\": {\n    \"version\": \"3.3.0\"\n  }\n}\n"}
 	if got := (files{"pipe": string(piped), "link": string(linked), "default": string(unnamed)}); !maps.Equal(got, want) {
 		t.Errorf("got %q", got)
+	}
+}
+
+// A pipe that nobody writes to keeps the command busy, as a large database does.
+func TestInPlaceEndsAtOnceOnASignal(t *testing.T) {
+	assets := t.TempDir()
+	files{"master.ign": "old"}.write(t, assets)
+	must(t, syscall.Mkfifo(assets+"/input", 0o600))
+	ctx, cancel := context.WithCancel(t.Context())
+	status := make(chan int)
+	args := []string{"bootstrap-in-place", "-d", assets, "--input", assets + "/input", "--output", assets + "/master.ign"}
+	go func() { status <- run(ctx, args, io.Discard, io.Discard) }()
+	input, err := os.OpenFile(assets+"/input", os.O_WRONLY, 0) // returns once the command reads
+	must(t, err)
+	defer input.Close()
+	cancel()
+	select {
+	case got := <-status:
+		if output, _ := os.ReadFile(assets + "/master.ign"); got != 1 || string(output) != "old" {
+			t.Errorf("exit status %d, output %q", got, output)
+		}
+	case <-time.After(10 * time.Second):
+		t.Error("the command still runs")
 	}
 }

@@ -32,6 +32,8 @@ type api struct {
 	*httptest.Server
 	mu      sync.Mutex
 	created []string
+	// intercept, if set, reports whether it has answered a request.
+	intercept func(http.ResponseWriter, *http.Request) bool
 }
 
 func newAPI(t *testing.T) *api {
@@ -41,6 +43,9 @@ func newAPI(t *testing.T) *api {
 		if !strings.HasPrefix(r.UserAgent(), "cluster-bootstrap/") {
 			t.Errorf("got the user agent %q", r.UserAgent())
 		}
+		if a.intercept != nil && a.intercept(w, r) {
+			return
+		}
 		body, _ := io.ReadAll(r.Body)
 		objects, _ := manifest.Parse(files{"request": string(body)})
 		a.mu.Lock()
@@ -49,7 +54,8 @@ func newAPI(t *testing.T) *api {
 			a.created = append(a.created, o.Name)
 		}
 		fmt.Fprint(w, `{"resources":[{"name":"configmaps","kind":"ConfigMap","namespaced":true},{"name":"namespaces","kind":"Namespace"},
-			{"name":"things","kind":"Thing"},{"name":"customresourcedefinitions","kind":"CustomResourceDefinition"}],
+			{"name":"things","kind":"Thing"},{"name":"clusterversions","kind":"ClusterVersion"},
+			{"name":"customresourcedefinitions","kind":"CustomResourceDefinition"}],
 			"items":[{"metadata":{"namespace":"kube-system","name":"etcd"},"status":{"phase":"Running","conditions":[{"type":"Ready","status":"True"}]}}]}`)
 	}))
 	a.Config.ErrorLog = log.New(io.Discard, "", 0)
@@ -106,20 +112,21 @@ func must(t *testing.T, err error) {
 	}
 }
 
-func (n *node) start(wantStatus int, wantText string, flags ...string) {
+func (n *node) start(wantStatus int, wantText string, flags ...string) string {
 	n.t.Helper()
 	stderr, err := os.Create(filepath.Join(n.t.TempDir(), "stderr"))
 	must(n.t, err)
 	defer stderr.Close()
 	status := run(n.ctx, append([]string{"start", "--asset-dir", n.assets, "--kubernetes-dir", n.etc, "--required-pods=",
 		"--pod-manifest-path", n.etc + "/manifests", "--temporary-api", n.api.Listener.Addr().String()}, flags...), io.Discard, stderr)
-	if text, _ := os.ReadFile(stderr.Name()); status != wantStatus || !strings.Contains(string(text), wantText) {
+	text, _ := os.ReadFile(stderr.Name())
+	if status != wantStatus || !strings.Contains(string(text), wantText) {
 		n.t.Fatalf("exit status %d, want %d with %q:\n%s", status, wantStatus, wantText, text)
 	}
+	return string(text)
 }
 
 func TestBadInputIsRefusedBeforeAnyChange(t *testing.T) {
-	a := object("ConfigMap", "a")
 	for want, tt := range map[string]struct {
 		files         files
 		remove, flags string
@@ -134,7 +141,6 @@ func TestBadInputIsRefusedBeforeAnyChange(t *testing.T) {
 		"needs controlPlane.replicas":           {files: files{clusterConfig: installConfig("baseDomain: x")}},
 		"cluster-config.yaml: install-config: ": {files: files{clusterConfig: installConfig("controlPlane: {replicas: many}")}},
 		"manifests/README: document 1":          {files: files{"manifests/README": "Some words."}},
-		"which manifests/a defines too":         {files: files{"manifests/a": a, "manifests/b": a}, flags: "--strict"},
 		`--required-pods: "a/b|c/d"`:            {flags: "--required-pods=a/b,a/b|c/d"},
 		`--tear-down-event: "a/b/c"`:            {flags: "--tear-down-event=a/b/c"},
 		"--asset-dir needs":                     {flags: "--asset-dir="},
@@ -174,7 +180,7 @@ func TestFilesAsSaved(t *testing.T) {
 		"bootstrap-manifests/off.yaml": "# nothing\n",
 		"bootstrap-manifests/b.yaml":   "\ufeff# etcd\r\n---\r\n" + object("Pod", "b"),
 	})
-	n.start(0, "manifests/repeated.json repeats ConfigMap m1", "--tear-down-delay=0")
+	n.start(0, "", "--tear-down-delay=0")
 	if got := strings.Join(n.api.names(), " "); got != "bootstrap-finished bootstrap-success cluster-config-v1 m1 m2 m3 m4 m5 m6" {
 		t.Errorf("created %s", got)
 	}

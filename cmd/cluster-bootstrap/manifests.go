@@ -51,11 +51,11 @@ func (o *options) loadManifests() (visible []manifest.Object, err error) {
 		objects = append(objects, found...)
 	}
 	dropIgnoredNamespaces(objects)
-	if err := o.reportDuplicates(objects); err != nil {
-		return nil, err
-	}
 	// A later definition stays: it can supply the status, or take the place of one that is rejected.
 	o.Manifests.Pending = distinct(objects)
+	if err := o.reportDuplicates(o.Manifests.Pending); err != nil {
+		return nil, err
+	}
 	later := func(object manifest.Object) bool {
 		at, ok := leading[object.File]
 		return ok && objects[at].Key() != object.Key()
@@ -129,28 +129,22 @@ func (o *options) reportDuplicates(objects []manifest.Object) error {
 	seen := map[string]manifest.Object{}
 	for _, object := range objects {
 		first, ok := seen[object.Key()]
-		switch same := ok && identical(first, object); {
-		case !ok, same && hidden(first.File):
+		if !ok {
 			seen[object.Key()] = object
-		case same && hidden(object.File): // a hidden copy is no mistake: a mounted ConfigMap has one of each file
-		case same && !o.Manifests.Strict:
-			fmt.Fprintf(o.Log, "Warning: %s repeats %s %s of %s\n", object.File, object.Kind, object.Name, first.File)
-		default:
-			if err := o.duplicate(first, object); err != nil {
-				return err
-			}
+		} else if err := o.duplicate(first, object); err != nil {
+			return err
 		}
 	}
 	return nil
 }
 
+// duplicate reports two definitions of one object. Identical ones are no mistake, and the installer renders some.
 func (o *options) duplicate(first, second manifest.Object) error {
-	how := "differently"
 	if identical(first, second) {
-		how = "too"
+		return nil
 	}
-	return o.tolerate(fmt.Errorf("%s: duplicate %s %s, which %s defines %s; delete one of them",
-		second.File, second.Kind, path.Join(second.Namespace, second.Name), first.File, how), "the first is used")
+	return o.tolerate(fmt.Errorf("%s: duplicate %s %s, which %s defines differently; delete one of them",
+		second.File, second.Kind, path.Join(second.Namespace, second.Name), first.File), "the first is used")
 }
 
 // distinct omits each object that is identical to an earlier one.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 	"time"
 
 	"opdev.io/guestcluster/internal/bootstrap"
@@ -30,7 +31,12 @@ func start(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	defer lock.Close()
 	fmt.Fprintf(stdout, "cluster-bootstrap %s: assets %.12s, static pods: %d, manifests: %d, control-plane replicas: %d\n",
 		version.String(), o.ID, len(o.StaticPods), len(o.Manifests.Pending), o.Replicas)
+	running, stopLog := context.WithCancel(ctx)
+	var readiness sync.WaitGroup
+	readiness.Go(func() { bootstrap.LogReadiness(running, o.Temporary, stderr) })
 	err = bootstrap.Run(ctx, o.Config)
+	stopLog()
+	readiness.Wait()
 	switch {
 	case err != nil && ctx.Err() != nil:
 		return fmt.Errorf("%w; run the command again to resume", context.Cause(ctx))

@@ -30,7 +30,7 @@ func TestWhatOpenShiftTolerates(t *testing.T) {
 		"manifests/directive: document 1":      {files: files{"manifests/directive": "%YAML 1.1\n---\n" + a}, created: "a"},
 		`ConfigMap has apiVersion ""`:          {files: files{"manifests/a": "kind: ConfigMap\nmetadata: {name: a}"}, created: "a"},
 		"has a boolean; write a string":        {files: files{"manifests/a": a, "manifests/b": object("ConfigMap", "a, labels: {b: true}")}, created: "a"},
-		"bootstrap-manifests/b: duplicate Pod": {files: files{"bootstrap-manifests/b": object("Pod", "api")}},
+		"bootstrap-manifests/b: duplicate Pod": {files: files{"bootstrap-manifests/b": object("Pod", "api, labels: {a: b}")}},
 		"bootstrap-manifests/b is not a":       {files: files{"bootstrap-manifests/b": a}},
 		"bootstrap-manifests/c is not a":       {files: files{"bootstrap-manifests/c": object("Pod", "c") + "---\n" + object("Pod", "d")}},
 		"bootstrap-manifests/README":           {files: files{"bootstrap-manifests/README": "Some words."}},
@@ -85,6 +85,14 @@ func TestAssetsKeepTheirID(t *testing.T) {
 	}
 }
 
+// The ID is the one that 4b309191 computed. It covers the JSON as it was saved, not as it is sent.
+func TestAssetsInJSONKeepTheirID(t *testing.T) {
+	o := loaded(t, files{"manifests/a": `{"kind": "Service", "apiVersion": "v1", "metadata": {"name": "a"}, "port": 80.0}`})
+	if o.ID != "af914b6893cdfe2efd82f9e32c9ad49195b6611f1df1e938bb29e902d071b216" {
+		t.Errorf("the ID is %s", o.ID)
+	}
+}
+
 func TestWhatIsCopiedAndCreated(t *testing.T) {
 	a := object("ConfigMap", "a")
 	o := loaded(t, files{
@@ -113,13 +121,16 @@ func TestARepeatedLaterDocumentIsRequired(t *testing.T) {
 	}
 }
 
-// A mounted ConfigMap has a second, hidden path to each file.
-func TestStrictAcceptsHiddenCopies(t *testing.T) {
+// OpenShift 4.22 renders one CRD twice, and a mounted ConfigMap has a second, hidden path to each file.
+func TestIdenticalCopiesAreNoMistake(t *testing.T) {
 	a := object("ConfigMap", "a")
-	copies := files{"manifests/..2026_01_02/a": a, "manifests/a": a, "manifests/sub/.a": a}
-	newNode(t, copies).start(0, "", "--strict")
-	copies["manifests/b"] = a
-	newNode(t, copies).start(1, "manifests/b: duplicate ConfigMap a, which manifests/a defines too", "--strict")
+	copies := files{
+		"manifests/..2026_01_02/a": a, "manifests/a": a, "manifests/b": a, "manifests/sub/.a": a,
+		"bootstrap-manifests/copy.yaml": object("Pod", "api"),
+	}
+	if log := newNode(t, copies).start(0, "", "--strict"); strings.Contains(log, "Warning") {
+		t.Errorf("got the log:\n%s", log)
+	}
 	newNode(t, files{"manifests/.a": a + "data: {k: v}", "manifests/a": a}).start(1, "manifests/.a defines differently", "--strict")
 }
 

@@ -63,21 +63,6 @@ func Read[T any](ctx context.Context, request *rest.Request) (object T, err erro
 	return object, err
 }
 
-func ready(ctx context.Context, client rest.Interface) error {
-	body, err := client.Get().AbsPath("/readyz").MaxRetries(0).DoRaw(ctx) // Do drops a body of plain text
-	var failed []string
-	for line := range strings.Lines(string(body)) {
-		if check, ok := strings.CutPrefix(line, "[-]"); ok {
-			name, _, _ := strings.Cut(check, " ")
-			failed = append(failed, name)
-		}
-	}
-	if len(failed) > 0 {
-		return fmt.Errorf("/readyz fails for %s", strings.Join(failed, ", "))
-	}
-	return err
-}
-
 func reachable(ctx context.Context, client rest.Interface) error {
 	_, err := send(ctx, client.Get().AbsPath("/version"))
 	if _, answered := errors.AsType[*apierrors.StatusError](err); err == nil || answered {

@@ -88,8 +88,9 @@ type Config struct {
 	TearDownEvent types.NamespacedName
 	TearDownEarly bool
 	Timeouts      Timeouts
-	// Patience, if set, ends two waits with a warning, because OpenShift's program has neither:
-	// for an API server that answers to become ready, and for optional manifests once all others exist.
+	// InPlace marks OpenShift's bootstrap in place, in which the node reboots into the permanent control plane.
+	InPlace bool
+	// Patience, if set, limits the wait for optional manifests once all others exist. That wait ends with a warning.
 	Patience time.Duration
 
 	// Log receives progress lines from several goroutines.
@@ -120,9 +121,6 @@ type Timeouts struct {
 	TearDownEvent time.Duration // 60 minutes
 	// Termination is the wait for the temporary API server to stop. By default there is none.
 	Termination time.Duration
-	// Outage is how long the temporary API server may be unreachable while the permanent
-	// control plane is awaited. By default only the other limits apply.
-	Outage time.Duration
 }
 
 func (t Timeouts) withDefaults() Timeouts {

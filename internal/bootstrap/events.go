@@ -31,7 +31,7 @@ func ParseEvent(text string) (types.NamespacedName, error) {
 }
 
 func (e *engine) reportSuccess(ctx context.Context) error {
-	e.stopTasks() // no request of the first round overlaps the switch of clients
+	e.endRound(ctx) // no request of the first round overlaps the switch of clients
 	return e.createEvent(ctx, e.Temporary, successEvent, eventTimeout)
 }
 

@@ -15,7 +15,9 @@ import (
 var (
 	// violation matches Pod Security and a LimitRange.
 	violation = regexp.MustCompile(`violates PodSecurity|(minimum|maximum) \S+ usage per |limit to request ratio per `)
-	missing   = map[string]*regexp.Regexp{
+	// storageLimit matches an object that the API server accepts, but that is too large for etcd or for etcd's client.
+	storageLimit = regexp.MustCompile(`etcdserver: request is too large|trying to send message larger than max`)
+	missing      = map[string]*regexp.Regexp{
 		"Namespace":      regexp.MustCompile(`^namespaces "(.+)" not found`),
 		"ServiceAccount": regexp.MustCompile(`serviceaccount "(.+)" not found`),
 		"PriorityClass":  regexp.MustCompile(`no PriorityClass with name (\S+) was found`),
@@ -23,11 +25,17 @@ var (
 	}
 )
 
+// invalid reports whether the API server has refused an object for its content or its size.
+func invalid(err error) bool {
+	tooLarge := apierrors.IsRequestEntityTooLargeError(err) || storageLimit.MatchString(err.Error())
+	return tooLarge || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
+}
+
 // cannotHeal reports whether an object that is not invalid will fail whatever else is applied.
 func cannotHeal(o manifest.Object, err error) bool {
-	return apierrors.IsMethodNotSupported(err) || apierrors.IsRequestEntityTooLargeError(err) ||
+	return apierrors.IsMethodNotSupported(err) ||
 		apierrors.IsForbidden(err) && violation.MatchString(err.Error()) ||
-		errors.Is(err, errUnserved) && !strings.Contains(o.GroupVersionKind().Group, ".") // the group of a CRD has a dot
+		errors.Is(err, errUnserved) && !canHaveCRD(o)
 }
 
 // lacksPrerequisite reports whether an object fails for lack of another that is not among the manifests.

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io"
 	"path"
 	"slices"
 	"strings"
@@ -34,6 +35,8 @@ type Manifests struct {
 	Strict bool
 	// Optional, if set, selects the objects to which Config.Patience applies.
 	Optional func(manifest.Object) bool
+	// Log, if set, receives a line for each object that exists already. It is not used with Apply.
+	Log io.Writer
 
 	problem error // of the last attempt that was not cancelled
 
@@ -114,7 +117,7 @@ func accountOfToken(o manifest.Object) string {
 
 // yields reports whether a later definition may create the object, after o failed to.
 func (m *Manifests) yields(o manifest.Object, err error) bool {
-	return !m.Apply && (m.optional(o) || apierrors.IsInvalid(err) || apierrors.IsBadRequest(err) || apierrors.IsForbidden(err))
+	return !m.Apply && (m.optional(o) || invalid(err) || apierrors.IsForbidden(err))
 }
 
 func (m *Manifests) optional(o manifest.Object) bool { return m.Optional != nil && m.Optional(o) }
@@ -132,7 +135,7 @@ func (m *Manifests) requiredExist(context.Context, rest.Interface) error {
 // writer returns the function that writes o, which may run concurrently with those of other objects.
 func (m *Manifests) writer(collection string, o manifest.Object) Check {
 	if !m.Apply {
-		return func(ctx context.Context, client rest.Interface) error { return create(ctx, client, collection, o) }
+		return func(ctx context.Context, client rest.Interface) error { return m.create(ctx, client, collection, o) }
 	}
 	self := path.Join(collection, o.Name)
 	last := cmp.Or(m.applied[self], &definition{})
@@ -172,7 +175,7 @@ func affectsAdmission(o manifest.Object) bool {
 }
 
 func (m *Manifests) describe(o manifest.Object, err error) error {
-	verb, final := "create", apierrors.IsInvalid(err) || apierrors.IsBadRequest(err)
+	verb, final := "create", invalid(err)
 	if m.Apply {
 		verb, final, err = "apply", final || cannotHeal(o, err), errors.New(manifest.Plain(err.Error()))
 	}

@@ -65,6 +65,18 @@ func (e *engine) copyFiles(ctx context.Context) error {
 	return nil
 }
 
+// restoreFiles copies the files again if a static pod was deleted after an earlier run had copied it.
+func (e *engine) restoreFiles(ctx context.Context) error {
+	for name := range e.StaticPods {
+		_, err := e.Files.Read(ctx, path.Join(e.PodManifestPath, name))
+		if errors.Is(err, fs.ErrNotExist) {
+			fmt.Fprintln(e.Log, "Restoring the missing static pods")
+			return e.copyFiles(ctx)
+		}
+	}
+	return nil
+}
+
 // adopt accepts an existing file if it has the recorded content.
 func (e *engine) adopt(ctx context.Context, file string) error {
 	data, err := e.Files.Read(ctx, file)

@@ -1,7 +1,6 @@
 package bootstrap
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -58,26 +57,40 @@ func (d discovery) collection(ctx context.Context, client rest.Interface, o mani
 	if served.err != nil && !apierrors.IsNotFound(served.err) {
 		return "", served.err
 	}
-	return "", fmt.Errorf("%w in %s; check the spelling, or add its CRD", errUnserved, o.APIVersion)
+	hint := "check the spelling and the version"
+	if canHaveCRD(o) {
+		hint = "unless a manifest or an operator adds its CRD, " + hint
+	}
+	return "", fmt.Errorf("%w in %s; %s", errUnserved, o.APIVersion, hint)
 }
 
-func create(ctx context.Context, client rest.Interface, collection string, o manifest.Object) error {
-	self := path.Join(collection, o.Name)
-	live, err := sendJSON(ctx, client.Post().AbsPath(collection), withoutResourceVersion(o.JSON))
-	if err != nil {
+// canHaveCRD reports whether the group of an object has a dot, as that of every CRD does.
+func canHaveCRD(o manifest.Object) bool { return strings.Contains(o.GroupVersionKind().Group, ".") }
+
+// create leaves an existing object as it is, except that it supplies a missing status.
+func (m *Manifests) create(ctx context.Context, client rest.Interface, collection string, o manifest.Object) error {
+	ctx = context.WithValue(ctx, objectKey{}, o)
+	self, desired := path.Join(collection, o.Name), creatable(o.JSON)
+	live, createErr := sendJSON(ctx, client.Post().AbsPath(collection), desired)
+	if createErr != nil {
 		// An existing object can also fail on a quota, a webhook or its own allocated address.
 		var getErr error
 		if live, getErr = send(ctx, client.Get().AbsPath(self)); getErr != nil {
-			return err
+			return createErr
 		}
 	}
-	return initializeStatus(ctx, client, self, o.JSON, live)
+	err := initializeStatus(ctx, client, self, desired, live)
+	if err == nil && createErr != nil && m.Log != nil {
+		fmt.Fprintf(m.Log, "Skipped manifest %s: %s %s exists already\n", o.File, o.Kind, o.Name)
+	}
+	return err
 }
 
-// withoutResourceVersion lets the output of kubectl get be created.
-func withoutResourceVersion(object []byte) []byte {
+// creatable removes the resourceVersion that the output of kubectl get has.
+// Encoding the object again also turns 80.0 into 80, which a field for whole numbers requires.
+func creatable(object []byte) []byte {
 	var u unstructured.Unstructured
-	if !bytes.Contains(object, []byte(`"resourceVersion"`)) || u.UnmarshalJSON(object) != nil {
+	if u.UnmarshalJSON(object) != nil {
 		return object
 	}
 	u.SetResourceVersion("")

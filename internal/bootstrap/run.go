@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"opdev.io/guestcluster/internal/base/sleep"
 )
 
@@ -21,8 +23,11 @@ type engine struct {
 	state state
 	// abort ends the run with the error of a background task.
 	abort context.CancelCauseFunc
-	// round creates manifests, and monitor detects an outage of the temporary API server.
-	round, monitor *task
+	// round creates manifests. It holds sending during each attempt.
+	round   *task
+	sending *semaphore.Weighted
+	// resumed is set until a run that continues after bootstrap-success has checked its files.
+	resumed bool
 }
 
 type step struct {
@@ -35,11 +40,12 @@ type step struct {
 // control plane down. If ctx ends, it leaves everything in place for another run.
 func Run(ctx context.Context, config Config) error {
 	config.Timeouts = config.Timeouts.withDefaults()
-	e := &engine{Config: config}
+	e := &engine{Config: config, sending: semaphore.NewWeighted(1)}
 	if err := e.load(ctx); err != nil {
 		return err
 	}
-	if !e.state.Done[StageReportingSuccess] {
+	e.resumed = e.state.Done[StageReportingSuccess]
+	if !e.resumed {
 		if err := e.checkConflicts(ctx); err != nil {
 			return err
 		}
@@ -63,7 +69,7 @@ func (e *engine) steps() []step {
 		{stage: StageReportingSuccess, run: e.reportSuccess},
 		{stage: StageTearDownEvent, run: e.waitForTearDownEvent, skip: e.TearDownEvent.Name == ""},
 	}
-	manifests := step{stage: StageManifests, run: func(context.Context) error { return e.round.wait() }}
+	manifests := step{stage: StageManifests, run: e.completeManifests}
 	finish := step{stage: StageReportingFinish, run: e.reportFinish}
 	handOver := step{stage: StageHandingOver, run: e.HandOver, skip: e.HandOver == nil}
 	tearDown := step{stage: StageTearingDown, run: e.tearDown}
@@ -79,7 +85,7 @@ func (e *engine) steps() []step {
 func (e *engine) runSteps(ctx context.Context) (tearDownErr error) {
 	ctx, e.abort = context.WithCancelCause(ctx)
 	defer e.abort(nil)
-	defer e.stopTasks()
+	defer e.stopRound()
 	for _, s := range e.steps() {
 		switch err := e.runStep(ctx, s); {
 		case err == nil:
@@ -108,6 +114,12 @@ func (e *engine) runStep(ctx context.Context, s step) error {
 	if err := e.begin(ctx, s.stage); err != nil {
 		return err
 	}
+	if e.resumed && !e.state.leaving() {
+		e.resumed = false
+		if err := e.restoreFiles(ctx); err != nil {
+			return err
+		}
+	}
 	if e.round == nil && e.state.Done[StageReportingSuccess] && !e.state.Done[StageManifests] {
 		e.startRound(ctx, e.client(), e.Timeouts.Manifests)
 	}
@@ -127,14 +139,12 @@ func (e *engine) start(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := e.poll(ctx, "the temporary API server", e.Timeouts.API, e.Temporary, e.patient(ready, reachable)); err != nil {
+	// Do not wait for /readyz here. OpenShift's API server becomes ready only after a CRD among the manifests exists.
+	if err := e.poll(ctx, "the temporary API server", e.Timeouts.API, e.Temporary, reachable); err != nil {
 		return err
 	}
 	// The first round has no limit of its own: each of the following waits can depend on it.
 	e.startRound(ctx, e.Temporary, 0)
-	if e.Timeouts.Outage > 0 {
-		e.monitor = e.startTask(ctx, e.detectOutage)
-	}
 	return nil
 }
 
@@ -151,12 +161,20 @@ func (e *engine) waitForControlPlane(ctx context.Context) error {
 	return e.withPendingManifests(e.poll(ctx, "the permanent control plane", e.Timeouts.ControlPlane, e.Temporary, e.Available))
 }
 
+func (e *engine) completeManifests(ctx context.Context) error {
+	err := e.round.wait()
+	if err != nil || !e.InPlace {
+		return err
+	}
+	return e.waitForOperators(ctx)
+}
+
 // withPendingManifests adds a likely cause to a timeout.
 func (e *engine) withPendingManifests(err error) error {
 	if !errors.Is(err, ErrTimeout) {
 		return err
 	}
-	e.stopTasks()
+	e.stopRound()
 	if e.Manifests.problem != nil {
 		return fmt.Errorf("%w; %v", err, e.Manifests.problem)
 	}

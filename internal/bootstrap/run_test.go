@@ -40,7 +40,7 @@ func TestOrder(t *testing.T) {
 			w.files["/secrets/stale"] = "old"
 			w.must(w.run())
 			w.wantOnce(slices.Concat([]string{"remove /secrets", "write /secrets/key"}, untilSuccess, mode.before, []string{"hand over"}, tearDown, mode.after)...)
-			w.wantAt("quick at temporary", w.readyAt)
+			w.wantAt("quick at temporary", 0) // the server is not ready yet
 			w.wantAt(success, w.availableAt+30*time.Second)
 			if mode.before == nil {
 				w.wantAt("hand over", w.gateAt)
@@ -108,14 +108,13 @@ func TestFailureNamesItsCauseAndTearsDown(t *testing.T) {
 		kind      error
 		minutes   int
 	}{
-		"/readyz fails for etcd":                   {func(w *world) { w.readyAt = never }, ErrTimeout, 20},
 		"api-0 is Pending: ErrImagePull":           {func(w *world) { w.podsAt = never }, ErrTimeout, 20},
 		"1m0s); manifest slow.yaml":                {func(w *world) { w.podsAt, w.Timeouts.Pods = never, time.Minute }, ErrTimeout, 1},
 		"kubeschedulers/cluster is available on 1": {func(w *world) { w.availableAt = never }, ErrTimeout, 30},
 		"waiting for event ns/gate":                {func(w *world) { w.gateAt = never }, ErrTimeout, 60},
 		"manifest invalid.yaml":                    {invalid, ErrTimeout, 60},
 		"create ConfigMap invalid":                 {func(w *world) { invalid(w); w.Manifests.Strict, w.podsAt = true, never }, ErrRejected, 0},
-		"the bootstrap node does not answer":       {func(w *world) { w.deadAt, w.Timeouts.Outage = 8*time.Second, time.Minute }, ErrTimeout, 1},
+		"the bootstrap node does not answer":       {func(w *world) { w.deadAt = 0 }, ErrTimeout, 20},
 		"permission denied":                        {func(w *world) { w.Join = func(context.Context) error { return fs.ErrPermission } }, fs.ErrPermission, 0},
 		"slow: the API server rejected it": {func(w *world) { // in the second round
 			w.Manifests.Strict, w.gateAt = true, 0
@@ -163,7 +162,6 @@ func TestWaits(t *testing.T) {
 	})
 	simulate(t, "each kind of request is repeated after it hangs", func(w *world) {
 		seen := map[string]bool{}
-		w.Timeouts.Outage = time.Minute
 		w.intercept = func(r *http.Request) (int, string) {
 			w.mu.Lock()
 			first := !seen[r.URL.Path]
@@ -180,12 +178,17 @@ func TestWaits(t *testing.T) {
 	simulate(t, "the delay follows Join", func(w *world) {
 		w.Join = func(ctx context.Context) error { sleep.For(ctx, time.Minute); return context.Cause(ctx) }
 		w.must(w.run())
-		w.wantAt(success, w.readyAt+90*time.Second)
+		w.wantAt(success, 90*time.Second)
 	})
 	simulate(t, "no required pods", func(w *world) {
 		w.RequiredPods, w.Replicas, w.podsAt = nil, 1, never
 		w.must(w.run())
-		w.wantAt(success, w.readyAt)
+		w.wantAt(success, 0)
+	})
+	simulate(t, "no manifest precedes the end of Initialize, where host pools wait for /readyz", func(w *world) {
+		w.Initialize = func(ctx context.Context) error { sleep.For(ctx, w.readyAt); return context.Cause(ctx) }
+		w.must(w.run())
+		w.wantAt("quick at temporary", w.readyAt)
 	})
 	simulate(t, "termination", func(w *world) {
 		w.Timeouts.Termination = time.Minute
@@ -232,6 +235,34 @@ func TestInterruption(t *testing.T) {
 		w.ID, w.StaticPods = "new", map[string][]byte{"api": []byte("b")}
 		w.must(w.run())
 		w.wantOnce("write /pods/api", "remove /pods/etcd", "write /pods/api", "hand over")
+	})
+}
+
+func TestResumedRunRestoresTheFilesThatItNeeds(t *testing.T) {
+	interruptAndDelete := func(w *world, at time.Duration, files ...string) {
+		w.wantError(w.runFor(at), context.DeadlineExceeded, "")
+		for _, file := range files {
+			delete(w.files, file)
+		}
+		w.effects = nil
+	}
+	simulate(t, "someone deleted the static pods", func(w *world) {
+		interruptAndDelete(w, 55*time.Second, "/pods/api", "/pods/etcd")
+		w.must(w.run())
+		w.wantOnce("write /pods/api", "write /pods/etcd", "slow at temporary", "remove /pods/api", "remove /pods/etcd")
+	})
+	simulate(t, "a full disk left the tear-down unrecorded", func(w *world) {
+		w.TearDownEarly, w.Endpoint = true, nil
+		interruptAndDelete(w, 65*time.Second, "/pods/api", "/pods/etcd", "/secrets/key")
+		w.must(w.run())
+		w.wantOnce("write /secrets/key", "write /pods/api", "slow at temporary", "remove /pods/api", "remove /secrets")
+	})
+	simulate(t, "nothing is missing", func(w *world) {
+		interruptAndDelete(w, 55*time.Second)
+		w.must(w.run())
+		if slices.Contains(w.effects, "write /secrets/key") {
+			w.t.Errorf("effects %q", w.effects)
+		}
 	})
 }
 

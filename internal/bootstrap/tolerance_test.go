@@ -13,17 +13,6 @@ import (
 )
 
 func TestPatience(t *testing.T) {
-	simulate(t, "a server that answers need not become ready", func(w *world) {
-		w.Patience, w.readyAt = time.Minute, never
-		w.must(w.run())
-		if at := w.times["quick at temporary"]; at < time.Minute || at > time.Minute+maxInterval {
-			w.t.Errorf("the first object was created at %s", at)
-		}
-	})
-	simulate(t, "a silent server is awaited", func(w *world) {
-		w.Patience, w.deadAt = time.Minute, 0
-		w.wantError(w.run(), ErrTimeout, "the temporary API server")
-	})
 	for optional, want := range map[string]string{"invalid": "<nil>", "invalid slow": "<nil>", "slow": "timed out"} {
 		simulate(t, "optional: "+optional, func(w *world) {
 			w.Patience, w.Manifests.Pending = time.Minute, append(w.Manifests.Pending, testObject("ConfigMap", "invalid"))

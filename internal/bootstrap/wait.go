@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"regexp"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -13,6 +14,11 @@ import (
 
 const firstInterval, maxInterval = 50 * time.Millisecond, time.Second
 
+// numbersInterval is the least time between two log lines of a wait that differ only in numbers, such as ports.
+const numbersInterval = 30 * time.Second
+
+var numbers = regexp.MustCompile(`\d+`)
+
 // poll repeats check until it holds or returns ErrRejected. A limit of zero means none.
 func (e *engine) poll(parent context.Context, subject string, limit time.Duration, client rest.Interface, check Check) error {
 	ctx := parent
@@ -21,18 +27,23 @@ func (e *engine) poll(parent context.Context, subject string, limit time.Duratio
 		ctx, cancel = context.WithTimeoutCause(parent, limit, fmt.Errorf("%w after %s", ErrTimeout, limit))
 		defer cancel()
 	}
-	var last string
+	var last, logged string
+	var loggedAt time.Time
 	for interval := firstInterval; ; interval = min(2*interval, maxInterval) {
 		err := check(ctx, client)
 		if err == nil || errors.Is(err, ErrRejected) {
 			return err
 		}
 		// A request that was cancelled says less than the one before it.
-		if !sleep.Ended(ctx) && err.Error() != last {
+		ended := sleep.Ended(ctx)
+		if !ended || last == "" {
 			last = err.Error()
+		}
+		sameWords := numbers.ReplaceAllString(last, "") == numbers.ReplaceAllString(logged, "")
+		repeats := last == logged || sameWords && time.Since(loggedAt) < numbersInterval
+		if !ended && !repeats {
+			logged, loggedAt = last, time.Now()
 			fmt.Fprintf(e.Log, "Waiting for %s: %s\n", subject, last)
-		} else if last == "" {
-			last = err.Error()
 		}
 		if !sleep.For(ctx, interval) {
 			return fmt.Errorf("%s (waiting for %s: %w)", last, subject, context.Cause(ctx))
@@ -64,18 +75,35 @@ func (t *task) wait() error {
 	return t.err
 }
 
-func (e *engine) stopTasks() {
-	for _, t := range []*task{e.round, e.monitor} {
-		if t != nil {
-			t.cancel()
-			<-t.done
-		}
+func (e *engine) stopRound() {
+	if e.round != nil {
+		e.round.cancel()
+		<-e.round.done
+		e.round = nil
 	}
-	e.round, e.monitor = nil, nil
+}
+
+// endRound gives the attempt in progress some time to finish, and then stops the round.
+// If a request is cancelled after the API server has accepted it, the next round reports the object as existing.
+func (e *engine) endRound(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
+	if e.sending.Acquire(ctx, 1) == nil {
+		defer e.sending.Release(1)
+	}
+	e.stopRound()
+}
+
+func (e *engine) attempt(ctx context.Context, client rest.Interface) error {
+	if err := e.sending.Acquire(ctx, 1); err != nil {
+		return err
+	}
+	defer e.sending.Release(1)
+	return e.Manifests.Try(ctx, client)
 }
 
 func (e *engine) startRound(ctx context.Context, client rest.Interface, limit time.Duration) {
-	check := e.Manifests.Try
+	check := e.attempt
 	if e.state.Done[StageReportingSuccess] {
 		check = e.patient(check, e.Manifests.requiredExist)
 	}
@@ -100,13 +128,4 @@ func (e *engine) patient(check, lesser Check) Check {
 		}
 		return err
 	}
-}
-
-func (e *engine) detectOutage(ctx context.Context) error {
-	for sleep.For(ctx, maxInterval) {
-		if err := e.poll(ctx, "the temporary API server", e.Timeouts.Outage, e.Temporary, reachable); err != nil {
-			return err
-		}
-	}
-	return nil
 }

@@ -3,6 +3,8 @@
 package bootstrap
 
 import (
+	"fmt"
+	"os/exec"
 	"strings"
 	"testing"
 )
@@ -12,6 +14,9 @@ func TestManifests(t *testing.T) {
 	c := newCluster(t)
 	t.Run("they converge", c.converge)
 	t.Run("the first definition is used", c.firstDefinition)
+	t.Run("the log is true", c.trueLog)
+	t.Run("whole numbers can have a decimal point", c.decimalPoints)
+	t.Run("--strict gives up on a manifest that is too large", c.tooLarge)
 }
 
 // OpenShift's program skips a definition whose object exists, but still takes a missing status from it.
@@ -58,5 +63,66 @@ func (c *cluster) converge(t *testing.T) {
 	cmd := c.start(c.assets(files{"bad.yaml": object("v1", "ConfigMap", "", "Upper", "")}), "--strict")
 	if out, _ := cmd.CombinedOutput(); cmd.ProcessState.ExitCode() != 1 || !strings.Contains(string(out), "manifests/bad.yaml: create ConfigMap Upper: the API server rejected it") {
 		t.Errorf("%s:\n%s", cmd.ProcessState, out)
+	}
+}
+
+func wantLog(t *testing.T, cmd *exec.Cmd, status int) string {
+	t.Helper()
+	log, _ := cmd.CombinedOutput()
+	if cmd.ProcessState.ExitCode() != status {
+		t.Fatalf("%s:\n%s", cmd.ProcessState, log)
+	}
+	return string(log)
+}
+
+func (c *cluster) trueLog(t *testing.T) {
+	manifests := workload("log")
+	manifests["system.yaml"] = object("v1", "Namespace", "", "kube-system, labels: {a: b}", "")
+	manifests["policy.yaml"] = object("networking.k8s.io/v1", "NetworkPolicy", "log", "a", "spec: {ingress: [{form: []}]}")
+	manifests["retried.yaml"] = object("v1", "ConfigMap", "log", "Invalid", "dta: {}")
+	manifests["operator.yaml"] = object("machineconfiguration.openshift.io/v1", "MachineConfig", "", "a", "")
+	manifests["removed.yaml"] = object("policy/v1beta1", "PodDisruptionBudget", "log", "a", "")
+	log := wantLog(t, c.start(c.assets(manifests), "--assets-create-timeout=5s"), 1)
+	for _, once := range []string{
+		`Warning: manifest manifests/policy.yaml: NetworkPolicy a: unknown field "spec.ingress[0].form"`,
+		`Warning: manifest manifests/retried.yaml: ConfigMap Invalid: unknown field "dta"`,
+		"Skipped manifest manifests/system.yaml: Namespace kube-system exists already",
+		"exists already",
+	} {
+		if n := strings.Count(log, once); n != 1 {
+			t.Errorf("%q appears %d times", once, n)
+		}
+	}
+	for _, hint := range []string{
+		"machineconfiguration.openshift.io/v1; unless a manifest or an operator adds its CRD, check the spelling",
+		"policy/v1beta1; check the spelling and the version",
+	} {
+		if !strings.Contains(log, hint) {
+			t.Errorf("%q is missing", hint)
+		}
+	}
+	if t.Failed() {
+		t.Log(log)
+	}
+}
+
+func (c *cluster) decimalPoints(t *testing.T) {
+	wantLog(t, c.start(c.assets(files{
+		"service.json": `{"apiVersion": "v1", "kind": "Service", "metadata": {"name": "decimal"}, "spec": {"ports": [{"port": 80.0}]}}`,
+	}), "--strict"), 0)
+	if got := output(t, c.kubectl("get", "service/decimal", "-o=jsonpath={.spec.ports[0].port}")); got != "80" {
+		t.Errorf("the port is %q", got)
+	}
+}
+
+// As the size grows, the object is refused by etcd, then by etcd's client, and then by the API server itself.
+func (c *cluster) tooLarge(t *testing.T) {
+	for _, size := range []int{1800 << 10, 2500 << 10, 4 << 20} {
+		data := fmt.Sprintf("revision: 1\ndata: {k: %s}", strings.Repeat("x", size))
+		assets := c.assets(files{"large.yaml": object("apps/v1", "ControllerRevision", "", "large", data)})
+		log := wantLog(t, c.start(assets, "--strict", "--assets-create-timeout=10s"), 1)
+		if !strings.Contains(log, "create ControllerRevision large: the API server rejected it") {
+			t.Errorf("%d bytes:\n%s", size, log)
+		}
 	}
 }
