@@ -117,9 +117,11 @@ func (f *fixup) waitForAppsHosts(ctx context.Context) error {
 
 // appsDNS resolves the external hosts to the guest: its operators check them while
 // the outer Routes are closed. Without local=, dnsmasq forwards their AAAA queries.
+// address= must come first. Otherwise dnsmasq 2.85, which RHEL 9 has, answers those queries
+// with NXDOMAIN, from which some resolvers conclude that the name does not exist.
 func (f *fixup) appsDNS() (config []byte) {
 	for _, pattern := range f.id.apps.Patterns() {
-		config = fmt.Appendf(config, "local=/%[1]s/\naddress=/%[1]s/%[2]s\n", strings.TrimPrefix(pattern, "*."), f.address)
+		config = fmt.Appendf(config, "address=/%[1]s/%[2]s\nlocal=/%[1]s/\n", strings.TrimPrefix(pattern, "*."), f.address)
 	}
 	return config
 }

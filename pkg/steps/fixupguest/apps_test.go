@@ -9,6 +9,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 
 	"opdev.io/guestcluster/internal/base/appsroutes"
+	"opdev.io/guestcluster/pkg/steps/guest/fakeguest"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
@@ -55,5 +56,10 @@ func TestAppsHostsResumeAtEveryStage(t *testing.T) {
 	}
 	if conf := b.guest.File(dnsmasqConf); strings.Count(conf, "address=/apps-1.test/") != 1 {
 		t.Errorf("dnsmasq:\n%s", conf)
+	}
+	// No dnsmasq of the tests is old enough to show what the other order breaks.
+	ordered := "address=/apps-1.test/" + fakeguest.Address + "\nlocal=/apps-1.test/\n"
+	if conf := b.guest.File(dnsmasqConf); !strings.Contains(conf, ordered) {
+		t.Errorf("dnsmasq lacks %q:\n%s", ordered, conf)
 	}
 }

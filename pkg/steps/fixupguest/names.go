@@ -114,9 +114,10 @@ func (f *fixup) nodeIP(ctx context.Context) (string, error) {
 	return internalIP, err
 }
 
-// checkNames asks the guest's resolver for a name that only dnsmasq knows.
+// checkNames asks the guest's resolver for a name that only dnsmasq knows. Without -t A, host also asks for
+// AAAA and MX records. Since version 2.86, dnsmasq forwards those queries, and host fails if the site's DNS does.
 func (f *fixup) checkNames(ctx context.Context) error {
-	out, err := f.link.Try(ctx, guest.Command{Doing: "resolve a name", Line: "host -R 3 foo.apps-crc.testing"})
+	out, err := f.link.Try(ctx, guest.Command{Doing: "resolve a name", Line: "host -R 3 -t A foo.apps-crc.testing"})
 	if err != nil {
 		return err
 	}

@@ -36,7 +36,7 @@ sudo systemctl enable --now dnsmasq.service
 sudo systemctl start ovs-configuration.service
 sudo nmcli con modify --temporary ovs-if-br-ex ipv4.dns 10.0.2.2,10.0.2.1 ipv4.dns-search crc.testing
 sudo systemctl restart NetworkManager.service
-host -R 3 foo.apps-crc.testing`
+host -R 3 -t A foo.apps-crc.testing`
 )
 
 func openshift(group, plural string) schema.GroupVersionResource {

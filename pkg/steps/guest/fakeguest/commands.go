@@ -68,7 +68,7 @@ var commands = []command{
 	does(`systemctl daemon-reload|mkdir -p /etc/systemd/system/\S+`, says("")),
 	does(`nmcli con modify --temporary ovs-if-br-ex (ipv4).dns (\S+) ipv4.dns-search crc.testing`, (*Guest).nmcli),
 	does(`nmcli con modify --temporary ovs-if-br-ex (ipv6).dns (\S+)`, (*Guest).nmcli),
-	does(`host -R 3 (\S+)`, (*Guest).host),
+	does(`host -R 3 (-t A )?(\S+)`, (*Guest).host),
 	does(`journalctl .*|.*systemctl .*list-units.*`, says("kubelet: token=Q2FuYXJ5VG9rZW4\nsshd: Accepted publickey for core\n")),
 }
 
@@ -179,11 +179,17 @@ func (g *Guest) RestartNetworkManager() {
 	g.manage()
 }
 
+// host answers as on a site whose name servers refuse unknown names. Without -t, the program also asks for AAAA and
+// MX records, and dnsmasq forwards those queries since version 2.86.
 func (g *Guest) host(c call) (string, string, int) {
 	asks := regexp.MustCompile(`nameserver (\S+)`).FindStringSubmatch(string(g.Files[resolvConf].Content))
 	conf := string(g.Files["/etc/dnsmasq.d/crc-dnsmasq.conf"].Content)
 	if asks == nil || asks[1] != Address || !strings.Contains(g.units["dnsmasq"], "active") || !strings.Contains(conf, "address=/apps-crc.testing/"+Address+"\n") {
-		return "Host " + c.match[1] + " not found: 3(NXDOMAIN)\n", "", 1
+		return "Host " + c.match[2] + " not found: 3(NXDOMAIN)\n", "", 1
 	}
-	return fmt.Sprintf("%s has address %s\n", c.match[1], Address), "", 0
+	found := fmt.Sprintf("%s has address %s\n", c.match[2], Address)
+	if c.match[1] == "" {
+		return found + strings.Repeat("Host "+c.match[2]+" not found: 5(REFUSED)\n", 2), "", 1
+	}
+	return found, "", 0
 }

@@ -42,7 +42,11 @@ func blkid(args []string) int {
 }
 
 // lookUp is host: addresses of a name, by resolv.conf only.
-func lookUp(args []string) int {
+func lookUp(args []string) int { return lookUpWith(&net.Resolver{PreferGo: true}, args) }
+
+// lookUpWith also asks for AAAA and MX records unless -t selects a type. As the real program does, it then prints
+// the addresses, and still fails if a server refuses one of those queries or does not answer it.
+func lookUpWith(resolver *net.Resolver, args []string) int {
 	name := ""
 	for i := 0; i < len(args); i++ {
 		if slices.Contains([]string{"-R", "-W", "-t", "-N"}, args[i]) {
@@ -57,7 +61,7 @@ func lookUp(args []string) int {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), lookupTimeout)
 	defer cancel()
-	addresses, err := (&net.Resolver{PreferGo: true}).LookupIP(ctx, "ip4", name)
+	addresses, err := resolver.LookupIP(ctx, "ip4", name)
 	if err != nil {
 		var failure *net.DNSError
 		if errors.As(err, &failure) && failure.IsNotFound {
@@ -69,6 +73,18 @@ func lookUp(args []string) int {
 	}
 	for _, address := range addresses {
 		fmt.Printf("%s has address %s\n", name, address)
+	}
+	if slices.Contains(args, "-t") {
+		return 0
+	}
+	_, ipv6Err := resolver.LookupIP(ctx, "ip6", name+".")
+	_, mailErr := resolver.LookupMX(ctx, name+".")
+	for _, err := range []error{ipv6Err, mailErr} {
+		failure, failed := errors.AsType[*net.DNSError](err)
+		if failed && !failure.IsNotFound {
+			fmt.Printf("Host %s not found: %s\n", name, failure.Err)
+			return 1
+		}
 	}
 	return 0
 }
