@@ -24,8 +24,9 @@ var errStarting = errors.New("the API server has refused the request just after 
 // refusedEarly leaves out the API server's message, because callers recognize a refusal by its text too.
 func refusedEarly(code int) error { return fmt.Errorf("%w (status %d)", errStarting, code) }
 
-// Guard replaces 401 and 403 with an error of the connection, for a Window after a connection has failed.
-// Callers then repeat the request as they did during the outage. The clients of one API server share one Guard.
+// Guard replaces 401 and 403 with an error of the connection, if the request was sent within a Window after a
+// connection has failed. Callers then repeat the request as they did during the outage.
+// The clients of one API server share one Guard.
 type Guard struct {
 	mu     sync.Mutex
 	failed time.Time
@@ -43,11 +44,12 @@ func (g *Guard) recordOutage() {
 }
 
 // distrusts reports whether a response with this status code may be that of a starting API server.
-func (g *Guard) distrusts(code int) bool {
+// The time of the request counts, because a server that has opened its port can wait long for etcd before it answers.
+func (g *Guard) distrusts(sent time.Time, code int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	refused := code == http.StatusForbidden || code == http.StatusUnauthorized
-	return refused && time.Since(g.failed) < Window
+	return refused && sent.Sub(g.failed) < Window
 }
 
 type transport struct {
@@ -57,14 +59,15 @@ type transport struct {
 
 // RoundTrip implements http.RoundTripper.
 func (t transport) RoundTrip(request *http.Request) (*http.Response, error) {
+	sent := time.Now()
 	response, err := t.next.RoundTrip(request)
 	// The transport of a WebSocket returns every response but an upgrade as an error.
 	answer, notUpgraded := errors.AsType[*httpstream.UpgradeFailureError](err)
 	switch {
-	case err == nil && t.guard.distrusts(response.StatusCode):
+	case err == nil && t.guard.distrusts(sent, response.StatusCode):
 		_ = response.Body.Close()
 		return nil, refusedEarly(response.StatusCode)
-	case notUpgraded && t.guard.distrusts(statusCode(answer.Cause)):
+	case notUpgraded && t.guard.distrusts(sent, statusCode(answer.Cause)):
 		return nil, refusedEarly(statusCode(answer.Cause))
 	case notUpgraded, request.Context().Err() != nil:
 		// The API server has answered, or the caller has given up. Neither is an outage.

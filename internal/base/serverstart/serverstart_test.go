@@ -22,6 +22,8 @@ import (
 
 // outcome is a transport that gives every request one result, after a pause.
 type outcome struct {
+	// idle passes before the request is sent.
+	idle  time.Duration
 	pause time.Duration
 	code  int
 	err   error
@@ -41,9 +43,10 @@ func TestGuard(t *testing.T) {
 		Cause: apierrors.NewForbidden(corev1.Resource("pods"), "node", io.EOF)}}
 	noWebSocket := outcome{err: &httpstream.UpgradeFailureError{Cause: io.EOF}}
 	after := func(pause time.Duration, o outcome) outcome {
-		o.pause = pause
+		o.idle = pause
 		return o
 	}
+	slowlyForbidden := outcome{pause: Window, code: http.StatusForbidden}
 	const timeout = time.Minute
 	for name, tt := range map[string]struct {
 		earlier  []outcome
@@ -51,6 +54,7 @@ func TestGuard(t *testing.T) {
 		replaced bool
 	}{
 		"403 after an outage":         {[]outcome{down}, after(Window-time.Second, forbidden), true},
+		"403 after a slow start":      {[]outcome{down}, after(Window-time.Second, slowlyForbidden), true},
 		"401 after an outage":         {[]outcome{down}, outcome{code: http.StatusUnauthorized}, true},
 		"403 after a success":         {[]outcome{down, {code: http.StatusOK}}, forbidden, true},
 		"an exec after an outage":     {[]outcome{down}, execForbidden, true},
@@ -58,6 +62,7 @@ func TestGuard(t *testing.T) {
 		"a proxy without WebSockets":  {[]outcome{down}, noWebSocket, false},
 		"403 without an outage":       {nil, forbidden, false},
 		"403 that lasts":              {[]outcome{down, after(Window/2, forbidden)}, after(Window/2, forbidden), false},
+		"403 that stays slow":         {[]outcome{down, slowlyForbidden}, slowlyForbidden, false},
 		"403 after a refused exec":    {[]outcome{execForbidden}, forbidden, false},
 		"403 after a failing webhook": {[]outcome{{code: http.StatusInternalServerError}}, forbidden, false},
 		"403 after a slow request":    {[]outcome{{pause: 2 * timeout, err: context.DeadlineExceeded}}, forbidden, false},
@@ -66,6 +71,7 @@ func TestGuard(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				var guard Guard
 				send := func(o outcome) (*http.Response, error) {
+					time.Sleep(o.idle)
 					ctx, cancel := context.WithTimeout(t.Context(), timeout)
 					defer cancel()
 					return guard.Wrap(o).RoundTrip(httptest.NewRequestWithContext(ctx, http.MethodGet, "/", nil))

@@ -29,6 +29,7 @@ func (s *Session) Retry(ctx context.Context, action string, request func(context
 	var last error
 	for {
 		attempt, cancel := context.WithTimeout(ctx, RequestTimeout)
+		sent := time.Now()
 		err := request(attempt)
 		cancel()
 		switch {
@@ -38,7 +39,7 @@ func (s *Session) Retry(ctx context.Context, action string, request func(context
 			return fmt.Errorf("%s: %w", action, cmp.Or(last, err))
 		case transient(err):
 			failed = time.Now()
-		case time.Since(failed) > serverstart.Window, !apierrors.IsForbidden(err) && !apierrors.IsUnauthorized(err):
+		case sent.Sub(failed) > serverstart.Window, !apierrors.IsForbidden(err) && !apierrors.IsUnauthorized(err):
 			return fmt.Errorf("%s: %w", action, err)
 		}
 		if last == nil {
