@@ -32,6 +32,11 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	if inventory == nil {
 		return 0, nil
 	}
+	hosts := r.Hosts.HostsOf(namespace, name)
+	// A plan that lacks the last writes would reserve further hosts for the same consumers, and then roll all back.
+	if slices.ContainsFunc(hosts, func(h *v1alpha1.Host) bool { return r.allocated.Has(h) }) {
+		return 0, nil
+	}
 	instances, err := r.instances.ClusterInstances(namespace).List(labels.Everything())
 	if err != nil {
 		return 0, fmt.Errorf("list instances: %w", err)
@@ -41,7 +46,7 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	})
 	instances = r.withoutWaitingRuns(instances)
 	// The phase of a duplicate may lag behind the check of its twin.
-	hosts := slices.DeleteFunc(r.Hosts.HostsOf(namespace, name), func(h *v1alpha1.Host) bool {
+	hosts = slices.DeleteFunc(hosts, func(h *v1alpha1.Host) bool {
 		return r.Hosts.Facts(inventory, h).Duplicate() != nil
 	})
 	demand := plan.HostDemand{Bound: r.bindTimes(instances), Waiting: r.waitingLeases(instances), Clusters: r.CAPI.Clusters.In(namespace)}
@@ -55,7 +60,7 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 	for _, h := range next.RollBack {
 		free := h.DeepCopy()
 		free.Spec.ConsumerRef = nil
-		err := r.Hosts.Save(ctx, h, free)
+		err := r.saveAllocation(ctx, h, free)
 		if err == nil {
 			decision.Log(ctx, h, "ReservationRolledBack", "cleared spec.consumerRef")
 		}
@@ -65,6 +70,13 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 		errs = append(errs, r.grant(ctx, namespace, grant))
 	}
 	return r.reportAllocation(ctx, inventory, next.Withheld, errors.Join(errs...))
+}
+
+// saveAllocation writes a Host, and suspends the allocation in its inventory until the cache shows that write.
+func (r *dependencies) saveAllocation(ctx context.Context, cached, changed *v1alpha1.Host) error {
+	err := r.Hosts.Save(ctx, cached, changed)
+	r.allocated.Add(cached, changed.ResourceVersion) // A failed write leaves the version as it was.
+	return err
 }
 
 // withoutWaitingRuns drops the clusters of runs that wait for further hosts of the same inventory.
@@ -152,7 +164,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 		reserved := reservation.Host.DeepCopy()
 		reserved.Spec.ConsumerRef = new(g.Consumer)
 		reserved.Spec.ConsumerRef.Role = reservation.Role
-		if err := r.Hosts.Save(ctx, reservation.Host, reserved); err != nil {
+		if err := r.saveAllocation(ctx, reservation.Host, reserved); err != nil {
 			return err
 		}
 		decision.Log(ctx, reserved, "HostReserved", fmt.Sprintf("reserved for %s %s as %s", consumer.Kind, consumer.Name, reservation.Role))
@@ -160,7 +172,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 	for _, h := range g.Claim {
 		claimed := h.DeepCopy()
 		claimed.Spec.Claim = &v1alpha1.HostClaim{ClusterUID: cluster.UID, HostUID: h.UID, ConsumerUID: consumer.UID}
-		if err := r.Hosts.Save(ctx, h, claimed); err != nil {
+		if err := r.saveAllocation(ctx, h, claimed); err != nil {
 			return err
 		}
 		decision.Log(ctx, h, "HostClaimed", "claimed for "+consumer.Kind+" "+consumer.Name)

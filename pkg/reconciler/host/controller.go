@@ -65,6 +65,7 @@ func NewInventoryController(ctx context.Context, _ configmap.Watcher) *controlle
 func NewAllocationController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	r := newDependencies(ctx)
 	impl := kit.NewImpl(ctx, "guestcluster-host-allocation", r.Hosts.InventoryInformer, r.allocate)
+	kit.Must(ctx, r.allocated.Forget(r.Hosts.HostInformer))
 	soon := r.gather(impl, 5) // leases wait for its passes, which are cheap
 	r.watchInventories(ctx, impl, soon)
 	r.watchConsumers(ctx, func(inventory types.NamespacedName, _ types.UID) { soon(inventory) })
@@ -94,6 +95,8 @@ type dependencies struct {
 	leases     listers.ClusterLeaseLister
 	leaseIndex cache.Indexer
 	repairs    *kit.Repairs
+	// allocated has the cached Hosts that the allocator has overwritten.
+	allocated index.Unseen
 }
 
 func newDependencies(ctx context.Context) *dependencies {
