@@ -17,9 +17,10 @@ import (
 	"k8s.io/client-go/tools/clientcmd/api"
 
 	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
-// MaxBytes limits a kubeconfig, also with its YAML aliases expanded.
+// MaxBytes limits the text of a kubeconfig.
 const MaxBytes = 1 << 20
 
 // A YAML value takes hundreds of bytes while it is parsed, however short it is.
@@ -114,8 +115,9 @@ func load(raw []byte) (*api.Config, error) {
 		decoding.Lock()
 		defer decoding.Unlock()
 	}
-	if err := checkAliases(raw); err != nil {
-		return nil, err
+	err := yamllimit.Check(raw)
+	if err != nil {
+		return nil, fmt.Errorf("in the kubeconfig, %w", err)
 	}
 	config, err := clientcmd.Load(raw)
 	if err != nil {
