@@ -13,10 +13,10 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"sigs.k8s.io/yaml"
 
 	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/base/savedtext"
+	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
 // The layout of the asset directory.
@@ -140,7 +140,7 @@ func parseStaticPod(file string, text []byte) (manifest.Object, error) {
 		return manifest.Object{}, err
 	}
 	var pod corev1.Pod
-	if err := yaml.Unmarshal(text, &pod); err != nil {
+	if err := yamllimit.Unmarshal(text, &pod); err != nil {
 		return manifest.Object{}, fmt.Errorf("%s: %s", file, manifest.Plain(err.Error()))
 	}
 	if len(objects) > 1 || pod.APIVersion != "v1" || pod.Kind != "Pod" {

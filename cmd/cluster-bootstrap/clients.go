@@ -7,12 +7,14 @@ import (
 	"io/fs"
 	"net"
 	"net/url"
+	"os"
 	"path/filepath"
 	"time"
 
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/clientcmd"
 
+	"opdev.io/guestcluster/internal/base/yamllimit"
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/version"
 )
@@ -59,7 +61,13 @@ func (o *options) isTemporary(server *url.URL) bool {
 
 // readKubeconfig never falls back to the environment or to a pod's service account.
 func (o *options) readKubeconfig(file string) (*rest.Config, *url.URL, error) {
-	loaded, err := clientcmd.LoadFromFile(filepath.Join(o.assetDir, file))
+	path := filepath.Join(o.assetDir, file)
+	text, _ := os.ReadFile(path) // LoadFromFile reports a file that cannot be read.
+	err := yamllimit.Check(text)
+	if err != nil {
+		return nil, nil, err
+	}
+	loaded, err := clientcmd.LoadFromFile(path)
 	if err == nil {
 		err = clientcmd.ResolveLocalPaths(loaded)
 	}

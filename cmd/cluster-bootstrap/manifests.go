@@ -17,6 +17,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/base/savedtext"
+	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
 // clusterKinds are the kinds of Kubernetes that have no namespace.
@@ -87,6 +88,9 @@ func (o *options) parseManifest(file string, text []byte) ([]manifest.Object, er
 
 // firstDocument reads a file as OpenShift's program does, which leaves all but the kind and the name to the API server.
 func firstDocument(file string, text []byte) (manifest.Object, bool) {
+	if yamllimit.Check(text) != nil {
+		return manifest.Object{}, false
+	}
 	var u unstructured.Unstructured
 	document, err := yaml.YAMLToJSON(text)
 	if err != nil || u.UnmarshalJSON(document) != nil || u.IsList() {
@@ -177,7 +181,7 @@ func (o *options) loadReplicas(objects []manifest.Object) error {
 				Replicas *int `json:"replicas"`
 			} `json:"controlPlane"`
 		}
-		if err := yaml.Unmarshal([]byte(config.Data["install-config"]), &install); err != nil {
+		if err := yamllimit.Unmarshal([]byte(config.Data["install-config"]), &install); err != nil {
 			return fmt.Errorf("%s: install-config: %s", clusterConfig, manifest.Plain(err.Error()))
 		}
 		tooFew := fmt.Errorf("%s: install-config needs controlPlane.replicas of at least 1", clusterConfig)

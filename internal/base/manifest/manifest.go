@@ -19,6 +19,8 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	utilyaml "k8s.io/apimachinery/pkg/util/yaml"
 	"sigs.k8s.io/yaml"
+
+	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
 var (
@@ -26,6 +28,9 @@ var (
 	kindLine     = regexp.MustCompile(`(?m)^kind:`)
 	metadataLine = regexp.MustCompile(`(?m)^metadata:`)
 )
+
+// These bound the memory, because each List copies its items, and each item can get a copy of the List's type.
+const maxListDepth, maxListType = 4, 400
 
 // Object is one Kubernetes object.
 type Object struct {
@@ -50,7 +55,7 @@ func Parse(files map[string]string) ([]Object, error) {
 			return nil, fmt.Errorf("manifest %s: %w", file, err)
 		}
 		for n, document := range documents {
-			if objects, err = appendObjects(objects, file, document); err != nil {
+			if objects, err = appendObjects(objects, file, document, 0); err != nil {
 				return nil, fmt.Errorf("manifest %s: document %d: %w", file, n+1, err)
 			}
 		}
@@ -58,7 +63,7 @@ func Parse(files map[string]string) ([]Object, error) {
 	return objects, nil
 }
 
-func appendObjects(objects []Object, file string, document []byte) ([]Object, error) {
+func appendObjects(objects []Object, file string, document []byte, depth int) ([]Object, error) {
 	var o struct {
 		metav1.TypeMeta
 		Metadata metav1.ObjectMeta `json:"metadata"`
@@ -72,7 +77,7 @@ func appendObjects(objects []Object, file string, document []byte) ([]Object, er
 	case o.Kind == "":
 		return nil, errors.New("kind is missing")
 	case strings.HasSuffix(o.Kind, "List") && o.Items != nil:
-		return appendItems(objects, file, o.TypeMeta, o.Items)
+		return appendItems(objects, file, o.TypeMeta, o.Items, depth+1)
 	case !apiVersion.MatchString(o.APIVersion):
 		return nil, fmt.Errorf("%s has apiVersion %q; use a value such as v1 or apps/v1", o.Kind, o.APIVersion)
 	case name == "" && o.Metadata.GenerateName != "":
@@ -85,14 +90,20 @@ func appendObjects(objects []Object, file string, document []byte) ([]Object, er
 	return append(objects, Object{TypeMeta: o.TypeMeta, Namespace: namespace, Name: name, File: file, JSON: document}), nil
 }
 
-func appendItems(objects []Object, file string, listType metav1.TypeMeta, list []byte) (_ []Object, err error) {
+func appendItems(objects []Object, file string, listType metav1.TypeMeta, list []byte, depth int) (_ []Object, err error) {
+	switch {
+	case depth > maxListDepth:
+		return nil, fmt.Errorf("more than %d Lists are nested; write one List", maxListDepth)
+	case len(listType.APIVersion+listType.Kind) > maxListType:
+		return nil, fmt.Errorf("the List's apiVersion and kind have more than %d bytes", maxListType)
+	}
 	var items []json.RawMessage
 	if json.Unmarshal(list, &items) != nil {
 		return nil, errors.New("items is not a list")
 	}
 	for n, item := range items {
 		if item, err = withType(item, listType); err == nil {
-			objects, err = appendObjects(objects, file, item)
+			objects, err = appendObjects(objects, file, item, depth)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("item %d: %w", n+1, err)
@@ -148,6 +159,10 @@ func appendDocuments(documents [][]byte, section []byte) ([][]byte, error) {
 	// kubectl would drop the first of two objects without a word. Charts sometimes repeat the kind of a single one.
 	if len(kindLine.FindAll(section, 2)) > 1 && len(metadataLine.FindAll(section, 2)) != 1 {
 		return documents, errors.New("kind appears twice; separate documents with a line ---")
+	}
+	err := yamllimit.Check(section)
+	if err != nil {
+		return documents, err
 	}
 	document, err := yaml.YAMLToJSON(section)
 	switch {

@@ -15,12 +15,18 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"opdev.io/guestcluster/internal/base/savedtext"
+	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
 const versionAdvice = "use variant fcos with a version from 1.1.0 to 1.4.0"
 
 func decode(text []byte) (c config, err error) {
-	decoder := yaml.NewDecoder(bytes.NewReader(savedtext.Normalize(text)))
+	text = savedtext.Normalize(text)
+	err = yamllimit.Check(text)
+	if err != nil {
+		return c, err
+	}
+	decoder := yaml.NewDecoder(bytes.NewReader(text))
 	var root *yaml.Node
 	for {
 		var document yaml.Node
@@ -39,7 +45,7 @@ func decode(text []byte) (c config, err error) {
 	if root == nil {
 		return c, errors.New("the file is empty; " + versionAdvice)
 	}
-	// The library bounds the expansion of aliases. Its type errors name Go types, so checkShape replaces them.
+	// The library's type errors name Go types, so checkShape replaces them.
 	err = root.Decode(&c)
 	if _, mistyped := errors.AsType[*yaml.TypeError](err); err != nil && !mistyped {
 		if strings.Contains(err.Error(), "invalid map key") || strings.Contains(err.Error(), "unhashable") {

@@ -8,17 +8,22 @@ import (
 	"fmt"
 	"regexp"
 	"strings"
+	"sync"
 
 	"go.yaml.in/yaml/v3"
 
 	"opdev.io/guestcluster/internal/base/savedtext"
 	"opdev.io/guestcluster/internal/base/shellword"
+	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
 var (
 	jinjaHeader = regexp.MustCompile(`^\s*(?i:## *template: *jinja)[ \t]*\n`)
 	header      = regexp.MustCompile(`^\s*#cloud-config(\s|$)`)
 )
+
+// decoding keeps the memory for large data from adding up over the controller's workers.
+var decoding sync.Mutex
 
 // Config is a valid cloud-config.
 type Config struct {
@@ -51,7 +56,12 @@ func Render(data []byte, instance Instance) (*Config, error) {
 			return nil, err
 		}
 	}
+	decoding.Lock()
+	defer decoding.Unlock()
 	documents, err := parseYAML(text)
+	if errors.Is(err, yamllimit.ErrExceeded) {
+		return nil, fmt.Errorf("the cloud-config: %w", err)
+	}
 	if err != nil {
 		return nil, fmt.Errorf(`%w; check the KubeadmConfig for a value with ": " that needs inner quotes, or file content that starts with a space`, err)
 	}
@@ -62,6 +72,12 @@ func Render(data []byte, instance Instance) (*Config, error) {
 	modules := fields{"bootcmd": script(&c.BootScript), "write_files": list(c.addFile), "users": list(c.addUser), "runcmd": script(&c.RunScript)}
 	if err := modules.decode(withoutHarmless(documents[0], modules), "module"); err != nil {
 		return nil, err
+	}
+	// HostRequirements decodes these files as one text, and has no error with which to refuse it.
+	path, joined := c.kubeadmConfig()
+	err = yamllimit.Check([]byte(joined))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
 	}
 	return c, nil
 }

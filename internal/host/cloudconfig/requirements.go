@@ -57,20 +57,19 @@ func (f *kubeletFlags) UnmarshalYAML(n *yaml.Node) error {
 
 // HostRequirements returns what the machine needs from its host, or nil if the data does not tell.
 func (c *Config) HostRequirements() *infrav1.HostRequirements {
-	var kubeadm, others strings.Builder
+	_, kubeadm := c.kubeadmConfig()
+	var others strings.Builder
 	others.WriteString(c.BootScript + c.RunScript)
 	for _, f := range c.Files {
-		if slices.Contains(kubeadmFiles, f.Path) {
-			kubeadm.WriteString(f.Content + "\n")
-		} else {
+		if !slices.Contains(kubeadmFiles, f.Path) {
 			others.WriteString("\n" + f.Path + "\n" + f.Content)
 		}
 	}
-	node, found := findKubeadmNode(kubeadm.String())
+	node, found := findKubeadmNode(kubeadm)
 	if !found {
 		return nil
 	}
-	all, flags, first := kubeadm.String()+others.String(), node.NodeRegistration.KubeletExtraArgs, node.Kind == "InitConfiguration"
+	all, flags, first := kubeadm+others.String(), node.NodeRegistration.KubeletExtraArgs, node.Kind == "InitConfiguration"
 	var needs hostfit.Needs
 	if first || node.ControlPlane != nil {
 		if !mentionsPreflight.MatchString(others.String()) {
@@ -100,7 +99,21 @@ func (c *Config) HostRequirements() *infrav1.HostRequirements {
 	return &needs.HostRequirements
 }
 
+// kubeadmConfig returns the joined content of kubeadm's files, and the path of the last.
+func (c *Config) kubeadmConfig() (path, content string) {
+	var joined strings.Builder
+	for _, f := range c.Files {
+		if slices.Contains(kubeadmFiles, f.Path) {
+			path = f.Path
+			joined.WriteString(f.Content + "\n")
+		}
+	}
+	return path, joined.String()
+}
+
 func findKubeadmNode(text string) (kubeadmNode, bool) {
+	decoding.Lock()
+	defer decoding.Unlock()
 	documents, _ := parseYAML(text) // kubeadm reports what it cannot read
 	for _, document := range documents {
 		var node kubeadmNode

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
 const maxNamedKeys = 8
@@ -22,6 +24,10 @@ var (
 
 // parseYAML returns the root of each document. It drops the library's message, which can quote the input.
 func parseYAML(text string) ([]*yaml.Node, error) {
+	err := yamllimit.Check([]byte(text))
+	if err != nil {
+		return nil, err
+	}
 	var roots []*yaml.Node
 	stream := yaml.NewDecoder(strings.NewReader(text))
 	for {

@@ -6,6 +6,8 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
+
+	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
 const (
@@ -18,7 +20,11 @@ const (
 // /readyz but keeps serving for a while. The template's own flags take precedence.
 func DrainOnShutdown(staticPod []byte) ([]byte, error) {
 	var pod corev1.Pod
-	if yaml.Unmarshal(staticPod, &pod) != nil || len(pod.Spec.Containers) == 0 || len(pod.Spec.Containers[0].Command) == 0 {
+	err := yamllimit.Unmarshal(staticPod, &pod)
+	if errors.Is(err, yamllimit.ErrExceeded) {
+		return nil, fmt.Errorf("the API server's manifest: %w", err)
+	}
+	if err != nil || len(pod.Spec.Containers) == 0 || len(pod.Spec.Containers[0].Command) == 0 {
 		return nil, errors.New("the API server's manifest is not a Pod with a command")
 	}
 	server := &pod.Spec.Containers[0]

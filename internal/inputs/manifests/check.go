@@ -1,6 +1,7 @@
 package manifests
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/base64"
 	"errors"
@@ -26,6 +27,10 @@ import (
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
+
+// maxTypedValues leaves the fields of a larger object to the cluster's API server, which checks them anyway.
+// Even an empty item of a list takes the whole size of its Go type, such as 400 bytes for a container.
+const maxTypedValues = 50_000
 
 // oldestMinor is that of the oldest Kubernetes that hosts run. The removal of an API after it could still be postponed.
 var oldestMinor = int(version.MustParseSemantic(kubeadm.OldestVersion).Minor())
@@ -121,6 +126,9 @@ func checkFields(o manifest.Object) error {
 	typed, err := builtIn().New(o.GroupVersionKind())
 	if err != nil {
 		return nil // not a built-in kind
+	}
+	if bytes.Count(o.JSON, []byte(",")) > maxTypedValues {
+		return nil
 	}
 	normalized, err := u.MarshalJSON() // 1.0 becomes 1
 	if err == nil {

@@ -5,6 +5,7 @@ package manifests
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -17,6 +18,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/base/savedtext"
+	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
 var (
@@ -43,7 +45,7 @@ func Read(configMap *corev1.ConfigMap) (files map[string]string, objects []manif
 		switch {
 		case err == nil:
 			objects = append(objects, found...)
-		case meantAsManifest(name, files[name]):
+		case meantAsManifest(name, files[name]), errors.Is(err, yamllimit.ErrExceeded):
 			refused = cmp.Or(refused, err)
 		default:
 			ignored = cmp.Or(ignored, err)

@@ -8,8 +8,8 @@ import (
 
 	"k8s.io/client-go/tools/clientcmd/api/v1"
 	"k8s.io/client-go/util/cert"
-	"sigs.k8s.io/yaml"
 
+	"opdev.io/guestcluster/internal/base/yamllimit"
 	"opdev.io/guestcluster/pkg/steps/bundle/qcow2"
 	"opdev.io/guestcluster/pkg/steps/step"
 )
@@ -90,7 +90,7 @@ func (m *Members) Key() []byte { return m.small[m.Info.Key] }
 // 3339; empty when none is readable: nobody but people needs it.
 func (m *Members) CertificatesEnd() string {
 	config, end := &v1.Config{}, time.Time{}
-	if err := yaml.Unmarshal(m.small[m.Info.Kubeconfig], config); err != nil {
+	if err := yamllimit.Unmarshal(m.small[m.Info.Kubeconfig], config); err != nil {
 		return ""
 	}
 	var all [][]byte

@@ -65,6 +65,7 @@ type cluster struct {
 	*server.Server
 	t            *testing.T
 	team, tenant string
+	guests       *broker.Guests
 	options      process.Options
 	controller   *process.Process
 	// baseline is the peak before the tenant did anything. Both are in MiB.
@@ -84,7 +85,8 @@ func newCluster(t *testing.T) *cluster {
 	c.team, c.tenant = s.Namespace(t, map[string]string{guestcluster.EnabledLabel: "true"}), s.Namespace(t, nil)
 	c.must(process.Allow(t.Context(), s, c.team))
 	guests := broker.NewGuests(t)
-	broker.StartProvisioner(t, s, guests, c.team, nil)
+	c.guests = guests
+	broker.StartProvisioner(t, s, guests, c.team, nil).UseLab(broker.NewLab(t))
 	_, err = s.Guest.GuestclusterV1alpha1().ClusterPools(c.team).Create(t.Context(), newPool("pool"), metav1.CreateOptions{})
 	c.must(err)
 

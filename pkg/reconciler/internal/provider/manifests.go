@@ -3,6 +3,7 @@ package provider
 import (
 	"context"
 	"fmt"
+	"sync"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -15,6 +16,9 @@ import (
 
 // MaxJobSize is the room for a job and the trusted CA in the identity Secret, beside its keys and certificates.
 const MaxJobSize = corev1.MaxSecretSize - 16<<10
+
+// decodingManifests keeps the memory for large manifests from adding up over the controller's workers.
+var decodingManifests sync.Mutex
 
 // Manifests reads and checks the manifests of a kubeadm cluster. A problem starts with the name of its field in t.
 func (b *Base) Manifests(ctx context.Context, namespace string, t *v1alpha1.HostTemplate) (files map[string]string, problem string, err error) {
@@ -34,6 +38,8 @@ func (b *Base) Manifests(ctx context.Context, namespace string, t *v1alpha1.Host
 	case err != nil:
 		return nil, "", fmt.Errorf("read ConfigMap %s: %w", name, err)
 	}
+	decodingManifests.Lock()
+	defer decodingManifests.Unlock()
 	files, objects, err := manifests.Read(configMap)
 	if err == nil {
 		err = manifests.Check(objects, t)

@@ -16,6 +16,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"opdev.io/guestcluster/internal/base/savedtext"
+	"opdev.io/guestcluster/internal/base/yamllimit"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -90,6 +91,10 @@ func (c *bundleConfig) set(key, value string) (err error) {
 				"such as https://files.example.com/bundles or oci://registry.example.com/crcont")
 		}
 	case templateKey:
+		err = yamllimit.Check([]byte(value))
+		if err != nil {
+			return err
+		}
 		c.template = &v1alpha1.ChildTemplate{}
 		if err := yaml.UnmarshalStrict([]byte(value), c.template); err != nil {
 			return err

@@ -39,6 +39,7 @@ func TestBundleConfig(t *testing.T) {
 		"a misspelled field": {map[string]string{templateKey: "tolerations: []"}, `unknown field "tolerations"`},
 		"a reserved label":   {map[string]string{templateKey: "labels: {tekton.dev/x: z}"}, "key template: template.labels"},
 		"a bad class":        {map[string]string{classKey: "Fast SSD"}, "not the name of a StorageClass"},
+		"a cycle of aliases": {map[string]string{templateKey: "labels: &a {b: *a}"}, "aliases expand"},
 		"a negative limit":   {map[string]string{limitKey: "-1"}, "not a whole number"},
 	} {
 		config, err := parseBundleConfig(tt.data)

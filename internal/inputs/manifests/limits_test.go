@@ -1,0 +1,35 @@
+package manifests
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	corev1 "k8s.io/api/core/v1"
+)
+
+func TestFilesThatMultiplyInMemoryAreRefused(t *testing.T) {
+	const valid = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\n"
+	aliases := "a: &a " + strings.Repeat("sesame", 2000) + "\nb: [" + strings.Repeat("*a,", 200) + "]\n"
+	lists := func(depth int) string {
+		return strings.Repeat("{kind: List, items: [", depth) + strings.Repeat("]}", depth)
+	}
+	longType := "{apiVersion: v1, kind: " + strings.Repeat("A", 500) + "List, items: [{metadata: {name: a}}]}"
+	// The cause is empty for a file that is accepted.
+	for name, tt := range map[string]struct{ file, text, cause string }{
+		"a few aliases":            {"b.yaml", valid + "data: {a: &a b, c: *a}", ""},
+		"a repeated key":           {"b.yaml", valid + "data: {a: b, a: c}", ""},
+		"many aliases":             {"b.yaml", valid + "---\n" + valid + aliases, "document 2: the YAML exceeds a limit: its aliases"},
+		"a file of unknown intent": {"b", aliases + valid, "aliases expand"},
+		"four nested Lists":        {"b.yaml", lists(4), ""},
+		"five nested Lists":        {"b.yaml", lists(5), "Lists are nested"},
+		"a List with a long type":  {"b.yaml", longType, "more than 400 bytes"},
+	} {
+		_, _, err := Read(&corev1.ConfigMap{Data: map[string]string{"a.yaml": valid, tt.file: tt.text}})
+		message := fmt.Sprint(err)
+		explained := strings.HasPrefix(message, "manifest "+tt.file+": ") && strings.Contains(message, tt.cause)
+		if explained != (tt.cause != "") || tt.cause == "" && err != nil || strings.Contains(message, "sesame") {
+			t.Errorf("%s: got %v, want %q", name, err, tt.cause)
+		}
+	}
+}
