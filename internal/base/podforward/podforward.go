@@ -14,11 +14,12 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	//lint:ignore SA1019 client-go returns the types of this package, not those of k8s.io/streaming.
+	//lint:ignore SA1019 client-go returns the connections of this package, but the errors of k8s.io/streaming.
 	"k8s.io/apimachinery/pkg/util/httpstream"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/portforward"
 	"k8s.io/client-go/transport/spdy"
+	streaming "k8s.io/streaming/pkg/httpstream"
 )
 
 // Dial opens a tunnel for one connection, through the URL of a pod's subresource portforward.
@@ -124,7 +125,7 @@ func (r *statusRecorder) NewConnection(response *http.Response) (httpstream.Conn
 
 // webSocketStatus is zero unless the API server itself has refused a WebSocket.
 func webSocketStatus(err error) int32 {
-	var refusal *httpstream.UpgradeFailureError
+	var refusal *streaming.UpgradeFailureError
 	var status *apierrors.StatusError
 	if errors.As(err, &refusal) && errors.As(refusal.Cause, &status) {
 		return status.ErrStatus.Code

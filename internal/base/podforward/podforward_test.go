@@ -11,6 +11,7 @@ import (
 
 	"github.com/gorilla/websocket"
 	corev1 "k8s.io/api/core/v1"
+	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/client-go/rest"
 	"k8s.io/client-go/tools/portforward"
 	"k8s.io/streaming/pkg/httpstream"
@@ -83,6 +84,9 @@ func TestPortForwardUsesTheProtocolThatPasses(t *testing.T) {
 				}
 			}
 			if tt.errors != nil {
+				if !apierrors.IsForbidden(err) {
+					t.Errorf("got %v, want the status with which the API server has refused the WebSocket", err)
+				}
 				return
 			}
 			if err != nil {

@@ -12,8 +12,7 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	//lint:ignore SA1019 client-go returns the errors of this package, not those of k8s.io/streaming.
-	"k8s.io/apimachinery/pkg/util/httpstream"
+	"k8s.io/streaming/pkg/httpstream"
 )
 
 // Window is how long after an outage the API server may still be starting.

@@ -16,8 +16,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	//lint:ignore SA1019 client-go returns the errors of this package, not those of k8s.io/streaming.
-	"k8s.io/apimachinery/pkg/util/httpstream"
+	"k8s.io/streaming/pkg/httpstream"
 )
 
 // outcome is a transport that gives every request one result, after a pause.
