@@ -43,11 +43,9 @@ func (o *options) loadAssets() error {
 	if err != nil {
 		return err
 	}
-	// The installer requires no pods for a bootstrap in place. Until the reboot, there is only the temporary API server.
-	o.InPlace = len(o.RequiredPods) == 0 && o.Replicas <= 1 && manifest.Has(objects, "ClusterVersion", "version")
-	if o.InPlace {
-		o.Endpoint = nil
-	}
+	// For a bootstrap in place, the installer requires no pods and asks for a late tear-down.
+	singleNode := len(o.RequiredPods) == 0 && o.Replicas <= 1 && !o.TearDownEarly
+	o.InPlace = singleNode && manifest.Has(objects, "ClusterVersion", "version")
 	// State files hold the ID, so what it covers must not change. Hidden files are no part of it.
 	secrets := maps.Clone(o.Secrets)
 	maps.DeleteFunc(secrets, func(name string, _ []byte) bool { return hidden(name) })

@@ -38,7 +38,7 @@ func TestOnlyBootstrapInPlaceWaitsForOperators(t *testing.T) {
 		waits           bool
 	}{
 		"the installer's command line": {clusterVersion, "--tear-down-early=false", true},
-		"an early tear-down":           {clusterVersion, "--tear-down-early=true", true},
+		"an early tear-down":           {clusterVersion, "--tear-down-early=true", false},
 		"required pods":                {clusterVersion, "--required-pods=kube-system/etcd", false},
 		"not OpenShift":                {object("ConfigMap", "version"), "--tear-down-early=false", false},
 	} {

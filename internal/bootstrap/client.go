@@ -63,12 +63,17 @@ func Read[T any](ctx context.Context, request *rest.Request) (object T, err erro
 	return object, err
 }
 
+func isReady(ctx context.Context, client rest.Interface) bool {
+	_, err := send(ctx, client.Get().AbsPath("/readyz"))
+	return err == nil
+}
+
 func reachable(ctx context.Context, client rest.Interface) error {
 	_, err := send(ctx, client.Get().AbsPath("/version"))
 	if _, answered := errors.AsType[*apierrors.StatusError](err); err == nil || answered {
 		return nil
 	}
-	return fmt.Errorf("the bootstrap node does not answer: %w", err)
+	return fmt.Errorf("no answer on the bootstrap node: %w", err)
 }
 
 // terminated matches text, because a tunnel reports a refusal without an errno.

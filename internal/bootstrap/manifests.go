@@ -31,7 +31,8 @@ type Manifests struct {
 	Pending []manifest.Object
 	// Apply accepts what kubectl apply does, and also updates. Without it, an existing object stays as it is.
 	Apply bool
-	// Strict reports an invalid object as ErrRejected. Without it, that is a failure like any other.
+	// Strict reports an object that a ready API server finds invalid as ErrRejected.
+	// Without it, that is a failure like any other. With Apply, the caller has waited for readiness.
 	Strict bool
 	// Optional, if set, selects the objects to which Config.Patience applies.
 	Optional func(manifest.Object) bool
@@ -53,6 +54,8 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 	var problems []error
 	blocked := map[string]bool{} // a later definition of an object must not overtake an earlier one
 	served, stuck := discovery{}, m.Apply && m.Strict
+	// A starting API server also refuses valid objects, such as a Service whose address range it has not yet loaded.
+	strict := m.Strict && (m.Apply || isReady(ctx, client))
 	if m.applied == nil {
 		m.all, m.applied = m.Pending, map[string]*definition{}
 	}
@@ -81,7 +84,8 @@ func (m *Manifests) Try(ctx context.Context, client rest.Interface) error {
 		_ = group.Wait() // the errors are in results
 		for i, o := range batch {
 			if results[i] != nil {
-				problems, blocked[o.Key()] = append(problems, m.describe(o, results[i])), blocked[o.Key()] || !m.yields(o, results[i])
+				problems = append(problems, m.describe(o, results[i], strict))
+				blocked[o.Key()] = blocked[o.Key()] || !m.yields(o, results[i])
 				stuck = stuck && !cannotHeal(o, results[i]) && m.lacksPrerequisite(o, results[i])
 			}
 			if results[i] != nil || blocked[o.Key()] {
@@ -174,12 +178,12 @@ func affectsAdmission(o manifest.Object) bool {
 		slices.Contains([]string{"APIService", "IngressClass", "LimitRange", "PriorityClass", "ResourceQuota", "StorageClass"}, o.Kind)
 }
 
-func (m *Manifests) describe(o manifest.Object, err error) error {
+func (m *Manifests) describe(o manifest.Object, err error, strict bool) error {
 	verb, final := "create", invalid(err)
 	if m.Apply {
 		verb, final, err = "apply", final || cannotHeal(o, err), errors.New(manifest.Plain(err.Error()))
 	}
-	if m.Strict && final {
+	if strict && final {
 		err = fmt.Errorf("%w: %w", ErrRejected, err)
 	}
 	return fmt.Errorf("manifest %s: %s %s %s: %w", o.File, verb, o.Kind, o.Name, err)

@@ -136,3 +136,16 @@ func TestATokenSecretWaitsForItsServiceAccount(t *testing.T) {
 		})
 	}
 }
+
+func TestStrictBelievesOnlyAReadyServer(t *testing.T) {
+	simulate(t, "", func(w *world) {
+		w.Manifests.Strict, w.readyAt = true, 5*time.Second
+		w.intercept = func(r *http.Request) (int, string) {
+			if r.Method == http.MethodPost && time.Since(w.began) < w.readyAt {
+				return http.StatusUnprocessableEntity, ""
+			}
+			return 0, ""
+		}
+		w.must(w.run())
+	})
+}

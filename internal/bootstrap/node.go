@@ -71,7 +71,10 @@ func (e *engine) restoreFiles(ctx context.Context) error {
 		_, err := e.Files.Read(ctx, path.Join(e.PodManifestPath, name))
 		if errors.Is(err, fs.ErrNotExist) {
 			fmt.Fprintln(e.Log, "Restoring the missing static pods")
-			return e.copyFiles(ctx)
+			if err := e.copyFiles(ctx); err != nil {
+				return err
+			}
+			return e.waitForAnswer(ctx)
 		}
 	}
 	return nil

@@ -130,6 +130,11 @@ func (e *engine) runStep(ctx context.Context, s step) error {
 	return nil
 }
 
+// waitForAnswer must not wait for /readyz: OpenShift's API server becomes ready only after a CRD among the manifests exists.
+func (e *engine) waitForAnswer(ctx context.Context) error {
+	return e.poll(ctx, "the temporary API server", e.Timeouts.API, e.Temporary, reachable)
+}
+
 func (e *engine) start(ctx context.Context) error {
 	if err := e.copyFiles(ctx); err != nil {
 		return err
@@ -139,8 +144,7 @@ func (e *engine) start(ctx context.Context) error {
 			return err
 		}
 	}
-	// Do not wait for /readyz here. OpenShift's API server becomes ready only after a CRD among the manifests exists.
-	if err := e.poll(ctx, "the temporary API server", e.Timeouts.API, e.Temporary, reachable); err != nil {
+	if err := e.waitForAnswer(ctx); err != nil {
 		return err
 	}
 	// The first round has no limit of its own: each of the following waits can depend on it.
