@@ -12,9 +12,10 @@ func TestYAMLOverALimitIsRefused(t *testing.T) {
 		files files
 		flags string
 	}{
-		"manifests/a: document 1": {files: files{"manifests/a": object("ConfigMap", "a") + aliases}},
-		"install-config":          {files: files{clusterConfig: installConfig("{controlPlane: {replicas: 1}, " + aliases + "}")}},
-		loopbackKubeconfig:        {files: files{loopbackKubeconfig: aliases}},
+		"manifests/a: document 1":  {files: files{"manifests/a": object("ConfigMap", "a") + aliases}},
+		"manifests/.a: document 1": {files: files{"manifests/.a": object("ConfigMap", "a") + aliases}},
+		"install-config":           {files: files{clusterConfig: installConfig("{controlPlane: {replicas: 1}, " + aliases + "}")}},
+		loopbackKubeconfig:         {files: files{loopbackKubeconfig: aliases}},
 		"bootstrap-manifests/b: document 1": {
 			files: files{"bootstrap-manifests/b": object("Pod", "b") + aliases}, flags: "--strict"},
 	} {

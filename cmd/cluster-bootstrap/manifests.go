@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -41,7 +42,7 @@ func (o *options) loadManifests() (visible []manifest.Object, err error) {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		file, text := path.Join(manifestsFolder, name), savedtext.Normalize(files[name])
 		found, err := o.parseManifest(file, text)
-		if err != nil && !hidden(name) {
+		if err != nil && !hidden(name) || errors.Is(err, yamllimit.ErrExceeded) {
 			return nil, err
 		}
 		if len(found) > 1 {

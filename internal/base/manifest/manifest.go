@@ -32,6 +32,15 @@ var (
 // These bound the memory, because each List copies its items, and each item can get a copy of the List's type.
 const maxListDepth, maxListType = 4, 400
 
+// CheckGrowth refuses a size in JSON that only aliases in many documents can reach. An escaped character takes six bytes.
+func CheckGrowth(textBytes, jsonBytes int) error {
+	const maxAdded = 8 << 20
+	if jsonBytes > 6*textBytes+maxAdded {
+		return fmt.Errorf("%w: all documents together grow by more than %d bytes", yamllimit.ErrExceeded, maxAdded)
+	}
+	return nil
+}
+
 // Object is one Kubernetes object.
 type Object struct {
 	metav1.TypeMeta
@@ -93,9 +102,9 @@ func appendObjects(objects []Object, file string, document []byte, depth int) ([
 func appendItems(objects []Object, file string, listType metav1.TypeMeta, list []byte, depth int) (_ []Object, err error) {
 	switch {
 	case depth > maxListDepth:
-		return nil, fmt.Errorf("more than %d Lists are nested; write one List", maxListDepth)
+		return nil, fmt.Errorf("%w: more than %d Lists are nested; write one List", yamllimit.ErrExceeded, maxListDepth)
 	case len(listType.APIVersion+listType.Kind) > maxListType:
-		return nil, fmt.Errorf("the List's apiVersion and kind have more than %d bytes", maxListType)
+		return nil, fmt.Errorf("%w: the List's apiVersion and kind have more than %d bytes", yamllimit.ErrExceeded, maxListType)
 	}
 	var items []json.RawMessage
 	if json.Unmarshal(list, &items) != nil {
@@ -135,16 +144,24 @@ func Documents(text string) ([][]byte, error) {
 	}
 	reader := utilyaml.NewYAMLReader(bufio.NewReader(strings.NewReader(text)))
 	var documents [][]byte
-	for {
+	for size := 0; ; {
 		section, err := reader.Read()
 		if errors.Is(err, io.EOF) {
 			return documents, nil
 		}
+		earlier := len(documents)
 		if err == nil {
 			documents, err = appendDocuments(documents, section)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("document %d: %w", len(documents)+1, err)
+		}
+		for _, document := range documents[earlier:] {
+			size += len(document)
+		}
+		err = CheckGrowth(len(text), size)
+		if err != nil {
+			return nil, err
 		}
 	}
 }

@@ -26,15 +26,18 @@ const (
 	// Version 3 of the library compares all pairs of a map's keys, and builds an error for each equal pair.
 	// The errors quote the key, so a repetition counts once more for each longKey bytes.
 	maxKeys, maxRepeats, longKey = 5000, 200, 256
+	// An encoder indents each line by its depth.
+	maxDepth = 200
 )
 
 // tagDirective also matches in UTF-16. It defines a prefix that the parser copies into each value with that tag.
 var tagDirective = regexp.MustCompile(`%\x00?T\x00?A\x00?G[\x00 \t]+!`)
 
-// ErrExceeded marks every error of Check.
+// ErrExceeded marks the errors of Check for a text that is beyond a limit.
 var ErrExceeded = errors.New("the YAML exceeds a limit")
 
-// Check measures all documents of a text together. It leaves a syntax error to the caller's decoder.
+// Check measures all documents of a text together. It leaves a syntax error to the caller's decoder,
+// unless that decoder would accept the text and expand aliases that were not measured.
 func Check(text []byte) error {
 	count := 0
 	for separator := range strings.SplitSeq(separators, "") {
@@ -51,7 +54,7 @@ func Check(text []byte) error {
 		var document yaml.Node
 		err := stream.Decode(&document)
 		if err != nil && first && !errors.Is(err, io.EOF) && hidesAliases(text) {
-			return fmt.Errorf("%w: a syntax error keeps its aliases from being measured", ErrExceeded)
+			return errors.New("the YAML has a syntax error")
 		}
 		if err != nil {
 			return nil
@@ -75,21 +78,22 @@ func hidesAliases(text []byte) bool {
 
 type meter struct{ aliasLimit, aliasBytes, repeats int }
 
-// measure visits each value as often as a decoder would. The limit on aliases also ends a cycle.
+// measure visits each value as often as a decoder would. The limits also end a cycle of aliases.
 func (m *meter) measure(document *yaml.Node) error {
 	type visit struct {
 		*yaml.Node
 		aliased bool
+		depth   int
 	}
 	for pending := []visit{{Node: document}}; len(pending) > 0; {
 		n := pending[len(pending)-1]
 		pending = pending[:len(pending)-1]
 		if n.Alias != nil {
-			n = visit{n.Alias, true}
+			n = visit{n.Alias, true, n.depth}
 			m.aliasBytes += len(n.Value)
 		}
 		for _, child := range n.Content {
-			pending = append(pending, visit{child, n.aliased})
+			pending = append(pending, visit{child, n.aliased, n.depth + 1})
 			if n.aliased {
 				m.aliasBytes += len(child.Value) + valueBytes
 			}
@@ -98,6 +102,8 @@ func (m *meter) measure(document *yaml.Node) error {
 		switch {
 		case m.aliasBytes > m.aliasLimit:
 			return fmt.Errorf("its aliases expand to more than %d bytes", m.aliasLimit)
+		case n.depth > maxDepth:
+			return fmt.Errorf("the value on line %d is nested more than %d levels deep", n.Line, maxDepth)
 		case m.repeats > maxRepeats:
 			return fmt.Errorf("it repeats keys more than %d times, as in the map on line %d", maxRepeats, n.Line)
 		case n.Kind == yaml.MappingNode && len(n.Content) > 2*maxKeys:

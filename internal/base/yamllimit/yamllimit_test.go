@@ -60,7 +60,8 @@ func TestCheck(t *testing.T) {
 		"a placeholder":               {"image: a:%TAG%", ""},
 		"a syntax error":              {aliases(1000, 30) + "c: [", ""},
 		"a broken later document":     {"a: &a b\nc: *a\n---\nd: [", ""},
-		"an error after the document": {"{a: &a b, c: *a}\n...\n@", "syntax error"},
+		"depth at the limit":          {strings.Repeat("[", maxDepth) + strings.Repeat("]", maxDepth), ""},
+		"depth over the limit":        {strings.Repeat("[", maxDepth+1) + strings.Repeat("]", maxDepth+1), "200 levels deep"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			text := []byte(tt.text)
@@ -81,6 +82,13 @@ func TestCheck(t *testing.T) {
 	}
 }
 
+func TestAliasesBeforeASyntaxErrorAreNotAccepted(t *testing.T) {
+	err := Check([]byte("{a: &a b, c: *a}\n...\n@"))
+	if err == nil || errors.Is(err, ErrExceeded) {
+		t.Errorf("got %v, want a syntax error", err)
+	}
+}
+
 // FuzzAcceptedTextStaysSmall compares the check, which uses version 3 of the library, with Kubernetes' decoder.
 func FuzzAcceptedTextStaysSmall(f *testing.F) {
 	for _, seed := range []string{aliases(1000, 20), aliases(5000, 500), repeated(3), "&a [*a]", "a: &a {b: c}\nd: {<<: *a}",
@@ -88,11 +96,7 @@ func FuzzAcceptedTextStaysSmall(f *testing.F) {
 		f.Add([]byte(seed))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		err := Check(text)
-		if err != nil {
-			if !errors.Is(err, ErrExceeded) {
-				t.Fatalf("got %v, want ErrExceeded", err)
-			}
+		if Check(text) != nil {
 			return
 		}
 		const escaped = len(`\u003c`)

@@ -37,12 +37,20 @@ func Read(configMap *corev1.ConfigMap) (files map[string]string, objects []manif
 		files[name] = string([]rune(string(savedtext.Normalize(data)))) // as in kubectl, an invalid byte becomes U+FFFD
 	}
 	var refused, ignored error
+	var textBytes, jsonBytes int
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		found, err := manifest.Parse(map[string]string{name: files[name]})
 		if command := renderer(name, files[name], err == nil); command != "" {
 			return nil, nil, fmt.Errorf("%s is not a manifest; run %s first, and put only its output into the ConfigMap", name, command)
 		}
+		textBytes += len(files[name])
+		for _, o := range found {
+			jsonBytes += len(o.JSON)
+		}
+		tooLarge := manifest.CheckGrowth(textBytes, jsonBytes)
 		switch {
+		case tooLarge != nil:
+			return nil, nil, fmt.Errorf("manifest %s: %w", name, tooLarge)
 		case err == nil:
 			objects = append(objects, found...)
 		case meantAsManifest(name, files[name]), errors.Is(err, yamllimit.ErrExceeded):

@@ -51,6 +51,7 @@ func TestMemoryWithCostlyCloudConfigs(t *testing.T) {
 		"350,000 keys":          {flags + wideMaps(1, 350_000), "of the characters"},
 		"just below repeats":    {strings.Repeat(strings.Repeat("a", 255)+": b\n", 201), ""},
 		"just below aliases":    {"skipPhases: " + aliases(1<<16, 16), ""},
+		"just below depth":      {"x: " + strings.Repeat("[", 198) + strings.Repeat("a,", 200_000) + strings.Repeat("]", 198), ""},
 		"just below keys":       {flags + wideMaps(1, 5000), ""},
 		"just below separators": {flags + wideMaps(49, 5000), ""},
 	} {
@@ -83,14 +84,17 @@ func TestMemoryWithCostlyCloudConfigs(t *testing.T) {
 func TestMemoryWithCostlyManifests(t *testing.T) {
 	const object = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\nx: "
 	const pod = `{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": {"ephemeralContainers": [`
+	inLists := strings.Repeat("{kind: List, items: [", 4) +
+		"{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, x: " + aliases(50_000, 20) + "}" + strings.Repeat("]}", 4)
 	for name, input := range map[string]yamlInput{
-		"10,000 aliases":           {object + strings.ReplaceAll(aliases(100_000, 10_000), "<", "a"), "aliases expand"},
-		"just below repeats":       {object + "{" + strings.Repeat("a,", 201) + "}", ""},
-		"just below aliases":       {object + aliases(1<<16, 16), ""},
-		"many just below aliases":  {strings.Repeat(object+aliases(50_000, 20)+"\n---\n", 20), "fit in a Secret"},
-		"just below keys":          {object + wideMaps(1, 5000), ""},
-		"just below separators":    {object + "[" + strings.Repeat("{a},", 124_900) + "]", ""},
-		"empty containers in JSON": {pod + strings.Repeat("{},", 340_000) + "{}]}}", ""},
+		"10,000 aliases":             {object + strings.ReplaceAll(aliases(100_000, 10_000), "<", "a"), "aliases expand"},
+		"just below repeats":         {object + "{" + strings.Repeat("a,", 201) + "}", ""},
+		"just below aliases":         {object + aliases(1<<16, 16), ""},
+		"many just below aliases":    {strings.Repeat(object+aliases(50_000, 20)+"\n---\n", 20), "together grow"},
+		"just below growth in Lists": {strings.Repeat(inLists+"\n---\n", 2) + "#" + strings.Repeat("a", 800_000), ""},
+		"just below keys":            {object + wideMaps(1, 5000), ""},
+		"just below separators":      {object + "[" + strings.Repeat("{a},", 124_900) + "]", ""},
+		"empty containers in JSON":   {pod + strings.Repeat("{},", 340_000) + "{}]}}", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			c := newHostCluster(t)
