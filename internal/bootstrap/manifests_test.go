@@ -139,7 +139,8 @@ func TestATokenSecretWaitsForItsServiceAccount(t *testing.T) {
 
 func TestStrictBelievesOnlyAReadyServer(t *testing.T) {
 	simulate(t, "", func(w *world) {
-		w.Manifests.Strict, w.readyAt = true, 5*time.Second
+		var log strings.Builder
+		w.Log, w.Manifests.Strict, w.readyAt = &log, true, 5*time.Second
 		w.intercept = func(r *http.Request) (int, string) {
 			if r.Method == http.MethodPost && time.Since(w.began) < w.readyAt {
 				return http.StatusUnprocessableEntity, ""
@@ -147,5 +148,8 @@ func TestStrictBelievesOnlyAReadyServer(t *testing.T) {
 			return 0, ""
 		}
 		w.must(w.run())
+		if !strings.Contains(log.String(), "Finished waiting for the manifests\n") {
+			t.Errorf("the log does not say that the refusals have ended:\n%s", &log)
+		}
 	})
 }

@@ -31,6 +31,9 @@ func (e *engine) poll(parent context.Context, subject string, limit time.Duratio
 	var loggedAt time.Time
 	for interval := firstInterval; ; interval = min(2*interval, maxInterval) {
 		err := check(ctx, client)
+		if err == nil && logged != "" {
+			fmt.Fprintf(e.Log, "Finished waiting for %s\n", subject)
+		}
 		if err == nil || errors.Is(err, ErrRejected) {
 			return err
 		}
