@@ -27,6 +27,7 @@ func TestClusterAPI(t *testing.T) {
 		{"deletion during bootstrap resets the host", world.deleteDuringBootstrap},
 		{"a MachineHealthCheck replaces a worker after a power cut", world.cutPower},
 		{"the control plane rolls to another host", world.replaceControlPlane},
+		{"a control plane that joined with a moved etcd leaves no Secret", world.replaceMovedEtcd},
 		{"clusterctl move is blocked", world.blockedMove},
 		{"delete the cluster", world.deleteCluster},
 		{"a cluster behind a node port outlives its Service", world.nodePort},

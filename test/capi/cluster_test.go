@@ -138,6 +138,29 @@ func (w world) replaceControlPlane() {
 	}
 }
 
+// replaceMovedEtcd rolls the control plane twice. The bootstrap data of a machine that joins does not name etcd's directory.
+func (w world) replaceMovedEtcd() {
+	const controlPlane = "kubeadmcontrolplane/" + capi.Name + "-control-plane"
+	const findSecret = "grep -rlF secret-of-the-team /srv /var/lib/etcd /etc/kubernetes 2>/dev/null || true"
+	first := w.ready(2)[0]
+	w.patch(controlPlane, `{"machineTemplate":{"spec":{"infrastructureRef":{"name":"`+capi.Name+`-workers"}}},
+		"kubeadmConfigSpec":{"clusterConfiguration":{"etcd":{"local":{"dataDir":"/srv/disk/etcd"}}}}}`)
+	joined := w.ready(2, first.Name)[0]
+	host := w.testHost(joined)
+	_, err := w.c.Pool.Kubectl(w.Context(), w.c.Kubeconfig, "", "create", "secret", "generic", "team", "--from-literal=a=secret-of-the-team")
+	noError(w, err)
+	w.contains(w.on(host, "echo owner >/srv/disk/etcd/notes; "+findSecret), "/srv/disk/etcd/member/")
+
+	w.patch(controlPlane, `{"kubeadmConfigSpec":{"postKubeadmCommands":["true"]}}`)
+	w.ready(2, joined.Name)
+	if got := w.waitHost(v1alpha1.HostAvailable).Status.NodeInfo.InternalIP; got != host.IPv4() {
+		w.Errorf("%s is Available, want %s", got, host.IPv4())
+	}
+	if left := w.on(host, findSecret+"; ls /srv/disk/etcd"); strings.TrimSpace(left) != "notes" {
+		w.Errorf("got %q, want only the owner's notes", left)
+	}
+}
+
 func (w world) deleteCluster() {
 	noError(w, w.c.Delete(w.Context()))
 	if left, err := w.c.Pool.Installed(w.Context()); err != nil || len(left) > 0 {

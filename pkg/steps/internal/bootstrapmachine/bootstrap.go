@@ -64,6 +64,9 @@ func (b *bootstrapper) bootstrap(ctx context.Context) error {
 		return err
 	}
 	defer b.host.Close()
+	if err := hostinstall.CheckFirewall(ctx, b.host, b.job.PodCIDRs...); err != nil {
+		return err
+	}
 	facts, err := b.host.Claim(ctx, store)
 	if err != nil {
 		return err
@@ -72,7 +75,7 @@ func (b *bootstrapper) bootstrap(ctx context.Context) error {
 	if err != nil {
 		return step.UserError("%w", err)
 	}
-	if err := b.install(ctx, facts); err != nil {
+	if err := b.install(ctx, facts, config); err != nil {
 		return err
 	}
 	return b.apply(ctx, config)
@@ -108,7 +111,7 @@ func (b *bootstrapper) canAdvertise(ipv4 string) bool {
 }
 
 // install does nothing once the cloud-config has started, which may have replaced installed files.
-func (b *bootstrapper) install(ctx context.Context, facts *sshhost.Facts) error {
+func (b *bootstrapper) install(ctx context.Context, facts *sshhost.Facts, config *cloudconfig.Config) error {
 	if facts.Claim != nil {
 		if started, err := b.host.Run(ctx, startedCommand()); err != nil || started != "" {
 			return err
@@ -117,7 +120,7 @@ func (b *bootstrapper) install(ctx context.Context, facts *sshhost.Facts) error 
 	fmt.Fprintf(b.progress, "%s: installing Kubernetes %s\n", b.job.Host.Name, b.job.KubernetesVersion.Tag())
 	warnings, err := b.software.Install(ctx, b.host, hostinstall.Node{
 		Facts: facts, ControlPlane: b.job.ControlPlane, Failover: true,
-		Machine: &hostinstall.Machine{PodCIDRs: b.job.PodCIDRs, ServiceCIDRs: b.job.ServiceCIDRs},
+		Machine: &hostinstall.Machine{PodCIDRs: b.job.PodCIDRs, ServiceCIDRs: b.job.ServiceCIDRs, DropIns: namesDropIns(config)},
 	})
 	for _, warning := range warnings {
 		fmt.Fprintf(b.progress, "warning: %s\n", warning)

@@ -54,11 +54,19 @@ func virtualIP(config *cloudconfig.Config, endpoint string) string {
 	return ""
 }
 
+// namesDropIns reports whether a file or a command of the cloud-config names containerd's directory for drop-ins.
+func namesDropIns(config *cloudconfig.Config) bool {
+	const directory = "/etc/containerd/conf.d"
+	inFile := func(f cloudconfig.File) bool { return strings.Contains(f.Path+" "+f.Content, directory) }
+	return strings.Contains(config.BootScript+config.RunScript, directory) || slices.ContainsFunc(config.Files, inFile)
+}
+
 func applyCommand(config *cloudconfig.Config, instanceID, vip string) sshconn.Command {
 	vars := map[string]string{
 		"apply_dir": applyDir, "sentinel": sentinel, "exit_no_sentinel": strconv.Itoa(exitNoSentinel), "instance_id": instanceID,
 		"bootcmd": config.BootScript, "runcmd": config.RunScript, "virtual_ip": vip,
-		"file_count": strconv.Itoa(len(config.Files)), "user_count": strconv.Itoa(len(config.Users)),
+		"containerd_drop_ins": strconv.FormatBool(namesDropIns(config)),
+		"file_count":          strconv.Itoa(len(config.Files)), "user_count": strconv.Itoa(len(config.Users)),
 	}
 	// The function each of scripts/apply.sh reads these.
 	addItem := func(kind string, index int, fields map[string]string) {

@@ -12,7 +12,9 @@ import (
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
 )
 
-const script = `cd /etc/kubernetes/pki/etcd
+// script finds the keys through the static pod, because kubeadm's certificatesDir moves them.
+const script = `keys=$(sed -n 's/^ *- --key-file=\(.*\)\/server\.key$/\1/p' /etc/kubernetes/manifests/etcd.yaml 2>/dev/null) || true
+cd "${keys:-/etc/kubernetes/pki/etcd}"
 curl --disable --silent --show-error --noproxy '*' --http1.1 --max-time 10 --globoff --cacert ca.crt \
   --cert ./healthcheck-client.crt --key healthcheck-client.key --data "$request" "https://$address/v3/$method"`
 

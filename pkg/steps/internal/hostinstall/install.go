@@ -55,6 +55,8 @@ type Node struct {
 // Machine describes a node whose user configures kubeadm, and whose peers are not known in advance.
 type Machine struct {
 	PodCIDRs, ServiceCIDRs []string
+	// DropIns makes containerd import the files in /etc/containerd/conf.d.
+	DropIns bool
 }
 
 // Install leaves containerd running and kubelet waiting for its configuration. It may be repeated.
@@ -116,6 +118,7 @@ func (s *Software) variables(n Node) map[string]string {
 		"joins": strconv.FormatBool(n.Joins), "failover": strconv.FormatBool(n.Failover), "machine": strconv.FormatBool(n.Machine != nil),
 		"pod_cidr": strings.Join(pods, " "), "service_cidr": strings.Join(services, " "), "peers": peers.String(), "subnet": "",
 		"tunnel_mtu": strconv.Itoa(n.TunnelMTU), "config_path": hostsoftware.ConfigPath(s.dropIn),
+		"drop_ins": strconv.FormatBool(n.Machine != nil && n.Machine.DropIns),
 	}
 	registries := slices.Sorted(maps.Keys(n.RegistryHosts))
 	vars["registries"] = strings.Join(registries, " ")

@@ -43,10 +43,12 @@ type cluster struct {
 	log strings.Builder
 	// balancer is set with several API servers.
 	balancer *balancer
+	// podCIDRs are those of a Machine's Cluster.
+	podCIDRs []string
 }
 
 func newCluster(w *world) *cluster {
-	c := &cluster{world: w, dir: w.t.TempDir(), job: hostjob.Provision{
+	c := &cluster{world: w, dir: w.t.TempDir(), podCIDRs: []string{hosts.PodCIDR}, job: hostjob.Provision{
 		Template: v1alpha1.HostTemplate{
 			KubernetesVersion: v1alpha1.ReleaseVersion(hosts.KubernetesVersion),
 			PodCIDR:           hosts.PodCIDR, ServiceCIDR: hosts.ServiceCIDR,

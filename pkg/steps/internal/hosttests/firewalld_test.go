@@ -46,3 +46,39 @@ func TestFirewalldZonesWithSourcesAreNamed(t *testing.T) {
 		c.equal("the owner's zone", w.sh(0, zone), before)
 	})
 }
+
+func TestFirewalldIsNotOpenedToNeighbors(t *testing.T) {
+	w := newWorldWith(t, hosts.Variants{47: hosts.Firewalld})
+	// No node of the pool's cluster gets this part of the pod CIDR.
+	w.sh(0, "ip link add storage type bridge; ip link set storage up; ip address add 10.245.200.1/24 dev storage")
+	const unchanged = "test ! -e /var/lib/guestcluster; firewall-cmd --zone=trusted --list-sources"
+	const data = "#cloud-config\nruncmd: ['ip link add pods0 type bridge', 'ip address add 10.246.0.1/24 dev pods0', touch " + sentinel + "]"
+	w.run("a pool's second network", func(*testing.T) {
+		c := newCluster(w)
+		c.wantFailure(step.ExitUser, "pod CIDR "+hosts.PodCIDR, "10.245.200.0/24")
+		c.equal("trusted", c.sh(0, unchanged), "")
+		c.release()
+	})
+	for cidr, network := range map[string]string{"10.88.0.0/16": "10.88.0.0/24", "fd00:88::/48": "fd00:88::/64"} {
+		w.run("a Machine with "+cidr, func(*testing.T) {
+			c := newCluster(w)
+			c.podCIDRs = []string{"10.246.0.0/16", cidr}
+			err := <-c.bootstrap(c.ctx, data)
+			c.wantBootstrapFailure(err, "overlaps the host's network "+network)
+			c.wantBootstrapFailure(err, "after its reset: firewall-cmd --permanent --zone=trusted --add-source="+cidr)
+			c.equal("trusted", c.sh(0, unchanged), "")
+			c.release()
+		})
+	}
+	w.run("the owner trusts the range, and the attempt is repeated", func(*testing.T) {
+		w.sh(0, "firewall-cmd --permanent --zone=trusted --add-source="+hosts.PodCIDR+" && firewall-cmd --reload")
+		c := newCluster(w)
+		c.podCIDRs = []string{hosts.PodCIDR, "10.246.0.0/16"}
+		c.must(<-c.bootstrap(c.ctx, data))
+		c.sh(0, "firewall-cmd --zone=trusted --remove-source=10.246.0.0/16")
+		c.must(<-c.bootstrap(c.ctx, data))
+		c.sh(0, "ip link delete pods0")
+		c.release()
+		c.equal("trusted", c.sh(0, "firewall-cmd --zone=trusted --list-sources"), hosts.PodCIDR)
+	})
+}

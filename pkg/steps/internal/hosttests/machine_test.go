@@ -28,7 +28,7 @@ const virtualIP = "192.0.2.99"
 func (c *cluster) bootstrap(ctx context.Context, data string) <-chan error {
 	job, err := json.Marshal(hostjob.Machine{
 		Host: c.job.Nodes[0].Target, ControlPlane: true, KubernetesVersion: v1alpha1.ReleaseVersion(hosts.KubernetesVersion),
-		Software: c.job.Software, PodCIDRs: []string{hosts.PodCIDR},
+		Software: c.job.Software, PodCIDRs: c.podCIDRs,
 		EndpointHost: virtualIP,
 	})
 	c.must(err)

@@ -148,7 +148,7 @@ func (p *provisioner) inspect(ctx context.Context, n *node) (err error) {
 	if !n.facts.Prefix.IsValid() {
 		return step.UserError("no IPv4 address was found; a Node needs one")
 	}
-	return nil
+	return hostinstall.CheckFirewall(ctx, n.host, p.cluster.PodCIDR.String())
 }
 
 func (p *provisioner) checkLayout(context.Context) error {

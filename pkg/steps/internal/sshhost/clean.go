@@ -61,7 +61,7 @@ func (c cleaner) clean(ctx context.Context) (cleaned, error) {
 }
 
 func (c cleaner) cleanOnce(ctx context.Context) (cleaned, error) {
-	stopped, err := c.list(ctx, sshconn.Command{Name: "stop Kubernetes", Script: "stop_kubernetes\n" + bootedScript + networkScript + tracesScript + placesScript})
+	stopped, err := c.stop(ctx)
 	if err != nil {
 		return cleaned{}, err
 	}
@@ -69,11 +69,7 @@ func (c cleaner) cleanOnce(ctx context.Context) (cleaned, error) {
 	outcome, first := cleaned{traces: parseTraces(stopped.out)}, stopped.planSweep(c.directories())
 
 	// The traces go with the directories, so what they identify is removed first.
-	var network removals
-	if c.before != nil {
-		network = unplug(c.before.State, stopped.out, outcome.traces)
-	}
-	command := network.command(stopped.out)
+	command := c.unplugCommand(stopped)
 	command.Name, command.Vars["older"] = "list the host's files", stopped.before.olderPatterns()
 	command.Script += sweepScript + surveyScript + describeScript + versionsScript + placesScript
 	command.Args = slices.Concat(command.Args, first.args(stopped.before.Mounts))
@@ -87,10 +83,8 @@ func (c cleaner) cleanOnce(ctx context.Context) (cleaned, error) {
 	}
 	outcome.emptied = final.scratch
 
-	vars := map[string]string{
-		"originals_dir": c.originals, "listed_boot_id": stopped.out.text("listed-boot-id"),
-		"deadline": strconv.FormatInt(number(s.out.text("uptime"))+listingLifetime, 10),
-	}
+	vars := freshVars(stopped, s)
+	vars["originals_dir"] = c.originals
 	outcome.kept, outcome.logs = final.kept, final.logs
 	for _, e := range s.entries {
 		u := s.planUndo(e, final)
@@ -109,6 +103,23 @@ func (c cleaner) cleanOnce(ctx context.Context) (cleaned, error) {
 		Name: "clean the host", Script: freshScript + sweepScript + purgeScript + describeScript + undoScript, Vars: vars, Args: final.args(s.before.Mounts),
 	}))
 	return outcome, err
+}
+
+// unplugCommand removes the cluster's links, routes, addresses and rules. Without a baseline it removes none.
+func (c cleaner) unplugCommand(stopped *survey) sshconn.Command {
+	var network removals
+	if c.before != nil {
+		network = unplug(c.before.State, stopped.out, parseTraces(stopped.out))
+	}
+	return network.command(stopped.out)
+}
+
+// freshVars returns the variables of scripts/fresh.sh, for a decision that rests on two listings.
+func freshVars(first, last *survey) map[string]string {
+	return map[string]string{
+		"listed_boot_id": first.out.text("listed-boot-id"),
+		"deadline":       strconv.FormatInt(number(last.out.text("uptime"))+listingLifetime, 10),
+	}
 }
 
 // lapsingRefusal returns the refusal to empty a listed directory that would no longer hold once the claim is removed.

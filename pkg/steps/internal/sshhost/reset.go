@@ -126,7 +126,8 @@ func (r *reset) observe(ctx context.Context, command sshconn.Command) (sections,
 
 // restore cleans the host, and once more after a reboot if that is due.
 func (r *reset) restore(ctx context.Context, before *baseline) error {
-	if r.job.LeaveEtcd {
+	// Once the claim is no longer active, an earlier attempt has stopped the member, and may have deleted its keys.
+	if r.job.LeaveEtcd && r.facts.claimActive {
 		err := r.cleaner(before).leaveEtcd(ctx)
 		if err != nil {
 			return err
@@ -134,6 +135,9 @@ func (r *reset) restore(ctx context.Context, before *baseline) error {
 	}
 	err := r.clean(ctx, before)
 	if ctx.Err() != nil || r.rebooted || r.accepted || !wantsReboot(r.job.Policy.Reboot, err) {
+		return err
+	}
+	if err != nil && r.cleaner(before).needsItsMounts(ctx) {
 		return err
 	}
 	if err != nil {

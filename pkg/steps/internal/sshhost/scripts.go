@@ -10,6 +10,8 @@ var (
 	claimScript string
 	//go:embed scripts/common.sh
 	commonScript string
+	//go:embed scripts/data.sh
+	dataScript string
 	//go:embed scripts/describe.sh
 	describeScript string
 	//go:embed scripts/facts.sh

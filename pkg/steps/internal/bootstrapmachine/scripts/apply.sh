@@ -72,6 +72,7 @@ trap 'trap - EXIT; save_success; record_final_names; record_results; exit 1' TER
 # The reset kills kube-vip, which then cannot remove its address.
 [[ -z $virtual_ip || $(ip -o address show to "$virtual_ip") ]] || on_reset ip address flush to "$virtual_ip"
 
+journal each file record_keepalived
 record_names
 run_commands bootcmd
 each file resolve_file
@@ -79,5 +80,7 @@ journal record_changes
 each file write_file false
 each user apply_user
 each file write_file true
+[[ $containerd_drop_ins == false ]] || systemctl restart containerd.service ||
+  warn "containerd did not start with the files in /etc/containerd/conf.d; see journalctl -u containerd"
 mkdir -p "${sentinel%/*}"
 run_commands runcmd

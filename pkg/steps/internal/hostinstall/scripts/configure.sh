@@ -77,13 +77,34 @@ configure_registries() {
   write /etc/guestcluster/containerd.env <<<"$(containerd_environment)"
 }
 
+# containerd refuses registry.mirrors beside a config_path, and a command can write a drop-in at any time.
+# So each start asks containerd for its merged configuration, and sets config_path only if that has no mirrors.
+choose_config_path_at_start() {
+  write /etc/guestcluster/config-path.sh <<EOF
+: >/etc/guestcluster/config-path.toml
+/usr/local/bin/containerd config dump | grep -qF .registry.mirrors. && exit
+cat >/etc/guestcluster/config-path.toml <<END
+version = 3
+[plugins."io.containerd.cri.v1.images".registry]
+config_path = "$config_path"
+END
+EOF
+  write /etc/systemd/system/containerd.service.d/00-guestcluster.conf \
+    <<<$'[Service]\nExecStartPre=/bin/sh /etc/guestcluster/config-path.sh'
+}
+
 # configure_containerd SANDBOX_IMAGE
 configure_containerd() {
+  local imports='"/etc/guestcluster/containerd.toml"'
+  if [[ $drop_ins == true ]]; then
+    choose_config_path_at_start
+    local config_path='' imports='"/etc/guestcluster/config-path.toml", '$imports', "/etc/containerd/conf.d/*.toml"'
+  fi
   configure_registries
   write /etc/guestcluster/containerd.toml <<<"$drop_in"
   write /etc/containerd/config.toml <<EOF
 version = 3
-imports = ["/etc/guestcluster/containerd.toml"]
+imports = [$imports]
 
 [plugins."io.containerd.cri.v1.images"]
 # The transfer service reads no list in config_path, and ignores sync_fs.

@@ -6,10 +6,11 @@
 abort_volumes() {
   local -A shared=() volumes=()
   local kubelet device target rest
+  local in_moved_kubelet='/pods/[-0-9a-f]{32,36}/volume(s|-subpaths)/|/plugins/kubernetes\.io/csi/.+/globalmount$'
   kubelet=$(realpath -m /var/lib/kubelet)
   while read -r _ _ device _ target rest; do
     printf -v target %b "${target//\\/\\0}"
-    if [[ $target != "$kubelet"/pods/* && $target != "$kubelet"/plugins/* ]]; then
+    if [[ $target != "$kubelet"/pods/* && $target != "$kubelet"/plugins/* && ! $target =~ $in_moved_kubelet ]]; then
       shared[$device]=1
     elif [[ $rest =~ \ -\ (nfs4?|cifs|smb3|ceph|fuse(\.[^ ]+)?)\  ]]; then
       volumes[$target]=$device
@@ -75,11 +76,13 @@ claim_is resetting || exit "$exit_fenced"
 
 entries=("$journal_dir"/*.entry)
 units=(kubelet.service containerd.service 'guestcluster-*.service')
+# A template stands for all its instances. An entry with a third field names a unit that the owner has enabled.
 for file in "${entries[@]}"; do
-  if read_entry "$file" && [[ ${entry[0]} == unit ]]; then
-    units+=("${entry[1]}")
-    rm -f -- /etc/systemd/system/*.{wants,requires}/"${entry[1]}"
-  fi
+  if ! read_entry "$file" || [[ ${entry[0]} != unit ]]; then continue; fi
+  name=${entry[1]}
+  units+=("${name/@./@*.}")
+  [[ ${entry[2]-} ]] || rm -f -- /etc/systemd/system/*.{wants,requires}/"$name"
+  [[ $name != *@.* ]] || rm -f -- /etc/systemd/system/*.{wants,requires}/"${name%.*}"*".${name##*.}"
 done
 
 stop_kubernetes() {

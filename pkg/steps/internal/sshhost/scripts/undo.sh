@@ -76,7 +76,20 @@ undo_file() {
   fi
 }
 
+# rebuild_trust ends the trust in a CA whose file is gone. Debian's tool keeps the links to such a file,
+# and would then not hash a later CA of the same name.
+rebuild_trust() {
+  if have update-ca-trust; then
+    update-ca-trust extract
+  elif have update-ca-certificates; then
+    find /etc/ssl/certs/ -maxdepth 1 -xtype l \
+      \( -lname '*/share/ca-certificates/*' -o -name '????????.[0-9]' ! -lname '*/*' \) -delete
+    update-ca-certificates
+  fi
+}
+
 declare -A pending=()
+added_ca=false
 for ((i = ${#entries[@]} - 1; i >= 0; i--)); do
   read_entry "${entries[i]}" || continue
   value=${entry[1]-}
@@ -84,6 +97,7 @@ for ((i = ${#entries[@]} - 1; i >= 0; i--)); do
     name=pending_$number
     pending[$number]=${!name-}
     undo_file "$number" "$value"
+    case $value in */share/ca-certificates/* | */pki/ca-trust[-/]source/* | /etc/pki/trust/*) added_ca=true ;; esac
   fi
   case ${entry[0]} in
     zone) restore_zone "$value" "${entries[i]%.entry}.zone" ;;
@@ -92,6 +106,7 @@ for ((i = ${#entries[@]} - 1; i >= 0; i--)); do
     command) run_command "${entry[@]:1}" >&2 || true ;;
   esac
 done
+[[ $added_ca == false ]] || rebuild_trust >&2
 systemctl daemon-reload
 systemctl reset-failed -- "${units[@]}" 2>/dev/null || true
 

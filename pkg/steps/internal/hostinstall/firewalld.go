@@ -1,0 +1,73 @@
+package hostinstall
+
+import (
+	"context"
+	"net/netip"
+	"slices"
+	"strings"
+
+	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
+	"opdev.io/guestcluster/pkg/steps/internal/sshhost"
+	"opdev.io/guestcluster/pkg/steps/step"
+)
+
+// networksScript prints lines that begin with their kind. On a claimed host, an earlier attempt
+// has passed this check, and the pod network has its own addresses in the range.
+const networksScript = `! exists "$claim_file" && systemctl --quiet is-active firewalld.service 2>/dev/null || exit 0
+ip -o address show scope global | sed -E 's/^\S+ (\S+) +inet6? (\S+).*/network \2 dev \1/'
+for family in -4 -6; do ip -o "$family" route show type unicast 2>/dev/null | sed 's/^/network /' || true; done
+firewall-cmd --zone=trusted --list-all`
+
+// CheckFirewall refuses pod CIDRs whose trust in firewalld would open the host to its neighbors. It changes nothing.
+func CheckFirewall(ctx context.Context, host *sshhost.Host, podCIDRs ...string) error {
+	out, err := host.Run(ctx, sshconn.Command{Name: "list the host's networks", Script: networksScript})
+	if err != nil {
+		return err
+	}
+	for _, text := range podCIDRs {
+		pods := parseNetwork(text)
+		if network := openedNetwork(out, pods); network.IsValid() {
+			return step.UserError("the pod CIDR %[1]s overlaps the host's network %[2]s, to which firewalld would then open every port; "+
+				"use another pod CIDR, or trust that range on the host after its reset: "+
+				"firewall-cmd --permanent --zone=trusted --add-source=%[1]s && firewall-cmd --reload", pods, network)
+		}
+	}
+	return nil
+}
+
+// openedNetwork returns a network in the output of networksScript that firewalld trusts only once it trusts the pods.
+func openedNetwork(out string, pods netip.Prefix) netip.Prefix {
+	lines := map[string][][]string{}
+	for line := range strings.Lines(out) {
+		if words := strings.Fields(line); len(words) > 1 {
+			lines[words[0]] = append(lines[words[0]], words[1:])
+		}
+	}
+	interfaces, sources := slices.Concat(lines["interfaces:"]...), slices.Concat(lines["sources:"]...)
+	for _, words := range lines["network"] {
+		network, device := parseNetwork(words[0]), slices.Index(words, "dev")+1
+		// A wider route through a gateway, such as one to 10.0.0.0/8, says no more about the range than a default route.
+		summarizes := slices.Contains(words, "via") && !contains(pods, network)
+		onTrustedInterface := device > 0 && device < len(words) && slices.Contains(interfaces, words[device])
+		trusted := slices.ContainsFunc(sources, func(source string) bool {
+			return contains(parseNetwork(source), pods) || contains(parseNetwork(source), network)
+		})
+		if network.Overlaps(pods) && !summarizes && !onTrustedInterface && !trusted {
+			return network
+		}
+	}
+	return netip.Prefix{}
+}
+
+// parseNetwork reads a CIDR or a single address. For any other text, the result overlaps nothing.
+func parseNetwork(text string) netip.Prefix {
+	if address, err := netip.ParseAddr(text); err == nil {
+		return netip.PrefixFrom(address, address.BitLen())
+	}
+	network, _ := netip.ParsePrefix(text)
+	return network.Masked()
+}
+
+func contains(outer, inner netip.Prefix) bool {
+	return outer.Overlaps(inner) && outer.Bits() <= inner.Bits()
+}

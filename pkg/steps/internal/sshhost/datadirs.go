@@ -1,0 +1,153 @@
+package sshhost
+
+import (
+	"encoding/json"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	corev1 "k8s.io/api/core/v1"
+
+	"opdev.io/guestcluster/internal/base/manifest"
+)
+
+// dataKind is a kind of directory in which a program keeps a cluster's data or keys.
+type dataKind struct {
+	defaultPath string
+	// patterns match what the program writes there. They are narrow, because the directory can be a whole disk.
+	// A pattern below another one finds the data behind a link or a mount in between.
+	patterns []string
+	// reusesFiles is true if the program also writes a cluster's data into files that it finds.
+	reusesFiles bool
+}
+
+var (
+	etcdData     = &dataKind{"/var/lib/etcd", patterns(etcdNames), true}
+	etcdLog      = &dataKind{"", patterns("HEX16-HEX16.wal* [01].tmp"), true}
+	etcdKeys     = &dataKind{"/etc/kubernetes/pki", withSuffixes(etcdKeyNames, ".crt", ".key"), false}
+	kubeconfigs  = &dataKind{"/etc/kubernetes", withSuffixes(kubeconfigNames, ".conf"), false}
+	certificates = &dataKind{"/etc/kubernetes/pki", append(withSuffixes(keyNames, ".crt", ".key"), "sa.key", "sa.pub"), false}
+	kubeletKeys  = &dataKind{"/var/lib/kubelet/pki", patterns(kubeletKeyNames), false}
+	kubeletData  = &dataKind{"/var/lib/kubelet", patterns(kubeletNames), false}
+)
+
+const (
+	etcdNames = `member member/snap/db member/snap/db.tmp* member/snap/HEX16*.snap*
+		member/wal/HEX16-HEX16.wal* member/wal/[01].tmp`
+	etcdKeyNames    = "apiserver-etcd-client etcd/ca etcd/server etcd/peer etcd/healthcheck-client"
+	kubeconfigNames = "admin super-admin kubelet bootstrap-kubelet controller-manager scheduler"
+	keyNames        = "ca apiserver apiserver-kubelet-client front-proxy-ca front-proxy-client"
+	kubeletKeyNames = `kubelet.crt kubelet.key kubelet-client.key.tmp
+		kubelet-client-current.pem kubelet-client-updated.pem kubelet-client-DATE-??-??-??.pem
+		kubelet-server-current.pem kubelet-server-updated.pem kubelet-server-DATE-??-??-??.pem`
+	// A static pod's UID is a hash, and that of any other pod is a UUID.
+	kubeletNames = `pods/HEX16HEX16 pods/HEX4HEX4-HEX4-HEX4-HEX4-HEX4HEX4HEX4
+		plugins/kubernetes.io plugins_registry/*.sock pod-resources/kubelet.sock
+		checkpoints/checkpoint-*_*-DATET??:??:??*.tar image_manager/pulling image_manager/pulled
+		cpu_manager_state memory_manager_state dra_manager_state allocated_pods_state actuated_pods_state
+		graceful_node_shutdown_state`
+)
+
+var kubeletFlag = regexp.MustCompile(`--(root|cert)[-_]dir[= ]+("[^"\n]+"|'[^'\n]+'|[^\s"']+)`)
+
+// patterns expands the abbreviations in a list of shell patterns.
+func patterns(list string) []string {
+	hex4 := strings.Repeat("[0-9a-f]", 4)
+	return strings.Fields(strings.NewReplacer("HEX16", strings.Repeat(hex4, 4), "HEX4", hex4, "DATE", "2???-??-??").Replace(list))
+}
+
+func withSuffixes(names string, suffixes ...string) (all []string) {
+	for name := range strings.FieldsSeq(names) {
+		for _, suffix := range suffixes {
+			all = append(all, name+suffix)
+		}
+	}
+	return all
+}
+
+type dataDirectory struct {
+	*dataKind
+	path string
+}
+
+// dataDirectories returns the default directories, and then any others that the output of scripts/data.sh names.
+func dataDirectories(out sections) (all []dataDirectory) {
+	add := func(kind *dataKind, name string) {
+		directory := dataDirectory{kind, path.Join("/", name)}
+		if name != "" && !slices.Contains(all, directory) {
+			all = append(all, directory)
+		}
+	}
+	for _, kind := range []*dataKind{etcdData, etcdKeys, kubeconfigs, certificates, kubeletData, kubeletKeys} {
+		add(kind, kind.defaultPath)
+	}
+	etcd := parseStaticPod(out.text("static-pod etcd"))
+	add(etcdData, etcdPath(etcd, "--data-dir="))
+	add(etcdLog, etcdPath(etcd, "--wal-dir="))
+	apiServer := out.text("static-pod kube-apiserver")
+	keys := volumePath(parseStaticPod(apiServer), "k8s-certs")
+	add(certificates, keys)
+	// The keys of an external etcd are not kubeadm's. A join that fails early has keys, but no static pod for etcd.
+	if len(etcd.Containers) > 0 || strings.Contains(apiServer, "--etcd-servers=https://127.0.0.1:2379\n") {
+		add(etcdKeys, keys)
+	}
+	for _, match := range kubeletFlag.FindAllStringSubmatch(out.text("kubelet-settings"), -1) {
+		add(map[string]*dataKind{"root": kubeletData, "cert": kubeletKeys}[match[1]], strings.Trim(match[2], `"'`))
+	}
+	return all
+}
+
+// dataArgs returns the arguments of scripts/data.sh.
+func dataArgs(directories []dataDirectory) (args []string) {
+	for _, directory := range directories {
+		for _, pattern := range directory.patterns {
+			args = append(args, directory.path, pattern)
+		}
+	}
+	return args
+}
+
+// parseStaticPod returns an empty spec for a file that the kubelet could not have run.
+func parseStaticPod(text string) corev1.PodSpec {
+	var pod corev1.Pod
+	documents, err := manifest.Documents(text)
+	if err != nil || len(documents) == 0 || json.Unmarshal(documents[0], &pod) != nil {
+		return corev1.PodSpec{}
+	}
+	return pod.Spec
+}
+
+func volumePath(pod corev1.PodSpec, name string) string {
+	for _, volume := range pod.Volumes {
+		if volume.Name == name && volume.HostPath != nil {
+			return volume.HostPath.Path
+		}
+	}
+	return ""
+}
+
+// etcdPath returns the host's path for the directory in a flag of etcd, or "" if that is on no hostPath volume.
+func etcdPath(pod corev1.PodSpec, prefix string) string {
+	at := slices.IndexFunc(pod.Containers, func(c corev1.Container) bool { return c.Name == "etcd" })
+	if at < 0 {
+		return ""
+	}
+	etcd, directory := pod.Containers[at], ""
+	for _, arg := range slices.Concat(etcd.Command, etcd.Args) {
+		if strings.HasPrefix(arg, prefix) {
+			directory = arg[len(prefix):]
+		}
+	}
+	var holder corev1.VolumeMount
+	for _, m := range etcd.VolumeMounts {
+		if directory != "" && within(directory, m.MountPath) && len(m.MountPath) > len(holder.MountPath) {
+			holder = m
+		}
+	}
+	volume := volumePath(pod, holder.Name)
+	if volume == "" {
+		return ""
+	}
+	return path.Join(volume, holder.SubPath, strings.TrimPrefix(directory, path.Clean(holder.MountPath)))
+}
