@@ -15,6 +15,7 @@ import (
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection"
 
+	"opdev.io/guestcluster/internal/base/serverclock"
 	"opdev.io/guestcluster/internal/base/serverstart"
 	controllerconfig "opdev.io/guestcluster/internal/config"
 	"opdev.io/guestcluster/internal/inputs/settings"
@@ -61,7 +62,7 @@ type serverClockKey struct{}
 func Connect(ctx context.Context, config *rest.Config, s Settings) (context.Context, error) {
 	config.Wrap(new(serverstart.Guard).Wrap)
 	if s.ServerClock == nil {
-		server := &clocks.Server{}
+		server := &serverclock.Server{}
 		config.Wrap(server.Wrap)
 		s.ServerClock = server
 	}
@@ -81,7 +82,6 @@ func Connect(ctx context.Context, config *rest.Config, s Settings) (context.Cont
 	}
 	ctx = controllerconfig.With(ctx, store)
 	pipelines := catalog.New(ctx, tekton.NewForConfigOrDie(config))
-	pipelines.PullSecrets = s.PullSecrets
 	if err := pipelines.Start(ctx.Done()); err != nil {
 		return nil, fmt.Errorf("read Pipelines and Tasks: %w", err)
 	}

@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -312,7 +311,7 @@ func TestBudgetPlansAreSoundAndSettle(t *testing.T) {
 		first := w.shares()
 		random.Shuffle(len(w.Instances), func(a, b int) { w.Instances[a], w.Instances[b] = w.Instances[b], w.Instances[a] })
 		slices.Reverse(w.Pools)
-		if diff := cmp.Diff(first, w.shares(), cmpopts.IgnoreUnexported(BudgetPlan{})); diff != "" {
+		if diff := cmp.Diff(first, w.shares()); diff != "" {
 			t.Fatalf("seed %d: the order of the facts matters: %s", seed, diff)
 		}
 		// Carry the plans out. A pool creates an evicted spare again, which must not start a cycle.

@@ -21,7 +21,6 @@
 //	pool*, instance*, lease*   the next step of one such object
 //	host*, machine*            inventories, their allocation and resets, and Cluster API's machines
 //	bundle*, crc*, hosted*     the types crc and hcp
-//	deprecated.go      released names that the controller does not use
 //
 // # Glossary
 //

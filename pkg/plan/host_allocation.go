@@ -39,17 +39,12 @@ type HostReservation struct {
 	Role v1alpha1.HostRole
 }
 
-// AllocateHosts gives each instance and SSHMachine all its hosts or none (invariant 17). A set
-// is claimed only when it is observed complete, so a stale cache can cause a
-// surplus reservation but no surplus claim.
-func AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance, now time.Time, machines ...*infrav1.SSHMachine) HostAllocation {
-	return HostDemand{}.AllocateHosts(inventory, hosts, instances, now, machines...)
-}
-
 // BindTimes says when instances were leased, by their UIDs. For the others, the time at which they became Ready counts.
 type BindTimes map[types.UID]time.Time
 
-// AllocateHosts is the function of that name, with what is known of the leases.
+// AllocateHosts gives each instance and SSHMachine all its hosts or none (invariant 17). A set
+// is claimed only when it is observed complete, so a stale cache can cause a
+// surplus reservation but no surplus claim.
 func (d HostDemand) AllocateHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host, instances []*v1alpha1.ClusterInstance, now time.Time, machines ...*infrav1.SSHMachine) HostAllocation {
 	assigned := make(map[types.UID][]*v1alpha1.Host)
 	free := make([]*v1alpha1.Host, 0, len(hosts))

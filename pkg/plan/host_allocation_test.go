@@ -202,7 +202,7 @@ func BenchmarkAllocateHosts(b *testing.B) {
 	for b.Loop() {
 		for n, w := range worlds {
 			start := time.Now()
-			if got := AllocateHosts(w.inventory, w.hosts, w.instances, hostNow); len(got.Grants) != len(w.instances) {
+			if got := (HostDemand{}).AllocateHosts(w.inventory, w.hosts, w.instances, hostNow); len(got.Grants) != len(w.instances) {
 				b.Fatalf("%d grants for %d instances", len(got.Grants), len(w.instances))
 			}
 			spent[n] += time.Since(start)
@@ -215,7 +215,7 @@ func TestHostWithARestoredCheckWaitsForTheNextOne(t *testing.T) {
 	f, later := availableFacts(), hostNow.AddDate(0, 1, 0)
 	grants := func() int {
 		instances := []*v1alpha1.ClusterInstance{hostInstance("a", 0)}
-		return len(AllocateHosts(f.Inventory, []*v1alpha1.Host{f.Host}, instances, later).Grants)
+		return len(HostDemand{}.AllocateHosts(f.Inventory, []*v1alpha1.Host{f.Host}, instances, later).Grants)
 	}
 	due, _ := DueChecks([]HostFacts{f}, later)
 	if grants() != 0 || len(due) != 1 {

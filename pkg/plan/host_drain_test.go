@@ -61,7 +61,7 @@ func TestDrainedHostIsNeverGranted(t *testing.T) {
 			if pass < 3 {
 				hosts[random.IntN(len(hosts))].Spec.Drain = true
 			}
-			next := AllocateHosts(inventory, hosts, instances, hostNow)
+			next := HostDemand{}.AllocateHosts(inventory, hosts, instances, hostNow)
 			for _, h := range next.RollBack {
 				h.Spec.ConsumerRef = nil
 			}

@@ -35,7 +35,7 @@ func TestAllocationFindsASuitableSetWheneverOneExists(t *testing.T) {
 		}
 		exists := (onlyControlPlanes > 0 && onlyWorkers+both >= workers) || (both > 0 && onlyWorkers+both > workers)
 		i := hostInstance("a", workers)
-		grants := AllocateHosts(v, hosts, []*v1alpha1.ClusterInstance{i}, hostNow).Grants
+		grants := HostDemand{}.AllocateHosts(v, hosts, []*v1alpha1.ClusterInstance{i}, hostNow).Grants
 		if shortage := HostShortage(i.Spec.Template.Host, v, hosts); (len(grants) == 1) != exists || (shortage == "") != exists {
 			t.Fatalf("seed %d: a set exists: %t; %d grants; %q", seed, exists, len(grants), shortage)
 		}
@@ -55,7 +55,7 @@ func TestEachPoolJudgesAHostByItsOwnPatches(t *testing.T) {
 	hosts[0].Status.NodeInfo.ImageFS = &v1alpha1.HostFileSystem{CapacityMiB: 100000, AvailableMiB: 12000}
 	plain, patched := hostInstance("a", 0), hostInstance("b", 0)
 	patched.Spec.Template.Host.KubeadmPatches = "{kind: KubeletConfiguration, evictionHard: {imagefs.available: 1%}}"
-	if grants := AllocateHosts(v, hosts, []*v1alpha1.ClusterInstance{plain, patched}, hostNow).Grants; len(grants) != 1 || grants[0].Consumer.Name != "b" {
+	if grants := (HostDemand{}).AllocateHosts(v, hosts, []*v1alpha1.ClusterInstance{plain, patched}, hostNow).Grants; len(grants) != 1 || grants[0].Consumer.Name != "b" {
 		t.Errorf("%+v", grants)
 	}
 	_, waiting := HostsOf(plain, v, hosts)

@@ -116,7 +116,7 @@ func BenchmarkAllocateSpreadHosts(b *testing.B) {
 		}
 		b.Run(fmt.Sprint(zones, " zones"), func(b *testing.B) {
 			for b.Loop() {
-				if got := AllocateHosts(w.inventory, w.hosts, w.instances, hostNow); len(got.Grants) != len(w.instances) {
+				if got := (HostDemand{}).AllocateHosts(w.inventory, w.hosts, w.instances, hostNow); len(got.Grants) != len(w.instances) {
 					b.Fatalf("%d grants for %d instances", len(got.Grants), len(w.instances))
 				}
 			}

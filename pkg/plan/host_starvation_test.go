@@ -107,7 +107,7 @@ func TestMachineNamesTheConsumersThatItWaitsFor(t *testing.T) {
 	w.instances[0].CreationTimestamp = *hostTime(time.Hour)
 	leased(w.occupy(0, "x", 0))
 	w.inventory.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionAllocationAllowed, Reason: string(v1alpha1.ReasonHostsWithheld),
-		Message: AllocateHosts(w.inventory, w.hosts, w.instances, hostNow).Withheld}}
+		Message: HostDemand{}.AllocateHosts(w.inventory, w.hosts, w.instances, hostNow).Withheld}}
 	got := MachineWaiting(waitingMachine("m", ""), w.inventory, w.hosts)
 	for _, want := range []string{"(" + w.hosts[1].Name + ") are withheld for ClusterInstance z", "in use by ClusterInstance x"} {
 		if !strings.Contains(got, want) {
@@ -147,7 +147,7 @@ func (w *hostTraffic) advance(by time.Duration, term func() time.Duration) bool 
 			small = hostInstance(fmt.Sprint("small-", len(w.ends)), 0)
 			small.CreationTimestamp.Time, w.instances = w.now, append(w.instances, small)
 		}
-		grants := AllocateHosts(w.inventory, w.hosts, w.instances, w.now).Grants
+		grants := HostDemand{}.AllocateHosts(w.inventory, w.hosts, w.instances, w.now).Grants
 		if len(grants) == 0 || grants[0].Consumer.Name == "z" {
 			return len(grants) > 0
 		}

@@ -2,7 +2,6 @@ package plan
 
 import (
 	"fmt"
-	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -17,23 +16,17 @@ type HostedFacts struct {
 	Unavailable, Unwell string
 	// Rotated: HyperShift wrote another admin kubeconfig than the one handed over.
 	Rotated bool
-	// Claimed: the instance serves a lease; Ready: it was Ready once.
-	Claimed, Ready bool
-	// Since is when the instance began to count as unreachable; zero while it does not.
-	Since time.Time
-	// Peers are the pool's provisioned instances, this one included; Failing
-	// those of them that are unreachable.
-	Peers, Failing int
+	// Claimed: the instance serves a lease.
+	Claimed bool
 }
 
-// Hosted decides.
+// Hosted decides. health.Judge decides how long a cluster may be unhealthy.
 //
 //	HostedCluster or NodePool gone                give up
 //	kubeconfig rotated, unclaimed                 give up
 //	rotated and claimed, unavailable, unwell      ails: not handed out, said on the lease
-//	unclaimed, ails for 10 minutes                give up, unless over half of the pool does and it was Ready once
 //	else                                          runs
-func Hosted(f HostedFacts, now time.Time) GuestPlan {
+func Hosted(f HostedFacts) GuestPlan {
 	ails := GuestPlan{Step: GuestAils}
 	switch {
 	case f.Gone != "":
@@ -51,9 +44,6 @@ func Hosted(f HostedFacts, now time.Time) GuestPlan {
 		ails.Reason, ails.Message = v1alpha1.ReasonNodesNotReady, fmt.Sprintf("nodes of NodePool %s are not healthy: %s", f.Name, f.Unwell)
 	default:
 		return GuestPlan{Step: GuestRuns}
-	}
-	if !f.Claimed && degradedTooLong(f.Ready, f.Since, f.Peers, f.Failing, now) {
-		ails.Step = GuestGiveUp
 	}
 	return ails
 }

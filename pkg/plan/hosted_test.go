@@ -3,14 +3,11 @@ package plan
 import (
 	"strings"
 	"testing"
-	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 func TestHosted(t *testing.T) {
-	now := time.Date(2026, 12, 17, 12, 0, 0, 0, time.UTC)
-	long, short := now.Add(-10*time.Minute), now.Add(-9*time.Minute)
 	tests := map[string]struct {
 		facts HostedFacts
 		step  GuestStep
@@ -20,22 +17,17 @@ func TestHosted(t *testing.T) {
 		"all is well":                                  {HostedFacts{}, GuestRuns, "", ""},
 		"deleted by hand":                              {HostedFacts{Gone: "HostedCluster x", Claimed: true}, GuestGiveUp, v1alpha1.ReasonGuestLost, "HostedCluster x was deleted"},
 		"new credentials, unclaimed":                   {HostedFacts{Rotated: true}, GuestGiveUp, v1alpha1.ReasonCredentialsChanged, "rotated the admin kubeconfig"},
-		"new credentials, leased":                      {HostedFacts{Rotated: true, Claimed: true, Since: long}, GuestAils, v1alpha1.ReasonCredentialsChanged, "may no longer be valid"},
-		"no control plane, just now":                   {HostedFacts{Unavailable: "etcd is down"}, GuestAils, v1alpha1.ReasonControlPlaneUnavailable, "etcd is down"},
+		"new credentials, leased":                      {HostedFacts{Rotated: true, Claimed: true}, GuestAils, v1alpha1.ReasonCredentialsChanged, "may no longer be valid"},
+		"no control plane":                             {HostedFacts{Unavailable: "etcd is down"}, GuestAils, v1alpha1.ReasonControlPlaneUnavailable, "etcd is down"},
 		"the control plane says more than nodes":       {HostedFacts{Unavailable: "a", Unwell: "b"}, GuestAils, v1alpha1.ReasonControlPlaneUnavailable, "a"},
-		"a node is lost, for 9 minutes":                {HostedFacts{Unwell: "1 of 2", Since: short}, GuestAils, v1alpha1.ReasonNodesNotReady, "1 of 2"},
-		"a node is lost, for 10 minutes":               {HostedFacts{Unwell: "1 of 2", Since: long}, GuestGiveUp, v1alpha1.ReasonNodesNotReady, "1 of 2"},
-		"for 10 minutes, leased":                       {HostedFacts{Unwell: "1 of 2", Since: long, Claimed: true}, GuestAils, v1alpha1.ReasonNodesNotReady, "1 of 2"},
-		"for 10 minutes, with half of the pool":        {HostedFacts{Unwell: "x", Since: long, Ready: true, Peers: 4, Failing: 2}, GuestGiveUp, v1alpha1.ReasonNodesNotReady, "x"},
-		"for 10 minutes, with more than half of it":    {HostedFacts{Unwell: "x", Since: long, Ready: true, Peers: 3, Failing: 2}, GuestAils, v1alpha1.ReasonNodesNotReady, "x"},
-		"so, but it never was Ready":                   {HostedFacts{Unwell: "x", Since: long, Peers: 3, Failing: 2}, GuestGiveUp, v1alpha1.ReasonNodesNotReady, "x"},
-		"for 10 minutes, the only one of its pool":     {HostedFacts{Unwell: "x", Since: long, Ready: true, Peers: 1, Failing: 1}, GuestGiveUp, v1alpha1.ReasonNodesNotReady, "x"},
+		"a node is lost":                               {HostedFacts{Unwell: "1 of 2"}, GuestAils, v1alpha1.ReasonNodesNotReady, "1 of 2"},
+		"a node is lost, leased":                       {HostedFacts{Unwell: "1 of 2", Claimed: true}, GuestAils, v1alpha1.ReasonNodesNotReady, "1 of 2"},
 		"gone is worse than whatever else is known":    {HostedFacts{Gone: "NodePool x", Rotated: true, Unwell: "x"}, GuestGiveUp, v1alpha1.ReasonGuestLost, "NodePool x"},
 		"an answer of the API does not make up for it": {HostedFacts{Unwell: "x"}, GuestAils, v1alpha1.ReasonNodesNotReady, "x"},
 	}
 	for sentence, tt := range tests {
 		t.Run(sentence, func(t *testing.T) {
-			got := Hosted(tt.facts, now)
+			got := Hosted(tt.facts)
 			if got.Step != tt.step || got.Reason != tt.want || !strings.Contains(got.Message, tt.says) {
 				t.Errorf("plan is %+v, want step %d, reason %q, a message with %q", got, tt.step, tt.want, tt.says)
 			}

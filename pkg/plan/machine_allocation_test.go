@@ -46,7 +46,7 @@ func TestAReleasedHostWaitsBrieflyForItsOwner(t *testing.T) {
 		w.hosts[0].Status.LastMachine = &v1alpha1.HostLastMachine{
 			Owner: "control plane kcp", ResetTime: new(metav1.NewTime(hostNow.Add(-tt.sinceReset))),
 		}
-		withheld := AllocateHosts(w.inventory, w.hosts, w.instances, hostNow, w.machines...).Withheld
+		withheld := HostDemand{}.AllocateHosts(w.inventory, w.hosts, w.instances, hostNow, w.machines...).Withheld
 		got := w.settle(t)
 		if got != tt.want || strings.Contains(withheld, "control plane kcp") != (got == "-") {
 			t.Errorf("%s: the host goes to %s, want %s; withheld: %q", name, got, tt.want, withheld)

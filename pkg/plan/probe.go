@@ -32,8 +32,6 @@ type ProbeFacts struct {
 	Awaited bool
 	// Good: it succeeded, and in full if the instance was not Ready yet or is Recovering.
 	Good bool
-	// Down: no machine stands behind the API, so the network is not to blame.
-	Down bool
 	// Degraded is true if it counts as unreachable for a cause other than its probes.
 	Degraded bool
 	// Misses is how many failed in a row.
@@ -44,9 +42,6 @@ type ProbeFacts struct {
 	Ahead int
 	// UnreachableSince is zero while the instance counts as reachable.
 	UnreachableSince time.Time
-	// Peers are the pool's provisioned instances, this one included, but for leased
-	// ones that fail while others answer. Failing are unreachable.
-	Peers, Failing int
 }
 
 // ProbeVerdict is what the probes say about an instance.
@@ -59,11 +54,6 @@ const (
 	ProbeReachable
 	// ProbeUnreachable keeps it from being handed out.
 	ProbeUnreachable
-	// ProbeHeld spares it: so many fail at once that the cause is elsewhere. One
-	// that was never Ready is not worth sparing: its topology may never work.
-	ProbeHeld
-	// ProbeFailed ends it, so that the pool replaces it.
-	ProbeFailed
 )
 
 // ProbePlan is a verdict and whether to probe now or After.
@@ -73,20 +63,18 @@ type ProbePlan struct {
 	After   time.Duration
 }
 
-// Probe decides. The controller treats the last three rows alike, and leaves the rest to health.Judge.
+// Probe decides whether a guest is reachable, and when to ask it next. health.Judge decides what follows.
 //
 //	no probe in the last two intervals      undecided
 //	last probe good                         reachable
 //	fewer than 3 misses, not unreachable    undecided
-//	unreachable below 10 minutes, claimed   unreachable
-//	longer, over half of 2 or more fail     held, if it was Ready once and is not down
-//	longer                                  failed
+//	else                                    unreachable
 func Probe(f ProbeFacts, now time.Time) ProbePlan {
 	interval := f.interval()
 	if now.Sub(f.Probed) > max(probeTrust, 2*interval) {
 		f.Probed = time.Time{}
 	}
-	plan := ProbePlan{Verdict: probeVerdict(f, now)}
+	plan := ProbePlan{Verdict: probeVerdict(f)}
 	due := f.Probed.Add(interval).Sub(now)
 	plan.Now = f.Probed.IsZero() || due <= 0
 	plan.After = due
@@ -130,7 +118,7 @@ func SparesAhead(spare *v1alpha1.ClusterInstance, instances []*v1alpha1.ClusterI
 	return ahead
 }
 
-func probeVerdict(f ProbeFacts, now time.Time) ProbeVerdict {
+func probeVerdict(f ProbeFacts) ProbeVerdict {
 	unreachable := !f.UnreachableSince.IsZero()
 	switch {
 	case f.Probed.IsZero():
@@ -139,23 +127,8 @@ func probeVerdict(f ProbeFacts, now time.Time) ProbeVerdict {
 		return ProbeReachable
 	case f.Misses == 0 || (f.Misses < probeMisses && (!unreachable || f.Degraded)):
 		return ProbeUndecided
-	case f.Claimed || !unreachable || now.Sub(f.UnreachableSince) < unreachableTooLong:
-		return ProbeUnreachable
-	case !f.Down && outage(f.Ready, f.Peers, f.Failing):
-		return ProbeHeld
 	}
-	return ProbeFailed
-}
-
-// outage: over half of a pool fails, so the cause is not the instance. One that
-// never was Ready may be.
-func outage(ready bool, peers, failing int) bool {
-	return ready && peers > 1 && 2*failing > peers
-}
-
-// degradedTooLong reports whether a spare that is unhealthy since some time is replaced.
-func degradedTooLong(ready bool, since time.Time, peers, failing int, now time.Time) bool {
-	return !since.IsZero() && now.Sub(since) >= unreachableTooLong && !outage(ready, peers, failing)
+	return ProbeUnreachable
 }
 
 // upkeepPerSecond is how many healthy guests are looked after in a second, besides the

@@ -19,9 +19,6 @@ type BudgetPlan struct {
 	Irreplaceable map[types.UID]string
 	// Full has the status.sizeInBudget of each pool that has no room for a further lease.
 	Full map[types.UID]*int32
-
-	// facts let PlaceLeases share the same budget.
-	facts *QueueFacts
 }
 
 // rankedSpare is an instance that no lease awaits.
@@ -39,7 +36,6 @@ func compareSpareRanks(a, b rankedSpare) int {
 func (s *scheduler) shareRest() {
 	s.plan.Budget = BudgetPlan{
 		Waits: s.room.waits, Evictions: map[types.UID]string{}, Irreplaceable: map[types.UID]string{}, Full: map[types.UID]*int32{},
-		facts: &QueueFacts{Budget: s.Budget, Instances: s.Instances, Holding: s.Holding},
 	}
 	started, waiting := s.spares()
 	s.evict(started)

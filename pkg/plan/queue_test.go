@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/google/go-cmp/cmp"
-	"github.com/google/go-cmp/cmp/cmpopts"
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/resource"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -422,7 +421,7 @@ func TestTheOrderOfTheFactsDoesNotMatterToTheQueue(t *testing.T) {
 		for _, p := range w.Pools {
 			slices.Reverse(p.Leases)
 		}
-		if diff := cmp.Diff(first, Queue(w.queue(), noon), cmp.AllowUnexported(QueuePlan{}, leaseOutcome{}), cmpopts.IgnoreUnexported(BudgetPlan{})); diff != "" {
+		if diff := cmp.Diff(first, Queue(w.queue(), noon), cmp.AllowUnexported(QueuePlan{}, leaseOutcome{})); diff != "" {
 			t.Fatalf("seed %d: %s", seed, diff)
 		}
 	}

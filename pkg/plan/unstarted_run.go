@@ -60,13 +60,6 @@ func (p UnstartedPolicy) Apply(f RunFacts, next RunPlan, now time.Time) RunPlan 
 	return next
 }
 
-// ReportPause is how long to wait before reading the report of a running step again.
-//
-// Deprecated: The controller reads a report when its run ends.
-func ReportPause(created, now time.Time) time.Duration {
-	return max(now.Sub(created)/20, 250*time.Millisecond)
-}
-
 // SingleRun is Run for a caller that counts attempts itself: a lost run fails.
 func SingleRun(f RunFacts, now time.Time) RunPlan {
 	switch {

@@ -65,20 +65,6 @@ func BuildHostRun(in HostInput) (*pipelinev1.PipelineRun, error) {
 	return run, applyTemplate(run, in.Template, v1alpha1.ClusterTemplate{})
 }
 
-// HasOneStep reports whether a Pipeline runs a single step. Tasks has those that it refers to, by name.
-//
-// Deprecated: The controller treats all Pipelines alike, whatever their number of steps.
-func HasOneStep(pipeline *pipelinev1.Pipeline, tasks map[string]*pipelinev1.Task) bool {
-	if len(pipeline.Spec.Tasks) != 1 || len(pipeline.Spec.Finally) > 0 {
-		return false
-	}
-	task := pipeline.Spec.Tasks[0]
-	if task.TaskRef != nil {
-		return tasks[task.TaskRef.Name] != nil && len(tasks[task.TaskRef.Name].Spec.Steps) == 1
-	}
-	return task.TaskSpec != nil && len(task.TaskSpec.Steps) == 1
-}
-
 // HostJob returns the JSON job of a run that BuildHostRun built.
 func HostJob(run *pipelinev1.PipelineRun) []byte {
 	for _, p := range run.Spec.Params {

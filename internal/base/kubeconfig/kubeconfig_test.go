@@ -160,6 +160,13 @@ func leaseOf(instance v1alpha1.ObjectReference) *v1alpha1.ClusterLease {
 	}
 }
 
+// deliverTo calls Deliver for a lease of an external cluster.
+func deliverTo(lease *v1alpha1.ClusterLease, raw []byte) ([]byte, error) {
+	i := instanceOf(lease)
+	i.Status.Exposure, i.Status.APIEndpoint = v1alpha1.ExposureExternal, endpoint
+	return Deliver(i, raw)
+}
+
 func accessSecret(lease *v1alpha1.ClusterLease, raw []byte) *corev1.Secret {
 	return &corev1.Secret{
 		ObjectMeta: metav1.ObjectMeta{OwnerReferences: []metav1.OwnerReference{{UID: lease.UID, Controller: new(true)}}},
@@ -202,7 +209,7 @@ func TestReleasedLeaseLosesItsOtherServers(t *testing.T) {
 	lease := leaseOf(v1alpha1.ObjectReference{Namespace: "clusters", Name: "p-0", UID: "a"})
 	lease.Status.Topology = "custom"
 	stored := edited("guest.test:443/", "direct.test")
-	renamed, err := ForLease(lease, stored)
+	renamed, err := deliverTo(lease, stored)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -223,12 +230,30 @@ func TestDeliverEqualsItsSteps(t *testing.T) {
 		i.Status.Exposure, i.Status.APIEndpoint = exposure, endpoint
 		for _, raw := range [][]byte{[]byte(published), edited("guest.test:443/", "direct.test"), edited("https://guest.test", "https://direct.test"), nil} {
 			var want []byte
-			_, wantErr := ParseFor(OfInstance(i, accessSecret(leaseOf(i.Reference()), raw)), endpoint, i.TLSServerName())
+			f, wantErr := ParseFor(OfInstance(i, accessSecret(leaseOf(i.Reference()), raw)), endpoint, i.TLSServerName())
 			if wantErr == nil {
-				want, wantErr = ForLease(leaseOf(i.Reference()), raw)
+				want, wantErr = f.forLeaseOf(i)
 			}
 			if got, err := Deliver(i, raw); !bytes.Equal(got, want) || fmt.Sprint(err) != fmt.Sprint(wantErr) {
 				t.Errorf("%s: got %v and:\n%s\nwant %v and:\n%s", exposure, err, got, wantErr, want)
+			}
+		}
+	}
+}
+
+func TestTheNamespaceIsDefaultUnlessOneIsSet(t *testing.T) {
+	for field, want := range map[string]string{"": "default", ", namespace: tests": "tests"} {
+		raw, err := deliverTo(&v1alpha1.ClusterLease{}, edited("user: user1", "user: user1"+field))
+		if err != nil {
+			t.Fatal(err)
+		}
+		config, err := clientcmd.Load(raw)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, name := range []string{config.CurrentContext, "admin"} {
+			if got := config.Contexts[name].Namespace; got != want {
+				t.Errorf("context %s has the namespace %q, want %q", name, got, want)
 			}
 		}
 	}
@@ -239,7 +264,7 @@ func TestLeasesShareOnlyThePublishedContextNames(t *testing.T) {
 	for _, instance := range []v1alpha1.ObjectReference{
 		{Namespace: "a", Name: "p-0", UID: "1"}, {Namespace: "a", Name: "p-0", UID: "2"}, {Namespace: "b", Name: "p-0", UID: "3"},
 	} {
-		raw, err := ForLease(leaseOf(instance), []byte(published))
+		raw, err := deliverTo(leaseOf(instance), []byte(published))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -271,7 +296,7 @@ func FuzzParseFor(f *testing.F) {
 		if _, err := ParseFor(raw, endpoint, ""); err != nil {
 			return
 		}
-		delivered, err := ForLease(lease, raw)
+		delivered, err := deliverTo(lease, raw)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -62,18 +62,9 @@ func instanceOf(lease *v1alpha1.ClusterLease) *v1alpha1.ClusterInstance {
 	return &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID}}
 }
 
-// ForLease returns the kubeconfig that a lease gets. So that it can be merged with others, the current context,
-// its cluster and its user are named after the instance, and other clusters and users get that name as a prefix.
-// All published contexts keep their names.
-func ForLease(lease *v1alpha1.ClusterLease, published []byte) ([]byte, error) {
-	f, err := Parse(published)
-	if err != nil {
-		return nil, err
-	}
-	return f.forLeaseOf(instanceOf(lease))
-}
-
-// Deliver checks an instance's kubeconfig as OfInstance and ParseFor do, and returns what ForLease would. It parses once.
+// Deliver checks an instance's kubeconfig as OfInstance and ParseFor do, and returns the one that its lease gets.
+// So that it can be merged with others, the current context, its cluster and its user are named after the instance,
+// and other clusters and users get that name as a prefix. All published contexts keep their names.
 func Deliver(i *v1alpha1.ClusterInstance, published []byte) ([]byte, error) {
 	f, err := Parse(published)
 	if err != nil {

@@ -36,9 +36,6 @@ func (e *NotFoundError) Error() string {
 // Catalog reads Pipelines and Tasks from informers on two namespaces: the
 // controller's, for provisioning, and that of the bundles.
 type Catalog struct {
-	// PullSecrets give access to the images of the Tasks. Set them before Start.
-	PullSecrets PullSecrets
-
 	settings              *config.Store
 	client                versioned.Interface
 	provisioning, bundles shelf

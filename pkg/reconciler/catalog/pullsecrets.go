@@ -34,11 +34,9 @@ func (p *PullSecrets) AddTo(run *pipelinev1.PipelineRun) {
 	}
 }
 
-// AddPullSecrets adds those of the controller's settings to a run, or else c.PullSecrets.
+// AddPullSecrets adds those of the controller's settings to a run.
 func (c *Catalog) AddPullSecrets(run *pipelinev1.PipelineRun) {
-	secrets := c.PullSecrets
-	if now, ok := c.settings.Load(); ok {
-		secrets = now.StepPullSecrets
-	}
+	settings, _ := c.settings.Load()
+	secrets := PullSecrets(settings.StepPullSecrets)
 	secrets.AddTo(run)
 }

@@ -51,10 +51,12 @@ type monitor struct {
 	i *v1alpha1.ClusterInstance
 }
 
-func (m monitor) Now() time.Time                   { return m.r.clock.Now() }
-func (m monitor) ForgetProbes()                    { m.r.prober.Forget(keyOf(m.i)) }
-func (m monitor) PollInterval() time.Duration      { return m.r.repairPause(m.i) }
-func (m monitor) PollDue(every time.Duration) bool { return m.r.looked.due(m.i.UID, m.Now(), every) }
-func (m monitor) PollFailed()                      { m.r.looked.forget(m.i.UID) }
+func (m monitor) ForgetProbes()               { m.r.prober.Forget(keyOf(m.i)) }
+func (m monitor) PollInterval() time.Duration { return m.r.repairPause(m.i) }
+func (m monitor) PollFailed()                 { m.r.looked.forget(m.i.UID) }
+
+func (m monitor) PollDue(every time.Duration) bool {
+	return m.r.looked.due(m.i.UID, m.r.clock.Now(), every)
+}
 
 func (m monitor) Kubeconfig(ctx context.Context) ([]byte, error) { return m.r.kubeconfig(ctx, m.i) }

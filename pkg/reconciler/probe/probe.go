@@ -61,16 +61,6 @@ type Prober interface {
 // errUnknown means that the probe says nothing about the guest.
 var errUnknown = health.ErrNotProbed
 
-// Probe asks the guest at endpoint, with the credentials of a kubeconfig.
-func Probe(ctx context.Context, kubeconfig []byte, endpoint string, o Options, full bool) error {
-	credentials, err := Parse(kubeconfig, endpoint)
-	if err != nil {
-		return err
-	}
-	_, err = Target{Endpoint: endpoint, Full: full}.ask(ctx, credentials, o)
-	return err
-}
-
 func (t Target) ask(ctx context.Context, credentials *Credentials, o Options) (*health.Report, error) {
 	guest, err := newGuest(credentials, t.Endpoint, o.Dial, o.Clock)
 	if err != nil {

@@ -87,11 +87,21 @@ func kubeconfigFor(t *testing.T, server string, change func(*clientcmdapi.Cluste
 	return raw
 }
 
+// ask probes exampleEndpoint once.
+func ask(ctx context.Context, kubeconfig []byte, o Options, full bool) error {
+	credentials, err := Parse(kubeconfig, exampleEndpoint)
+	if err != nil {
+		return err
+	}
+	_, err = Target{Endpoint: exampleEndpoint, Full: full}.ask(ctx, credentials, o)
+	return err
+}
+
 func TestProbeAnswers(t *testing.T) {
 	guest := &fakeGuest{namespaces: map[string]bool{}}
 	ca, o := serve(t, guest)
 	config := kubeconfigFor(t, exampleEndpoint+":443", func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
-	if err := Probe(t.Context(), config, exampleEndpoint, o, true); err != nil {
+	if err := ask(t.Context(), config, o, true); err != nil {
 		t.Fatal(err)
 	}
 	if guest.token != "Bearer top-secret" {
@@ -129,7 +139,7 @@ func TestProbeFails(t *testing.T) {
 					c.CertificateAuthorityData = ca
 				}
 			})
-			err := Probe(t.Context(), config, exampleEndpoint, o, false)
+			err := ask(t.Context(), config, o, false)
 			if err == nil || !strings.Contains(err.Error(), row.want) || strings.Contains(err.Error(), "top-secret") {
 				t.Errorf("got %v, want %q", err, row.want)
 			}
@@ -143,7 +153,7 @@ func TestProbeWaitsForTheServiceAccount(t *testing.T) {
 	config := kubeconfigFor(t, exampleEndpoint, func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
-	err := Probe(ctx, config, exampleEndpoint, o, true)
+	err := ask(ctx, config, o, true)
 	if err == nil || !strings.Contains(err.Error(), "no default ServiceAccount") {
 		t.Errorf("got %v", err)
 	}

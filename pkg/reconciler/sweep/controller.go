@@ -33,25 +33,15 @@ const (
 // key is the only one: a pass looks at everything.
 var key = types.NamespacedName{Name: "all"}
 
-type dryRunKey struct{}
-
-// WithDryRun makes NewController's sweep only report, or not.
-//
-// Deprecated: The sweep follows the controller's settings.
-func WithDryRun(ctx context.Context, dryRun bool) context.Context {
-	return context.WithValue(ctx, dryRunKey{}, dryRun)
-}
-
 // New makes a Sweeper from the injected clients and informers.
 func New(ctx context.Context) *Sweeper {
-	dryRun, _ := ctx.Value(dryRunKey{}).(bool)
 	logger := logging.FromContext(ctx)
 	kube := kubeclient.Get(ctx)
 	return &Sweeper{
 		Client: client.Get(ctx), Metadata: metadata.NewForConfigOrDie(injection.GetConfig(ctx)), Discovery: kube.Discovery(),
 		Instances: instanceinformer.Get(ctx).Lister(), Namespaces: namespaceinformer.Get(ctx).Lister(),
 		Events: event.NewRecorder(ctx, queueName), Metrics: metrics.New(ctx), Clock: clocks.From(ctx),
-		Namespace: injection.GetNamespaceScope(ctx), DryRun: dryRun, Say: func(text string) { logger.Warn(text) },
+		Namespace: injection.GetNamespaceScope(ctx), Say: func(text string) { logger.Warn(text) },
 		settings: config.From(ctx),
 	}
 }

@@ -45,8 +45,6 @@ type Sweeper struct {
 	Clock      clock.PassiveClock
 	// Namespace is the only one that is swept besides guestcluster-bundles; empty is all that opted in.
 	Namespace string
-	// DryRun only reports, unless the controller's settings say otherwise.
-	DryRun bool
 	// Say tells the log what a pass cannot see.
 	Say func(string)
 
@@ -214,10 +212,8 @@ func (s *Sweeper) judge(ctx context.Context, p *pass, client metadata.ResourceIn
 	if step == plan.SweepKeep {
 		return false
 	}
-	dryRun := s.DryRun
-	if now, ok := s.settings.Load(); ok {
-		dryRun = now.SweepDryRun
-	}
+	settings, _ := s.settings.Load()
+	dryRun := settings.SweepDryRun
 	s.tell(p, k, object, plan.SweepText(object, naming, dryRun))
 	if step != plan.SweepDelete || dryRun {
 		return true

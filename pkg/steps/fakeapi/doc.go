@@ -4,6 +4,5 @@
 // rights; of admission only OpenShift's rule that who changes owners must be
 // able to delete, which no step is.
 //
-// Deprecated: This is a test double of Guestcluster's own tests. Only pkg/apis, pkg/client and pkg/lessee are meant
-// for import.
+// Other modules may use the names that examples/custom-topology uses.
 package fakeapi

@@ -3,5 +3,5 @@
 // says what belongs to an instance. The whole kubernetes clientset would double
 // the image.
 //
-// It is not meant for import by other modules: only pkg/apis, pkg/client and pkg/lessee are.
+// Other modules may use the names that examples/custom-topology uses.
 package kube

@@ -2,5 +2,5 @@
 // each class of error, results that are written once, and the one rule for
 // trying again: a classified error is final, any other is tried again.
 //
-// It is not meant for import by other modules: only pkg/apis, pkg/client and pkg/lessee are.
+// Other modules may use the names that examples/custom-topology uses.
 package step

@@ -86,20 +86,3 @@ func APIRoute(meta metav1.ObjectMeta, host string) (*unstructured.Unstructured, 
 	route.SetGroupVersionKind(RouteGVK)
 	return route, nil
 }
-
-// RouteDiffers says whether a live Route leads elsewhere than the wanted one.
-//
-// Deprecated: The controller no longer uses it.
-func RouteDiffers(live, want *unstructured.Unstructured) bool {
-	for _, path := range [][]string{
-		{"spec", "host"}, {"spec", "port", "targetPort"}, {"spec", "tls", "termination"},
-		{"spec", "to", "kind"}, {"spec", "to", "name"},
-	} {
-		got, _, _ := unstructured.NestedString(live.Object, path...)
-		need, _, _ := unstructured.NestedString(want.Object, path...)
-		if got != need {
-			return true
-		}
-	}
-	return false
-}

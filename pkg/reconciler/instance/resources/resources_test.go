@@ -12,7 +12,6 @@ import (
 	"golang.org/x/crypto/ssh"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -152,22 +151,6 @@ func TestChildrenAreOwned(t *testing.T) {
 		if child.GetLabels()[guestcluster.InstanceUIDLabel] != "uid-1" || child.GetNamespace() != "ci" {
 			t.Errorf("%T: labels %v, namespace %q", child, child.GetLabels(), child.GetNamespace())
 		}
-	}
-}
-
-func TestRouteDiffers(t *testing.T) {
-	want, err := Route(instance(), "gc.apps.example.org")
-	if err != nil {
-		t.Fatal(err)
-	}
-	live := want.DeepCopy()
-	_ = unstructured.SetNestedField(live.Object, int64(100), "spec", "to", "weight")
-	if RouteDiffers(live, want) {
-		t.Error("a defaulted field counts as a difference")
-	}
-	_ = unstructured.SetNestedField(live.Object, "evil.example.org", "spec", "host")
-	if !RouteDiffers(live, want) {
-		t.Error("another host does not count as a difference")
 	}
 }
 

@@ -117,7 +117,6 @@ const PollInterval = 3 * time.Minute
 
 // Monitor gives Sync the reconciler's view of one instance.
 type Monitor interface {
-	Now() time.Time
 	// Kubeconfig returns the accepted kubeconfig; nil if its Secret is gone.
 	Kubeconfig(context.Context) ([]byte, error)
 	// ForgetProbes discards the probe results so far.

@@ -7,7 +7,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -15,19 +14,8 @@ import (
 // leaseKind is the kind in the access Secret's owner reference.
 const leaseKind = "ClusterLease"
 
-// AccessSecret is <lease>-access with what CI may know of the instance.
-// The caller has validated the kubeconfig.
-//
-// Deprecated: The controller uses CopyForLease.
-func AccessSecret(lease *v1alpha1.ClusterLease, source *corev1.Secret) *corev1.Secret {
-	secret := CopyForLease(lease, source)
-	if delivered, err := kubeconfig.ForLease(lease, secret.Data[guestcluster.KubeconfigKey]); err == nil {
-		secret.Data[guestcluster.KubeconfigKey] = delivered
-	}
-	return secret
-}
-
-// CopyForLease is AccessSecret for a source that already has the lease's kubeconfig.
+// CopyForLease is <lease>-access with what CI may know of the instance.
+// The source already has the lease's kubeconfig.
 func CopyForLease(lease *v1alpha1.ClusterLease, source *corev1.Secret) *corev1.Secret {
 	isController := true
 	data := map[string][]byte{}

@@ -2,6 +2,5 @@
 // test wants them, and serves them as the public mirror does: by https, under
 // the mirror's name, with faults on demand.
 //
-// Deprecated: This is a test double of Guestcluster's own tests. Only pkg/apis, pkg/client and pkg/lessee are meant
-// for import.
+// It is not meant for import by other modules: only pkg/apis, pkg/client and pkg/lessee are.
 package bundletest

@@ -3,6 +3,5 @@
 // behind it that reacts as OpenShift does. It can be told to misbehave. It is
 // no shell: a command that it does not know is an error.
 //
-// Deprecated: This is a test double of Guestcluster's own tests. Only pkg/apis, pkg/client and pkg/lessee are meant
-// for import.
+// It is not meant for import by other modules: only pkg/apis, pkg/client and pkg/lessee are.
 package fakeguest

@@ -30,12 +30,12 @@ func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m prov
 	if err != nil {
 		return plan.GuestPlan{}, err
 	}
-	return plan.Hosted(facts, m.Now()), nil
+	return plan.Hosted(facts), nil
 }
 
 func (p *Provider) hostedFacts(ctx context.Context, i *v1alpha1.ClusterInstance, m provider.Monitor) (plan.HostedFacts, error) {
 	name := i.HostedClusterName()
-	facts := plan.HostedFacts{Name: name, Claimed: !provider.IsSpare(i)} // health.Judge decides how long it may be unhealthy
+	facts := plan.HostedFacts{Name: name, Claimed: !provider.IsSpare(i)}
 	hosted, err := p.seeHosted(ctx, i, topology.HostedClusters)
 	if err != nil {
 		return facts, err

@@ -84,7 +84,7 @@ func (p *Provider) Sync(ctx context.Context, i *v1alpha1.ClusterInstance, m prov
 	}
 	next, resetErr := p.resetBootstrapHost(ctx, i)
 	if next.Step == plan.GuestRuns {
-		next = plan.HostControlPlanes(i, time.Time{}, 0, 0, m.Now()) // health.Judge decides how long that may last
+		next = plan.HostControlPlanes(i)
 	}
 	return next, errors.Join(err, resetErr)
 }
