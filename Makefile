@@ -104,9 +104,7 @@ fmt: ## format the sources
 lint: ## run gofmt, go vet and staticcheck
 	@test -z "$$(gofmt -l $$(git ls-files '*.go'))" || { gofmt -l $$(git ls-files '*.go'); echo "lint: run make fmt"; exit 1; }
 	go vet $(ALL_TAGS) ./...
-	@# Our test doubles are deprecated only for other modules. Any other finding is printed, and fails the target.
-	set -o pipefail; $(TOOL) staticcheck -fail all,-SA1019 $(ALL_TAGS) $$(go list $(ALL_TAGS) ./... | grep -v /pkg/client/) | \
-		{ ! grep -v "is deprecated: This is a test double of Guestcluster's own tests"; }
+	$(TOOL) staticcheck $(ALL_TAGS) $$(go list $(ALL_TAGS) ./... | grep -v /pkg/client/)
 	staticcheck=$$($(TOOL) -n staticcheck) && for module in hack/release test/capispecs/suite; do \
 		(cd $$module && go vet $(ALL_TAGS) ./... && "$$staticcheck" $(ALL_TAGS) ./...) || exit; done
 
@@ -163,7 +161,7 @@ test-all: $(ALL_RIG) ## run all tests of every stage, also with the race detecto
 
 ##@ Test one area
 
-test-compat: $(ALL_RIG) ## compare the APIs with each release, then upgrade from the newest on the rig; STAGES=compat needs no rig
+test-compat: $(ALL_RIG) ## compare the APIs with the newest release, then upgrade from it on the rig; STAGES=compat needs no rig
 	STAGES="$(or $(STAGES),compat upgrade)" hack/test.sh all
 
 .PHONY: test-install

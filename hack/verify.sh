@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Regenerates, tidies and lints; any difference to what is committed is an error.
-# So is an incompatible change since a release, and a test that no stage runs.
+# So is an incompatible change since the newest release, and a test that no stage runs.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 

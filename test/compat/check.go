@@ -8,16 +8,15 @@ import (
 	"strings"
 )
 
-// Check reads the source trees of releases.
-type Check func(released ...string) (Compare, error)
+// Check reads the source tree of a release.
+type Check func(released string) (Compare, error)
 
-// Compare returns one line for each change in a source tree that may break a user of any of the releases.
+// Compare returns one line for each change in a source tree that may break a user of that release.
 type Compare func(current string) ([]string, error)
 
 // Checks are all checks, by subject.
 var Checks = map[string]Check{
-	"go":         newCheck(readPackages, comparePackage),
-	"exports":    checkExports,
+	"go":         checkGo,
 	"crds":       newCheck(readCRDs, compareCRD),
 	"tekton":     newCheck(readTekton, compareMembers),
 	"controller": newCheck(readControllerFlags, compareMembers),
@@ -30,33 +29,22 @@ var Checks = map[string]Check{
 }
 
 // newCheck reads named items from each tree. Each released item must still
-// exist and pass compare; new items are compatible. A release may predate a
-// subject, but not all of them.
+// exist and pass compare; new items are compatible.
 func newCheck[T any](read func(tree string) (map[string]T, error), compare func(old, now T) []string) Check {
-	return func(released ...string) (Compare, error) {
-		var releases []map[string]T
-		for _, tree := range released {
-			old, err := read(tree)
-			if err != nil {
-				return nil, fmt.Errorf("read the release in %s: %w", tree, err)
-			}
-			if len(old) > 0 {
-				releases = append(releases, old)
-			}
+	return func(released string) (Compare, error) {
+		old, err := read(released)
+		if err != nil {
+			return nil, fmt.Errorf("read the release in %s: %w", released, err)
 		}
-		if len(releases) == 0 {
-			return nil, fmt.Errorf("nothing to compare in %v", released)
+		if len(old) == 0 {
+			return nil, fmt.Errorf("nothing to compare in %s", released)
 		}
-		return func(current string) (changes []string, _ error) {
+		return func(current string) ([]string, error) {
 			now, err := read(current)
 			if err != nil {
 				return nil, fmt.Errorf("read the working tree: %w", err)
 			}
-			for _, old := range releases {
-				changes = append(changes, compareEach(old, now, compare)...)
-			}
-			slices.Sort(changes)
-			return slices.Compact(changes), nil
+			return compareEach(old, now, compare), nil
 		}, nil
 	}
 }

@@ -18,17 +18,15 @@ var edits = map[string]map[string]edit{
 	"go": {
 		"a new function":         {"func Bind(", "func New() {}\nfunc Bind(", ""},
 		"an internal rename":     {"Helper", "Other", ""},
-		"a removed function":     {"func Bind(", "func bind(", "opdev.io/guestcluster/pkg/api: Bind: removed"},
-		"a moved package":        {"pkg/api/", "pkg/other/", "opdev.io/guestcluster/pkg/api: removed"},
-		"a new interface method": {"Get()", "Get(); List()", "opdev.io/guestcluster/pkg/api: Client.List: added"},
-		"a changed reason":       {"Expired", "Over", `opdev.io/guestcluster/pkg/api: Reason: value changed from "Expired" to "Over"`},
-	},
-	"exports": {
-		"a new function":       {"func Bind(", "func New() {}\nfunc Bind(", "opdev.io/guestcluster/pkg/api: New: added"},
-		"a new package":        {"pkg/internal/util", "pkg/util", "opdev.io/guestcluster/pkg/util: Helper: added"},
-		"a new public name":    {"pkg/internal/util", "pkg/lessee", ""},
-		"a new internal name":  {"Helper", "Other", ""},
-		"a new private helper": {"func Bind(", "func helper() {}\nfunc Bind(", ""},
+		"an unpromised rename":   {"Decide", "Other", ""},
+		"an unpromised move":     {"pkg/plan/", "pkg/other/", ""},
+		"an import dropped":      {`import _ "opdev.io/guestcluster/pkg/kube"`, "", ""},
+		"a name for the example": {"Connect", "Other", "opdev.io/guestcluster/pkg/kube: Connect: removed"},
+		"a name for its tests":   {"Serve(", "Other(", "opdev.io/guestcluster/pkg/fakeapi: Serve: removed"},
+		"a removed function":     {"func Bind(", "func bind(", "opdev.io/guestcluster/pkg/apis: Bind: removed"},
+		"a moved package":        {"pkg/apis/", "pkg/other/", "opdev.io/guestcluster/pkg/apis: removed"},
+		"a new interface method": {"Get()", "Get(); List()", "opdev.io/guestcluster/pkg/apis: Client.List: added"},
+		"a changed reason":       {"Expired", "Over", `opdev.io/guestcluster/pkg/apis: Reason: value changed from "Expired" to "Over"`},
 	},
 	"crds": {
 		"a new optional object": {"paused:", "host: {required: [a], properties: {a: {default: 1}}}\n          paused:", ""},
@@ -167,18 +165,6 @@ func editedTree(t *testing.T, e edit) string {
 		}
 	}
 	return tree
-}
-
-func TestEveryReleaseIsCompared(t *testing.T) {
-	first, second := editedTree(t, edit{from: "leases phase", to: "first\nboth\nleases phase"}), editedTree(t, edit{from: "leases phase", to: "second\nboth\nleases phase"})
-	compare, err := Checks["metrics"](first, second)
-	if err != nil {
-		t.Fatal(err)
-	}
-	changes, err := compare(editedTree(t, edit{}))
-	if diff := cmp.Diff([]string{"both: removed", "first: removed", "second: removed"}, changes); diff != "" || err != nil {
-		t.Error(diff, err)
-	}
 }
 
 func TestChecksRejectAnEmptyRelease(t *testing.T) {

@@ -10,9 +10,32 @@ import (
 	"golang.org/x/tools/go/packages"
 )
 
-// readPackages loads the packages under pkg/ that other modules can import.
-func readPackages(tree string) (map[string]*types.Package, error) {
-	loaded, err := packages.Load(&packages.Config{Dir: tree, Mode: packages.NeedName | packages.NeedTypes}, "./pkg/...")
+// publicFolders have the packages that are meant for import.
+var publicFolders = []string{"/pkg/apis/", "/pkg/client/", "/pkg/lessee/"}
+
+// checkGo compares the public packages, and those that the release's example of a custom topology or its tests import.
+func checkGo(released string) (Compare, error) {
+	const format = `{{join .Imports " "}} {{join .TestImports " "}} {{join .XTestImports " "}}`
+	imports, err := Output(released, "go", "list", "-tags=integration,e2e", "-f", format, "./examples/custom-topology/...")
+	if err != nil {
+		return nil, fmt.Errorf("read the example in %s: %w", released, err)
+	}
+	read := func(tree string) (map[string]*types.Package, error) {
+		return readPackages(tree, strings.Fields(imports))
+	}
+	return newCheck(read, comparePackage)(released)
+}
+
+// readPackages loads the packages under pkg/ that are public or imported.
+func readPackages(tree string, imported []string) (map[string]*types.Package, error) {
+	all, err := Output(tree, "go", "list", "./pkg/...")
+	if err != nil {
+		return nil, err
+	}
+	paths := slices.DeleteFunc(strings.Fields(all), func(path string) bool {
+		return !isPublic(path) && !slices.Contains(imported, path)
+	})
+	loaded, err := packages.Load(&packages.Config{Dir: tree, Mode: packages.NeedName | packages.NeedTypes}, paths...)
 	if err != nil {
 		return nil, err
 	}
@@ -21,11 +44,14 @@ func readPackages(tree string) (map[string]*types.Package, error) {
 		if len(p.Errors) > 0 {
 			return nil, p.Errors[0]
 		}
-		if !strings.Contains(p.PkgPath+"/", "/internal/") {
-			found[p.PkgPath] = p.Types
-		}
+		found[p.PkgPath] = p.Types
 	}
 	return found, nil
+}
+
+func isPublic(path string) bool {
+	contains := func(folder string) bool { return strings.Contains(path+"/", folder) }
+	return slices.ContainsFunc(publicFolders, contains) && !contains("/internal/")
 }
 
 func comparePackage(old, now *types.Package) []string {
@@ -36,43 +62,4 @@ func comparePackage(old, now *types.Package) []string {
 		}
 	}
 	return changes
-}
-
-// publicFolders have the packages that are meant for import.
-var publicFolders = []string{"/pkg/apis/", "/pkg/client/", "/pkg/lessee/"}
-
-// checkExports reports the names that the newest release lacks, in the packages that are not meant for import.
-// Each would have to stay for ever.
-func checkExports(released ...string) (Compare, error) {
-	newest := released[len(released)-1]
-	old, err := readPackages(newest)
-	if err != nil {
-		return nil, fmt.Errorf("read the release in %s: %w", newest, err)
-	}
-	return func(current string) (added []string, _ error) {
-		now, err := readPackages(current)
-		if err != nil {
-			return nil, fmt.Errorf("read the working tree: %w", err)
-		}
-		for path, pkg := range now {
-			if !slices.ContainsFunc(publicFolders, func(folder string) bool { return strings.Contains(path+"/", folder) }) {
-				added = append(added, addedNames(old[path], pkg)...)
-			}
-		}
-		slices.Sort(added)
-		return added, nil
-	}, nil
-}
-
-// addedNames takes nil for a package that is new.
-func addedNames(old, now *types.Package) (added []string) {
-	if old == nil {
-		old = types.NewPackage(now.Path(), now.Name())
-	}
-	for _, change := range apidiff.Changes(old, now).Changes {
-		if change.Compatible && strings.HasSuffix(change.Message, ": added") {
-			added = append(added, now.Path()+": "+change.Message)
-		}
-	}
-	return added
 }

@@ -7,7 +7,8 @@ import (
 	"strings"
 )
 
-// Releases are the commits that the working tree must stay compatible with, oldest first.
+// Releases are the released commits, oldest first. The working tree keeps the APIs of the newest,
+// and reads what any of them has stored.
 var Releases = []string{
 	"03b45f7fb7fe66b03042c927db8720e274d86d52",
 	"8c29f0598dbda6be044a35c5146b34bde2afc7d3",

@@ -1,2 +1,2 @@
-// Package static compares the working tree with the releases, without a cluster.
+// Package static compares the working tree with the newest release, without a cluster.
 package static

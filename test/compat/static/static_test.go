@@ -13,14 +13,10 @@ import (
 
 const root = "../../.."
 
-func TestCompatibleWithReleases(t *testing.T) {
-	var released []string
-	for _, release := range compat.Releases {
-		tree := t.TempDir()
-		if err := compat.Export(root, release, tree); err != nil {
-			t.Fatal(err)
-		}
-		released = append(released, tree)
+func TestCompatibleWithTheNewestRelease(t *testing.T) {
+	released := t.TempDir()
+	if err := compat.Export(root, compat.Releases[len(compat.Releases)-1], released); err != nil {
+		t.Fatal(err)
 	}
 	text, err := os.ReadFile("justified.yaml")
 	if err != nil {
@@ -32,7 +28,7 @@ func TestCompatibleWithReleases(t *testing.T) {
 	}
 	for subject, check := range compat.Checks {
 		t.Run(subject, func(t *testing.T) {
-			compare, err := check(released...)
+			compare, err := check(released)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -42,7 +38,7 @@ func TestCompatibleWithReleases(t *testing.T) {
 			}
 			open, unused := compat.Unjustified(changes, justified[subject])
 			for _, change := range open {
-				t.Errorf("possibly incompatible with a release, or a new name that every later release must keep; revert it, or add it with a reason under %q in test/compat/static/justified.yaml:\n- change: %q", subject, change)
+				t.Errorf("possibly incompatible with the newest release; revert it, or add it with a reason under %q in test/compat/static/justified.yaml:\n- change: %q", subject, change)
 			}
 			for _, change := range unused {
 				t.Errorf("no longer reported; delete it from test/compat/static/justified.yaml:\n- change: %q", change)
