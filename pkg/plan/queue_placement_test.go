@@ -25,7 +25,7 @@ func selectorLease(name, selector string, age time.Duration) *v1alpha1.ClusterLe
 type offerChange = func(*PoolOffer)
 
 // offering is a pool with tier=small that allows everyone. Each letter of slots is a slot:
-// . free, s spare, c coming, l leased, t terminating, f failed, h waiting for hosts, b waiting for a budget.
+// . free, s spare, c coming, l leased, t terminating, f failed, h waiting for hosts.
 func offering(name, slots string, changes ...offerChange) PoolOffer {
 	o := PoolOffer{Hash: currentHash, Pool: &v1alpha1.ClusterPool{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "clusters", Name: name, UID: types.UID(name), Labels: map[string]string{"tier": "small"}},
@@ -46,8 +46,6 @@ func offering(name, slots string, changes ...offerChange) PoolOffer {
 		case 'h':
 			i.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: string(v1alpha1.ReasonWaitingForHosts)}}
 			poolSays(v1alpha1.ConditionCapacityAvailable, v1alpha1.ReasonWaitingForHosts, 0)(&o)
-		case 'b':
-			i.Status.Conditions = []metav1.Condition{{Type: v1alpha1.ConditionReady, Reason: string(v1alpha1.ReasonWaitingForBudget)}}
 		}
 		o.Instances = append(o.Instances, i)
 	}
@@ -76,10 +74,6 @@ func offerBreaker(left time.Duration) offerChange {
 		poolSays(v1alpha1.ConditionProvisioningHealthy, v1alpha1.ReasonBreakerOpen, 0)(o)
 		o.Pool.Status.NextAttemptTime, o.Pool.Status.ConsecutiveFailures = ptrTime(noon.Add(left)), 3
 	}
-}
-
-func offerBudget(size int32) offerChange {
-	return func(o *PoolOffer) { o.Pool.Status.SizeInBudget = &size }
 }
 
 func offerNamed(age time.Duration) offerChange {
@@ -149,8 +143,6 @@ func TestPlacement(t *testing.T) {
 		"relabelled":                          {offers{offering("a", "s", offerLarge), offering("b", "l")}, "a", "b+", 0},
 		"no longer allowed":                   {offers{offering("a", "s", offerPrivate)}, "a", "NoMatchingPool", 0},
 		"out of hosts":                        {offers{offering("a", "ch."), offering("b", ".")}, "aa", "a b+", 0},
-		"out of budget":                       {offers{offering("a", "lcb", offerBudget(2)), offering("b", ".")}, "aa", "a b+", 0},
-		"all pools are out of budget":         {offers{offering("a", "b", offerBudget(0)), offering("b", ".", offerBudget(0))}, "a", "a", 0},
 		"at the namespace's limit":            {offers{offering("a", "ls", offerAtLimit), offering("b", ".")}, "-", "b+", 0},
 		"the shortest queue among full pools": {offers{offering("a", "l"), offering("b", "l")}, "---", "a+ b+ a+", 0},
 		"a refusal is given time":             {offers{offering("a", ".", refused(5*time.Second)), offering("b", ".")}, "a-", "a b+", 10 * time.Second},
@@ -205,7 +197,7 @@ func TestNoMatchListsWhatFits(t *testing.T) {
 func randomPlacementFacts(random *rand.Rand) QueueFacts {
 	var f QueueFacts
 	changes := []offerChange{
-		offerPaused, offerPrivate, offerLarge, offerAtLimit, offerBreaker(0), offerBreaker(time.Minute), offerBudget(random.Int32N(3)),
+		offerPaused, offerPrivate, offerLarge, offerAtLimit, offerBreaker(0), offerBreaker(time.Minute),
 		offerNamed(0), offerNamed(time.Hour), func(o *PoolOffer) { o.Pool.Spec.Lease.MaxPriority = 1 }, func(o *PoolOffer) { o.Pool.Spec.Lease.MaxPerNamespace = 2 },
 	}
 	for _, name := range "abcd"[:random.IntN(5)] {
@@ -288,7 +280,7 @@ func misplaced(f QueueFacts, placements []Placement) string {
 			return "pool " + pool.Name + " has too few spares"
 		}
 		waiting, unlimited := load[pool.Name]+len(o.Named), pool.Spec.Lease.MaxPerNamespace == 0
-		idle := unlimited && !pool.Spec.Paused && len(pool.Status.Conditions) == 0 && pool.Status.SizeInBudget == nil && waiting < int(pool.Spec.MaxSize)-len(o.Instances)
+		idle := unlimited && !pool.Spec.Paused && len(pool.Status.Conditions) == 0 && waiting < int(pool.Spec.MaxSize)-len(o.Instances)
 		for _, p := range placements {
 			usable := NamespaceAllowed(pool, p.Lease.Namespace, nil).OK && Selects(p.Lease, PoolLabels(pool))
 			switch {

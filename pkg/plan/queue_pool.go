@@ -65,7 +65,7 @@ func (s *scheduler) newPoolQueue(offer PoolOffer, byInstance map[types.UID]*v1al
 	for _, i := range offer.Spares {
 		spares[i] = true
 	}
-	free, leased := int(pool.Spec.MaxSize), 0
+	free := int(pool.Spec.MaxSize)
 	for _, i := range offer.Instances {
 		free--
 		u := &unclaimed{ClusterInstance: i, pool: q}
@@ -84,7 +84,6 @@ func (s *scheduler) newPoolQueue(offer PoolOffer, byInstance map[types.UID]*v1al
 			free++ // the pool deletes it when it needs the slot
 		case isLeased(i, byInstance[i.UID]):
 			s.room.countLeased(i, byInstance[i.UID], pool)
-			leased++
 		case spares[i]:
 			q.supply = append(q.supply, u)
 		case s.queued(i):
@@ -105,10 +104,6 @@ func (s *scheduler) newPoolQueue(offer PoolOffer, byInstance map[types.UID]*v1al
 	q.open = max(free+q.freeing, 0) + len(q.queued)
 	if lacksHosts {
 		q.open = 0
-	}
-	size := pool.Status.SizeInBudget
-	if size != nil && !s.Budget.Exists() { // the caller of PlaceLeases need not know the budget
-		q.open = min(q.open, max(int(*size)-leased-len(q.supply), 0))
 	}
 	s.observeHealth(q)
 	return q

@@ -16,7 +16,6 @@ import (
 	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection/clients/dynamicclient"
-	"knative.dev/pkg/logging"
 
 	"opdev.io/guestcluster/internal/base/topology"
 	controllerconfig "opdev.io/guestcluster/internal/config"
@@ -30,6 +29,7 @@ import (
 	bundleinformer "opdev.io/guestcluster/pkg/client/injection/informers/guestcluster/v1alpha1/crcbundle"
 	instancereconciler "opdev.io/guestcluster/pkg/client/injection/reconciler/guestcluster/v1alpha1/clusterinstance"
 	"opdev.io/guestcluster/pkg/reconciler/access"
+	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/event"
 	"opdev.io/guestcluster/pkg/reconciler/follow"
@@ -47,17 +47,11 @@ import (
 func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	ctx = event.WithLog(ctx, "clusterinstance-controller")
 	config := configFrom(ctx)
-	if config.Catalog == nil {
-		logging.FromContext(ctx).Fatal("no catalog: call catalog.WithCatalog before the controller is created")
-	}
-	if config.Access == nil {
-		config.Access = access.New(kubeclient.Get(ctx).AuthorizationV1().SelfSubjectAccessReviews(), config.Clock)
-	}
 	r := &Reconciler{
 		client: client.Get(ctx), kube: kubeclient.Get(ctx), tekton: pipelineclient.Get(ctx), dynamic: dynamicclient.Get(ctx),
 		instances: instanceinformer.Get(ctx).Lister(), leases: leaseinformer.Get(ctx).Lister(),
 		pools: poolinformer.Get(ctx).Lister(), namespaces: namespaceinformer.Get(ctx).Lister(), runs: pipelineruninformer.Get(ctx).Lister(),
-		catalog: config.Catalog, access: config.Access, clock: config.Clock, budget: budget.New(ctx),
+		catalog: catalog.FromContext(ctx), access: access.FromContext(ctx), clock: clocks.From(ctx), budget: budget.New(ctx),
 		warnings: follow.NewWarnings(), metrics: metrics.New(ctx), repaired: newTimes(), revoked: newTimes(), looked: newTimes(),
 		stopped: newTimes(), streaks: newStreaks(),
 		turns: clocks.Turns{Found: instanceinformer.Get(ctx).Informer().GetIndexer()},
@@ -80,7 +74,7 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	index.Persist(impl)
 	r.prober = config.NewProber(ctx, impl.EnqueueKey)
 	watch(ctx, impl, r)
-	watchKinds(ctx, impl, r, config.LookForKinds)
+	watchKinds(ctx, impl, r)
 	return impl
 }
 

@@ -23,7 +23,7 @@ import (
 )
 
 // watchKinds wakes instances by what happens to their machines and Routes.
-func watchKinds(ctx context.Context, impl *controller.Impl, r *Reconciler, every time.Duration) {
+func watchKinds(ctx context.Context, impl *controller.Impl, r *Reconciler) {
 	r.kinds = &kinds{
 		discovery: kubeclient.Get(ctx).Discovery(), client: r.dynamic, namespace: injection.GetNamespaceScope(ctx),
 		first:    []cache.InformerSynced{instanceinformer.Get(ctx).Informer().HasSynced, leaseinformer.Get(ctx).Informer().HasSynced},
@@ -39,7 +39,7 @@ func watchKinds(ctx context.Context, impl *controller.Impl, r *Reconciler, every
 			impl.EnqueueKey(key)
 		},
 	}
-	r.kinds.run(ctx, every)
+	r.kinds.run(ctx, 30*time.Second)
 }
 
 // ownerOf is the instance of a watched object: its owner, or the one whose UID

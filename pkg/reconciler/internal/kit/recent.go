@@ -11,8 +11,8 @@ import (
 // maxRecent bounds the memory of a Recent. A key that is dropped early only causes an earlier retry.
 const maxRecent = 10_000
 
-// Recent remembers for a limited time when something happened. Its zero value is ready for use, as that of the
-// exported reconcilers must be. All calls must pass the same clock.
+// Recent remembers for a limited time when something happened. Its zero value is ready for use.
+// All calls must pass the same clock.
 type Recent struct {
 	once  sync.Once
 	times *cache.LRUExpireCache
