@@ -24,7 +24,7 @@ var edits = map[string]map[string]edit{
 		"a name for the example": {"Connect", "Other", "opdev.io/guestcluster/pkg/kube: Connect: removed"},
 		"a name for its tests":   {"Serve(", "Other(", "opdev.io/guestcluster/pkg/fakeapi: Serve: removed"},
 		"a removed function":     {"func Bind(", "func bind(", "opdev.io/guestcluster/pkg/apis: Bind: removed"},
-		"a moved package":        {"pkg/apis/", "pkg/other/", "opdev.io/guestcluster/pkg/apis: removed"},
+		"a moved package":        {"pkg/apis/api.go", "pkg/other/api.go", "opdev.io/guestcluster/pkg/apis: removed"},
 		"a new interface method": {"Get()", "Get(); List()", "opdev.io/guestcluster/pkg/apis: Client.List: added"},
 		"a changed reason":       {"Expired", "Over", `opdev.io/guestcluster/pkg/apis: Reason: value changed from "Expired" to "Over"`},
 	},
@@ -98,7 +98,7 @@ var edits = map[string]map[string]edit{
 		"a renamed value":         {`"pass"`, `"ok"`, `status: .checks.*="pass": removed`},
 		"another encoding":        {"time.Time", "time.Duration", "status: .created: type changed from Time to number"},
 		"an end of nesting":       {"[]*Report", "[]string", "status: .children[]: type changed from recursive to string"},
-		"an output dropped":       {"printStructured(0, Version{})", "", "version: removed"},
+		"an output dropped":       {"PrintStructured(0, Version{})", "", "version: removed"},
 	},
 	"bootstrap": {
 		"a reworded description": {"limit for the pods", "how long to wait", ""},

@@ -2,8 +2,6 @@ package compat
 
 import (
 	"cmp"
-	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -27,11 +25,7 @@ func readBootstrapFlags(tree string) (map[string]members, error) {
 }
 
 // readCommands builds a program, and reads the help of a command and of all commands below it.
-// It returns nothing if the tree lacks the program.
 func readCommands(tree, name string, command ...string) (map[string]members, error) {
-	if missing(tree, "cmd", name) {
-		return nil, nil
-	}
 	folder, err := os.MkdirTemp("", name)
 	if err != nil {
 		return nil, err
@@ -84,9 +78,4 @@ func parseCommands(help string) (names []string) {
 		}
 	}
 	return names
-}
-
-func missing(path ...string) bool {
-	_, err := os.Stat(filepath.Join(path...))
-	return errors.Is(err, fs.ErrNotExist)
 }

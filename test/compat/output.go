@@ -21,9 +21,6 @@ type field struct {
 
 // readPluginOutput describes the types that the plugin passes to PrintStructured, by the name of the calling file.
 func readPluginOutput(tree string) (map[string]output, error) {
-	if missing(tree, "internal", "cli") {
-		return nil, nil
-	}
 	mode := packages.NeedName | packages.NeedTypes | packages.NeedSyntax | packages.NeedTypesInfo
 	loaded, err := packages.Load(&packages.Config{Dir: tree, Mode: mode}, "./internal/cli/...")
 	if err != nil {
@@ -35,8 +32,7 @@ func readPluginOutput(tree string) (map[string]output, error) {
 			return nil, pkg.Errors[0]
 		}
 		for function, instance := range pkg.TypesInfo.Instances {
-			// In some releases, the function is not exported.
-			if !strings.EqualFold(function.Name, "PrintStructured") {
+			if function.Name != "PrintStructured" {
 				continue
 			}
 			file := strings.TrimSuffix(filepath.Base(pkg.Fset.File(function.Pos()).Name()), ".go")

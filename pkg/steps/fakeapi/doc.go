@@ -4,5 +4,5 @@
 // rights; of admission only OpenShift's rule that who changes owners must be
 // able to delete, which no step is.
 //
-// Other modules may use the names that examples/custom-topology uses.
+// Other modules may import this package, because examples/custom-topology does.
 package fakeapi

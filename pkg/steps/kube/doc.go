@@ -3,5 +3,5 @@
 // says what belongs to an instance. The whole kubernetes clientset would double
 // the image.
 //
-// Other modules may use the names that examples/custom-topology uses.
+// Other modules may import this package, because examples/custom-topology does.
 package kube

@@ -2,5 +2,5 @@
 // each class of error, results that are written once, and the one rule for
 // trying again: a classified error is final, any other is tried again.
 //
-// Other modules may use the names that examples/custom-topology uses.
+// Other modules may import this package, because examples/custom-topology does.
 package step
