@@ -101,14 +101,15 @@ func TestResetCleansAMachinesMovedData(t *testing.T) {
 func (w *world) wantDeletionByHand(target hostjob.Target, texts ...string) {
 	w.t.Helper()
 	const bootTime = "stat -c %y /run/systemd/system"
+	const keepLinks = "keep the links and mounts"
 	booted := w.sh(0, bootTime)
 	rebooting := v1alpha1.HostResetPolicy{Reboot: v1alpha1.HostRebootAlways}
-	w.wantReport(w.resetWith(target, rebooting), v1alpha1.ReasonResetFailed, "delete the rest")
-	w.wantReport(w.reset(target, v1alpha1.HostResetForce), v1alpha1.ReasonResetFailed, "delete the rest")
+	w.wantReport(w.resetWith(target, rebooting), v1alpha1.ReasonResetFailed, keepLinks)
+	w.wantReport(w.reset(target, v1alpha1.HostResetForce), v1alpha1.ReasonResetFailed, keepLinks)
 	if w.sh(0, bootTime) != booted {
 		w.t.Error("the reset has rebooted the host")
 	}
-	w.wantReport(w.reset(target, v1alpha1.HostResetAcceptState), v1alpha1.ReasonHostOccupied)
+	w.wantReport(w.reset(target, v1alpha1.HostResetAcceptState), v1alpha1.ReasonResetFailed, keepLinks)
 
 	// A message has no room for every file, so the owner may need several rounds.
 	var messages string
@@ -118,7 +119,7 @@ func (w *world) wantDeletionByHand(target hostjob.Target, texts ...string) {
 			break
 		}
 		messages += report.Problem.Message + "\n"
-		_, list, _ := strings.Cut(report.Problem.Message, "and retry: ")
+		_, list, _ := strings.Cut(report.Problem.Message, "has passed: ")
 		list, _, _ = strings.Cut(list, " and ")
 		w.sh(0, "rm -r "+strings.ReplaceAll(list, ",", ""))
 	}

@@ -55,9 +55,7 @@ func (c cleaner) stop(ctx context.Context) (*survey, error) {
 			return nil, err
 		}
 		stopped, moved, err = c.listData(ctx, command)
-		for _, entry := range moved.deletable {
-			moved.keep(entry, "they contain a file or a mount that existed before the claim")
-		}
+		moved.keepDeletable("they contain a file or a mount that existed before the claim")
 	}
 	if err != nil || !moved.blocks() {
 		return stopped, err
@@ -105,8 +103,8 @@ func (c cleaner) leaveMoved(ctx context.Context, stopped *survey, moved movedDat
 	return cmp.Or(err, moved.problem())
 }
 
-// needsItsMounts reports whether a reboot could remove the only mount that leads to the cluster's data.
-func (c cleaner) needsItsMounts(ctx context.Context) bool {
-	_, moved, err := c.listData(ctx, sshconn.Command{Name: "find the cluster's data", Script: placesScript + dataScript, Vars: c.vars()})
-	return err == nil && moved.blocks()
+// findMoved changes nothing. It is for a reset that has already failed, so it finds nothing if it cannot list the host.
+func (c cleaner) findMoved(ctx context.Context) movedData {
+	_, moved, _ := c.listData(ctx, sshconn.Command{Name: "find the cluster's data", Script: placesScript + dataScript, Vars: c.vars()})
+	return moved
 }

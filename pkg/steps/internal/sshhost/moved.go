@@ -80,6 +80,12 @@ func (m *movedData) keep(entry, cause string) {
 	m.remaining, m.cause = append(m.remaining, entry), cmp.Or(m.cause, cause)
 }
 
+func (m *movedData) keepDeletable(cause string) {
+	for _, entry := range m.deletable {
+		m.keep(entry, cause)
+	}
+}
+
 func boundedPath(name string) string { return bounded(escape(name), maxItemLength) }
 
 func (m movedData) problem() error {
@@ -87,14 +93,15 @@ func (m movedData) problem() error {
 		return sshconn.Problem(v1alpha1.ReasonResetFailed, "the cluster's data or keys may remain "+m.hidden+", and retry")
 	}
 	// A message that is cut within a path would name a parent directory for deletion.
-	const room = 360
+	const room = 300
 	var names []string
 	for _, name := range m.remaining {
 		names = append(names, escape(name))
 	}
 	return sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
 		"the cluster's data or keys may remain, because %s; move your own files and mounts out of these paths, "+
-			"which the log lists too, delete the rest, and retry: %s", bounded(m.cause, maxItemLength), summaryWithin(room, names)))
+			"which the log lists too, and delete the paths; keep the links and mounts that lead to them until a retry has passed: %s",
+		bounded(m.cause, maxItemLength), summaryWithin(room, names)))
 }
 
 // blocks reports whether the reset must not go on.

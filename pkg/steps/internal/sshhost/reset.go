@@ -79,9 +79,7 @@ func (r *reset) run(ctx context.Context) error {
 	lostClaimFile := r.stored != nil && !r.facts.showsRelease(r.target.Claim, onHost)
 	switch {
 	case r.job.Mode == v1alpha1.HostResetAcceptState:
-		if err = r.facts.occupied(); err == nil && r.facts.hasClaimFile {
-			err = r.cleaner(before).lapsingRefusal(ctx)
-		}
+		err = r.refusalToAccept(ctx, before)
 	case r.facts.hasClaimFile || force && lostClaimFile:
 		if !r.job.MayClean(r.now()) {
 			return sshconn.Problem(v1alpha1.ReasonResetFailed,
@@ -101,6 +99,24 @@ func (r *reset) run(ctx context.Context) error {
 	}
 	_, err = r.Run(ctx, sshconn.Command{Name: "remove the claim", Script: releaseScript})
 	return err
+}
+
+// refusalToAccept returns why the claim must not be removed from the host as it is.
+func (r *reset) refusalToAccept(ctx context.Context, before *baseline) error {
+	occupied := r.facts.occupied()
+	if !r.facts.hasClaimFile {
+		return occupied
+	}
+	if occupied == nil {
+		return r.cleaner(before).lapsingRefusal(ctx)
+	}
+	// Moved data comes first, because removing Kubernetes by hand deletes the only files that say where it is.
+	moved := r.cleaner(before).findMoved(ctx)
+	moved.keepDeletable("no reset has deleted them")
+	if moved.blocks() {
+		return moved.problem()
+	}
+	return occupied
 }
 
 // showsRelease reports whether a claim has ended on a host that has no claim file, so that whatever is on the host
@@ -137,7 +153,8 @@ func (r *reset) restore(ctx context.Context, before *baseline) error {
 	if ctx.Err() != nil || r.rebooted || r.accepted || !wantsReboot(r.job.Policy.Reboot, err) {
 		return err
 	}
-	if err != nil && r.cleaner(before).needsItsMounts(ctx) {
+	// A reboot could remove the only mount that leads to the cluster's data.
+	if err != nil && r.cleaner(before).findMoved(ctx).blocks() {
 		return err
 	}
 	if err != nil {
