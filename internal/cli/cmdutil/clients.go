@@ -97,7 +97,8 @@ func (o *Options) restConfig() (*rest.Config, error) {
 	}
 	// Without a context, client-go falls back to localhost:8080.
 	if config.Host == clientcmd.ClusterDefaults.Server && !o.selectsCluster() {
-		return nil, errors.New("no cluster is configured: select the cluster that runs Guestcluster with KUBECONFIG, --kubeconfig or --context")
+		return nil, errors.New("no cluster is configured: select the cluster that runs Guestcluster " +
+			"with a file's path in KUBECONFIG or --kubeconfig, or with --context")
 	}
 	config.UserAgent = "kubectl-guestcluster/" + version.String()
 	config.QPS, config.Burst = 50, 100
