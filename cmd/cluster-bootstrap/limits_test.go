@@ -6,7 +6,7 @@ import (
 )
 
 func TestYAMLOverALimitIsRefused(t *testing.T) {
-	aliases := "x: [&a " + strings.Repeat("a", 5000) + strings.Repeat(", *a", 100) + "]"
+	aliases := "x: [&a " + strings.Repeat("a", 5000) + strings.Repeat(", *a", 200) + "]"
 	const cause = ": the YAML exceeds a limit: its aliases expand"
 	for want, tt := range map[string]struct {
 		files files

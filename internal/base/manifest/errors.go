@@ -124,6 +124,8 @@ func explainYAML(err error) error {
 		return errors.New("a key is empty, a list or a map; if this is a template with {{ }}, render it first, as with helm template")
 	case strings.Contains(message, "unsupported value"):
 		return errors.New("a value is .inf or .nan, which JSON does not have; put it in quotes")
+	case strings.Contains(message, "unknown anchor"): // The library quotes the value, which can be a password.
+		return errors.New("a value starts with *, but no anchor has its name; put it in quotes")
 	case strings.Contains(message, "control characters"):
 		return fmt.Errorf("%w; save the file as UTF-8", err)
 	}

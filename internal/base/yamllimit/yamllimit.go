@@ -22,7 +22,7 @@ const (
 	maxSeparators = 250_000
 	// The libraries limit only the number of values that aliases add, not their size. The factor bounds the sum
 	// over many small texts. Each added value counts as its length plus valueBytes.
-	maxAliasBytes, maxAliasFactor, valueBytes = 1 << 20, 20, 8
+	maxAliasBytes, maxAliasFactor, valueBytes = 1 << 20, 100, 8
 	// Version 3 of the library compares all pairs of a map's keys, and builds an error for each equal pair.
 	// The errors quote the key, so a repetition counts once more for each longKey bytes.
 	maxKeys, maxRepeats, longKey = 5000, 200, 256

@@ -9,7 +9,7 @@ import (
 )
 
 func TestYAMLOverALimitIsRefused(t *testing.T) {
-	list := "[&a " + strings.Repeat("a", 5000) + strings.Repeat(", *a", 100) + "]"
+	list := "[&a " + strings.Repeat("a", 5000) + strings.Repeat(", *a", 200) + "]"
 	patchErr := Validate(&v1alpha1.HostTemplate{
 		KubernetesVersion: "v1.36.3", KubeadmPatches: "kind: KubeletConfiguration\ntlsCipherSuites: " + list,
 	})

@@ -77,6 +77,7 @@ var mistakes = map[string]files{
 	"Chart.yaml is not a manifest; run helm template":             {"Chart.yaml": "apiVersion: v2\nname: a"},
 	"manifest cni: document 1: yaml: line":                        {"a.yaml": settings, "cni": "# Pod network\n---\nkind: ["},
 	"manifest url.txt: document 1: not a YAML":                    {"url.txt": "https://example.com/cni.yaml"},
+	"starts with *":          {"a.yaml": object("v1", "Secret", "a", "") + "stringData: {password: *sesame}\n"},
 	"render it first":        {"a.yaml": object("v1", "Secret", "{{ .Release.Namespace }}", "")},
 	"a key is empty":         {"a.yaml": settings + "data: {null: a}"},
 	".inf or .nan":           {"a.yaml": settings + "data: {a: .inf}"},

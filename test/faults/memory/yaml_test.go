@@ -84,6 +84,8 @@ func TestMemoryWithCostlyCloudConfigs(t *testing.T) {
 func TestMemoryWithCostlyManifests(t *testing.T) {
 	const object = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\nx: "
 	const pod = `{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": {"ephemeralContainers": [`
+	// The comment allows more growth. The controller decodes such a file, and only then finds it too large to pass on.
+	longComment := "#" + strings.Repeat("a", 800_000)
 	inLists := strings.Repeat("{kind: List, items: [", 4) +
 		"{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, x: " + aliases(50_000, 20) + "}" + strings.Repeat("]}", 4)
 	for name, input := range map[string]yamlInput{
@@ -91,7 +93,7 @@ func TestMemoryWithCostlyManifests(t *testing.T) {
 		"just below repeats":         {object + "{" + strings.Repeat("a,", 201) + "}", ""},
 		"just below aliases":         {object + aliases(1<<16, 16), ""},
 		"many just below aliases":    {strings.Repeat(object+aliases(50_000, 20)+"\n---\n", 20), "together grow"},
-		"just below growth in Lists": {strings.Repeat(inLists+"\n---\n", 2) + "#" + strings.Repeat("a", 800_000), ""},
+		"just below growth in Lists": {strings.Repeat(inLists+"\n---\n", 2) + longComment, "fit in a Secret"},
 		"just below keys":            {object + wideMaps(1, 5000), ""},
 		"just below separators":      {object + "[" + strings.Repeat("{a},", 124_900) + "]", ""},
 		"empty containers in JSON":   {pod + strings.Repeat("{},", 340_000) + "{}]}}", ""},
