@@ -163,8 +163,8 @@ var refused = map[string]refusal{
 	"removed kind":        {named("policy/v1beta1", "PodSecurityPolicy", "", ""), "policy/v1beta1", true},
 	"kind in lower case":  {named("v1", "configmap", "", ""), " in v1", true},
 	"misspelled kind":     {named("apps/v1", "Deploymnet", "", ""), "check the spelling", false},
-	"no CRD":              {named("example.org/v1", "Widget", "", ""), "its CRD", true},
-	"no Gateway API":      {named("gateway.networking.k8s.io/v1", "Gateway", "", ""), "its CRD", false},
+	"no CRD":              {named("example.org/v1", "Widget", "", ""), "an operator adds its CRD", true},
+	"no Gateway API":      {named("gateway.networking.k8s.io/v1", "Gateway", "", ""), "an operator adds its CRD", false},
 	"no namespace":        {named("v1", "ConfigMap", "namespace: absent", ""), "absent", true},
 	"no ServiceAccount":   {named("v1", "Pod", "", "spec: {serviceAccountName: absent, containers: [{name: a, image: a}]}"), "no manifest creates", false},
 	"no PriorityClass":    {named("v1", "Pod", "", "spec: {priorityClassName: absent, containers: [{name: a, image: a}]}"), "no manifest creates", false},
@@ -174,6 +174,9 @@ var refused = map[string]refusal{
 	"change of a type":    {object("v1", "Service", "default", "kubernetes", "spec: {ports: [{port: a}]}"), "write a whole number", true},
 	"change, unknown":     {object("v1", "Service", "default", "kubernetes", "spec: {prots: []}"), `unknown field "spec.prots"`, false},
 }
+
+// poolHints has the refusals for which the pool's check gives other advice than the apply does, with that advice.
+var poolHints = map[string]string{"no CRD": "add its CRD"}
 
 // surroundings are the objects that the files above rely on.
 var surroundings = widgets + object("v1", "ServiceAccount", "default", "default", "") +

@@ -175,11 +175,17 @@ func (c *cluster) testRefused(t *testing.T) {
 		if len(objects) > 0 && !errors.Is(late, bootstrap.ErrRejected) {
 			t.Errorf("%s is not rejected for good: %v", name, late)
 		}
-		for _, err := range []error{early, late} {
-			if err != nil && (!strings.Contains(err.Error(), r.want) || !strings.Contains(err.Error(), "a.yaml") || goSyntax.MatchString(err.Error())) {
-				t.Errorf("%s: got %v, want %s", name, err, r.want)
+		check := func(err error, want string) {
+			if err != nil && (!strings.Contains(err.Error(), want) || !strings.Contains(err.Error(), "a.yaml") || goSyntax.MatchString(err.Error())) {
+				t.Errorf("%s: got %v, want %s", name, err, want)
 			}
 		}
+		hint, differs := poolHints[name]
+		if !differs {
+			hint = r.want
+		}
+		check(early, hint)
+		check(late, r.want)
 	}
 	if applied, err := c.kubectl("apply", "-f", dir).Output(); err == nil || len(applied) > 0 {
 		t.Errorf("kubectl: %v\n%s", err, applied)
