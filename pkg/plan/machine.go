@@ -19,6 +19,8 @@ type MachineFacts struct {
 	// Owner and Cluster are nil if a live read found none.
 	Owner   *clusterapi.Machine
 	Cluster *clusterapi.Cluster
+	// Peers are the Cluster's other control planes, if Owner is a control plane.
+	Peers []*clusterapi.Machine
 	// Host is the result of MachineHost.
 	Host *v1alpha1.Host
 	// Terminating is true while the namespace is being deleted.
@@ -71,7 +73,8 @@ func (f MachineFacts) Next() MachinePlan {
 		return MachinePlan{Step: MachineAddFinalizer}
 	case f.Host == nil && (m.Status.HostRef != nil || meta.IsStatusConditionTrue(m.Status.Conditions, infrav1.ConditionBootstrapped) || m.Spec.ProviderID != ""):
 		return MachinePlan{Reason: infrav1.ReasonHostLost,
-			Message: "no Host is claimed for this SSHMachine: it was moved or restored, or its Host was deleted. Delete the Machine to replace it; its former host is not reset"}
+			Message: "no Host is claimed for this SSHMachine: it was moved or restored, or its Host was deleted. " +
+				"Delete the Machine to replace it; its former host is not reset" + f.deletionCaveat()}
 	case m.Status.Initialization.Provisioned:
 		return MachinePlan{Reason: v1alpha1.ReasonProvisioned}
 	}
@@ -88,7 +91,7 @@ func (f MachineFacts) provisioning() MachinePlan {
 	case ended != nil && ended.Status == metav1.ConditionTrue:
 		return MachinePlan{Step: MachineLinkNode}
 	case ended != nil:
-		return MachinePlan{Reason: v1alpha1.Reason(ended.Reason), Message: ended.Message}
+		return MachinePlan{Reason: v1alpha1.Reason(ended.Reason), Message: ended.Message + f.deletionCaveat()}
 	case status.Run != nil && status.Run.UID != "":
 		return MachinePlan{Step: MachineFollowRun}
 	case f.Owner.DeletionTimestamp != nil:
@@ -120,12 +123,35 @@ func (f MachineFacts) deletion() MachinePlan {
 	case f.Owner.DeletionTimestamp == nil:
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner,
 			Message: fmt.Sprintf("this SSHMachine was deleted before its Machine, so Cluster API 1.14 and later will not drain its Node: "+
-				"drain the Node yourself, then delete Machine %s to reset Host %s", f.Owner.Name, host.Name)}
+				"drain the Node yourself, then delete Machine %s to reset Host %s", f.Owner.Name, host.Name) + f.deletionCaveat()}
 	case f.Owner.NodeStage() != "":
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner,
 			Message: fmt.Sprintf("Machine %s still needs Host %s (%s); if this lasts, read the Machine's conditions Deleting and Paused", f.Owner.Name, host.Name, f.Owner.NodeStage())}
+	case f.Host != nil && f.isLastControlPlane():
+		return MachinePlan{Reason: infrav1.ReasonLastControlPlane,
+			Message: fmt.Sprintf("Cluster %s has no other control plane that stays, so Host %s is not reset: it may have "+
+				"the only copy of etcd. Back the cluster up, then delete the Cluster", f.Cluster.Name, host.Name)}
 	}
 	return MachinePlan{Step: step}
+}
+
+// isLastControlPlane says whether a living Cluster would have no control plane without this one. Cluster API
+// cannot recover from that: once a Cluster is initialized, each new control plane has to join a running one.
+func (f MachineFacts) isLastControlPlane() bool {
+	living := f.Cluster.Status.Initialization.ControlPlaneInitialized && f.Cluster.DeletionTimestamp == nil
+	stays := func(peer *clusterapi.Machine) bool {
+		return peer.Status.NodeRef.Name != "" && peer.DeletionTimestamp == nil
+	}
+	return living && f.Owner.IsControlPlane() && !slices.ContainsFunc(f.Peers, stays)
+}
+
+// deletionCaveat follows each advice to delete a Machine that may run a control plane.
+func (f MachineFacts) deletionCaveat() string {
+	if !f.isLastControlPlane() {
+		return ""
+	}
+	return ". But nothing can replace a Cluster's only control plane after its deletion: " +
+		"move this one to a free host with a rollout if it works, or else create the Cluster again"
 }
 
 // deletionStep releases a host only while Machine and Cluster exist: Cluster API keeps

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/meta"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/internal/host/hostfit"
@@ -37,7 +36,7 @@ func (f MachineFacts) HostRequest(inventory *v1alpha1.HostInventory) (*infrav1.H
 		InventoryRef: v1alpha1.LocalReference{Name: inventory.Name}, Role: v1alpha1.HostRoleWorker, FailureDomain: f.Owner.Spec.FailureDomain,
 		KubernetesVersion: HostVersion(&v1alpha1.HostTemplate{KubernetesVersion: f.Owner.Spec.Version}, inventory),
 	}
-	if metav1.HasLabel(f.Owner.ObjectMeta, clusterapi.ControlPlaneLabel) {
+	if f.Owner.IsControlPlane() {
 		request.Role = v1alpha1.HostRoleControlPlane
 	}
 	request = cmp.Or(f.Machine.Status.HostRequest, request)

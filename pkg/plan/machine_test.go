@@ -100,17 +100,31 @@ func randomMachineFacts(r *rand.Rand) MachineFacts {
 		func() { f.Cluster = nil },
 		func() { f.Host = &v1alpha1.Host{} },
 		func() { f.Terminating = true },
+		func() { cluster.DeletionTimestamp = &metav1.Time{} },
+		func() { f.Peers = append(f.Peers, peerMachine("node", nil)) },
+		func() { f.Peers = append(f.Peers, peerMachine("", nil)) },
+		func() { f.Peers = append(f.Peers, peerMachine("node", &metav1.Time{})) },
 	} {
 		if r.IntN(4) == 0 {
 			change()
 		}
 	}
+	cluster.Status.Initialization.ControlPlaneInitialized = r.IntN(4) > 0
+	if r.IntN(4) > 0 {
+		owner.Labels = map[string]string{clusterapi.ControlPlaneLabel: ""}
+	}
 	return f
 }
 
+func peerMachine(node string, deleted *metav1.Time) *clusterapi.Machine {
+	peer := &clusterapi.Machine{ObjectMeta: metav1.ObjectMeta{DeletionTimestamp: deleted}}
+	peer.Status.NodeRef.Name = node
+	return peer
+}
+
 func TestMachineStepsAreSafe(t *testing.T) {
-	seen := map[MachineStep]bool{}
-	for seed := range uint64(20000) {
+	seen, kept := map[MachineStep]bool{}, 0
+	for seed := range uint64(50000) {
 		f := randomMachineFacts(rand.New(rand.NewPCG(seed, 0)))
 		m, step := f.Machine, f.Next().Step
 		seen[step] = true
@@ -129,9 +143,77 @@ func TestMachineStepsAreSafe(t *testing.T) {
 		if (restricted && !allowed) || blocksNamespace {
 			t.Fatalf("seed %d: step %d for %+v with %+v", seed, step, m, f)
 		}
+		endsCluster := active && f.Host != nil && m.Status.HostRef != nil && f.Owner.Labels != nil &&
+			f.Cluster.Status.Initialization.ControlPlaneInitialized && f.Cluster.DeletionTimestamp == nil
+		for _, peer := range f.Peers {
+			endsCluster = endsCluster && (peer.Status.NodeRef.Name == "" || peer.DeletionTimestamp != nil)
+		}
+		waits := f.Next().Reason == infrav1.ReasonLastControlPlane
+		if (endsCluster && step == MachineRelease) || (waits && !endsCluster) {
+			t.Fatalf("seed %d: got %+v for %+v with %+v", seed, f.Next(), m, f)
+		}
+		if waits {
+			kept++
+		}
 	}
-	if len(seen) != int(MachineAbandon)+1 {
-		t.Errorf("only the steps %v occurred", seen)
+	if len(seen) != int(MachineAbandon)+1 || kept == 0 {
+		t.Errorf("only the steps %v occurred, and %d last control planes were kept", seen, kept)
+	}
+}
+
+// onlyControlPlane is the running control plane of an initialized Cluster.
+func onlyControlPlane() MachineFacts {
+	f := MachineFacts{Machine: waitingMachine("m", ""), Owner: &clusterapi.Machine{}, Cluster: &clusterapi.Cluster{}, Host: &v1alpha1.Host{}}
+	f.Machine.Status.HostRef, f.Owner.Labels = &v1alpha1.HostReference{Name: "a"}, map[string]string{clusterapi.ControlPlaneLabel: ""}
+	f.Cluster.Status.Initialization.ControlPlaneInitialized = true
+	return f
+}
+
+func TestDeletionOfAControlPlane(t *testing.T) {
+	deleted := &metav1.Time{}
+	with := func(peers ...*clusterapi.Machine) func(*MachineFacts) {
+		return func(f *MachineFacts) { f.Peers = peers }
+	}
+	for name, tt := range map[string]struct {
+		change func(*MachineFacts)
+		want   MachineStep
+	}{
+		"the only one waits":                 {with(), MachineReport},
+		"ignoreResetError ends no wait":      {func(f *MachineFacts) { f.Machine.Spec.IgnoreResetError = true }, MachineReport},
+		"its successor has no Node yet":      {with(peerMachine("", nil)), MachineReport},
+		"all are deleted at once":            {with(peerMachine("b", deleted), peerMachine("c", deleted)), MachineReport},
+		"a rollout of one replica goes on":   {with(peerMachine("b", nil)), MachineRelease},
+		"one that stays is enough":           {with(peerMachine("b", deleted), peerMachine("c", nil)), MachineRelease},
+		"the Cluster is being deleted":       {func(f *MachineFacts) { f.Cluster.DeletionTimestamp = deleted }, MachineRelease},
+		"the Cluster is gone":                {func(f *MachineFacts) { f.Cluster = nil }, MachineAbandon},
+		"the namespace is being deleted":     {func(f *MachineFacts) { f.Terminating = true }, MachineAbandon},
+		"its host was released before":       {func(f *MachineFacts) { f.Host = nil }, MachineRelease},
+		"a worker of a hosted control plane": {func(f *MachineFacts) { f.Owner.Labels = nil }, MachineRelease},
+		"the Cluster was never initialized": {
+			func(f *MachineFacts) { f.Cluster.Status.Initialization.ControlPlaneInitialized = false }, MachineRelease},
+	} {
+		f := onlyControlPlane()
+		f.Machine.DeletionTimestamp, f.Owner.DeletionTimestamp = deleted, deleted
+		tt.change(&f)
+		if got := f.Next(); got.Step != tt.want || (got.Reason == infrav1.ReasonLastControlPlane) != (tt.want == MachineReport) {
+			t.Errorf("%s: got %+v, want step %d", name, got, tt.want)
+		}
+	}
+}
+
+func TestAdviceToDeleteAnOnlyControlPlaneHasACaveat(t *testing.T) {
+	for name, change := range map[string]func(*MachineFacts){
+		"its bootstrap has failed":         func(f *MachineFacts) { f.Machine.MarkBootstrapped(v1alpha1.ReasonRunFailed, "") },
+		"its Host is lost":                 func(f *MachineFacts) { f.Host = nil },
+		"its SSHMachine was deleted first": func(f *MachineFacts) { f.Machine.DeletionTimestamp = &metav1.Time{} },
+	} {
+		f := onlyControlPlane()
+		change(&f)
+		alone := f.Next().Message
+		f.Peers = append(f.Peers, peerMachine("b", nil))
+		if other := f.Next().Message; !strings.Contains(alone, "only control plane") || strings.Contains(other, "only control plane") {
+			t.Errorf("%s: got %q, and with a peer %q", name, alone, other)
+		}
 	}
 }
 

@@ -38,6 +38,7 @@ func TestAFailedControlPlaneCanBeRemovedFromEtcd(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := runningCluster(t, byAttempt(map[string]broker.Act{"0": {Fail: true, ExitCode: 10}}), hostA)
 		w.patch("Cluster", workload, "status: {initialization: {controlPlaneInitialized: true}}")
+		w.managers.ControlPlaneElsewhere("first")
 		w.machine("cp", cloudConfig)
 		w.machineIs("cp", v1alpha1.ReasonRunFailed)
 		w.register(hostA, "cloud://late")

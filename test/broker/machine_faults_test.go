@@ -54,6 +54,7 @@ var machineDeletion = story[*workloadWorld]{
 		w.tekton.Script(func(string, string) broker.Act { return broker.Act{Hang: true} })
 		w.inventory(hostA)
 		w.createCluster()
+		w.managers.ControlPlaneElsewhere("first")
 		w.eventually("the bootstrap run", func(ctx context.Context) string {
 			return cmp.Or(w.lacksEndpoint(ctx), w.lacksMachine(ctx, v1alpha1.ReasonRunRunning), w.lacksHosts(ctx, phases{v1alpha1.HostInUse: 1}, 1))
 		})

@@ -110,6 +110,16 @@ func (m *Machine) NodeStage() string {
 	return ""
 }
 
+// IsControlPlane says whether the Machine, which may be nil, is a control plane.
+func (m *Machine) IsControlPlane() bool {
+	return m != nil && metav1.HasLabel(m.ObjectMeta, ControlPlaneLabel)
+}
+
+// IsPeer says whether two Machines of a namespace, which may be nil, are different control planes of one Cluster.
+func (m *Machine) IsPeer(other *Machine) bool {
+	return m.IsControlPlane() && other.IsControlPlane() && m.UID != other.UID && m.Spec.ClusterName == other.Spec.ClusterName
+}
+
 // Owner returns an object's reference to a Cluster or Machine; its name is empty if there is none.
 func Owner(object metav1.Object, kind string) metav1.OwnerReference {
 	for _, ref := range object.GetOwnerReferences() {

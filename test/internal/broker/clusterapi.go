@@ -176,6 +176,14 @@ func (c *ClusterAPI) Machine(name, data string, spec ...string) {
 	c.Adopt(owner)
 }
 
+// ControlPlaneElsewhere creates a control-plane Machine that has a Node but no SSHMachine.
+func (c *ClusterAPI) ControlPlaneElsewhere(name string) {
+	c.t.Helper()
+	c.Create(clusterapi.GroupVersion, "Machine", name, "spec: {clusterName: "+Workload+"}")
+	c.Patch("Machine", name, "metadata: {labels: {"+clusterapi.ControlPlaneLabel+": ''}}")
+	c.Patch("Machine", name, "status: {nodeRef: {name: "+name+"}}")
+}
+
 // Register creates the Node of a simulated host.
 func (c *ClusterAPI) Register(host Machine, providerID string) *corev1.Node {
 	c.t.Helper()

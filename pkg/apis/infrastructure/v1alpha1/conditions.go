@@ -36,6 +36,7 @@ const (
 	ReasonWaitingForNode                  Reason = "WaitingForNode"
 	ReasonHostLost                        Reason = "HostLost"
 	ReasonWaitingForMachines              Reason = "WaitingForMachines"
+	ReasonLastControlPlane                Reason = "LastControlPlane"
 )
 
 const maxMessage = 2048

@@ -45,7 +45,10 @@ func NewMachineController(ctx context.Context) *controller.Impl {
 	}
 	kit.WatchBoth(ctx, r.CAPI.SSHMachines.Informer, func(m *infrav1.SSHMachine) { impl.Enqueue(m) })
 	kit.WatchBoth(ctx, r.CAPI.Machines.Informer, func(owner *clusterapi.Machine) {
-		enqueue(owner.Namespace, func(m *infrav1.SSHMachine) bool { return clusterapi.Owner(m, "Machine").UID == owner.UID })
+		enqueue(owner.Namespace, func(m *infrav1.SSHMachine) bool {
+			ref := clusterapi.Owner(m, "Machine")
+			return ref.UID == owner.UID || owner.IsPeer(r.CAPI.Machines.Cached(m.Namespace, ref.Name))
+		})
 	})
 	kit.WatchBoth(ctx, r.CAPI.Clusters.Informer, func(c *clusterapi.Cluster) {
 		enqueue(c.Namespace, func(m *infrav1.SSHMachine) bool { return m.Labels[clusterapi.ClusterNameLabel] == c.Name })

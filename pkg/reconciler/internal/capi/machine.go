@@ -52,7 +52,7 @@ func (r *clusterAPI) reconcileMachine(ctx context.Context, namespace, name strin
 func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) (plan.MachineFacts, error) {
 	facts := plan.MachineFacts{Machine: m, Host: r.machineHost(m), Terminating: r.Terminating(m.Namespace)}
 	machine, cluster := r.CAPI.Machines.Find, r.CAPI.Clusters.Find
-	if m.DeletionTimestamp != nil { // a stale cache must not hide a pause or a move from the release
+	if m.DeletionTimestamp != nil { // a stale cache must not hide a pause, a move or a peer's deletion from the release
 		machine, cluster = r.CAPI.Machines.Live, r.CAPI.Clusters.Live
 	}
 	ref := clusterapi.Owner(m, "Machine")
@@ -61,6 +61,19 @@ func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) 
 		return facts, err
 	}
 	facts.Owner = owner
+	// A peer that the cache lacks only delays the release until its event arrives.
+	for _, cached := range r.CAPI.Machines.In(m.Namespace) {
+		if !owner.IsPeer(cached) {
+			continue
+		}
+		peer, err := machine(ctx, m.Namespace, cached.Name)
+		if err != nil {
+			return facts, err
+		}
+		if owner.IsPeer(peer) {
+			facts.Peers = append(facts.Peers, peer)
+		}
+	}
 	facts.Cluster, err = cluster(ctx, m.Namespace, owner.Spec.ClusterName)
 	return facts, err
 }
