@@ -35,6 +35,9 @@ func (f HostFacts) drainAwaits() string {
 	switch i := f.Instance; {
 	case f.Host.Spec.Claim == nil:
 		return "the drain ends that reservation"
+	case f.Host.Spec.ConsumerRef.Kind == infrav1.MachineKind && f.Host.Spec.ConsumerRef.Role == v1alpha1.HostRoleControlPlane:
+		return "the drain waits until its Machine is gone. Do not delete a Cluster's only control plane: move it to a free " +
+			"host with a rollout (spec.rollout.after of the KubeadmControlPlane), unless the endpoint is this host's address"
 	case f.Host.Spec.ConsumerRef.Kind == infrav1.MachineKind:
 		return "the drain waits until you delete its Machine"
 	case i != nil && i.IsKept():

@@ -15,6 +15,11 @@ import (
 func hostDrained(f *HostFacts) { f.Host.Spec.Drain = true }
 
 func TestDrainDeletesOnlyASpare(t *testing.T) {
+	ofMachine := func(role v1alpha1.HostRole) hostChange {
+		return func(f *HostFacts) {
+			f.Instance, f.Host.Spec.ConsumerRef.Kind, f.Host.Spec.ConsumerRef.Role = nil, infrav1.MachineKind, role
+		}
+	}
 	for name, tt := range map[string]struct {
 		change  hostChange
 		deleted bool
@@ -31,7 +36,8 @@ func TestDrainDeletesOnlyASpare(t *testing.T) {
 		"its bootstrap host": {func(f *HostFacts) { f.Host.Spec.ConsumerRef.Role = v1alpha1.HostRoleBootstrap }, false, "release"},
 		"a kept guest":       {func(f *HostFacts) { asKept(f.Instance) }, false, "provisioning.keepFailed"},
 		"only reserved":      {func(f *HostFacts) { f.Host.Spec.Claim = nil }, false, "reservation"},
-		"a Machine":          {func(f *HostFacts) { f.Instance, f.Host.Spec.ConsumerRef.Kind = nil, infrav1.MachineKind }, false, "delete its Machine"},
+		"a worker's Machine": {ofMachine(v1alpha1.HostRoleWorker), false, "delete its Machine"},
+		"a control plane":    {ofMachine(v1alpha1.HostRoleControlPlane), false, "only control plane: move it to a free host"},
 	} {
 		f := hostAfter(hostClaimed, hostDrained)
 		f.Instance = hostInstance("a", 0)
