@@ -31,8 +31,8 @@ func (r *clusterAPI) identifyControlPlane(ctx context.Context, f plan.MachineFac
 		return 0
 	}
 	// An error must not hide the state of the bootstrap. Without the providerID, the reset removes the member.
-	_ = r.withNodes(ctx, f, f.Host, func(client typedcorev1.CoreV1Interface, found []corev1.Node) error {
-		return copyProviderID(ctx, f, client, found)
+	_ = r.withNodes(ctx, f, f.Host, func(client typedcorev1.CoreV1Interface, found, others []corev1.Node) error {
+		return r.copyProviderID(ctx, f, client, found, others)
 	})
 	return plan.NodePollInterval(m, r.Clock.Now())
 }

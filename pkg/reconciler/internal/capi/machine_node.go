@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"net"
 	"net/http"
-	"slices"
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
@@ -47,8 +46,11 @@ func (t boundedTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	return response, err
 }
 
-// withNodes calls use with the Nodes of the workload cluster that have a host's machine-id.
-func (r *clusterAPI) withNodes(ctx context.Context, f plan.MachineFacts, h *v1alpha1.Host, use func(typedcorev1.CoreV1Interface, []corev1.Node) error) error {
+// nodeUser gets the Nodes of a workload cluster that have a host's machine-id, and all its other Nodes.
+type nodeUser func(client typedcorev1.CoreV1Interface, found, others []corev1.Node) error
+
+// withNodes lists the Nodes of the workload cluster, and calls use with them.
+func (r *clusterAPI) withNodes(ctx context.Context, f plan.MachineFacts, h *v1alpha1.Host, use nodeUser) error {
 	name, address := f.Cluster.Name+"-kubeconfig", f.Cluster.Spec.ControlPlaneEndpoint
 	secret, err := index.FindSecret(ctx, r.Kube, f.Cluster.Namespace, name)
 	if err != nil {
@@ -63,9 +65,15 @@ func (r *clusterAPI) withNodes(ctx context.Context, f plan.MachineFacts, h *v1al
 	if err != nil {
 		return workloadProblem(f, "list the Nodes", err)
 	}
-	return use(client, slices.DeleteFunc(list.Items, func(n corev1.Node) bool {
-		return h.Spec.MachineID == "" || n.Status.NodeInfo.MachineID != h.Spec.MachineID
-	}))
+	var found, others []corev1.Node
+	for _, node := range list.Items {
+		if h.Spec.MachineID != "" && node.Status.NodeInfo.MachineID == h.Spec.MachineID {
+			found = append(found, node)
+		} else {
+			others = append(others, node)
+		}
+	}
+	return use(client, found, others)
 }
 
 func workloadProblem(f plan.MachineFacts, action string, err error) error {
@@ -117,8 +125,11 @@ func (r *clusterAPI) deleteNodes(ctx context.Context, f plan.MachineFacts, h *v1
 	if !f.Cluster.Status.Initialization.ControlPlaneInitialized {
 		return nil
 	}
-	return r.withNodes(ctx, f, h, func(client typedcorev1.CoreV1Interface, stale []corev1.Node) error {
+	return r.withNodes(ctx, f, h, func(client typedcorev1.CoreV1Interface, stale, others []corev1.Node) error {
 		for _, node := range stale {
+			if problem := f.AwaitUnlinkedMachine(node, others, r.CAPI.Machines.In(f.Machine.Namespace)); problem != nil {
+				return problem
+			}
 			if err := stillStale(); err != nil {
 				return err
 			}
@@ -146,8 +157,8 @@ func (r *clusterAPI) deleteUnlinkedNode(ctx context.Context, f plan.MachineFacts
 // linkNode gives the machine the providerID of its Node, which Cluster API matches them by.
 // It does not wait for the Node to be Ready: that needs a pod network, which is installed later.
 func (r *clusterAPI) linkNode(ctx context.Context, f plan.MachineFacts) error {
-	return r.withNodes(ctx, f, f.Host, func(client typedcorev1.CoreV1Interface, found []corev1.Node) error {
-		err := copyProviderID(ctx, f, client, found)
+	return r.withNodes(ctx, f, f.Host, func(client typedcorev1.CoreV1Interface, found, others []corev1.Node) error {
+		err := r.copyProviderID(ctx, f, client, found, others)
 		if err == nil {
 			err = r.warnOfEmptiedVolumes(ctx, f, client, &found[0])
 		}
@@ -161,7 +172,8 @@ func (r *clusterAPI) linkNode(ctx context.Context, f plan.MachineFacts) error {
 }
 
 // copyProviderID copies the providerID of the host's only Node to the machine. A Node without one gets the default.
-func copyProviderID(ctx context.Context, f plan.MachineFacts, client typedcorev1.CoreV1Interface, found []corev1.Node) error {
+func (r *clusterAPI) copyProviderID(ctx context.Context, f plan.MachineFacts, client typedcorev1.CoreV1Interface,
+	found, others []corev1.Node) error {
 	id := f.Host.Spec.MachineID
 	switch {
 	case len(found) == 0:
@@ -171,6 +183,10 @@ func copyProviderID(ctx context.Context, f plan.MachineFacts, client typedcorev1
 	}
 	node := found[0]
 	providerID := cmp.Or(node.Spec.ProviderID, hostjob.ProviderID(id))
+	if holder := f.ProviderIDHolder(providerID, others, r.CAPI.MachinesOf(f.Machine.Namespace, f.Cluster.Name)); holder != "" {
+		return kit.Waitf(infrav1.ReasonWaitingForNode, "Node %s has the same provider ID as %s: remove the kubelet's flag "+
+			"provider-id from the KubeadmConfig's template, then delete the Machine that joined last", node.Name, holder)
+	}
 	if node.Spec.ProviderID == "" {
 		patch := fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"providerID":%q}}`, node.UID, providerID)
 		_, err := client.Nodes().Patch(ctx, node.Name, types.MergePatchType, patch, metav1.PatchOptions{})
