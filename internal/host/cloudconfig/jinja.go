@@ -69,6 +69,7 @@ func unsupportedJinja(template string, offset int, name string) error {
 	if printableVariable.MatchString(name) {
 		what = "variable " + name
 	}
-	return fmt.Errorf("unsupported Jinja %s on line %d; use a plain variable such as ds.meta_data.local_hostname, or enclose literal text in {%% raw %%} and {%% endraw %%}",
+	return fmt.Errorf("unsupported Jinja %s on line %d; in the KubeadmConfig, replace another provider's variable with its value "+
+		"or with one such as ds.meta_data.local_hostname. Only if the host needs this very text, enclose it in {%% raw %%} and {%% endraw %%}",
 		what, strings.Count(template[:offset], "\n")+1)
 }

@@ -61,6 +61,15 @@ type decoder func(*yaml.Node) error
 // fields are the supported keys of a mapping.
 type fields map[string]decoder
 
+// kubeadmConfigFields follow a module's name in errors, because users write those fields and not the cloud-config.
+var kubeadmConfigFields = map[string]string{
+	"bootcmd":     " (the KubeadmConfig's bootCommands)",
+	"disk_setup":  " (the KubeadmConfig's diskSetup.partitions)",
+	"fs_setup":    " (the KubeadmConfig's diskSetup.filesystems)",
+	"runcmd":      " (the KubeadmConfig's preKubeadmCommands and postKubeadmCommands)",
+	"write_files": " (the KubeadmConfig's files)",
+}
+
 // decode leaves the default of a key whose value is null. Errors call a key a noun.
 func (f fields) decode(n *yaml.Node, noun string) error {
 	if n.Kind != yaml.MappingNode {
@@ -74,12 +83,12 @@ func (f fields) decode(n *yaml.Node, noun string) error {
 		case !printableKey.MatchString(key):
 			unsupported = append(unsupported, fmt.Sprintf("on line %d", pair[0].Line))
 		case f[key] == nil:
-			unsupported = append(unsupported, key)
+			unsupported = append(unsupported, key+kubeadmConfigFields[key])
 		case seen[key]:
 			return fmt.Errorf("%s %s appears twice; keep one", noun, key)
 		case !isNull(value):
 			if err := f[key](value); err != nil {
-				return fmt.Errorf("%s: %w", key, err)
+				return fmt.Errorf("%s%s: %w", key, kubeadmConfigFields[key], err)
 			}
 		}
 		seen[key] = true
