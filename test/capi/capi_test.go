@@ -10,7 +10,7 @@ import (
 )
 
 // TestClusterAPI runs its cases in order, on one cluster and three hosts. Between
-// creation and deletion, each starts and ends with two Ready machines and one free host.
+// creation and the deletion of the control plane, each starts and ends with two Ready machines and one free host.
 func TestClusterAPI(t *testing.T) {
 	rig, err := rigtest.Connect()
 	noError(t, err)
@@ -26,9 +26,10 @@ func TestClusterAPI(t *testing.T) {
 		{"scale and share the inventory with a pool", world.shareInventory},
 		{"deletion during bootstrap resets the host", world.deleteDuringBootstrap},
 		{"a MachineHealthCheck replaces a worker after a power cut", world.cutPower},
-		{"the control plane rolls to another host", world.replaceControlPlane},
+		{"an only control plane moves by a rollout with its data", world.replaceControlPlane},
 		{"a control plane that joined with a moved etcd leaves no Secret", world.replaceMovedEtcd},
 		{"clusterctl move is blocked", world.blockedMove},
+		{"an only control plane outlives its Machine", world.deleteOnlyControlPlane},
 		{"delete the cluster", world.deleteCluster},
 		{"a cluster behind a node port outlives its Service", world.nodePort},
 		{"a ClusterClass with unsupported bootstrap data takes no host", world.clusterClass},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -131,8 +132,13 @@ func (w world) failWithoutANode() {
 func (w world) replaceControlPlane() {
 	machines, err := w.c.WaitReady(w.Context(), 2)
 	noError(w, err)
-	w.patch("kubeadmcontrolplane/"+capi.Name+"-control-plane", `{"machineTemplate":{"spec":{"infrastructureRef":{"name":"`+capi.Name+`-workers"}}}}`)
+	_, err = w.c.Pool.Kubectl(w.Context(), w.c.Kubeconfig, "", "create", "configmap", "before-the-rollout")
+	noError(w, err)
+	w.patch("sshmachinetemplate/"+capi.Name+"-control-plane", `{"template":{"spec":{"hostSelector":null}}}`)
+	w.patch("kubeadmcontrolplane/"+capi.Name+"-control-plane", `{"rollout":{"after":"`+time.Now().UTC().Format(time.RFC3339)+`"}}`)
 	w.ready(2, machines[0].Name)
+	_, err = w.c.Pool.Kubectl(w.Context(), w.c.Kubeconfig, "", "get", "configmap", "before-the-rollout")
+	noError(w, err)
 	if got, want := w.waitHost(v1alpha1.HostAvailable).Status.NodeInfo.InternalIP, w.testHost(machines[0]).IPv4(); got != want {
 		w.Errorf("%s is Available, want %s", got, want)
 	}
@@ -159,6 +165,19 @@ func (w world) replaceMovedEtcd() {
 	if left := w.on(host, findSecret+"; ls /srv/disk/etcd"); strings.TrimSpace(left) != "notes" {
 		w.Errorf("got %q, want only the owner's notes", left)
 	}
+}
+
+// deleteOnlyControlPlane leaves a Machine that only the deletion of the Cluster removes.
+func (w world) deleteOnlyControlPlane() {
+	const reason = `--for=jsonpath={.status.conditions[?(@.type=="Ready")].reason}=`
+	machine := w.ready(2)[0]
+	w.kubectl("delete", "machine/"+machine.Name, "--wait=false")
+	w.kubectl("wait", "sshmachine/"+machine.Name, reason+string(infrav1.ReasonLastControlPlane), timeout)
+	time.Sleep(quietPeriod)
+	host := w.kubectl("get", "sshmachine/"+machine.Name, "--output=jsonpath={.status.hostRef.name}")
+	w.contains(w.kubectl("get", "chost/"+host, "--output=jsonpath={.status.phase}"), string(v1alpha1.HostInUse))
+	_, err := w.c.Pool.Kubectl(w.Context(), w.c.Kubeconfig, "", "create", "configmap", "after-the-deletion")
+	noError(w, err)
 }
 
 func (w world) deleteCluster() {
