@@ -21,6 +21,7 @@ var Releases = []string{
 	"ed2ca91f0e8f8ae8ba9af1e0f82e2694d1a12f23",
 	"6509d47ba36b9c4c72141330365dd91a1fb6dde9",
 	"4b309191b43b258350f053e69b90bc01ab7c9712",
+	"050d497c9c8356816a1bb7e889ccc283ae33b18a",
 }
 
 // Export writes the files of a release from a repository into an existing folder.
