@@ -13,10 +13,15 @@ import (
 
 // networksScript prints lines that begin with their kind. On a claimed host, an earlier attempt
 // has passed this check, and the pod network has its own addresses in the range.
+// An interface without a zone gets the rules of the default zone.
 const networksScript = `! exists "$claim_file" && systemctl --quiet is-active firewalld.service 2>/dev/null || exit 0
 ip -o address show scope global | sed -E 's/^\S+ (\S+) +inet6? (\S+).*/network \2 dev \1/'
-for family in -4 -6; do ip -o "$family" route show type unicast 2>/dev/null | sed 's/^/network /' || true; done
-firewall-cmd --zone=trusted --list-all`
+for family in -4 -6; do ip -o "$family" route show type unicast 2>/dev/null | sed 's/^/route /' || true; done
+firewall-cmd --zone=trusted --list-all
+[[ $(firewall-cmd --get-default-zone) == trusted ]] || exit 0
+for link in /sys/class/net/*; do
+  firewall-cmd "--get-zone-of-interface=${link##*/}" &>/dev/null || echo "interfaces: ${link##*/}"
+done`
 
 // CheckFirewall refuses pod CIDRs whose trust in firewalld would open the host to its neighbors. It changes nothing.
 func CheckFirewall(ctx context.Context, host *sshhost.Host, podCIDRs ...string) error {
@@ -44,15 +49,15 @@ func openedNetwork(out string, pods netip.Prefix) netip.Prefix {
 		}
 	}
 	interfaces, sources := slices.Concat(lines["interfaces:"]...), slices.Concat(lines["sources:"]...)
-	for _, words := range lines["network"] {
+	// A wider route, such as one to 10.0.0.0/8 through a gateway or a tunnel, says no more about the range than a default route.
+	routes := slices.DeleteFunc(lines["route"], func(words []string) bool { return !contains(pods, parseNetwork(words[0])) })
+	for _, words := range slices.Concat(lines["network"], routes) {
 		network, device := parseNetwork(words[0]), slices.Index(words, "dev")+1
-		// A wider route through a gateway, such as one to 10.0.0.0/8, says no more about the range than a default route.
-		summarizes := slices.Contains(words, "via") && !contains(pods, network)
 		onTrustedInterface := device > 0 && device < len(words) && slices.Contains(interfaces, words[device])
 		trusted := slices.ContainsFunc(sources, func(source string) bool {
 			return contains(parseNetwork(source), pods) || contains(parseNetwork(source), network)
 		})
-		if network.Overlaps(pods) && !summarizes && !onTrustedInterface && !trusted {
+		if network.Overlaps(pods) && !onTrustedInterface && !trusted {
 			return network
 		}
 	}

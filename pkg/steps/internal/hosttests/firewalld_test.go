@@ -70,6 +70,20 @@ func TestFirewalldIsNotOpenedToNeighbors(t *testing.T) {
 			c.release()
 		})
 	}
+	w.run("a VPN's wide routes", func(*testing.T) {
+		w.sh(0, "ip route add 10.246.0.0/15 dev storage; ip route add fd46::/16 dev storage")
+		c := newCluster(w)
+		c.podCIDRs = []string{"10.247.0.0/16", "fd46:1::/48"}
+		c.must(<-c.bootstrap(c.ctx, "#cloud-config\nruncmd: [touch "+sentinel+"]"))
+		c.release()
+	})
+	w.run("the default zone is trusted", func(*testing.T) {
+		w.sh(0, "firewall-cmd --set-default-zone=trusted")
+		defer w.sh(0, "firewall-cmd --set-default-zone=public")
+		c := newCluster(w)
+		c.must(<-c.bootstrap(c.ctx, "#cloud-config\nruncmd: [touch "+sentinel+"]"))
+		c.release()
+	})
 	w.run("the owner trusts the range, and the attempt is repeated", func(*testing.T) {
 		w.sh(0, "firewall-cmd --permanent --zone=trusted --add-source="+hosts.PodCIDR+" && firewall-cmd --reload")
 		c := newCluster(w)
