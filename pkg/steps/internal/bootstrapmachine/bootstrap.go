@@ -78,7 +78,11 @@ func (b *bootstrapper) bootstrap(ctx context.Context) error {
 	if err := b.install(ctx, facts, config); err != nil {
 		return err
 	}
-	return b.apply(ctx, config)
+	err = b.apply(ctx, config)
+	if err := b.host.RecordData(ctx, store); err != nil {
+		fmt.Fprintf(b.progress, "warning: %v\n", err)
+	}
+	return err
 }
 
 func (b *bootstrapper) instanceID() string { return string(b.job.Host.Claim.ConsumerUID) }

@@ -92,7 +92,7 @@ func TestResetCleansAMachinesMovedData(t *testing.T) {
 		c.sh(0, "rm /etc/default/kubelet")
 		c.must(<-c.bootstrap(c.ctx, movedMachine("", "mkdir -p /srv/etcd /srv/kubelet /var/lib/kubelet",
 			"ln -s /srv/etcd /var/lib/etcd", "mount --bind /srv/kubelet /var/lib/kubelet")))
-		c.wantDeletionByHand(c.job.Nodes[0].Target, "/srv/etcd/member", "/var/lib/kubelet/pki/kubelet.key")
+		c.release()
 		c.equal("keys and data", c.sh(0, "find /srv/etcd /srv/kubelet -name db -o -name '*.key' -o -name '*.pem'"), "")
 	})
 }
@@ -101,15 +101,15 @@ func TestResetCleansAMachinesMovedData(t *testing.T) {
 func (w *world) wantDeletionByHand(target hostjob.Target, texts ...string) {
 	w.t.Helper()
 	const bootTime = "stat -c %y /run/systemd/system"
-	const keepLinks = "keep the links and mounts"
+	const advice = "delete the paths: "
 	booted := w.sh(0, bootTime)
 	rebooting := v1alpha1.HostResetPolicy{Reboot: v1alpha1.HostRebootAlways}
-	w.wantReport(w.resetWith(target, rebooting), v1alpha1.ReasonResetFailed, keepLinks)
-	w.wantReport(w.reset(target, v1alpha1.HostResetForce), v1alpha1.ReasonResetFailed, keepLinks)
+	w.wantReport(w.resetWith(target, rebooting), v1alpha1.ReasonResetFailed, advice)
+	w.wantReport(w.reset(target, v1alpha1.HostResetForce), v1alpha1.ReasonResetFailed, advice)
 	if w.sh(0, bootTime) != booted {
 		w.t.Error("the reset has rebooted the host")
 	}
-	w.wantReport(w.reset(target, v1alpha1.HostResetAcceptState), v1alpha1.ReasonResetFailed, keepLinks)
+	w.wantReport(w.reset(target, v1alpha1.HostResetAcceptState), v1alpha1.ReasonResetFailed, "retry the reset")
 
 	// A message has no room for every file, so the owner may need several rounds.
 	var messages string
@@ -119,7 +119,7 @@ func (w *world) wantDeletionByHand(target hostjob.Target, texts ...string) {
 			break
 		}
 		messages += report.Problem.Message + "\n"
-		_, list, _ := strings.Cut(report.Problem.Message, "has passed: ")
+		_, list, _ := strings.Cut(report.Problem.Message, advice)
 		list, _, _ = strings.Cut(list, " and ")
 		w.sh(0, "rm -r "+strings.ReplaceAll(list, ",", ""))
 	}
@@ -155,11 +155,9 @@ func TestResetOfMovedDataInDoubt(t *testing.T) {
 		}
 	}
 	for cause, tt := range map[string]struct{ before, during string }{
-		"no birth time":             {"", "data=/srv/ram"},
-		"symbolic link /srv/link":   {"", "ln -s new /srv/link; data=/srv/link"},
-		"/var/lib/etcd was mounted": {"", "data=/var/lib/etcd; mkdir $data; mount --bind /srv/new $data"},
-		"directory has files":       {"mkdir /srv/old/member", "data=/srv/old"},
-		"they contain a file":       {"touch /srv/older", "data=/srv/new; mkdir -p $data/member; mv /srv/older $data/member"},
+		"no birth time":       {"", "data=/srv/ram"},
+		"directory has files": {"mkdir /srv/old/member", "data=/srv/old"},
+		"they contain a file": {"touch /srv/older", "data=/srv/new; mkdir -p $data/member; mv /srv/older $data/member"},
 	} {
 		w.run(cause, func(*testing.T) {
 			w.sh(0, tt.before)
@@ -170,11 +168,11 @@ func TestResetOfMovedDataInDoubt(t *testing.T) {
 			wantClean()
 		})
 	}
-	w.run("the message names no file of the owner behind a link", func(*testing.T) {
+	w.run("no file of the owner is deleted behind a link", func(*testing.T) {
 		w.sh(0, "mkdir /srv/wal; touch /srv/wal/photo")
 		const wal = "/srv/wal/0000000000000000-0000000000000000.wal"
 		target, _ := w.claim(0, "data=/srv/new"+movedCluster+"ln -s /srv/wal $data/member/wal; echo secret >"+wal)
-		w.wantDeletionByHand(target, wal)
+		w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
 		w.sh(0, "test -e /srv/wal/photo")
 		wantClean()
 	})
@@ -182,6 +180,19 @@ func TestResetOfMovedDataInDoubt(t *testing.T) {
 		target, _ := w.claim(0, "data=/var/lib/etcd; mkdir $data; mount -t tmpfs x $data"+movedCluster)
 		w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
 		wantClean()
+	})
+	w.run("a tmpfs elsewhere needs only a reboot", func(*testing.T) {
+		target, _ := w.claim(0, "data=/srv/disk; mount -t tmpfs x $data"+movedCluster)
+		w.wantReport(w.reset(target, v1alpha1.HostResetNormal), v1alpha1.ReasonVerificationFailed, "new mount /srv/disk")
+		w.sh(0, "umount /srv/disk")
+		w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
+		wantClean()
+	})
+	w.run("a storage driver has left nested mounts", func(*testing.T) {
+		const nested = `mkdir -p /var/lib/kubelet/{pki,pods/0123456789abcdef0123456789abcdef}; touch /var/lib/kubelet/pki/kubelet.key
+for dir in /var/lib/kubelet/{pods,pods,pki,pki}; do mount --bind $dir $dir; done`
+		target, _ := w.claim(0, nested)
+		w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
 	})
 	w.run("emptyDirectories needs no birth time", func(*testing.T) {
 		target, _ := w.claim(0, "data=/srv/ram"+movedCluster)

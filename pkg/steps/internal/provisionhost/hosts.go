@@ -25,6 +25,9 @@ import (
 // certificateBackdate is how long before their creation kubeadm's certificates become valid.
 const certificateBackdate = 5 * time.Minute
 
+// lateRecordTime is a part of the minute between the step's deadline and Tekton's.
+const lateRecordTime = 15 * time.Second
+
 // Shell runs commands on a node. See sshhost.Host.
 type Shell interface {
 	Run(context.Context, sshconn.Command) (string, error)
@@ -187,6 +190,22 @@ func clockError(n *node, other string, ahead time.Duration) error {
 func (p *provisioner) claim(ctx context.Context, n *node) error {
 	_, err := n.host.Claim(ctx, p.store)
 	return err
+}
+
+// recordData also runs after the step's deadline, but ends in time for the step to report its failure.
+func (p *provisioner) recordData(ctx context.Context) {
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), lateRecordTime)
+		defer cancel()
+	}
+	// This fails only if the step is being stopped. Another attempt or the reset then writes the records.
+	_ = p.each(p.nodes, func(ctx context.Context, n *node) error {
+		if err := n.host.RecordData(ctx, p.store); err != nil {
+			fmt.Fprintf(p.progress, "warning: host %s: %v\n", n.Name, err)
+		}
+		return nil
+	})(ctx)
 }
 
 func (p *provisioner) peer(n *node) podnetwork.Node {

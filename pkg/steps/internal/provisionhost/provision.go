@@ -88,7 +88,7 @@ func (p *provisioner) provision(ctx context.Context) error {
 		return err
 	}
 	permanent := append(p.controlPlanes(), p.workers()...)
-	return inOrder(
+	err = inOrder(
 		p.enter(v1alpha1.HostStageInstalling),
 		p.each(p.nodes, p.inspect),
 		p.checkLayout,
@@ -96,6 +96,12 @@ func (p *provisioner) provision(ctx context.Context) error {
 		p.findEndpoint,
 		p.planTunnel,
 		p.each(p.nodes, p.claim),
+	)(ctx)
+	if err != nil {
+		return err
+	}
+	defer p.recordData(ctx)
+	return inOrder(
 		p.formCluster(),
 		p.enter(v1alpha1.HostStageWaitingForNodes),
 		p.waitForNodes,

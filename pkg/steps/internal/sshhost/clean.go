@@ -71,7 +71,7 @@ func (c cleaner) cleanOnce(ctx context.Context) (cleaned, error) {
 	// The traces go with the directories, so what they identify is removed first.
 	command := c.unplugCommand(stopped)
 	command.Name, command.Vars["older"] = "list the host's files", stopped.before.olderPatterns()
-	command.Script += sweepScript + surveyScript + describeScript + versionsScript + placesScript
+	command.Script += deleteRecordsScript + sweepScript + surveyScript + describeScript + versionsScript + placesScript
 	command.Args = slices.Concat(command.Args, first.args(stopped.before.Mounts))
 	s, err := c.list(ctx, command)
 	if err != nil {

@@ -16,11 +16,6 @@ const (
 	finishMovedScript = `for path in "${surveyed[@]}"; do sync -- "${path%/*}/"; done
 while IFS= read -r path; do [[ -z $path ]] || umount --no-canonicalize -- "$path" || true; done < <(printf '%s\n' "$self_binds")
 `
-	// The rest of the journal waits for a retry, but the cluster needs its virtual IP on another host now.
-	releaseAddressScript = `for file in "${entries[@]}"; do
-  if read_entry "$file" && [[ ${entry[*]} == 'command ip address flush '* ]]; then "${entry[@]:1}" || true; fi
-done
-`
 )
 
 // listData runs a command that ends with dataScript, and repeats it if the host names other than the default directories.
@@ -43,19 +38,30 @@ func (c cleaner) listData(ctx context.Context, command sshconn.Command) (*survey
 	return nil, movedData{}, errStale
 }
 
-// stop stops Kubernetes, deletes its moved data, and lists the host.
+// stop stops Kubernetes, deletes its moved data and the copies of its kubeconfig, and lists the host.
 // If such data remains, it deletes no further file, so that a retry finds that data again.
 func (c cleaner) stop(ctx context.Context) (*survey, error) {
+	// A unit that stops can take a link or a mount with it. A full disk must not keep the cluster running.
+	records, err := c.recordData(ctx, c.fenced)
+	if err != nil {
+		c.log("warning: " + err.Error())
+	}
 	command := c.fenced(sshconn.Command{
 		Name: "stop Kubernetes", Script: "stop_kubernetes\n" + bootedScript + networkScript + tracesScript + placesScript + dataScript,
+		Vars: map[string]string{"records": records},
 	})
 	stopped, moved, err := c.listData(ctx, command)
+	if err == nil {
+		err = c.deleteAdminCopies(ctx, stopped)
+	}
 	if err == nil && !moved.blocks() && len(moved.deletable)+len(moved.selfBinds) > 0 {
 		if err = c.deleteMoved(ctx, stopped, moved); err != nil {
 			return nil, err
 		}
 		stopped, moved, err = c.listData(ctx, command)
-		moved.keepDeletable("they contain a file or a mount that existed before the claim")
+		for _, entry := range moved.deletable {
+			moved.keep(entry, "they contain a file or a mount that existed before the claim")
+		}
 	}
 	if err != nil || !moved.blocks() {
 		return stopped, err
@@ -97,14 +103,33 @@ func (c cleaner) leaveMoved(ctx context.Context, stopped *survey, moved movedDat
 		}
 	}
 	command := c.unplugCommand(stopped)
-	command.Name, command.Script = "unmount the pods' volumes", command.Script+releaseAddressScript+sweepScript
+	command.Name = "unmount the pods' volumes"
+	command.Script += sweepScript + describeScript + versionsScript + placesScript
 	command.Args = slices.Concat(command.Args, volumes.args(stopped.before.Mounts))
-	_, err := c.run(ctx, c.fenced(command))
+	s, err := c.list(ctx, command)
+	if err == nil {
+		err = c.endAccess(ctx, stopped, s)
+	}
 	return cmp.Or(err, moved.problem())
 }
 
-// findMoved changes nothing. It is for a reset that has already failed, so it finds nothing if it cannot list the host.
-func (c cleaner) findMoved(ctx context.Context) movedData {
-	_, moved, _ := c.listData(ctx, sshconn.Command{Name: "find the cluster's data", Script: placesScript + dataScript, Vars: c.vars()})
-	return moved
+// endAccess undoes the journal, so that the cluster's users, SSH keys, open ports and virtual IP end with the claim.
+// Its other files can lead to the cluster's data, so they and the journal itself wait for a retry.
+func (c cleaner) endAccess(ctx context.Context, stopped, s *survey) error {
+	vars := freshVars(stopped, s)
+	vars["originals_dir"], vars["keep_journal"] = c.originals, "true"
+	for _, e := range s.entries {
+		if isKeyFile(e.path) {
+			s.planUndo(e, sweep{}).addTo(vars, e.number)
+		}
+	}
+	_, err := c.run(ctx, c.fenced(sshconn.Command{
+		Name: "end the cluster's access", Script: freshScript + describeScript + undoScript, Vars: vars,
+	}))
+	return err
+}
+
+// findData changes nothing.
+func (c cleaner) findData(ctx context.Context) (*survey, movedData, error) {
+	return c.listData(ctx, sshconn.Command{Name: "find the cluster's data", Script: placesScript + dataScript, Vars: c.vars()})
 }

@@ -14,6 +14,8 @@ import (
 
 // dataKind is a kind of directory in which a program keeps a cluster's data or keys.
 type dataKind struct {
+	// name is stored on hosts, in recordFile.
+	name        string
 	defaultPath string
 	// patterns match what the program writes there. They are narrow, because the directory can be a whole disk.
 	// A pattern below another one finds the data behind a link or a mount in between.
@@ -23,13 +25,15 @@ type dataKind struct {
 }
 
 var (
-	etcdData     = &dataKind{"/var/lib/etcd", patterns(etcdNames), true}
-	etcdLog      = &dataKind{"", patterns("HEX16-HEX16.wal* [01].tmp"), true}
-	etcdKeys     = &dataKind{"/etc/kubernetes/pki", withSuffixes(etcdKeyNames, ".crt", ".key"), false}
-	kubeconfigs  = &dataKind{"/etc/kubernetes", withSuffixes(kubeconfigNames, ".conf"), false}
-	certificates = &dataKind{"/etc/kubernetes/pki", append(withSuffixes(keyNames, ".crt", ".key"), "sa.key", "sa.pub"), false}
-	kubeletKeys  = &dataKind{"/var/lib/kubelet/pki", patterns(kubeletKeyNames), false}
-	kubeletData  = &dataKind{"/var/lib/kubelet", patterns(kubeletNames), false}
+	etcdData     = &dataKind{"etcd-data", "/var/lib/etcd", patterns(etcdNames), true}
+	etcdLog      = &dataKind{"etcd-wal", "", patterns("HEX16-HEX16.wal* [01].tmp"), true}
+	etcdKeys     = &dataKind{"etcd-keys", "/etc/kubernetes/pki", withSuffixes(etcdKeyNames, ".crt", ".key"), false}
+	kubeconfigs  = &dataKind{"kubeconfigs", "/etc/kubernetes", withSuffixes(kubeconfigNames, ".conf"), false}
+	certificates = &dataKind{"certificates", "/etc/kubernetes/pki", append(withSuffixes(keyNames, ".crt", ".key"), "sa.key", "sa.pub"), false}
+	kubeletKeys  = &dataKind{"kubelet-keys", "/var/lib/kubelet/pki", patterns(kubeletKeyNames), false}
+	kubeletData  = &dataKind{"kubelet-data", "/var/lib/kubelet", patterns(kubeletNames), false}
+
+	dataKinds = []*dataKind{etcdData, etcdLog, etcdKeys, kubeconfigs, certificates, kubeletData, kubeletKeys}
 )
 
 const (
@@ -69,17 +73,30 @@ func withSuffixes(names string, suffixes ...string) (all []string) {
 type dataDirectory struct {
 	*dataKind
 	path string
+	// part is set if path is only a subdirectory of the program's, such as "member/wal/", to which a link or mount led.
+	part string
+}
+
+// ownPatterns returns the patterns that apply in the directory, relative to it.
+func (d dataDirectory) ownPatterns() (own []string) {
+	for _, pattern := range d.patterns {
+		if rest, ok := strings.CutPrefix(pattern, d.part); ok {
+			own = append(own, rest)
+		}
+	}
+	return own
 }
 
 // dataDirectories returns the default directories, and then any others that the output of scripts/data.sh names.
 func dataDirectories(out sections) (all []dataDirectory) {
-	add := func(kind *dataKind, name string) {
-		directory := dataDirectory{kind, path.Join("/", name)}
+	addPart := func(kind *dataKind, name, part string) {
+		directory := dataDirectory{kind, path.Join("/", name), part}
 		if name != "" && !slices.Contains(all, directory) {
 			all = append(all, directory)
 		}
 	}
-	for _, kind := range []*dataKind{etcdData, etcdKeys, kubeconfigs, certificates, kubeletData, kubeletKeys} {
+	add := func(kind *dataKind, name string) { addPart(kind, name, "") }
+	for _, kind := range dataKinds {
 		add(kind, kind.defaultPath)
 	}
 	etcd := parseStaticPod(out.text("static-pod etcd"))
@@ -95,13 +112,18 @@ func dataDirectories(out sections) (all []dataDirectory) {
 	for _, match := range kubeletFlag.FindAllStringSubmatch(out.text("kubelet-settings"), -1) {
 		add(map[string]*dataKind{"root": kubeletData, "cert": kubeletKeys}[match[1]], strings.Trim(match[2], `"'`))
 	}
+	for _, record := range parseRecords(out) {
+		if i := slices.IndexFunc(dataKinds, func(kind *dataKind) bool { return kind.name == record.Kind }); i >= 0 {
+			addPart(dataKinds[i], unescape(record.Path), record.Part)
+		}
+	}
 	return all
 }
 
 // dataArgs returns the arguments of scripts/data.sh.
 func dataArgs(directories []dataDirectory) (args []string) {
 	for _, directory := range directories {
-		for _, pattern := range directory.patterns {
+		for _, pattern := range directory.ownPatterns() {
 			args = append(args, directory.path, pattern)
 		}
 	}

@@ -63,15 +63,14 @@ func firstSystemDirectory(paths, protected []string) string {
 
 // aliases returns the paths at which mounts show a directory, or a part of it.
 func aliases(directory string, mounts mountTable) []string {
-	holder := mounts.holder(directory)
-	stored := path.Join(holder.root, strings.TrimPrefix(directory, holder.target))
+	stored := mounts.locate(directory)
 	var paths []string
 	for _, m := range mounts {
 		switch {
-		case m.device != holder.device, m.newTarget: // the reset unmounts it, or it quarantines the host
-		case within(stored, m.root):
-			paths = append(paths, path.Join(m.target, strings.TrimPrefix(stored, m.root)))
-		case within(m.root, stored):
+		case m.device != stored.device, m.newTarget: // the reset unmounts it, or it quarantines the host
+		case within(stored.path, m.root):
+			paths = append(paths, path.Join(m.target, strings.TrimPrefix(stored.path, m.root)))
+		case within(m.root, stored.path):
 			paths = append(paths, m.target)
 		}
 	}

@@ -115,7 +115,7 @@ func (b *baseline) compareMounts(out sections) mountTable {
 			if m.replaces(stack[len(below)], out.text("listed-boot-id") == b.BootID) {
 				m.change = changed
 			}
-		case len(below) == 0 || !m.repeats(below[len(below)-1]):
+		case len(below) == 0, below[len(below)-1].change == added, !m.repeats(below[len(below)-1]):
 			m.change = added
 		}
 		seen[m.target] = append(below, *m)

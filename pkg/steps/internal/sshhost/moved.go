@@ -12,7 +12,7 @@ import (
 )
 
 // movedData is the decision on the cluster's data and keys that lie outside the directories that every reset cleans.
-// Only the cluster's own files, links and mounts say where they are, so the reset deals with them before all else.
+// The cluster's own files, links and mounts and recordFile say where they are, so the reset deals with them first.
 type movedData struct {
 	// deletable has the entries that the reset deletes, and selfBinds the kubelet's mounts of its directory onto itself.
 	deletable, selfBinds []string
@@ -21,6 +21,8 @@ type movedData struct {
 	cause     string
 	// hidden says where such data may be although the reset cannot list it, and what the owner can do.
 	hidden string
+	// records say how to find the deletable and remaining entries without the cluster's files, links and mounts.
+	records []dataRecord
 }
 
 // planMoved judges what scripts/data.sh has listed. swept are the directories that the reset cleans anyway.
@@ -30,11 +32,11 @@ func (s *survey) planMoved(directories []dataDirectory, swept []string) movedDat
 	for _, born := range parseBirths(s.out["data-births"]) {
 		births[born.path] = born
 	}
-	redirecting := s.mounts.redirecting(swept)
 	for _, directory := range directories {
 		resolved, moved := s.place(directory.path).resolved, directory.path != directory.defaultPath
-		if disk, ok := redirecting.firstChange(resolved); ok && moved && disk.change != added {
-			m.hidden = "on the file system that was mounted at " + boundedPath(disk.target) + "; mount it again"
+		if disk, ok := s.mounts.afterUnmounting("/").firstChange(resolved); ok && moved {
+			m.hidden = "on the file system that was mounted at " + boundedPath(disk.target) + "; mount it again, " +
+				"or if it is lost, delete the static pods, the kubelet's flags and the lines of " + recordFile + " that name it"
 		}
 		if strings.ContainsAny(directory.path, `$%\`) {
 			m.hidden = "in " + boundedPath(directory.path) + ", which the reset cannot expand; put the plain path in that flag"
@@ -42,48 +44,59 @@ func (s *survey) planMoved(directories []dataDirectory, swept []string) movedDat
 		if directory.dataKind == kubeletData && !withinAny(resolved, swept) && s.mounts.bindsItself(resolved) {
 			m.selfBinds = append(m.selfBinds, resolved)
 		}
-		for _, pattern := range directory.patterns {
+		for _, pattern := range directory.ownPatterns() {
 			for _, name := range s.out["data "+directory.path+"/"+pattern] {
 				parent := s.place(name[:strings.LastIndex(name, "/")+1])
 				entry := path.Join(parent.resolved, path.Base(name))
 				born, hasBirth := births[name]
 				hasBirth = hasBirth && !s.before.Taken.IsZero()
 				older := hasBirth && len(s.before.older([]birth{born})) > 0
-				link, linked := s.newLink(parent)
-				mount, mounted := redirecting.firstChange(parent.resolved)
+				_, mounted := s.mounts.firstChange(parent.resolved)
 				share, shared := s.mounts.share(entry)
 				atDefaultPath := !moved && entry == name && !mounted
 				switch {
-				case atDefaultPath, redirecting.reaches(swept, parent.resolved): // the rest of the reset deletes it, or reports it
+				case atDefaultPath, s.mounts.reaches(swept, parent.resolved): // the rest of the reset deletes it, or reports it
+					continue
 				case older && !directory.reusesFiles: // it is the owner's
-				case linked:
-					m.keep(entry, "the symbolic link "+escape(link)+" was created during the claim")
-				case mounted:
-					m.keep(entry, escape(mount.target)+" was mounted during the claim")
+					continue
 				case shared:
 					m.keep(entry, "other hosts may use the network share "+escape(share.target))
-				case !hasBirth:
+				case !hasBirth && !s.mounts.inNewMemory(parent.resolved):
 					m.keep(entry, "no birth time shows that they were created during the claim")
 				case older:
 					m.keep(entry, "etcd's directory has files that existed before the claim")
 				default:
 					m.deletable = append(m.deletable, entry)
 				}
+				m.records = append(m.records, s.record(directory, pattern, parent.resolved))
 			}
 		}
+	}
+	if target, ok := s.missingDisk(); ok {
+		m.hidden = "on the file system that was mounted at " + boundedPath(target) + "; mount it there again, " +
+			"or if it is lost, delete its lines in " + recordFile
 	}
 	m.deletable, m.remaining = topmost(m.deletable), topmost(m.remaining)
 	return m
 }
 
-func (m *movedData) keep(entry, cause string) {
-	m.remaining, m.cause = append(m.remaining, entry), cmp.Or(m.cause, cause)
+// record returns the record for an entry that a pattern of the directory has matched. parent has no link in it.
+func (s *survey) record(directory dataDirectory, pattern, parent string) dataRecord {
+	below, _ := path.Split(pattern)
+	top, _ := s.mounts.lastingPath(s.place(directory.path).resolved)
+	origin, lasts := s.mounts.lastingPath(parent)
+	record := dataRecord{Kind: directory.name, Path: escape(top), Part: directory.part}
+	if origin != path.Join(top, below) {
+		record.Path, record.Part = escape(origin), directory.part+below
+	}
+	if disk := s.mounts.holder(parent); !lasts && !s.mounts.inNewMemory(parent) {
+		record.Disk = recordedDisk{Target: escape(disk.target), Type: disk.fsType, Root: escape(disk.root), ID: disk.id}
+	}
+	return record
 }
 
-func (m *movedData) keepDeletable(cause string) {
-	for _, entry := range m.deletable {
-		m.keep(entry, cause)
-	}
+func (m *movedData) keep(entry, cause string) {
+	m.remaining, m.cause = append(m.remaining, entry), cmp.Or(m.cause, cause)
 }
 
 func boundedPath(name string) string { return bounded(escape(name), maxItemLength) }
@@ -100,7 +113,7 @@ func (m movedData) problem() error {
 	}
 	return sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
 		"the cluster's data or keys may remain, because %s; move your own files and mounts out of these paths, "+
-			"which the log lists too, and delete the paths; keep the links and mounts that lead to them until a retry has passed: %s",
+			"which the log lists too, and delete the paths: %s",
 		bounded(m.cause, maxItemLength), summaryWithin(room, names)))
 }
 
@@ -115,39 +128,4 @@ func topmost(paths []string) (kept []string) {
 		}
 	}
 	return kept
-}
-
-// origins returns the paths at which the mounts of the baseline show a directory.
-func (t mountTable) origins(directory string) []string {
-	table := slices.Clone(t)
-	for i := range table {
-		table[i].newTarget = table[i].change != ""
-	}
-	return aliases(directory, table)
-}
-
-// reaches reports whether cleaning the swept directories also cleans a directory. It enters no mount below them.
-func (t mountTable) reaches(swept []string, directory string) bool {
-	return slices.ContainsFunc(t.origins(directory), func(origin string) bool {
-		mountPoint := t.holder(origin).target
-		return slices.ContainsFunc(swept, func(root string) bool { return within(origin, root) && within(root, mountPoint) })
-	})
-}
-
-// bindsItself reports whether a directory is a new mount of itself. The kubelet creates one if its disk's mount is not shared.
-func (t mountTable) bindsItself(directory string) bool {
-	top := t.holder(directory)
-	return top.target == directory && top.change == added && slices.Contains(t.origins(directory), directory)
-}
-
-// redirecting leaves out the new mounts that keep no data elsewhere: a directory's mount of itself,
-// and a tmpfs that the reset unmounts from the swept directories, and whose content then ends.
-func (t mountTable) redirecting(swept []string) mountTable {
-	return slices.DeleteFunc(slices.Clone(t), func(m mount) bool {
-		outlasts := func(other mount) bool {
-			return other.device == m.device && (other.change != added || !withinAny(other.target, swept))
-		}
-		vanishes := m.fsType == "tmpfs" && !slices.ContainsFunc(t, outlasts)
-		return m.change == added && (vanishes || t.bindsItself(m.target))
-	})
 }

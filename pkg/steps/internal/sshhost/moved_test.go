@@ -24,8 +24,8 @@ func TestDataDirectoriesAreLearnedFromTheHost(t *testing.T) {
 		"kubelet-settings":          {`A="--root-dir=/mnt/kubelet --cert-dir '/mnt/my pki'"` + "\nB=--root-dir=/var/lib/kubelet/"},
 	})
 	want := append(dataDirectories(nil),
-		dataDirectory{etcdData, "/mnt/disk/team"}, dataDirectory{certificates, "/mnt/keys"}, dataDirectory{etcdKeys, "/mnt/keys"},
-		dataDirectory{kubeletData, "/mnt/kubelet"}, dataDirectory{kubeletKeys, "/mnt/my pki"})
+		dataDirectory{etcdData, "/mnt/disk/team", ""}, dataDirectory{certificates, "/mnt/keys", ""}, dataDirectory{etcdKeys, "/mnt/keys", ""},
+		dataDirectory{kubeletData, "/mnt/kubelet", ""}, dataDirectory{kubeletKeys, "/mnt/my pki", ""})
 	if !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)
 	}
@@ -38,7 +38,7 @@ func TestKeysOfAnExternalEtcdStay(t *testing.T) {
   - command:
     - --etcd-servers=https://` + server + `:2379
   volumes: [{name: k8s-certs, hostPath: {path: /mnt/keys}}]`}})
-		if slices.Contains(got, dataDirectory{etcdKeys, "/mnt/keys"}) != want {
+		if slices.Contains(got, dataDirectory{etcdKeys, "/mnt/keys", ""}) != want {
 			t.Errorf("%s: got %v", server, got)
 		}
 	}
@@ -60,9 +60,11 @@ func TestTheMessageCutsNoPath(t *testing.T) {
 }
 
 func FuzzDataDirectories(f *testing.F) {
-	f.Add(movedEtcdPod, "--root-dir=../a//b --cert-dir ''")
-	f.Fuzz(func(t *testing.T, pod, settings string) {
-		out := sections{"static-pod etcd": {pod}, "static-pod kube-apiserver": {pod}, "kubelet-settings": {settings}}
+	f.Add(movedEtcdPod, "--root-dir=../a//b --cert-dir ''", storedRecords)
+	f.Fuzz(func(t *testing.T, pod, settings, records string) {
+		out := sections{
+			"static-pod etcd": {pod}, "static-pod kube-apiserver": {pod}, "kubelet-settings": {settings}, "data-records": {records},
+		}
 		for _, directory := range dataDirectories(out) {
 			if !path.IsAbs(directory.path) || directory.path != path.Clean(directory.path) {
 				t.Errorf("%q is not a clean absolute path", directory.path)
@@ -76,7 +78,7 @@ func TestMovedDataIsDeletedOnlyWithoutDoubt(t *testing.T) {
 	random := rand.New(rand.NewPCG(135, 0))
 	sometimes := func() bool { return random.IntN(4) == 0 }
 	for range 500 {
-		directory, entry := dataDirectory{etcdData, "/mnt/disk"}, "/mnt/disk/member"
+		directory, entry := dataDirectory{etcdData, "/mnt/disk", ""}, "/mnt/disk/member"
 		if random.IntN(2) == 0 {
 			directory.dataKind, entry = certificates, "/mnt/disk/ca.key"
 		}
@@ -104,10 +106,14 @@ func TestMovedDataIsDeletedOnlyWithoutDoubt(t *testing.T) {
 		}
 
 		got := newSurvey(before, out).planMoved([]dataDirectory{directory}, []string{"/var/lib/etcd"})
-		inDoubt := older || noBirth || newLink || newMount || share
+		inDoubt := older || noBirth || share
 		ownersKey := older && !noBirth && directory.dataKind == certificates
 		if slices.Contains(got.deletable, entry) == inDoubt || got.blocks() != (inDoubt && !ownersKey) {
 			t.Fatalf("got %+v for the mounts %q and %q", got, before.FileSystems, out)
+		}
+		needsDisk := slices.ContainsFunc(got.records, func(r dataRecord) bool { return r.Disk.Target == "/mnt/disk" })
+		if (len(got.records) == 0) != ownersKey || needsDisk != (newMount && !ownersKey) {
+			t.Fatalf("got the records %+v for the mounts %q and %q", got.records, before.FileSystems, out)
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"path"
+	"slices"
 	"time"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
@@ -107,16 +108,19 @@ func (r *reset) refusalToAccept(ctx context.Context, before *baseline) error {
 	if !r.facts.hasClaimFile {
 		return occupied
 	}
-	if occupied == nil {
-		return r.cleaner(before).lapsingRefusal(ctx)
-	}
-	// Moved data comes first, because removing Kubernetes by hand deletes the only files that say where it is.
-	moved := r.cleaner(before).findMoved(ctx)
-	moved.keepDeletable("no reset has deleted them")
-	if moved.blocks() {
+	// Moved data comes first, because removing Kubernetes by hand can delete the only files that say where it is.
+	c := r.cleaner(before)
+	_, moved, err := c.findData(ctx)
+	found := slices.Concat(moved.deletable, moved.remaining)
+	switch {
+	case moved.hidden != "":
 		return moved.problem()
+	case len(found) > 0:
+		// This mode unmounts no volume of a pod, so it must not advise deleting a directory.
+		return sshconn.Problem(v1alpha1.ReasonResetFailed, "the cluster's data or keys remain, such as "+boundedPath(found[0])+
+			"; retry the reset, which deletes them or says what you must do")
 	}
-	return occupied
+	return cmp.Or(err, occupied, c.lapsingRefusal(ctx))
 }
 
 // showsRelease reports whether a claim has ended on a host that has no claim file, so that whatever is on the host
@@ -151,10 +155,6 @@ func (r *reset) restore(ctx context.Context, before *baseline) error {
 	}
 	err := r.clean(ctx, before)
 	if ctx.Err() != nil || r.rebooted || r.accepted || !wantsReboot(r.job.Policy.Reboot, err) {
-		return err
-	}
-	// A reboot could remove the only mount that leads to the cluster's data.
-	if err != nil && r.cleaner(before).findMoved(ctx).blocks() {
 		return err
 	}
 	if err != nil {

@@ -1,5 +1,12 @@
 # Prints the files that say where etcd, kubeadm and the kubelet keep their data, and lists that data. Writes nothing.
 # Follows places.sh. Expects pairs of arguments: a directory, and a pattern for names in it.
+# The variable records may have lines for the journal's file "data", which a full disk may not have taken.
+
+section data-records; head -c 65536 "$journal_dir/data" 2>/dev/null || true; printf '\n%s' "${records-}"
+for name in admin.conf super-admin.conf; do
+  section "$name"; head -c 65536 "/etc/kubernetes/$name" 2>/dev/null || true
+done
+section homes; cut -d: -f6 < <(cat /etc/passwd; getent passwd -- "$login")
 
 for name in etcd kube-apiserver; do
   section "static-pod $name"; head -c 65536 "/etc/kubernetes/manifests/$name.yaml" 2>/dev/null || true

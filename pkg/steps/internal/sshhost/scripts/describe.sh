@@ -22,3 +22,16 @@ describe() {
     printf ' %s %s' "$(stat -c %a:%u:%g -- "$1")" "$(sha256sum <"$1")"
   fi
 }
+
+# The output of a command is limited.
+max_content=$((256 << 10)) room=$((2 << 20))
+
+print_content() {
+  local size
+  [[ -f $1 && ! -L $1 ]] || return 0
+  size=$(stat -c %s -- "$1")
+  ((size <= max_content && size <= room)) || return 0
+  room=$((room - size))
+  printf '\0content '
+  base64 --wrap=0 <"$1"
+}

@@ -1,5 +1,6 @@
 # Undoes the journal, the latest entry first. Follows purge.sh, which frees disk space. Expects: originals_dir,
 # and for the entry N of a file or directory: action_N, pending_N, and what its action needs of seen_N, content_N and attributes_N.
+# If keep_journal is set, the entries stay for a later attempt.
 
 restore_sysctls() {
   local value
@@ -109,6 +110,8 @@ done
 [[ $added_ca == false ]] || rebuild_trust >&2
 systemctl daemon-reload
 systemctl reset-failed -- "${units[@]}" 2>/dev/null || true
+
+[[ -z ${keep_journal-} ]] || exit 0
 
 # A pending entry stays for the next attempt, which reports it again or finishes it.
 finished=()

@@ -1,19 +1,6 @@
 # Prints each file of the journal as it is now. If it is not ours alone, also as it was before and after provisioning.
 # Follows describe.sh.
 
-# The output of a command is limited.
-max_content=$((256 << 10)) room=$((2 << 20))
-
-print_content() {
-  local size
-  [[ -f $1 && ! -L $1 ]] || return 0
-  size=$(stat -c %s -- "$1")
-  ((size <= max_content && size <= room)) || return 0
-  room=$((room - size))
-  printf '\0content '
-  base64 --wrap=0 <"$1"
-}
-
 # changed_late N PATH stands in for the results that earlier releases did not record. It succeeds if a file has changed
 # since a Machine's cloud-config ended. The journal keeps the answer, because the reset deletes the work directory.
 changed_late() {

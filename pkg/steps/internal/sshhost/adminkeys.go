@@ -1,0 +1,103 @@
+package sshhost
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"path"
+	"slices"
+
+	"k8s.io/client-go/tools/clientcmd"
+
+	"opdev.io/guestcluster/internal/base/yamllimit"
+	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
+)
+
+// adminKeyKind is the kind of a dataRecord for the client key in admin.conf or super-admin.conf.
+const adminKeyKind = "admin-key"
+
+const (
+	// has_link checks a path from the top down, so that it reads nothing behind a link.
+	readKubeconfigsScript = `has_link() { [[ $1 ]] && { has_link "${1%/*}" || [[ -L $1 ]]; }; }
+for path; do
+  if has_link "$path" || [[ ! -f $path || ! -r $path ]]; then continue; fi
+  section "kubeconfig $path"; describe "$path"; print_content "$path"
+done
+`
+	// The user who owns the directory may have replaced it or the file since it was read.
+	deleteKubeconfigScript = `cd -P -- "${1%/*}" && [[ $PWD == "${1%/*}" && $(describe config) == "$2" ]] || exit "$exit_stale"
+rm -- config
+sync .
+`
+)
+
+// onlyKey returns the record for a kubeconfig that has a single user, with a client key.
+func onlyKey(kubeconfig string) (dataRecord, bool) {
+	if yamllimit.Check([]byte(kubeconfig)) != nil {
+		return dataRecord{}, false
+	}
+	config, err := clientcmd.Load([]byte(kubeconfig))
+	if err != nil || len(config.AuthInfos) != 1 {
+		return dataRecord{}, false
+	}
+	var key []byte
+	for _, user := range config.AuthInfos {
+		key = user.ClientKeyData
+	}
+	return dataRecord{Kind: adminKeyKind, SHA256: fmt.Sprintf("%x", sha256.Sum256(key))}, len(key) > 0
+}
+
+// adminKeys returns the keys in the output of scripts/data.sh. A renewal of the certificates replaces
+// those in /etc/kubernetes, while the recorded ones still open the cluster.
+func adminKeys(out sections) []dataRecord {
+	keys := slices.DeleteFunc(parseRecords(out), func(r dataRecord) bool { return r.Kind != adminKeyKind })
+	for _, name := range []string{"admin.conf", "super-admin.conf"} {
+		if key, ok := onlyKey(out.text(name)); ok {
+			keys = append(keys, key)
+		}
+	}
+	return keys
+}
+
+// homeKubeconfigs returns the paths at which users keep their kubeconfig. It leaves out shares, what
+// an automounter would mount, and the files of the journal, which the reset restores or deletes anyway.
+func (s *survey) homeKubeconfigs() (paths []string) {
+	for _, home := range s.out.lines("homes") {
+		name := path.Join("/", home, ".kube/config")
+		holder, shared := s.mounts.share(name)
+		inJournal := slices.ContainsFunc(s.entries, func(e entry) bool { return e.resolved() == name })
+		if !shared && holder.fsType != "autofs" && !inJournal && !slices.Contains(paths, name) {
+			paths = append(paths, name)
+		}
+	}
+	return paths
+}
+
+// deleteAdminCopies deletes each ~/.kube/config that has nothing but a key of the cluster's administrator.
+func (c cleaner) deleteAdminCopies(ctx context.Context, stopped *survey) error {
+	keys, paths := adminKeys(stopped.out), stopped.homeKubeconfigs()
+	if len(keys) == 0 {
+		return nil
+	}
+	out, err := c.run(ctx, c.fenced(sshconn.Command{
+		Name: "read the users' kubeconfigs", Script: describeScript + readKubeconfigsScript, Args: paths,
+	}))
+	if err != nil {
+		return err
+	}
+	files := parseSections(out)
+	for _, name := range paths {
+		file := parseVersion(files["kubeconfig "+name])
+		if key, ok := onlyKey(file.text); !ok || !slices.Contains(keys, key) {
+			continue
+		}
+		c.log("deleting " + escape(name) + ", a copy of the administrator's kubeconfig")
+		_, err := c.run(ctx, c.fenced(sshconn.Command{
+			Name: "delete " + escape(name), Script: describeScript + deleteKubeconfigScript, Args: []string{name, file.description},
+		}))
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
