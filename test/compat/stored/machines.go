@@ -27,6 +27,15 @@ func (n Namespace) CreateOwner(kind, name, spec string) {
 	n.create(fmt.Sprintf(infrastructureObject, kind, name, n.Get(kind+"/"+name, "{.metadata.uid}")))
 }
 
+// RollOut deletes the Machine workload after giving its Cluster another control plane, as a rollout does.
+// Without that, its host would not be reset.
+func (n Namespace) RollOut(awaitReset func()) {
+	n.T.Helper()
+	n.create(fmt.Sprintf(ownerObject, "Machine", "successor", "{clusterName: workload}"))
+	n.Patch("Machine/successor", "status: {nodeRef: {name: successor}}")
+	n.DeleteMachine("workload", awaitReset)
+}
+
 // CreateFailingMachine creates a Machine whose bootstrap cannot succeed, and returns the Host that it gets.
 func (n Namespace) CreateFailingMachine(name, version string) (host string) {
 	n.T.Helper()

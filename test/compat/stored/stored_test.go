@@ -203,14 +203,14 @@ func keepResetRequestTimes(pools, ci Namespace, guests *broker.Guests) {
 }
 
 func deleteMachine(pools, _ Namespace, _ *broker.Guests) {
-	pools.DeleteMachine("workload", func() { finishReset(pools, "Host/"+pools.Get("Host", names)) })
+	pools.RollOut(func() { finishReset(pools, "Host/"+pools.Get("Host", names)) })
 }
 
 func avoidFailedHost(pools, _ Namespace, _ *broker.Guests) {
 	used := "Host/" + pools.Get("SSHMachine/workload", "{.status.hostRef.name}")
 	failed := "Host/" + pools.Get("Host", `{.items[?(@.status.phase=="Available")].metadata.name}`)
 	version := pools.Get("Machine/workload", "{.spec.version}")
-	pools.DeleteMachine("workload", func() { finishReset(pools, used) })
+	pools.RollOut(func() { finishReset(pools, used) })
 	pools.RequireFailedHostAvoided(failed, version)
 }
 

@@ -26,9 +26,21 @@ imageRepository: ` + hosts.ImageRepository + `
 networking: {serviceSubnet: ` + hosts.ServiceCIDR + `}
 `
 	cloudConfig = `#cloud-config
-write_files: [{path: /run/kubeadm/kubeadm.yaml, content: %q}, {path: /etc/owner.conf, content: machine}]
+write_files:
+- {path: /run/kubeadm/kubeadm.yaml, content: %q}
+- {path: /etc/owner.conf, content: machine}
+- path: /etc/systemd/system/etcd-directory.service
+  content: |
+    [Service]
+    Type=oneshot
+    RemainAfterExit=yes
+    ExecStart=mount --mkdir --bind /srv/etcd /var/lib/etcd
+    ExecStop=umount /var/lib/etcd
 users: [{name: owner, ssh_authorized_keys: [ssh-ed25519 AAAA machine]}]
-runcmd: ["kubeadm init --config /run/kubeadm/kubeadm.yaml --skip-phases=addon && touch /run/cluster-api/bootstrap-success.complete"]
+runcmd:
+- mkdir /srv/etcd && systemctl start etcd-directory
+- kubeadm init --config /run/kubeadm/kubeadm.yaml --skip-phases=addon && touch /run/cluster-api/bootstrap-success.complete
+- install -D /etc/kubernetes/admin.conf /root/.kube/config
 `
 )
 
@@ -67,7 +79,11 @@ func runningAndFailedMachines(c *cluster) {
 	if want := c.pools.Get("SSHMachine/workload", "{.spec.providerID}"); node != want {
 		c.t.Errorf("the Node has providerID %q, want %q", node, want)
 	}
-	c.pools.DeleteMachine("workload", func() { c.awaitClean(pool) })
+	c.sh(host, "ls /srv/etcd/member/snap/db /root/.kube/config")
+	c.pools.RollOut(func() { c.awaitClean(pool) })
+	if left := c.sh(host, "find /srv/etcd /root/.kube -type f"); left != "" {
+		c.t.Errorf("the reset has left %s", left)
+	}
 	requireOwnerFiles()
 	c.pools.RequireFailedHostAvoided(failed, hosts.KubernetesVersion)
 	c.pools.DeleteMachine("next", func() { c.awaitClean(pool) })
