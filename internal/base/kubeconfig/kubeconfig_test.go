@@ -153,6 +153,21 @@ func TestRemoveOtherServers(t *testing.T) {
 	}
 }
 
+func TestALesseeGetsNoUserWithoutAContext(t *testing.T) {
+	raw, err := deliverTo(leaseOf(v1alpha1.ObjectReference{Name: "pool-0"}), edited("- {name: second,", "#"))
+	if err != nil || bytes.Contains(raw, []byte("hunter2")) || !bytes.Contains(raw, []byte("hunter1")) {
+		t.Errorf("got %v:\n%s", err, raw)
+	}
+}
+
+func TestAnotherServersUserNeedNotBeValid(t *testing.T) {
+	i := &v1alpha1.ClusterInstance{Status: v1alpha1.ClusterInstanceStatus{Exposure: v1alpha1.ExposureExternal}}
+	raw := bytes.Replace(edited("guest.test:443/", "other.test"), []byte("{token: hunter2}"), []byte("{exec: {command: aws}}"), 1)
+	if _, err := ParseFor(OfInstance(i, &corev1.Secret{Data: map[string][]byte{guestcluster.KubeconfigKey: raw}}), endpoint, ""); err != nil {
+		t.Error(err)
+	}
+}
+
 func leaseOf(instance v1alpha1.ObjectReference) *v1alpha1.ClusterLease {
 	return &v1alpha1.ClusterLease{
 		ObjectMeta: metav1.ObjectMeta{Namespace: "ci", Name: "job", UID: "lease"},

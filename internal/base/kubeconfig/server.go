@@ -53,7 +53,9 @@ func OfInstance(i *v1alpha1.ClusterInstance, secret *corev1.Secret) []byte {
 	if i.Status.Exposure != v1alpha1.ExposureExternal {
 		return raw
 	}
-	if f, err := Parse(raw); err == nil && f.RemoveOtherServers() {
+	// What is removed need not be valid: another server's user may have an exec plugin.
+	config, err := load(raw)
+	if f := (&File{config}); err == nil && f.current() != nil && f.Cluster() != nil && f.RemoveOtherServers() {
 		if fewer, err := f.Bytes(); err == nil {
 			return fewer
 		}
@@ -69,20 +71,19 @@ func (f *File) Redirect(endpoint, serverName string) {
 }
 
 // RemoveOtherServers removes the clusters whose server is not the current one's, with their
-// contexts and the users that only those use. It reports whether there were any.
+// contexts, and then every user that no context uses. It reports whether it has removed a cluster or user.
 func (f *File) RemoveOtherServers() bool {
-	config, server, before := f.config, f.Cluster().Server, len(f.config.Clusters)
-	maps.DeleteFunc(config.Clusters, func(_ string, c *api.Cluster) bool { return !SameServer(c.Server, server) })
-	if len(config.Clusters) == before {
-		return false
-	}
-	maps.DeleteFunc(config.Contexts, func(_ string, c *api.Context) bool { return config.Clusters[c.Cluster] == nil })
+	config, own, before := f.config, f.Cluster(), len(f.config.Clusters)+len(f.config.AuthInfos)
+	maps.DeleteFunc(config.Clusters, func(_ string, c *api.Cluster) bool {
+		return c != own && (c == nil || !SameServer(c.Server, own.Server))
+	})
+	maps.DeleteFunc(config.Contexts, func(_ string, c *api.Context) bool { return c == nil || config.Clusters[c.Cluster] == nil })
 	used := map[string]bool{}
 	for _, c := range config.Contexts {
 		used[c.AuthInfo] = true
 	}
-	maps.DeleteFunc(config.AuthInfos, func(name string, _ *api.AuthInfo) bool { return !used[name] })
-	return true
+	maps.DeleteFunc(config.AuthInfos, func(name string, u *api.AuthInfo) bool { return u == nil || !used[name] })
+	return len(config.Clusters)+len(config.AuthInfos) < before
 }
 
 // SameServer reports whether two https URLs have the same host, port and path.
