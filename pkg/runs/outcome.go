@@ -2,6 +2,7 @@ package runs
 
 import (
 	"slices"
+	"strings"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -88,11 +89,11 @@ func taskRuns(run *pipelinev1.PipelineRun) []string {
 	return names
 }
 
-// Results are the results that a run has left, by name.
+// Results are the results that a run has left, by name, without the newline that echo adds.
 func Results(run *pipelinev1.PipelineRun) map[string]string {
 	out := map[string]string{}
 	for _, r := range run.Status.Results {
-		out[r.Name] = r.Value.StringVal
+		out[r.Name] = strings.TrimSpace(r.Value.StringVal)
 	}
 	return out
 }

@@ -148,7 +148,7 @@ func handoffProblem(i *v1alpha1.ClusterInstance, secret *corev1.Secret) string {
 
 // resultsProblem compares what the run says with what it wrote.
 func resultsProblem(i *v1alpha1.ClusterInstance, secret *corev1.Secret, results map[string]string) string {
-	endpoint, wrote, said := results[runs.ResultAPIEndpoint], string(secret.Data[guestcluster.OCPVersionKey]), results[runs.ResultOCPVersion]
+	endpoint, wrote, said := results[runs.ResultAPIEndpoint], writtenVersion(secret), results[runs.ResultOCPVersion]
 	switch {
 	case endpoint != "" && !probe.SameEndpoint(endpoint, i.ProvisioningEndpoint()):
 		return fmt.Sprintf("result %s is %q, the assigned endpoint is %q", runs.ResultAPIEndpoint, v1alpha1.Truncate(endpoint, 256), i.ProvisioningEndpoint())
@@ -161,5 +161,10 @@ func resultsProblem(i *v1alpha1.ClusterInstance, secret *corev1.Secret, results 
 }
 
 func version(secret *corev1.Secret, results map[string]string) string {
-	return v1alpha1.Truncate(printable.Text(cmp.Or(string(secret.Data[guestcluster.OCPVersionKey]), results[runs.ResultOCPVersion])), maxVersion)
+	return v1alpha1.Truncate(printable.Text(cmp.Or(writtenVersion(secret), results[runs.ResultOCPVersion])), maxVersion)
+}
+
+// writtenVersion allows for a key that was copied from the file of a result, with its newline.
+func writtenVersion(secret *corev1.Secret) string {
+	return string(bytes.TrimSpace(secret.Data[guestcluster.OCPVersionKey]))
 }

@@ -44,6 +44,7 @@ func TestHandoffIsRefused(t *testing.T) {
 		want    string
 	}{
 		"never, when all fits":  {func(*corev1.Secret) {}, map[string]string{runs.ResultAPIEndpoint: "https://gc.apps.example.org:443", runs.ResultOCPVersion: "4.19.3"}, ""},
+		"never for a newline":   {set(guestcluster.OCPVersionKey, "4.19.3\n"), map[string]string{runs.ResultOCPVersion: "4.19.3"}, ""},
 		"never for a lost run":  {func(*corev1.Secret) {}, nil, ""},
 		"of another run":        {set(guestcluster.RunUIDKey, "r0"), nil, "written for another run"},
 		"of no run":             {set(guestcluster.RunUIDKey, ""), nil, "not filled by the run"},
