@@ -11,6 +11,8 @@ import (
 
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"sigs.k8s.io/yaml"
+
+	"opdev.io/guestcluster/test/rig/confine"
 )
 
 // unused are the files and folders below config/ that the rig leaves out.
@@ -30,9 +32,12 @@ var settings = map[string]map[string]string{
 // lease is short because a restart with kept state waits for the old one.
 var lease = map[string]string{"lease-duration": "15s", "renew-deadline": "10s", "retry-period": "2s"}
 
-// arguments are added to the container of a Deployment.
+// ShellImage replaces upstream's BusyBox, with which Tekton writes the script of a step to a file.
+const ShellImage = confine.NodeIP + ":5000/tekton/shell:v1"
+
+// arguments are added to the container of a Deployment. The last value of a flag wins.
 var arguments = map[string][]string{
-	"tekton-pipelines-controller": {"-kube-api-qps=100", "-kube-api-burst=100"},
+	"tekton-pipelines-controller": {"-kube-api-qps=100", "-kube-api-burst=100", "-shell-image=" + ShellImage},
 	"tekton-pipelines-webhook":    {"-kube-api-qps=100", "-kube-api-burst=100"},
 }
 

@@ -9,6 +9,7 @@ import (
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 
 	"opdev.io/guestcluster/test/rig/images"
+	"opdev.io/guestcluster/test/rig/tekton"
 )
 
 // The images that the examples name. The node pulls from the rig's registry in place of any other.
@@ -25,5 +26,11 @@ func (r *rig) pushExampleImages(ctx context.Context, guest v1.Image) error {
 	if err != nil {
 		return err
 	}
-	return errors.Join(r.images.Push(ctx, guest, exampleGuestImage, releasedKubectlImage), r.images.Push(ctx, kubectl, exampleKubectlImage))
+	// Upstream's shell image has this user.
+	shell, err := images.Spec{BusyBox: true, Config: v1.Config{User: "65532"}}.Build()
+	if err != nil {
+		return err
+	}
+	return errors.Join(r.images.Push(ctx, guest, exampleGuestImage, releasedKubectlImage),
+		r.images.Push(ctx, kubectl, exampleKubectlImage), r.images.Push(ctx, shell, tekton.ShellImage))
 }

@@ -20,6 +20,7 @@ import (
 	"opdev.io/guestcluster/test/rig/guest"
 	"opdev.io/guestcluster/test/rig/hosts/boot"
 	"opdev.io/guestcluster/test/rig/images"
+	"opdev.io/guestcluster/test/rig/tekton"
 	"opdev.io/guestcluster/test/rig/mirror"
 	"opdev.io/guestcluster/test/rig/pki"
 	"opdev.io/guestcluster/test/rig/standins"
@@ -192,7 +193,7 @@ func (r *rig) pushGuestImage(ctx context.Context, c *compiling) error {
 		return err
 	}
 	// The directories name the content, so a note of them tells of a push.
-	note, pushed := r.state.Path("registry", "guest-image"), kube+"\n"+filepath.Dir(etcd)+"\n"+exampleKubectlImage+"\n"+images.UpstreamEtcd
+	note, pushed := r.state.Path("registry", "guest-image"), kube+"\n"+filepath.Dir(etcd)+"\n"+exampleKubectlImage+"\n"+images.UpstreamEtcd+"\n"+tekton.ShellImage
 	if old, err := os.ReadFile(note); err == nil && string(old) == pushed {
 		return nil
 	}

@@ -3,6 +3,7 @@ package scc
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -27,6 +28,7 @@ const (
 // Accounts gives each namespace the ServiceAccount pipeline, which may use pipelines-scc
 // (tektoncd/operator, pkg/reconciler/openshift/tektonconfig/rbac.go, processRBAC).
 // It omits the operator's optional binding to edit, which would hide missing permissions.
+// It also annotates the namespace with its range of groups.
 type Accounts struct {
 	Changes    *loop.Changes
 	client     kubernetes.Interface
@@ -56,6 +58,11 @@ func (a *Accounts) Reconcile(ctx context.Context) error {
 }
 
 func (a *Accounts) create(ctx context.Context, ns *corev1.Namespace) error {
+	// openshift/cluster-policy-controller, pkg/security/controller/namespace_scc_allocation_controller.go, allocate.
+	groups := fmt.Appendf(nil, `{"metadata":{"annotations":{"openshift.io/sa.scc.supplemental-groups":"%d/%d"}}}`, firstID(ns.Name), rangeSize)
+	if _, err := a.client.CoreV1().Namespaces().Patch(ctx, ns.Name, types.MergePatchType, groups, metav1.PatchOptions{}); loop.Outdated(err) != nil {
+		return err
+	}
 	_, err := a.client.RbacV1().RoleBindings(ns.Name).Create(ctx, &rbacv1.RoleBinding{
 		ObjectMeta: metav1.ObjectMeta{Name: "pipelines-scc-rolebinding"},
 		RoleRef:    rbacv1.RoleRef{Kind: "ClusterRole", Name: "pipelines-scc-clusterrole"},
