@@ -49,6 +49,11 @@ func (f Finder) Blockage(ctx context.Context, kube kubernetes.Interface, run *pi
 	if overdue != "" {
 		return "PipelineRun " + run.Name + ": " + overdue, nil
 	}
+	if cause, err := s.unboundClaim(ctx, kube); err != nil {
+		return "", err
+	} else if cause != "" {
+		return runs.Redact("PipelineRun " + run.Name + ": " + cause), nil
+	}
 	for _, t := range taskRuns {
 		if cause := s.taskBlockage(t); cause != "" {
 			return describe(run, t, cause), nil
@@ -80,7 +85,9 @@ func (f Finder) Refusal(ctx context.Context, run *pipelinev1.PipelineRun, now ti
 
 // refusal reads what Tekton does not retry: see its handleRunCreationError and handlePodCreationError.
 func refusal(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) string {
-	if o := runs.Outcome(run); o.Reason == pipelinev1.PipelineRunReasonCreateRunFailed.String() && denial.Quoted(o.Message) {
+	// A run stays Pending while a quota refuses its claim.
+	o := runs.Outcome(run)
+	if (o.Reason == pipelinev1.PipelineRunReasonCreateRunFailed.String() || o.Reason == "Pending") && denial.Quoted(o.Message) {
 		return "PipelineRun " + run.Name + ": " + o.Message
 	}
 	for _, t := range taskRuns {

@@ -28,6 +28,8 @@ func TestBlockage(t *testing.T) {
 		hanging       = `[{"name": "mesh", "state": {"running": {"startedAt": "2026-08-01T11:58:00Z"}}}]`
 		initializing  = `"status": {"conditions": [{"type": "Initialized", "status": "False"}], "initContainerStatuses": `
 		sidecar       = `"status": {"phase": "Running", "containerStatuses": ` + hanging + `}`
+		claim         = `"spec": {"volumes": [{"persistentVolumeClaim": {"claimName": "source"}}]}, `
+		ofClaim       = `"involvedObject": {"kind": "PersistentVolumeClaim", "name": "source"}, "type": "Normal", "message": "why", "reason": `
 		creation      = `"involvedObject": {"uid": "run"}, "reason": "TaskRunsCreationFailed", "message": `
 	)
 	for name, row := range map[string]struct{ pod, event, want string }{
@@ -46,7 +48,11 @@ func TestBlockage(t *testing.T) {
 		"a denied TaskRun":     {event: creation + `"[\"run-boot-2\"]: exceeded quota"`, want: "exceeded quota"},
 		"a later TaskRun":      {event: creation + `"[\"run-boot\"]: exceeded quota"`},
 		"no storage": {pod: `"spec": {"volumes": [{"persistentVolumeClaim": {"claimName": "golden"}}]}`,
-			event: `"involvedObject": {"kind": "PersistentVolumeClaim", "name": "golden"}, "message": "no space"`, want: "no space"},
+			event: `"involvedObject": {"kind": "PersistentVolumeClaim", "name": "golden"}, "type": "Warning", "message": "no space"`, want: "golden is not bound: no space"},
+		"no default class":    {pod: claim + unschedulable, event: ofClaim + `"FailedBinding"`, want: "PersistentVolumeClaim source is not bound: why"},
+		"no provisioner":      {pod: claim + `"status": {}`, event: ofClaim + `"ExternalProvisioning"`, want: "PersistentVolumeClaim source is not bound: why"},
+		"a new claim":         {pod: recent + claim + `"status": {}`, event: ofClaim + `"ExternalProvisioning"`},
+		"a provisioned claim": {pod: claim + unschedulable, event: ofClaim + `"ProvisioningSucceeded"`, want: "Insufficient cpu"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			run := &pipelinev1.PipelineRun{ObjectMeta: metav1.ObjectMeta{Name: "run", UID: "run"}}

@@ -88,18 +88,10 @@ func (s *snapshot) podBlockage(pod *corev1.Pod) string {
 			return fmt.Sprintf("container %s cannot start: %s: %s", c.Name, w.Reason, w.Message)
 		}
 	}
-	if started {
+	if started || pod.Spec.NodeName == "" {
 		return ""
 	}
-	return s.newest(func(e corev1.Event) bool {
-		about := e.InvolvedObject
-		if pod.Spec.NodeName != "" {
-			return about.UID == pod.UID && e.Reason != "FailedScheduling"
-		}
-		return about.Kind == "PersistentVolumeClaim" && slices.ContainsFunc(pod.Spec.Volumes, func(v corev1.Volume) bool {
-			return v.PersistentVolumeClaim != nil && v.PersistentVolumeClaim.ClaimName == about.Name
-		})
-	})
+	return s.newest(func(e corev1.Event) bool { return e.InvolvedObject.UID == pod.UID && e.Reason != "FailedScheduling" })
 }
 
 // newest returns the message of the newest matching warning.
