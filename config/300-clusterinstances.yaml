@@ -1344,6 +1344,127 @@ spec:
                     maxItems: 16
                     type: array
                     x-kubernetes-list-type: atomic
+                  workspaces:
+                    description: Workspaces bind those that the setup Pipeline declares,
+                      or the provisioning and deprovision Pipelines of type custom.
+                    items:
+                      description: Workspace binds a workspace of a Pipeline, with
+                        a subset of the fields of a PipelineRun's workspaces.
+                      properties:
+                        configMap:
+                          description: ConfigMap mounts a ConfigMap of the pool's
+                            namespace.
+                          properties:
+                            name:
+                              description: Name of the ConfigMap.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              type: string
+                          required:
+                          - name
+                          type: object
+                        emptyDir:
+                          description: EmptyDir gives each Task an empty directory
+                            of its own.
+                          type: object
+                        name:
+                          description: Name of the workspace in the Pipeline.
+                          maxLength: 63
+                          pattern: ^[A-Za-z0-9_][-.A-Za-z0-9_]*$
+                          type: string
+                          x-kubernetes-validations:
+                          - message: 'the name kubeconfig is reserved for the new
+                              cluster''s kubeconfig: give the Pipeline''s workspace
+                              another name'
+                            rule: self != 'kubeconfig'
+                        secret:
+                          description: Secret mounts a Secret of the pool's namespace.
+                          properties:
+                            secretName:
+                              description: SecretName is the name of the Secret.
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                              type: string
+                          required:
+                          - secretName
+                          type: object
+                        volumeClaimTemplate:
+                          description: VolumeClaimTemplate gives each run a new PersistentVolumeClaim,
+                            which its Tasks share.
+                          properties:
+                            spec:
+                              description: Spec of the claim.
+                              properties:
+                                accessModes:
+                                  description: AccessModes of the claim, such as ReadWriteOnce.
+                                  items:
+                                    enum:
+                                    - ReadWriteOnce
+                                    - ReadOnlyMany
+                                    - ReadWriteMany
+                                    - ReadWriteOncePod
+                                    type: string
+                                  maxItems: 3
+                                  minItems: 1
+                                  type: array
+                                  x-kubernetes-list-type: set
+                                resources:
+                                  description: Resources has the size of the claim.
+                                  properties:
+                                    requests:
+                                      description: Requests has the size of the claim.
+                                      properties:
+                                        storage:
+                                          anyOf:
+                                          - type: integer
+                                          - type: string
+                                          description: Storage is the size of the
+                                            claim.
+                                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                          x-kubernetes-int-or-string: true
+                                          x-kubernetes-validations:
+                                          - message: must be a positive quantity such
+                                              as 1Gi
+                                            rule: 'type(self) == string ? (self.size()
+                                              <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
+                                              && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
+                                              : int(self) > 0'
+                                      required:
+                                      - storage
+                                      type: object
+                                  required:
+                                  - requests
+                                  type: object
+                                storageClassName:
+                                  description: StorageClassName of the claim; default
+                                    is the cluster's default class.
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
+                                  type: string
+                              required:
+                              - accessModes
+                              - resources
+                              type: object
+                          required:
+                          - spec
+                          type: object
+                      required:
+                      - name
+                      type: object
+                      x-kubernetes-validations:
+                      - message: set exactly one of secret, configMap, emptyDir and
+                          volumeClaimTemplate
+                        rule: '[has(self.secret), has(self.configMap), has(self.emptyDir),
+                          has(self.volumeClaimTemplate)].exists_one(set, set)'
+                    maxItems: 16
+                    type: array
+                    x-kubernetes-list-map-keys:
+                    - name
+                    x-kubernetes-list-type: map
+                    x-kubernetes-validations:
+                    - message: 'only one workspace may have a volumeClaimTemplate:
+                        share it with subPath in the Pipeline'
+                      rule: self.filter(w, has(w.volumeClaimTemplate)).size() <= 1
                 type: object
               type:
                 description: Type is the topology.

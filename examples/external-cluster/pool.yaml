@@ -21,8 +21,15 @@ spec:
   template:
     exposure:
       type: External
+    workspaces:
+      - name: credentials
+        secret: {secretName: example-cloud}
+      - name: handoff
+        volumeClaimTemplate:
+          spec:
+            accessModes: [ReadWriteOnce]
+            resources: {requests: {storage: 1Gi}}
     params:
-      credentials: example-cloud
       cli-image: ghcr.io/fluxcd/flux-cli:v2.7.2
       # Your build of examples/custom-topology/Dockerfile.
       image: registry.example.com/guest-kubernetes:latest

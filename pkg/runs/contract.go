@@ -164,10 +164,10 @@ func Build(in Input) (*pipelinev1.PipelineRun, error) {
 	if err := cmp.Or(Validate(i.Spec.Type, in.Pipeline, in.Tasks, &i.Spec.Template), ValidateProvisioning(in.Pipeline, i.Spec.Provisioning)); err != nil {
 		return nil, err
 	}
-	return buildInlined(in, i.RunName(in.Attempt), i.DerivedName())
+	return buildInlined(in, i.RunName(in.Attempt), i.DerivedName(), i.Spec.Template.Workspaces)
 }
 
-func buildInlined(in Input, name, serviceAccount string) (*pipelinev1.PipelineRun, error) {
+func buildInlined(in Input, name, serviceAccount string, entries []v1alpha1.Workspace) (*pipelinev1.PipelineRun, error) {
 	i, limits := in.Instance, newLimits(in)
 	meta := i.ChildMeta(name)
 	meta.Labels[guestcluster.AttemptLabel] = fmt.Sprint(in.Attempt)
@@ -181,6 +181,9 @@ func buildInlined(in Input, name, serviceAccount string) (*pipelinev1.PipelineRu
 				ServiceAccountName: serviceAccount, PodTemplate: podTemplate(),
 			},
 		},
+	}
+	if ProvisionsWithWorkspaces(i.Spec.Type) {
+		bindWorkspaces(run, in, entries)
 	}
 	t := &i.Spec.Template
 	forSteps := v1alpha1.ClusterTemplate{

@@ -9,13 +9,14 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// ValidateDeprovision is Validate for a deprovision Pipeline, which needs no
-// results and declares only the params that it uses.
+// ValidateDeprovision is Validate for a deprovision Pipeline, which needs no results and declares only the params
+// that it uses. It precedes the provisioning, so it also refuses a Pipeline that only Tekton would refuse later.
 func ValidateDeprovision(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, tasks map[string]*pipelinev1.Task, template *v1alpha1.ClusterTemplate) error {
 	problem := cmp.Or(
-		valueProblem(kind, p.Spec.Params, template.Params),
-		workspaceProblem(p.Spec.Workspaces),
+		valueProblem(kind, p.Spec.Params, template.Params, noValue),
+		bindingProblem(p.Spec.Workspaces, template.Workspaces),
 		tasksProblem(slices.Concat(p.Spec.Tasks, p.Spec.Finally), tasks),
+		callProblem(p, tasks, taskCall.refusal, taskCall.shadowedMatrix, unboundWorkspace(template.Workspaces)),
 	)
 	if problem != "" {
 		return &InvalidError{Pipeline: p.Name, Problem: problem}
@@ -24,10 +25,17 @@ func ValidateDeprovision(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, task
 }
 
 // BuildDeprovision builds the deprovision run of one attempt, with the params of a provisioning run.
-func BuildDeprovision(in Input) (*pipelinev1.PipelineRun, error) {
-	i := in.Instance
-	if err := ValidateDeprovision(i.Spec.Type, in.Pipeline, in.Tasks, &i.Spec.Template); err != nil {
-		return nil, err
+// It refuses only what it cannot build. ofPool supplies the workspaces that the instance's template lacks.
+func BuildDeprovision(in Input, ofPool []v1alpha1.Workspace) (*pipelinev1.PipelineRun, error) {
+	i, spec := in.Instance, &in.Pipeline.Spec
+	entries := slices.Concat(i.Spec.Template.Workspaces, ofPool)
+	problem := cmp.Or(
+		valueProblem(i.Spec.Type, spec.Params, i.Spec.Template.Params, noStoredValue),
+		bindingProblem(spec.Workspaces, entries),
+		tasksProblem(slices.Concat(spec.Tasks, spec.Finally), in.Tasks),
+	)
+	if problem != "" {
+		return nil, &InvalidError{Pipeline: in.Pipeline.Name, Problem: problem}
 	}
-	return buildInlined(in, i.DeprovisionRunName(in.Attempt), i.DeprovisionName())
+	return buildInlined(in, i.DeprovisionRunName(in.Attempt), i.DeprovisionName(), entries)
 }

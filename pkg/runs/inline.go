@@ -15,23 +15,37 @@ func inline(pipeline *pipelinev1.Pipeline, tasks map[string]*pipelinev1.Task, l 
 	for i := range spec.Results {
 		spec.Results[i].Description = ""
 	}
-	inlineTasks(spec.Tasks, tasks, l.tasks)
-	inlineTasks(spec.Finally, tasks, l.finally)
+	inlineTasks(spec.Tasks, spec.Params, tasks, l.tasks)
+	inlineTasks(spec.Finally, spec.Params, tasks, l.finally)
 	return spec
 }
 
-func inlineTasks(list []pipelinev1.PipelineTask, tasks map[string]*pipelinev1.Task, limit time.Duration) {
+func inlineTasks(list []pipelinev1.PipelineTask, outer pipelinev1.ParamSpecs, tasks map[string]*pipelinev1.Task, limit time.Duration) {
 	for i := range list {
 		task := &list[i]
 		task.Description = ""
 		if task.TaskRef != nil {
-			task.TaskSpec = &pipelinev1.EmbeddedTask{TaskSpec: *tasks[task.TaskRef.Name].Spec.DeepCopy()}
-			task.TaskRef = nil
+			embed(task, tasks[task.TaskRef.Name].DeepCopy(), outer)
 		}
 		if task.TaskSpec != nil {
 			stripTask(&task.TaskSpec.TaskSpec)
 		}
 		bound(task, limit)
+	}
+}
+
+// embed replaces a task's reference with the Task, which keeps its meaning. Tekton prefers the run's labels
+// and annotations to the Task's. It prefers a param of the Pipeline, in outer, to an embedded Task's default.
+func embed(task *pipelinev1.PipelineTask, named *pipelinev1.Task, outer pipelinev1.ParamSpecs) {
+	delete(named.Annotations, corev1.LastAppliedConfigAnnotation)
+	task.TaskRef, task.TaskSpec = nil, &pipelinev1.EmbeddedTask{
+		Metadata: pipelinev1.PipelineTaskMetadata{Labels: named.Labels, Annotations: named.Annotations},
+		TaskSpec: named.Spec,
+	}
+	for _, p := range named.Spec.Params {
+		if p.Default != nil && declares(outer, p.Name) && !(taskCall{task: task}).passes(p.Name) {
+			task.Params = append(task.Params, pipelinev1.Param{Name: p.Name, Value: *p.Default})
+		}
 	}
 }
 

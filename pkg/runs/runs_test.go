@@ -192,7 +192,7 @@ func TestValidateNamesWhatToDo(t *testing.T) {
 		}, "apply the Task with ko"},
 		"a workspace nobody binds": {func(p *pipelinev1.Pipeline, _ map[string]*pipelinev1.Task, _ *v1alpha1.ClusterTemplate) {
 			p.Spec.Workspaces = []pipelinev1.PipelineWorkspaceDeclaration{{Name: "source"}}
-		}, `workspace "source" is never bound`},
+		}, `workspace "source" is not bound`},
 		"a StepAction": {func(_ *pipelinev1.Pipeline, m map[string]*pipelinev1.Task, _ *v1alpha1.ClusterTemplate) {
 			m["make"].Spec.Steps[0].Ref = &pipelinev1.Ref{Name: "clone"}
 		}, "inline the step"},

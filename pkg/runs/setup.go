@@ -28,11 +28,12 @@ func SetupTimeout(setup *v1alpha1.SetupPipeline) time.Duration {
 	return setup.Timeout.Duration.Duration
 }
 
-// ValidateSetup returns an InvalidError if a Pipeline cannot run as this setup.
-func ValidateSetup(pipeline *pipelinev1.Pipeline, setup *v1alpha1.SetupPipeline) error {
+// ValidateSetup returns an InvalidError if a Pipeline cannot run as the template's setup. tasks are those that it names.
+func ValidateSetup(pipeline *pipelinev1.Pipeline, tasks map[string]*pipelinev1.Task, template *v1alpha1.ClusterTemplate) error {
 	spec := &pipeline.Spec
 	others := slices.DeleteFunc(slices.Clone(spec.Workspaces), isKubeconfig)
-	problem := cmp.Or(setupParamProblem(spec.Params, setup.Params), workspaceProblem(others))
+	problem := cmp.Or(setupParamProblem(spec.Params, template.Setup.Params), bindingProblem(others, template.Workspaces),
+		callProblem(pipeline, tasks, taskCall.refusal))
 	if len(others) == len(spec.Workspaces) && !slices.Contains(spec.Params.GetNames(), ParamKubeconfigSecret) {
 		problem = fmt.Sprintf("it cannot reach the cluster: declare the param %q or the workspace %q", ParamKubeconfigSecret, kubeconfigWorkspace)
 	}
@@ -104,6 +105,7 @@ func BuildSetup(in Input) (*pipelinev1.PipelineRun, error) {
 		run.Spec.Workspaces = []pipelinev1.WorkspaceBinding{{Name: kubeconfigWorkspace, Secret: &corev1.SecretVolumeSource{SecretName: i.KubeconfigSecretName()}}}
 	}
 	t := &i.Spec.Template
+	bindWorkspaces(run, in, t.Workspaces)
 	return run, applyTemplate(run, t.Children(), v1alpha1.ClusterTemplate{PriorityClassName: t.PriorityClassName})
 }
 

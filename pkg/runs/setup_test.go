@@ -2,6 +2,8 @@ package runs
 
 import (
 	"os"
+	"path"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -31,9 +33,10 @@ func TestValidateSetup(t *testing.T) {
 		{workspace + "params: [{name: v, type: array}]", "v: a", "only strings"},
 		{workspace, "v: a", "is not declared"},
 		{"params: [{name: kubeconfig-secret}]", "kubeconfig-secret: other", "the controller sets"},
-		{"workspaces: [{name: kubeconfig}, {name: source}]", "", `"source" is never bound`},
+		{"workspaces: [{name: kubeconfig}, {name: source}]", "", `"source" is not bound: add it to the pool's template.workspaces`},
 	} {
-		err := ValidateSetup(fromYAML[pipelinev1.Pipeline](t, "spec: {"+row.spec+"}"), fromYAML[v1alpha1.SetupPipeline](t, "params: {"+row.params+"}"))
+		template := fromYAML[v1alpha1.ClusterTemplate](t, "setup: {params: {"+row.params+"}}")
+		err := ValidateSetup(fromYAML[pipelinev1.Pipeline](t, "spec: {"+row.spec+"}"), nil, template)
 		if (err == nil) != (row.problem == "") || (err != nil && !strings.Contains(err.Error(), row.problem)) {
 			t.Errorf("%+v: %v", row, err)
 		}
@@ -60,6 +63,28 @@ func exampleObject[T any](t *testing.T, file, kind string) *T {
 	return nil
 }
 
+// exampleTasks reads the Tasks in a folder of examples/.
+func exampleTasks(t *testing.T, folder string) map[string]*pipelinev1.Task {
+	t.Helper()
+	tasks := map[string]*pipelinev1.Task{}
+	files, _ := filepath.Glob("../../examples/" + folder + "/*.yaml")
+	for _, file := range files {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for document := range strings.SplitSeq(string(text), "\n---\n") {
+			if strings.Contains(document, "\nkind: Task\n") {
+				task := fromYAML[pipelinev1.Task](t, document)
+				tasks[task.Name] = task
+			}
+		}
+	}
+	return tasks
+}
+
+func buildWithoutPool(in Input) (*pipelinev1.PipelineRun, error) { return BuildDeprovision(in, nil) }
+
 // exampleRun builds a run from examples and validates it as Tekton's webhook does.
 func exampleRun(t *testing.T, poolFile, pipelineFile string, build func(Input) (*pipelinev1.PipelineRun, error)) (Input, *pipelinev1.PipelineRun) {
 	t.Helper()
@@ -67,6 +92,7 @@ func exampleRun(t *testing.T, poolFile, pipelineFile string, build func(Input) (
 	in := Input{Pipeline: exampleObject[pipelinev1.Pipeline](t, pipelineFile, "Pipeline"), Timeout: time.Hour,
 		Instance: &v1alpha1.ClusterInstance{ObjectMeta: pool.ObjectMeta, Spec: v1alpha1.ClusterInstanceSpec{Type: pool.Spec.Type, Template: pool.Spec.Template}}}
 	in.Pipeline.SetDefaults(t.Context())
+	in.Tasks = exampleTasks(t, path.Dir(pipelineFile))
 	run, err := build(in)
 	if err != nil {
 		t.Fatal(err)
@@ -80,7 +106,7 @@ func exampleRun(t *testing.T, poolFile, pipelineFile string, build func(Input) (
 
 func TestSetupExampleGetsTheKubeconfigAndNoToken(t *testing.T) {
 	in, run := exampleRun(t, "host/ready-made.yaml", "host/ready-made.yaml", BuildSetup)
-	if err := ValidateSetup(in.Pipeline, in.Instance.Spec.Template.Setup); err != nil {
+	if err := ValidateSetup(in.Pipeline, nil, &in.Instance.Spec.Template); err != nil {
 		t.Error(err)
 	}
 	pods := run.Spec.TaskRunTemplate
@@ -92,12 +118,12 @@ func TestSetupExampleGetsTheKubeconfigAndNoToken(t *testing.T) {
 
 func TestExternalExampleKeepsTheContracts(t *testing.T) {
 	exampleRun(t, "external-cluster/pool.yaml", "external-cluster/create-cloud-cluster.yaml", Build)
-	in, run := exampleRun(t, "external-cluster/pool.yaml", "external-cluster/delete-cloud-cluster.yaml", BuildDeprovision)
+	in, run := exampleRun(t, "external-cluster/pool.yaml", "external-cluster/delete-cloud-cluster.yaml", buildWithoutPool)
 	if run.Spec.TaskRunTemplate.ServiceAccountName != in.Instance.DeprovisionName() || len(run.Spec.Params) != len(in.Pipeline.Spec.Params) {
 		t.Errorf("got %+v", run.Spec)
 	}
 	in.Instance.Spec.Template.Params = nil
-	if _, err := BuildDeprovision(in); err == nil {
-		t.Error("a param without a value was accepted")
+	if _, err := buildWithoutPool(in); err == nil || strings.Contains(err.Error(), "in the pool") {
+		t.Errorf("got %v for a param without a value, want advice that helps an existing instance", err)
 	}
 }

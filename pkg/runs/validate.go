@@ -19,8 +19,14 @@ func findProblem(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, tasks map[st
 		func() string { return cpuRequestProblem(p.Spec.Params, template) },
 		func() string { return hcpSettingProblem(p.Spec.Params, template) },
 		func() string { return resultProblem(p.Spec.Results, requiredResults) },
-		func() string { return workspaceProblem(p.Spec.Workspaces) },
+		func() string {
+			if !ProvisionsWithWorkspaces(kind) {
+				return workspaceProblem(p.Spec.Workspaces)
+			}
+			return bindingProblem(p.Spec.Workspaces, template.Workspaces)
+		},
 		func() string { return tasksProblem(slices.Concat(p.Spec.Tasks, p.Spec.Finally), tasks) },
+		func() string { return callProblem(p, tasks, taskCall.refusal, taskCall.shadowedMatrix) },
 	}
 	for _, check := range checks {
 		if problem := check(); problem != "" {
@@ -36,18 +42,23 @@ func paramProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, giv
 			return fmt.Sprintf("declare the param %q: the controller passes it to every provisioning Pipeline", name)
 		}
 	}
-	return valueProblem(kind, declared, given)
+	return valueProblem(kind, declared, given, noValue)
 }
 
-// valueProblem finds a declared param that would get no value.
-func valueProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, given map[string]v1alpha1.ParamValue) string {
+const (
+	noValue       = "param %[1]q has no default and no value: set template.params.%[1]s in the pool or give it a default"
+	noStoredValue = "param %q has no default, and the instance keeps the template.params with which it was created: give it a default"
+)
+
+// valueProblem finds a declared param that would get no value, and reports it with the format.
+func valueProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, given map[string]v1alpha1.ParamValue, format string) string {
 	for _, p := range declared {
 		if p.Type != "" && p.Type != pipelinev1.ParamTypeString {
 			return fmt.Sprintf("param %q has type %s: change it to string", p.Name, p.Type)
 		}
 		_, ok := given[p.Name]
 		if !ok && !filled(kind, p.Name) && p.Default == nil {
-			return fmt.Sprintf("param %q has no default and no value: set template.params.%s in the pool or give it a default", p.Name, p.Name)
+			return fmt.Sprintf(format, p.Name)
 		}
 	}
 	return ""
@@ -77,7 +88,7 @@ func resultProblem(declared []pipelinev1.PipelineResult, required []string) stri
 func workspaceProblem(declared []pipelinev1.PipelineWorkspaceDeclaration) string {
 	for _, w := range declared {
 		if !w.Optional {
-			return fmt.Sprintf("workspace %q is never bound: make it optional or remove it", w.Name)
+			return fmt.Sprintf("workspace %q is never bound: remove it, and give its Tasks a volume", w.Name)
 		}
 	}
 	return ""

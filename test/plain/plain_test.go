@@ -15,8 +15,10 @@ const retry = "for _ in $(seq 150); do %s && break; sleep 2; done"
 
 func TestPlainKubernetes(t *testing.T) {
 	c := plainCluster(t)
+	c.Coschedule(t, "workspaces")
 	for name, test := range map[string]func(*testing.T){
 		"custom": c.custom, "run": c.run, "crc": c.crc, "host": c.host, "NodePort": c.nodePort, "LoadBalancer": c.loadBalancer,
+		"setup": c.setup, "cloud": c.cloud,
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -43,6 +45,23 @@ func (c cluster) run(t *testing.T) {
 	c.applyExample(t, "custom-topology/pool.yaml", "demo-pool", "laptop")
 	contains(t, c.sh(t, `timeout 10m $0 run -n %s --pool laptop -- sh -c 'kubectl create namespace from-laptop && kubectl get namespaces'`,
 		namespace), "Forwarding 127.0.0.1:", "from-laptop created", "kube-system")
+}
+
+func (c cluster) setup(t *testing.T) {
+	c.applyExample(t, "setup/test-data.yaml", ": clusters}", ": "+namespace+"}")
+	t.Cleanup(func() { c.sh(t, "kubectl -n %s delete clusterpool test-data-pool --timeout=5m", namespace) })
+	const writer = "kubectl get configmap test-data -o jsonpath='user {.data.writer}'"
+	contains(t, c.sh(t, "timeout 10m $0 run -n %s --pool test-data-pool -- %s", namespace, writer), "user 65534")
+}
+
+func (c cluster) cloud(t *testing.T) {
+	for _, file := range []string{"cloud", "cloud-tasks", "tasks", "create-cloud-cluster", "delete-cloud-cluster", "pool"} {
+		c.applyExample(t, "external-cluster/"+file+".yaml", ": clusters}", ": "+namespace+"}")
+	}
+	const clusters = "kubectl -n " + namespace + " get pods,services -l example.com/cloud-id"
+	t.Cleanup(func() { contains(t, c.sh(t, clusters), "No resources found") })
+	c.useInPod(t, c.lease(t, namespace, "cloud-pool", v1alpha1.ExposureExternal))
+	contains(t, c.sh(t, clusters), "pod/c-")
 }
 
 func (c cluster) crc(t *testing.T) {

@@ -123,7 +123,7 @@ func (r *Reconciler) buildRun(ctx context.Context, b *v1alpha1.CRCBundle, timeou
 	}
 	run, err := runs.BuildBundle(runs.BundleInput{Bundle: b, Pipeline: pipeline, Tasks: tasks, Attempt: b.Status.Run.Attempt, Timeout: timeout})
 	if err == nil {
-		run.Spec.TaskRunTemplate.PodTemplate.SecurityContext.FSGroup, err = r.fsGroup()
+		run.Spec.TaskRunTemplate.PodTemplate.SecurityContext.FSGroup, err = r.clients.FSGroup(run.Namespace)
 	}
 	return run, err
 }

@@ -15,18 +15,35 @@ import (
 
 // Setup reads and validates the Pipeline of template.setup; nil without a setup. A problem needs a
 // change of the template or the Pipeline. Pool namespaces are not watched, so callers poll for that.
-func (c *Catalog) Setup(ctx context.Context, namespace string, setup *v1alpha1.SetupPipeline) (pipeline *pipelinev1.Pipeline, problem string, err error) {
-	if setup == nil {
+func (c *Catalog) Setup(ctx context.Context, namespace string, template *v1alpha1.ClusterTemplate) (pipeline *pipelinev1.Pipeline, problem string, err error) {
+	if template.Setup == nil {
 		return nil, "", nil
 	}
-	pipeline, err = c.readSetup(ctx, namespace, setup)
+	pipeline, err = c.readSetup(ctx, namespace, template)
 	if Reason(err) != "" {
 		return nil, "template.setup: " + err.Error(), nil
 	}
 	return pipeline, "", err
 }
 
-func (c *Catalog) readSetup(ctx context.Context, namespace string, setup *v1alpha1.SetupPipeline) (*pipelinev1.Pipeline, error) {
+// CheckSetup is Setup for a cluster that is yet to be provisioned. It follows Check, and also
+// compares template.workspaces with all the Pipelines that can get them.
+func (c *Catalog) CheckSetup(ctx context.Context, namespace string, kind v1alpha1.ClusterType, p *v1alpha1.Provisioning,
+	template *v1alpha1.ClusterTemplate) (problem string, err error) {
+	setup, problem, err := c.Setup(ctx, namespace, template)
+	if problem != "" || err != nil {
+		return problem, err
+	}
+	var provision, deprovision *pipelinev1.Pipeline
+	if runs.ProvisionsWithWorkspaces(kind) && p != nil {
+		provision, _, _ = c.Lookup(p.Pipeline) // Check has reported a missing Pipeline.
+		deprovision, _, _ = c.Lookup(p.DeprovisionPipeline)
+	}
+	return runs.EntriesProblem(template.Workspaces, setup, provision, deprovision), nil
+}
+
+func (c *Catalog) readSetup(ctx context.Context, namespace string, template *v1alpha1.ClusterTemplate) (*pipelinev1.Pipeline, error) {
+	setup, tasks := template.Setup, map[string]*pipelinev1.Task{}
 	if len(validation.IsDNS1123Subdomain(setup.Pipeline)) > 0 {
 		return nil, &runs.InvalidError{Pipeline: setup.Pipeline, Problem: "the name is invalid: write only the name of a Pipeline in namespace " + namespace}
 	}
@@ -42,7 +59,7 @@ func (c *Catalog) readSetup(ctx context.Context, namespace string, setup *v1alph
 		if ref == nil || ref.Name == "" || ref.Resolver != "" || ref.IsCustomTask() {
 			continue
 		}
-		_, err := c.client.TektonV1().Tasks(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
+		tasks[ref.Name], err = c.client.TektonV1().Tasks(namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 		if ObjectNotFound(err) {
 			return nil, &runs.InvalidError{Pipeline: pipeline.Name, Problem: fmt.Sprintf("Task %q is not in namespace %s: apply it there", ref.Name, namespace)}
 		}
@@ -50,5 +67,5 @@ func (c *Catalog) readSetup(ctx context.Context, namespace string, setup *v1alph
 			return nil, fmt.Errorf("read Task %s: %w", ref.Name, err)
 		}
 	}
-	return pipeline, runs.ValidateSetup(pipeline, setup)
+	return pipeline, runs.ValidateSetup(pipeline, tasks, template)
 }

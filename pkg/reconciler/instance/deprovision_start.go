@@ -34,7 +34,12 @@ func (r *Reconciler) buildDeprovision(ctx context.Context, i *v1alpha1.ClusterIn
 	if err != nil {
 		return nil, err
 	}
-	run, err := runs.BuildDeprovision(runs.Input{Instance: i, Pipeline: pipeline, Tasks: tasks, Attempt: status.Run.Attempt, Now: r.clock.Now()})
+	var ofPool []v1alpha1.Workspace
+	if pool := r.ownPool(i); pool != nil {
+		ofPool = pool.Spec.Template.Workspaces
+	}
+	in := runs.Input{Instance: i, Pipeline: pipeline, Tasks: tasks, Attempt: status.Run.Attempt, Now: r.clock.Now()}
+	run, err := runs.BuildDeprovision(in, ofPool)
 	if err != nil {
 		return nil, err
 	}

@@ -16,8 +16,7 @@ func (r *Reconciler) checkHooks(ctx context.Context, i *v1alpha1.ClusterInstance
 	if err := r.catalog.CheckDeprovision(i.Spec.Type, i.Spec.Provisioning, &i.Spec.Template); err != nil {
 		return err
 	}
-	_, err := r.setupPipeline(ctx, i)
-	return err
+	return setupError(r.catalog.CheckSetup(ctx, i.Namespace, i.Spec.Type, i.Spec.Provisioning, &i.Spec.Template))
 }
 
 // withAccount creates the ServiceAccount of a setup or deprovision run, and returns the run.

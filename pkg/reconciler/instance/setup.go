@@ -58,8 +58,8 @@ func (r *Reconciler) buildSetup(ctx context.Context, i *v1alpha1.ClusterInstance
 	if err := r.authorise(ctx, i); err != nil {
 		return nil, err
 	}
-	pipeline, err := r.setupPipeline(ctx, i)
-	if err != nil {
+	pipeline, problem, err := r.catalog.Setup(ctx, i.Namespace, &i.Spec.Template)
+	if err := setupError(problem, err); err != nil {
 		return nil, err
 	}
 	run, err := runs.BuildSetup(runs.Input{Instance: i, Pipeline: pipeline, Attempt: i.Status.SetupRun.Attempt, Timeout: timeout})
@@ -69,10 +69,10 @@ func (r *Reconciler) buildSetup(ctx context.Context, i *v1alpha1.ClusterInstance
 	return r.withAccount(ctx, i, run)
 }
 
-func (r *Reconciler) setupPipeline(ctx context.Context, i *v1alpha1.ClusterInstance) (*pipelinev1.Pipeline, error) {
-	pipeline, problem, err := r.catalog.Setup(ctx, i.Namespace, i.Spec.Template.Setup)
+// setupError makes an instance wait until a problem of its template or setup Pipeline is fixed.
+func setupError(problem string, err error) error {
 	if problem != "" {
-		return nil, &kit.WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem, Denied: true, After: kit.RetryInterval}
+		return &kit.WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem, Denied: true, After: kit.RetryInterval}
 	}
-	return pipeline, err
+	return err
 }

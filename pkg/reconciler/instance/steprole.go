@@ -69,11 +69,19 @@ func (r *Reconciler) reviewLentRoles(ctx context.Context, i *v1alpha1.ClusterIns
 
 // deprovisionPipeline names the Pipeline that the instance's teardown would run, or is "".
 func (r *Reconciler) deprovisionPipeline(i *v1alpha1.ClusterInstance) string {
-	var pool *v1alpha1.ClusterPool
-	if !i.Standalone() {
-		pool, _ = r.pools.ClusterPools(i.Namespace).Get(i.Spec.PoolRef.Name) // nil if it is gone
+	return plan.DeprovisionPipeline(i, r.ownPool(i))
+}
+
+// ownPool returns the pool that has created the instance, or nil if there is none or it is gone.
+func (r *Reconciler) ownPool(i *v1alpha1.ClusterInstance) *v1alpha1.ClusterPool {
+	if i.Standalone() {
+		return nil
 	}
-	return plan.DeprovisionPipeline(i, pool)
+	pool, err := r.pools.ClusterPools(i.Namespace).Get(i.Spec.PoolRef.Name)
+	if err != nil || pool.UID != i.Spec.PoolRef.UID {
+		return nil
+	}
+	return pool
 }
 
 // secureDeprovisionRole binds the role ahead of time for an instance that lacks it: one of an earlier

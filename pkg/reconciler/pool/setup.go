@@ -8,9 +8,9 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
-// checkSetup validates the Pipeline of template.setup. InvalidTemplate keeps the pool's spares.
+// checkSetup validates the Pipeline of template.setup, and template.workspaces. InvalidTemplate keeps the pool's spares.
 func (r *Reconciler) checkSetup(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
-	_, problem, err := r.Catalog.Setup(ctx, pool.Namespace, pool.Spec.Template.Setup)
+	problem, err := r.Catalog.CheckSetup(ctx, pool.Namespace, pool.Spec.Type, pool.Spec.Provisioning, &pool.Spec.Template)
 	if problem != "" {
 		r.EnqueueAfter(pool, kit.RetryInterval)
 		return v1alpha1.Verdict{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem}, nil

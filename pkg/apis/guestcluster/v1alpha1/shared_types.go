@@ -188,6 +188,13 @@ type ClusterTemplate struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	PriorityClassName string `json:"priorityClassName,omitempty"`
+	// Workspaces bind those that the setup Pipeline declares, or the provisioning and deprovision Pipelines of type custom.
+	// +optional
+	// +listType=map
+	// +listMapKey=name
+	// +kubebuilder:validation:MaxItems=16
+	// +kubebuilder:validation:XValidation:rule="self.filter(w, has(w.volumeClaimTemplate)).size() <= 1",message="only one workspace may have a volumeClaimTemplate: share it with subPath in the Pipeline"
+	Workspaces []Workspace `json:"workspaces,omitempty"`
 }
 
 // LabelValue is the value of a label.

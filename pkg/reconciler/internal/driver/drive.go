@@ -99,6 +99,11 @@ func (d *drive) start(ctx context.Context) error {
 		return err
 	}
 	d.Catalog.AddPullSecrets(want)
+	if runs.HasClaim(want) {
+		if want.Spec.TaskRunTemplate.PodTemplate.SecurityContext.FSGroup, err = d.FSGroup(d.job.Namespace); err != nil {
+			return err
+		}
+	}
 	limits, err := kit.LimitRanges(ctx, d.Kube, d.job.Namespace)
 	if err != nil {
 		return err

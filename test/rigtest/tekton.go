@@ -1,0 +1,20 @@
+package rigtest
+
+import (
+	"context"
+	"testing"
+)
+
+// Coschedule sets Tekton's feature flag for its affinity assistant until a test ends. The rig turns that off.
+func (r *Rig) Coschedule(t *testing.T, mode string) {
+	t.Helper()
+	set := func(mode string) {
+		_, err := r.Exec(context.Background(), "", "kubectl", "patch", "configmap", "feature-flags", "--namespace=tekton-pipelines",
+			"--patch=data: {coschedule: "+mode+"}")
+		if err != nil {
+			t.Error(err)
+		}
+	}
+	set(mode)
+	t.Cleanup(func() { set("disabled") })
+}
