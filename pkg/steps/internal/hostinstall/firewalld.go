@@ -19,9 +19,8 @@ ip -o address show scope global | sed -E 's/^\S+ (\S+) +inet6? (\S+).*/network \
 for family in -4 -6; do ip -o "$family" route show type unicast 2>/dev/null | sed 's/^/route /' || true; done
 firewall-cmd --zone=trusted --list-all
 [[ $(firewall-cmd --get-default-zone) == trusted ]] || exit 0
-for link in /sys/class/net/*; do
-  firewall-cmd "--get-zone-of-interface=${link##*/}" &>/dev/null || echo "interfaces: ${link##*/}"
-done`
+zoned=$(firewall-cmd --get-active-zones | sed -n 's/^ *interfaces://p' | xargs)
+for link in /sys/class/net/*; do [[ " $zoned " == *" ${link##*/} "* ]] || echo "interfaces: ${link##*/}"; done`
 
 // CheckFirewall refuses pod CIDRs whose trust in firewalld would open the host to its neighbors. It changes nothing.
 func CheckFirewall(ctx context.Context, host *sshhost.Host, podCIDRs ...string) error {

@@ -194,6 +194,24 @@ for dir in /var/lib/kubelet/{pods,pods,pki,pki}; do mount --bind $dir $dir; done
 		target, _ := w.claim(0, nested)
 		w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
 	})
+	w.run("a link leads to the owner's own etcd", func(*testing.T) {
+		w.sh(0, "mkdir -p /srv/own/member")
+		target, _ := w.claim(0, "ln -s /srv/own /var/lib/etcd")
+		w.wantReport(w.reset(target, v1alpha1.HostResetNormal), v1alpha1.ReasonResetFailed, "remove what leads there and its lines in "+recordFile)
+		w.sh(0, "rm /var/lib/etcd; sed -i '\\|/srv/own|d' "+recordFile)
+		w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
+		w.sh(0, "rmdir /srv/own/member")
+	})
+	w.run("a full home directory does not keep the virtual IP", func(*testing.T) {
+		const keys = "/srv/disk/.ssh/authorized_keys"
+		w.sh(0, "mount -t tmpfs -o size=64k x /srv/disk; mkdir /srv/disk/.ssh; echo mine >"+keys)
+		target, _ := w.claim(0, "data=/srv/ram"+movedCluster+"track "+keys+"; echo team >>"+keys+"; record_results; ! cp /dev/zero /srv/disk/full")
+		w.wantReport(w.reset(target, v1alpha1.HostResetNormal), v1alpha1.ReasonDiskFull)
+		w.sh(0, "[[ -z $(ip -o address show to "+virtualIP+") ]]; rm /srv/disk/full")
+		w.wantDeletionByHand(target, "/member")
+		w.sh(0, "umount /srv/disk")
+		wantClean()
+	})
 	w.run("emptyDirectories needs no birth time", func(*testing.T) {
 		target, _ := w.claim(0, "data=/srv/ram"+movedCluster)
 		policy := v1alpha1.HostResetPolicy{EmptyDirectories: []v1alpha1.HostDirectory{"/srv/ram"}}

@@ -103,19 +103,24 @@ func (c cleaner) leaveMoved(ctx context.Context, stopped *survey, moved movedDat
 		}
 	}
 	command := c.unplugCommand(stopped)
-	command.Name = "unmount the pods' volumes"
-	command.Script += sweepScript + describeScript + versionsScript + placesScript
+	// Undoing the journal ends the cluster's users, open ports and virtual IP. Its files can lead
+	// to the cluster's data, so they and the journal itself wait for a retry.
+	command.Name, command.Vars["keep_journal"] = "end the cluster's access", "true"
+	command.Script += sweepScript + undoScript
 	command.Args = slices.Concat(command.Args, volumes.args(stopped.before.Mounts))
-	s, err := c.list(ctx, command)
-	if err == nil {
-		err = c.endAccess(ctx, stopped, s)
+	_, err := c.run(ctx, c.fenced(command))
+	if err == nil && slices.ContainsFunc(stopped.entries, func(e entry) bool { return isKeyFile(e.path) }) {
+		err = c.revokeKeys(ctx, stopped)
 	}
 	return cmp.Or(err, moved.problem())
 }
 
-// endAccess undoes the journal, so that the cluster's users, SSH keys, open ports and virtual IP end with the claim.
-// Its other files can lead to the cluster's data, so they and the journal itself wait for a retry.
-func (c cleaner) endAccess(ctx context.Context, stopped, s *survey) error {
+// revokeKeys undoes only the journal's files of SSH keys. That needs free disk space, so it follows all else.
+func (c cleaner) revokeKeys(ctx context.Context, stopped *survey) error {
+	s, err := c.list(ctx, sshconn.Command{Name: "list the SSH keys", Script: describeScript + versionsScript + placesScript})
+	if err != nil {
+		return err
+	}
 	vars := freshVars(stopped, s)
 	vars["originals_dir"], vars["keep_journal"] = c.originals, "true"
 	for _, e := range s.entries {
@@ -123,9 +128,7 @@ func (c cleaner) endAccess(ctx context.Context, stopped, s *survey) error {
 			s.planUndo(e, sweep{}).addTo(vars, e.number)
 		}
 	}
-	_, err := c.run(ctx, c.fenced(sshconn.Command{
-		Name: "end the cluster's access", Script: freshScript + describeScript + undoScript, Vars: vars,
-	}))
+	_, err = c.run(ctx, c.fenced(sshconn.Command{Name: "revoke the SSH keys", Script: freshScript + describeScript + undoScript, Vars: vars}))
 	return err
 }
 

@@ -96,17 +96,19 @@ func dataDirectories(out sections) (all []dataDirectory) {
 		}
 	}
 	add := func(kind *dataKind, name string) { addPart(kind, name, "") }
+	etcd, apiServer := parseStaticPod(out.text("static-pod etcd")), out.text("static-pod kube-apiserver")
+	// The keys of an external etcd are not kubeadm's. A join that fails early has keys, but no static pod for etcd.
+	localEtcd := len(etcd.Containers) > 0 || strings.Contains(apiServer, "--etcd-servers=https://127.0.0.1:2379\n")
 	for _, kind := range dataKinds {
-		add(kind, kind.defaultPath)
+		if kind != etcdKeys || localEtcd || apiServer == "" {
+			add(kind, kind.defaultPath)
+		}
 	}
-	etcd := parseStaticPod(out.text("static-pod etcd"))
 	add(etcdData, etcdPath(etcd, "--data-dir="))
 	add(etcdLog, etcdPath(etcd, "--wal-dir="))
-	apiServer := out.text("static-pod kube-apiserver")
 	keys := volumePath(parseStaticPod(apiServer), "k8s-certs")
 	add(certificates, keys)
-	// The keys of an external etcd are not kubeadm's. A join that fails early has keys, but no static pod for etcd.
-	if len(etcd.Containers) > 0 || strings.Contains(apiServer, "--etcd-servers=https://127.0.0.1:2379\n") {
+	if localEtcd {
 		add(etcdKeys, keys)
 	}
 	for _, match := range kubeletFlag.FindAllStringSubmatch(out.text("kubelet-settings"), -1) {

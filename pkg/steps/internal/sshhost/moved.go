@@ -105,16 +105,20 @@ func (m movedData) problem() error {
 	if m.hidden != "" {
 		return sshconn.Problem(v1alpha1.ReasonResetFailed, "the cluster's data or keys may remain "+m.hidden+", and retry")
 	}
-	// A message that is cut within a path would name a parent directory for deletion.
-	const room = 300
+	return sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
+		"the cluster's data or keys may remain, because %s; if all of it is yours, remove what leads there and its lines in %s; "+
+			"otherwise move your own files and mounts out of these paths, which the log lists too, and delete the paths: %s",
+		bounded(m.cause, maxItemLength), recordFile, pathList(m.remaining)))
+}
+
+// pathList leaves room for the rest of a message. One that is cut within a path would name a parent directory for deletion.
+func pathList(paths []string) string {
+	const room = 250
 	var names []string
-	for _, name := range m.remaining {
+	for _, name := range paths {
 		names = append(names, escape(name))
 	}
-	return sshconn.Problem(v1alpha1.ReasonResetFailed, fmt.Sprintf(
-		"the cluster's data or keys may remain, because %s; move your own files and mounts out of these paths, "+
-			"which the log lists too, and delete the paths: %s",
-		bounded(m.cause, maxItemLength), summaryWithin(room, names)))
+	return summaryWithin(room, names)
 }
 
 // blocks reports whether the reset must not go on.

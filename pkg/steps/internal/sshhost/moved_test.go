@@ -38,7 +38,8 @@ func TestKeysOfAnExternalEtcdStay(t *testing.T) {
   - command:
     - --etcd-servers=https://` + server + `:2379
   volumes: [{name: k8s-certs, hostPath: {path: /mnt/keys}}]`}})
-		if slices.Contains(got, dataDirectory{etcdKeys, "/mnt/keys", ""}) != want {
+		atDefault := slices.Contains(got, dataDirectory{etcdKeys, etcdKeys.defaultPath, ""})
+		if slices.Contains(got, dataDirectory{etcdKeys, "/mnt/keys", ""}) != want || atDefault != want {
 			t.Errorf("%s: got %v", server, got)
 		}
 	}

@@ -116,9 +116,12 @@ func (r *reset) refusalToAccept(ctx context.Context, before *baseline) error {
 	case moved.hidden != "":
 		return moved.problem()
 	case len(found) > 0:
-		// This mode unmounts no volume of a pod, so it must not advise deleting a directory.
-		return sshconn.Problem(v1alpha1.ReasonResetFailed, "the cluster's data or keys remain, such as "+boundedPath(found[0])+
-			"; retry the reset, which deletes them or says what you must do")
+		// This mode unmounts no volume of a pod, and rm would empty it. So deleting by hand is the last resort.
+		advice := "retry the reset, which deletes them or says what you must do"
+		if r.facts.otherMachine(r.target.MachineID) != nil {
+			advice = "no reset accepts the new machine-id, so unmount what findmnt shows in these paths, and then delete them"
+		}
+		return sshconn.Problem(v1alpha1.ReasonResetFailed, "the cluster's data or keys remain; "+advice+": "+pathList(found))
 	}
 	return cmp.Or(err, occupied, c.lapsingRefusal(ctx))
 }
