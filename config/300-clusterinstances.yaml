@@ -1415,20 +1415,21 @@ spec:
                                       description: Requests has the size of the claim.
                                       properties:
                                         storage:
+                                          allOf:
+                                          - pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                          - pattern: ^[+]?(0*[1-9][0-9]*([.][0-9]*)?|0*[.]0*[1-9][0-9]*)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]{1,2})?$
                                           anyOf:
                                           - type: integer
                                           - type: string
                                           description: Storage is the size of the
-                                            claim.
-                                          pattern: ^(\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))(([KMGTPE]i)|[numkMGTPE]|([eE](\+|-)?(([0-9]+(\.[0-9]*)?)|(\.[0-9]+))))?$
+                                            claim, a positive quantity such as 1Gi.
+                                          maxLength: 32
                                           x-kubernetes-int-or-string: true
                                           x-kubernetes-validations:
                                           - message: must be a positive quantity such
                                               as 1Gi
-                                            rule: 'type(self) == string ? (self.size()
-                                              <= 32 && self.matches(''^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$'')
-                                              && isQuantity(self) && quantity(self).isGreaterThan(quantity(''0'')))
-                                              : int(self) > 0'
+                                            rule: type(self) == string || int(self)
+                                              > 0
                                       required:
                                       - storage
                                       type: object

@@ -32,7 +32,12 @@ func TestWorkspaces(t *testing.T) {
 		{name: "16 entries", with: with(many[:16]...)},
 		{name: "17 entries", with: with(many...), refused: "at most 16"},
 	}
-	for _, size := range slices.Concat(hugeQuantities, []string{`"0"`, `"1 Gi"`}) {
+	for _, size := range goodQuantities {
+		rows = append(rows, row{name: "size " + size, with: with(claim("a", size))})
+	}
+	// YAML turns these two numbers into integers.
+	bad := slices.DeleteFunc(slices.Clone(badQuantities), func(q string) bool { return q == "14.0" || q == "1e3" })
+	for _, size := range slices.Concat(hugeQuantities, bad) {
 		rows = append(rows, row{name: "size " + size, with: with(claim("a", size)), refused: "storage"})
 	}
 	run(t, pools, rows)

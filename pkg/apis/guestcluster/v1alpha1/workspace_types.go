@@ -74,9 +74,15 @@ type WorkspaceClaimResources struct {
 	Requests WorkspaceClaimRequests `json:"requests"`
 }
 
+// The CEL rule of our other quantities would exceed the API server's cost limit in a list,
+// so a pattern accepts the same positive quantities here.
+
 // WorkspaceClaimRequests are the requests of a claim.
 type WorkspaceClaimRequests struct {
-	// Storage is the size of the claim.
-	// +kubebuilder:validation:XValidation:rule="type(self) == string ? (self.size() <= 32 && self.matches('^[+]?[0-9.]+([eE][+-]?[0-9]{1,2}|[A-Za-z]*)$') && isQuantity(self) && quantity(self).isGreaterThan(quantity('0'))) : int(self) > 0",message="must be a positive quantity such as 1Gi"
+	// Storage is the size of the claim, a positive quantity such as 1Gi.
+	// +kubebuilder:validation:XIntOrString
+	// +kubebuilder:validation:MaxLength=32
+	// +kubebuilder:validation:Pattern=`^[+]?(0*[1-9][0-9]*([.][0-9]*)?|0*[.]0*[1-9][0-9]*)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]{1,2})?$`
+	// +kubebuilder:validation:XValidation:rule="type(self) == string || int(self) > 0",message="must be a positive quantity such as 1Gi"
 	Storage resource.Quantity `json:"storage"`
 }
