@@ -32,6 +32,7 @@ spec:
     - name: id
       taskRef: {name: cloud-cluster-id}
       params:
+        - {name: create, value: "true"}
         - {name: service, value: $(params.service)}
         - {name: cli-image, value: $(params.cli-image)}
     - name: create

@@ -20,6 +20,8 @@ spec:
         - {name: service, value: $(params.service)}
         - {name: cli-image, value: $(params.cli-image)}
     - name: delete
+      # Without an ID, provisioning ended before it created anything.
+      when: [{input: $(tasks.id.results.id), operator: notin, values: [""]}]
       taskRef: {name: example-cloud-delete}
       params:
         - {name: id, value: $(tasks.id.results.id)}

@@ -5,12 +5,13 @@ metadata:
   name: cloud-cluster-id
   namespace: guestcluster-system
 spec:
-  description: Return the ID in the instance's state Secret, after saving a new one if it has none.
+  description: Return the ID in the instance's state Secret.
   params:
+    - {name: create, default: "false", description: Save a new ID if there is none.}
     - {name: service, description: Name that is unique to the instance.}
     - {name: cli-image, description: Image with kubectl and a shell.}
   results:
-    - {name: id, description: Name for the cluster in the cloud.}
+    - {name: id, description: Name for the cluster in the cloud. It is empty if none was saved.}
   stepTemplate:
     env: [{name: HOME, value: /tekton/home}]
     computeResources:
@@ -26,7 +27,7 @@ spec:
       image: $(params.cli-image)
       script: |
         id=$(kubectl get secret $(params.service)-state --template='{{with .data}}{{base64decode .id}}{{end}}')
-        if [ -z "$id" ]; then
+        if [ -z "$id" ] && [ "$(params.create)" = true ]; then
           id=c-$(cut -c1-13 /proc/sys/kernel/random/uuid)
           kubectl patch secret $(params.service)-state --patch="stringData: {id: $id}"
         fi

@@ -43,7 +43,9 @@ func embed(task *pipelinev1.PipelineTask, named *pipelinev1.Task, outer pipeline
 		TaskSpec: named.Spec,
 	}
 	for _, p := range named.Spec.Params {
-		if p.Default != nil && declares(outer, p.Name) && !(taskCall{task: task}).passes(p.Name) {
+		// The Pipeline has only strings, which replace no key of an object.
+		replaceable := p.Default != nil && p.Default.Type != pipelinev1.ParamTypeObject
+		if replaceable && declares(outer, p.Name) && !(taskCall{task: task}).passes(p.Name) {
 			task.Params = append(task.Params, pipelinev1.Param{Name: p.Name, Value: *p.Default})
 		}
 	}

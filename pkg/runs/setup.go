@@ -31,10 +31,10 @@ func SetupTimeout(setup *v1alpha1.SetupPipeline) time.Duration {
 // ValidateSetup returns an InvalidError if a Pipeline cannot run as the template's setup. tasks are those that it names.
 func ValidateSetup(pipeline *pipelinev1.Pipeline, tasks map[string]*pipelinev1.Task, template *v1alpha1.ClusterTemplate) error {
 	spec := &pipeline.Spec
-	others := slices.DeleteFunc(slices.Clone(spec.Workspaces), isKubeconfig)
-	problem := cmp.Or(setupParamProblem(spec.Params, template.Setup.Params), bindingProblem(others, template.Workspaces),
-		callProblem(pipeline, tasks, taskCall.refusal))
-	if len(others) == len(spec.Workspaces) && !slices.Contains(spec.Params.GetNames(), ParamKubeconfigSecret) {
+	bound := append([]v1alpha1.Workspace{{Name: kubeconfigWorkspace}}, template.Workspaces...)
+	problem := cmp.Or(setupParamProblem(spec.Params, template.Setup.Params), bindingProblem(spec.Workspaces, bound),
+		callProblem(pipeline, tasks, taskCall.refusal, unboundWorkspace(bound)))
+	if !declaresWorkspace(pipeline, kubeconfigWorkspace) && !slices.Contains(spec.Params.GetNames(), ParamKubeconfigSecret) {
 		problem = fmt.Sprintf("it cannot reach the cluster: declare the param %q or the workspace %q", ParamKubeconfigSecret, kubeconfigWorkspace)
 	}
 	if problem != "" {

@@ -33,6 +33,8 @@ func TestValidateSetup(t *testing.T) {
 		{workspace + "params: [{name: v, type: array}]", "v: a", "only strings"},
 		{workspace, "v: a", "is not declared"},
 		{"params: [{name: kubeconfig-secret}]", "kubeconfig-secret: other", "the controller sets"},
+		{workspace + "tasks: [{name: a, workspaces: [{name: kubeconfig}], taskSpec: {" + workspace + "}}]", "", ""},
+		{workspace + "tasks: [{name: a, taskSpec: {workspaces: [{name: output}]}}]", "", `requires the workspace "output"`},
 		{"workspaces: [{name: kubeconfig}, {name: source}]", "", `"source" is not bound: add it to the pool's template.workspaces`},
 	} {
 		template := fromYAML[v1alpha1.ClusterTemplate](t, "setup: {params: {"+row.params+"}}")

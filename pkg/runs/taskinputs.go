@@ -66,7 +66,7 @@ func (c taskCall) refusal() string {
 func (c taskCall) shadowedMatrix() string {
 	for _, p := range c.task.Matrix.GetAllParams() {
 		isString := func(d pipelinev1.ParamSpec) bool { return d.Name == p.Name && d.Type != pipelinev1.ParamTypeArray }
-		if slices.ContainsFunc(c.pipeline.Spec.Params, isString) {
+		if c.task.TaskRef != nil && slices.ContainsFunc(c.pipeline.Spec.Params, isString) {
 			return fmt.Sprintf("would get the Pipeline's param %q in place of its matrix's: rename one of them", p.Name)
 		}
 	}
@@ -82,11 +82,11 @@ func (c taskCall) requiredWorkspaces() (names []string) {
 	return names
 }
 
-// unboundWorkspace returns the check for a workspace that an inlined Task requires, and that no entry binds.
+// unboundWorkspace returns the check for a workspace that a Task requires, and that no entry binds.
 // Tekton notices that only when the task starts, so a task with a "when" may never need it.
 func unboundWorkspace(entries []v1alpha1.Workspace) func(taskCall) string {
 	return func(c taskCall) string {
-		// Tekton propagates the Pipeline's workspace of the same name if a step refers to it.
+		// Tekton gives an embedded Task the Pipeline's workspace of the same name if a step refers to it.
 		used, _ := workspace.FindWorkspacesUsedByTask(*c.spec) // Tekton's webhook has refused a malformed variable.
 		sources := map[string]string{}
 		for name := range used {

@@ -16,7 +16,8 @@ metadata:
   labels: {azure.workload.identity/use: "true"}
   annotations: {vault.hashicorp.com/agent-inject: "true", kubectl.kubernetes.io/last-applied-configuration: "{}"}
 spec:
-  params: [{name: namespace, default: fleet}, {name: size, default: tiny}, {name: region, default: north}]`)
+  params: [{name: namespace, default: fleet}, {name: size, default: tiny}, {name: region, default: north},
+    {name: instance, properties: {a: {}}, default: {a: b}}]`)
 	run := build(t, func(in *Input) {
 		in.Tasks["make"] = named
 		in.Pipeline.Spec.Tasks[0].Params = *fromYAML[pipelinev1.Params](t, "[{name: size, value: $(params.size)}]")
@@ -62,12 +63,13 @@ func TestADeprovisionPipelineMustSupplyItsTasks(t *testing.T) {
 		"an optional one is not bound": {
 			"workspaces: [{name: other, optional: true}], ", "workspaces: [{name: other}]", "workspaces: [{name: other}]", `requires the workspace "other"`,
 		},
-		"an optional one is required": {"workspaces: [{name: keys, optional: true}], ", passed + ", " + when, needsKey, `remove "optional" from "keys"`},
-		"a param is passed":           {"", "params: [{name: id, value: a}]", needsID, ""},
-		"a matrix passes a param":     {"", matrix, needsID, ""},
-		"a matrix includes a param":   {"", "matrix: {include: [{params: [{name: id, value: a}]}]}", needsID, ""},
-		"a matrix's param is hidden":  {"params: [{name: id, default: a}], ", matrix, needsID, `"id" in place of its matrix's`},
-		"a param is not passed":       {"", "", needsID, `Task "rosa" of task "delete" requires the param "id"`},
+		"an optional one is required":      {"workspaces: [{name: keys, optional: true}], ", passed + ", " + when, needsKey, `remove "optional" from "keys"`},
+		"a param is passed":                {"", "params: [{name: id, value: a}]", needsID, ""},
+		"a matrix passes a param":          {"", matrix, needsID, ""},
+		"a matrix includes a param":        {"", "matrix: {include: [{params: [{name: id, value: a}]}]}", needsID, ""},
+		"a matrix's param is hidden":       {"params: [{name: id, default: a}], ", matrix, needsID, `"id" in place of its matrix's`},
+		"Tekton ignores a when for params": {"", when, needsID, `requires the param "id"`},
+		"a param is not passed":            {"", "", needsID, `Task "rosa" of task "delete" requires the param "id"`},
 	} {
 		in := Input{
 			Instance: instance(), Tasks: map[string]*pipelinev1.Task{"rosa": fromYAML[pipelinev1.Task](t, "spec: {"+tt.task+"}")},

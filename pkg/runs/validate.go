@@ -1,6 +1,7 @@
 package runs
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -23,7 +24,7 @@ func findProblem(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, tasks map[st
 			if !ProvisionsWithWorkspaces(kind) {
 				return workspaceProblem(p.Spec.Workspaces)
 			}
-			return bindingProblem(p.Spec.Workspaces, template.Workspaces)
+			return cmp.Or(bindingProblem(p.Spec.Workspaces, template.Workspaces), callProblem(p, tasks, unboundWorkspace(template.Workspaces)))
 		},
 		func() string { return tasksProblem(slices.Concat(p.Spec.Tasks, p.Spec.Finally), tasks) },
 		func() string { return callProblem(p, tasks, taskCall.refusal, taskCall.shadowedMatrix) },

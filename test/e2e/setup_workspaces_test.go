@@ -83,6 +83,14 @@ func TestSetupTasksShareAClaim(t *testing.T) {
 			awaitClaims(t, i, 0)
 		})
 	}
+	t.Run("a quota refuses the claim", func(t *testing.T) {
+		const quota = "{apiVersion: v1, kind: ResourceQuota, metadata: {name: no-claims}, spec: {hard: {persistentvolumeclaims: 0}}}"
+		noError(t, rig.ApplyText(t.Context(), poolNamespace, quota))
+		t.Cleanup(func() {
+			noError(t, rig.Kube.CoreV1().ResourceQuotas(poolNamespace).Delete(context.Background(), "no-claims", metav1.DeleteOptions{}))
+		})
+		awaitTestData(t, v1alpha1.ConditionSetupSucceeded, "exceeded quota: no-claims")
+	})
 	t.Run("the claim does not bind", func(t *testing.T) {
 		rig.Coschedule(t, "workspaces")
 		awaitTestData(t, v1alpha1.ConditionSetupSucceeded, `is not bound: storageclass.storage.k8s.io "missing" not found`,

@@ -83,11 +83,15 @@ func (f Finder) Refusal(ctx context.Context, run *pipelinev1.PipelineRun, now ti
 	return cause, cause != "" && now.Sub(run.CreationTimestamp.Time) >= refusalBackoff, err
 }
 
+// creationRefusals are the reasons of a run whose TaskRun or claim was refused. Tekton keeps a run pending
+// while a quota refuses its claim, and its older releases fail that run.
+var creationRefusals = []string{
+	pipelinev1.PipelineRunReasonCreateRunFailed.String(), pipelinev1.PipelineRunReasonPending.String(), "CouldntCreateWorkspacePVC",
+}
+
 // refusal reads what Tekton does not retry: see its handleRunCreationError and handlePodCreationError.
 func refusal(run *pipelinev1.PipelineRun, taskRuns []*pipelinev1.TaskRun) string {
-	// A run stays Pending while a quota refuses its claim.
-	o := runs.Outcome(run)
-	if (o.Reason == pipelinev1.PipelineRunReasonCreateRunFailed.String() || o.Reason == "Pending") && denial.Quoted(o.Message) {
+	if o := runs.Outcome(run); slices.Contains(creationRefusals, o.Reason) && denial.Quoted(o.Message) {
 		return "PipelineRun " + run.Name + ": " + o.Message
 	}
 	for _, t := range taskRuns {

@@ -77,6 +77,9 @@ func (r *Reconciler) deprovision(ctx context.Context, i *v1alpha1.ClusterInstanc
 	case err != nil:
 		next.Status = *i.Status.Deprovision // the state of the run is unknown
 	case run.Reason == v1alpha1.ReasonRunBlocked:
+		if len(i.Spec.Template.Workspaces) > 0 && strings.HasSuffix(run.Message, "not found") {
+			run.Message += "; create it, because the instance keeps the template.workspaces with which it was created"
+		}
 		err = kit.Waitf(run.Reason, "%s", run.Message)
 	case run.Pending != "":
 		err = kit.Waitf(v1alpha1.ReasonDeprovisioning, "%s", run.Message)

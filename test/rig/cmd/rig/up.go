@@ -20,10 +20,10 @@ import (
 	"opdev.io/guestcluster/test/rig/guest"
 	"opdev.io/guestcluster/test/rig/hosts/boot"
 	"opdev.io/guestcluster/test/rig/images"
-	"opdev.io/guestcluster/test/rig/tekton"
 	"opdev.io/guestcluster/test/rig/mirror"
 	"opdev.io/guestcluster/test/rig/pki"
 	"opdev.io/guestcluster/test/rig/standins"
+	"opdev.io/guestcluster/test/rig/tekton"
 )
 
 // up is safe to repeat: each step leaves alone what is there already.
