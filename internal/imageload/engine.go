@@ -15,6 +15,7 @@ import (
 
 	"github.com/distribution/reference"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/types"
 )
 
 // EngineUse says when images come from a container engine, such as Docker or podman.
@@ -215,7 +216,8 @@ func (s *Images) addFromEngines(ctx context.Context, refs []string, report Repor
 	return s.accept(strings.Join(together, ", "), "", found, err, report)
 }
 
-// readReference prefers the registry, so that a name which it serves never means a local image.
+// readReference never takes a local image for a name that the registry serves. It refuses that name
+// if an engine has an unpushed build of it, because the job would test older code.
 func (s *Images) readReference(ctx context.Context, sources *Sources, source string, report Reporter) ([]*image, error) {
 	prefix, ref, _ := strings.Cut(source, ":")
 	if e, explicit := engineTransports[prefix]; explicit && ref != "" && sources.Engine == EngineFallback {
@@ -246,10 +248,26 @@ func (s *Images) readReference(ctx context.Context, sources *Sources, source str
 	case localErr != nil:
 	case err != nil:
 		return nil, fmt.Errorf("%w; %s", err, local.advice())
-	case !pinned(source) && !found[0].hasID(ctx, local.id):
-		report.Printf("Warning: %s has another image of that name; %s", local.engine, local.advice())
+	case !pinned(source) && !found[0].hasID(ctx, local.id) && !local.isServed(ctx, found[0].open):
+		return nil, fmt.Errorf("%s has an image of this name that the registry lacks, such as a newer build; %s; "+
+			"to load the registry's, write %s@%s", local.engine, local.advice(), withTag(source), found[0].digests[0])
 	}
 	return found, err
+}
+
+// isServed reports whether a repository has the image, which was then pulled or pushed earlier.
+// It must be asked, because podman and Docker's containerd store give a build a RepoDigest too.
+func (l localImage) isServed(ctx context.Context, repository opener) bool {
+	names, _ := l.engine.output(ctx, "image", "inspect", "-f", "{{ range .RepoDigests }}{{ . }} {{ end }}", l.ref)
+	for name := range strings.FieldsSeq(names) {
+		_, text, _ := strings.Cut(name, "@")
+		if digest, err := v1.NewHash(text); err == nil {
+			if manifest, err := repository(ctx, v1.Descriptor{MediaType: types.OCIManifestSchema1, Digest: digest}); err == nil {
+				return manifest.Close() == nil
+			}
+		}
+	}
+	return false
 }
 
 func (l localImage) advice() string {

@@ -55,6 +55,12 @@ func client(store string, args []string) error {
 			fmt.Println(must(image.ConfigName()))
 		}
 		return err
+	case len(args) == 5 && strings.Contains(args[3], ".RepoDigests"): // podman gives a build one too
+		name, image, err := find(args[4])
+		if err == nil {
+			fmt.Printf("%s@%s \n", name[:strings.LastIndex(name, ":")], must(image.Digest()))
+		}
+		return err
 	case podman && len(args) == 3 && args[1] == "exists":
 		_, err := os.Stat(filepath.Join(store, "lists", url.PathEscape(args[2])))
 		return err
@@ -150,6 +156,8 @@ func idOf(text string) v1.Hash { return must(sample("linux/amd64", text).ConfigN
 func TestTheRegistryPrecedesTheEngine(t *testing.T) {
 	e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"both:1": sample("linux/amd64", "pushed")})
 	both, local, podman := r.host+"/both:1", r.host+"/local:1", r.host+"/podman:1"
+	// The tag has moved on since Docker pulled it.
+	check(remote.Write(must(name.NewTag(r.host+"/both:0")), sample("linux/amd64", "docker"+both), remote.WithTransport(r.Client().Transport)))
 	e.install("docker", dockerVersion, both, local)
 	e.install("podman", podmanVersion, both, podman)
 	open := func(use EngineUse, arg string) (string, map[string]v1.Hash, error) {
@@ -185,7 +193,7 @@ func TestTheRegistryPrecedesTheEngine(t *testing.T) {
 	wantError(t, err, "501")
 }
 
-func TestABuildThatTheRegistryHidesIsNamed(t *testing.T) {
+func TestABuildThatTheRegistryHidesIsRefused(t *testing.T) {
 	e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"built:1": sample("linux/amd64", "pushed")})
 	built, pulled := r.host+"/built:1", r.host+"/pulled:1"
 	check(remote.Write(must(name.NewTag(pulled)), sample("linux/amd64", "docker"+pulled), remote.WithTransport(r.Client().Transport)))
@@ -196,17 +204,19 @@ func TestABuildThatTheRegistryHidesIsNamed(t *testing.T) {
 		output, _, err := opened(t, sources)
 		return output, err
 	}
-	for arg, warns := range map[string]bool{built: true, pulled: false} {
-		output, err := open(arg)
-		if err != nil || strings.Contains(output, "docker-daemon:"+arg) != warns {
-			t.Errorf("%s: got %q and %v", arg, output, err)
+	ofRegistry := built + "@" + must(sample("linux/amd64", "pushed").Digest()).String()
+	for _, arg := range []string{pulled, ofRegistry, "docker-daemon:" + built} {
+		if _, err := open(arg); err != nil {
+			t.Errorf("%s: %v", arg, err)
 		}
 	}
+	_, err := open(built)
+	wantError(t, err, "write docker-daemon:"+built+"; to load the registry's, write "+ofRegistry+"$")
 	r.intercept = func(out http.ResponseWriter, _ *http.Request) bool {
 		out.WriteHeader(http.StatusNotImplemented)
 		return true
 	}
-	_, err := open(built)
+	_, err = open(built)
 	wantError(t, err, "docker-daemon:"+built)
 }
 
