@@ -36,7 +36,7 @@ jobs:
         run: |
           exec kubectl guestcluster run -n team-a --pool clusters/okd-pool --grace-period 5s \
             --requested-by "$GITHUB_SERVER_URL/$GITHUB_REPOSITORY/actions/runs/$GITHUB_RUN_ID" \
-            --no-in-cluster-config --acquire-timeout 50m --ttl 1h \
+            --acquire-timeout 50m --ttl 1h \
             --diagnostics diagnostics --hold-on-failure 2h -- make e2e
         env:
           KUBECONFIG: ${{ runner.temp }}/management.kubeconfig

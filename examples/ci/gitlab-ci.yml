@@ -11,7 +11,7 @@ e2e:
     - export KUBECONFIG="$GUESTCLUSTER_KUBECONFIG"
     - |
       kubectl guestcluster run -n team-a --pool clusters/okd-pool --requested-by "$CI_JOB_URL" \
-        --no-in-cluster-config --acquire-timeout 50m --ttl 1h \
+        --acquire-timeout 50m --ttl 1h \
         --diagnostics diagnostics --hold-on-failure 2h -- make e2e
   artifacts:
     when: on_failure

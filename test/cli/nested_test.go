@@ -32,14 +32,16 @@ func TestPluginInsideRunReachesTheManagementCluster(t *testing.T) {
 	w.expectNoLiveLease()
 }
 
-func TestRunHidesThePodsClusterOnlyOnRequest(t *testing.T) {
+func TestRunHidesThePodsClusterByDefault(t *testing.T) {
 	w := working(t)
-	const run, hide = "kubectl guestcluster run --pool p ", "--no-in-cluster-config "
+	const run, show = "kubectl guestcluster run --pool p ", "--no-in-cluster-config=false "
 	for line, want := range map[string]string{
-		run:                      "host=127.0.0.1",
-		run + hide:               "host=unset",
-		run + hide + "-- " + run: "host=unset",
-		run + "--name a -- kubectl guestcluster run --lease a " + hide: "host=unset",
+		run:                             "host=unset",
+		run + "--no-in-cluster-config ": "host=unset",
+		run + show:                      "host=127.0.0.1",
+		run + "-- " + run + show:        "host=unset",
+		run + show + "-- " + run + show: "host=127.0.0.1",
+		run + show + "--name a -- kubectl guestcluster run --lease a ": "host=unset",
 	} {
 		p := w.shell("KUBERNETES_SERVICE_HOST=127.0.0.1 " + line + `-- sh -c 'echo host=${KUBERNETES_SERVICE_HOST-unset}'`)
 		w.expect(p.start().exits(0).stdout.String(), want)

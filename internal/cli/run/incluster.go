@@ -10,15 +10,10 @@ import (
 )
 
 // guardInClusterConfig deals with commands that prefer the pod's ServiceAccount to KUBECONFIG, and would test the
-// pod's own cluster. It hides the cluster's address if this run or an enclosing one was told to, and warns otherwise.
-func (r *Runner) guardInClusterConfig(hiddenByEnclosingRun, tokenFile string) {
-	host := os.Getenv(cmdutil.ServiceHostVariable)
-	switch {
-	case r.noInClusterConfig || hiddenByEnclosingRun != "":
-		r.description.ServiceHost = cmp.Or(host, hiddenByEnclosingRun)
-	case host != "" && cmdutil.IsFile(tokenFile):
-		r.Printf("Warning: this pod has a ServiceAccount token. A suite that prefers the token to KUBECONFIG, " +
-			"such as certsuite, tests the pod's own cluster. Pass --no-in-cluster-config to prevent that.")
+// pod's own cluster. It hides the cluster's address unless this run and every enclosing one were told not to.
+func (r *Runner) guardInClusterConfig(hiddenByEnclosingRun string) {
+	if r.noInClusterConfig || hiddenByEnclosingRun != "" {
+		r.description.ServiceHost = cmp.Or(os.Getenv(cmdutil.ServiceHostVariable), hiddenByEnclosingRun)
 	}
 }
 

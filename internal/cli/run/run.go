@@ -81,7 +81,7 @@ func (r *Runner) AddFlags(o *cmdutil.Options, command *cobra.Command) {
 	cmdutil.CompleteFlag(command, "lease", o.CompleteNames("clusterleases"))
 	flags.StringArrayVar(&r.load.Args, "load", nil, "Put this `archive or image` on the nodes before the command runs, as load does; may be repeated")
 	flags.BoolVar(&r.load.PlainHTTP, "load-plain-http", false, "Allow registries without TLS for --load")
-	flags.BoolVar(&r.noInClusterConfig, "no-in-cluster-config", false,
+	flags.BoolVar(&r.noInClusterConfig, "no-in-cluster-config", true,
 		"Unset KUBERNETES_SERVICE_HOST for the command, so that in a pod it does not find the pod's own cluster")
 	flags.Var(&r.holdOnFailure, "hold-on-failure", "Keep the cluster this long if the command fails or reaches the ttl, within the pool's limits")
 	flags.Var(&r.heartbeatTimeout, "heartbeat-timeout", "End the lease when this process has not reached the API server for this long")
@@ -122,7 +122,7 @@ func (r *Runner) Run(o *cmdutil.Options, command *cobra.Command, args []string) 
 	if r.description, err = o.DescribeRun(); err != nil {
 		return err
 	}
-	r.guardInClusterConfig(o.Enclosing.ServiceHost, cmdutil.PodToken)
+	r.guardInClusterConfig(o.Enclosing.ServiceHost)
 	r.managementNames = kindNamesOfManagement(o)
 	if len(r.load.Args) > 0 {
 		r.load.Stdin = cmdutil.Piped(o.In)
