@@ -453,8 +453,9 @@ spec:
                         without a leading v, such as 4.22.7
                       rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')
                   exposure:
-                    description: Exposure configures how clients reach the cluster's
-                      API; default Route, or ClusterIP where Routes are not served.
+                    description: |-
+                      Exposure configures how clients reach the cluster's API; default Route, or ClusterIP where Routes are not served.
+                      For type crc it is also ClusterIP unless allowedSourceRanges or appsRoutes is set.
                     properties:
                       address:
                         description: Address is the DNS name or IP address at which

@@ -22,7 +22,5 @@ spec:
     timeZone: Europe/Berlin
     warmSpares: 3
   template:
-    # Whoever reaches a crc cluster can administer it. This admits only pods and port forwarding: docs/operate/security.md#crc-clusters-trust-public-credentials
-    exposure: {type: ClusterIP}
     crcVersion: "4.22.7"
     vmCPURequest: 2

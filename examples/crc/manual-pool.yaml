@@ -19,8 +19,6 @@ spec:
     maxTTL: 8h
     maxPerNamespace: 1
   template:
-    # Whoever reaches a crc cluster can administer it. This admits only pods and port forwarding: docs/operate/security.md#crc-clusters-trust-public-credentials
-    exposure: {type: ClusterIP}
     # crc.qcow2 of a bundle, at a URL that CDI can reach.
     releaseImage: https://files.example.com/crc.qcow2
     bundleSSHKeyRef:

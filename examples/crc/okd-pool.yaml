@@ -17,8 +17,6 @@ spec:
     maxTTL: 8h
     maxPerNamespace: 2
   template:
-    # Whoever reaches a crc cluster can administer it. This admits only pods and port forwarding: docs/operate/security.md#crc-clusters-trust-public-credentials
-    exposure: {type: ClusterIP}
     crcPreset: okd
     # A tag of quay.io/crcont/okd-bundle.
     crcVersion: "4.22.0-okd-scos.10"

@@ -18,8 +18,6 @@ spec:
     maxTTL: 8h
     maxPerNamespace: 2
   template:
-    # Whoever reaches a crc cluster can administer it. This admits only pods and port forwarding: docs/operate/security.md#crc-clusters-trust-public-credentials
-    exposure: {type: ClusterIP}
     # The bundle's OpenShift version. A bundle is prepared once and shared.
     crcVersion: "4.22.7"
     # Without this, a VM reserves only a tenth of its cores.

@@ -4,12 +4,13 @@ import (
 	"fmt"
 	"strings"
 
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 // HoldInstructions returns the commands that reach and release a held cluster, without a final newline.
 func HoldInstructions(lease *v1alpha1.ClusterLease) string {
-	const expose = "ask the pool's owner to set template.exposure.type to NodePort or LoadBalancer"
+	expose := topology.ExposeAdvice(v1alpha1.ClusterType(lease.Status.Topology))
 	use := `To use the cluster:
   kubectl guestcluster run -n %[1]s --lease %[2]s -- kubectl get namespaces
 `

@@ -23,6 +23,7 @@ func TestHoldInstructionsSuitTheEndpoint(t *testing.T) {
 		{"https://api.example.com", "pod", "kubectl --kubeconfig", "NodePort"},
 		{"https://api.clusters.svc", "pod", "--lease", "kubectl --kubeconfig"},
 		{"https://api.clusters.svc", "host", "NodePort", "--lease"},
+		{"https://api.clusters.svc", "crc", "allowedSourceRanges", "NodePort"},
 	} {
 		got := HoldInstructions(&v1alpha1.ClusterLease{Status: v1alpha1.ClusterLeaseStatus{APIEndpoint: tt.endpoint, Topology: tt.topology}})
 		if !strings.Contains(got, tt.want) || strings.Contains(got, tt.wrong) || strings.Contains(got, "%!") {

@@ -17,6 +17,8 @@ func Exposure(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate, routesServ
 	switch {
 	case t.Exposure != nil:
 		return t.Exposure.Type
+	case topology.Of(kind).PublicCredentials && len(t.AllowedSourceRanges) == 0 && t.AppsRoutes == "":
+		// An open Route would make everyone who learns its hostname an administrator.
 	case routesServed || t.AppsRoutes != "" || topology.Of(kind).RoutesInAllNamespaces:
 		return v1alpha1.ExposureRoute
 	}

@@ -27,7 +27,8 @@ func TestExposureHonoursOrRefusesEverySetting(t *testing.T) {
 			template.Exposure = &v1alpha1.Exposure{Type: asked}
 		}
 		got := Exposure(kind, template, served)
-		if asked != "" && got != asked || asked == "" && (got == "Route") != (served || kind == "hcp" || apps == 1) {
+		routeByDefault := served && (kind != "crc" || ranges == 1) || kind == "hcp" || apps == 1
+		if asked != "" && got != asked || asked == "" && (got == "Route") != routeByDefault {
 			t.Fatalf("%s, Routes served %t, %+v: got %s", kind, served, template, got)
 		}
 		works := got == "Route" || apps == 0 && (ranges == 0 || got == "LoadBalancer") && (got != "ClusterIP" || !pivot || balancer == 1)

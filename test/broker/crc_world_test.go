@@ -89,7 +89,10 @@ func bootKey(t testing.TB) string {
 
 // byHand is the template of a disk image without a bundle.
 func byHand() v1alpha1.ClusterTemplate {
-	return v1alpha1.ClusterTemplate{ReleaseImage: "https://files.test/crc.qcow2", BundleSSHKeyRef: &v1alpha1.LocalReference{Name: bootKeySecret}}
+	return v1alpha1.ClusterTemplate{
+		ReleaseImage: "https://files.test/crc.qcow2", BundleSSHKeyRef: &v1alpha1.LocalReference{Name: bootKeySecret},
+		Exposure: &v1alpha1.Exposure{Type: v1alpha1.ExposureRoute},
+	}
 }
 
 // crcPool is a pool of one instance that needs no bundle.

@@ -23,6 +23,7 @@ func TestAnOpenCRCPoolWarnsAndWorks(t *testing.T) {
 		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
 			s.Type, s.Provisioning, s.MaxSize = v1alpha1.TypeCRC, nil, 1
 			s.Template = v1alpha1.ClusterTemplate{ReleaseImage: "https://disks.test/crc.qcow2", BundleSSHKeyRef: &v1alpha1.LocalReference{Name: bootKeySecret}}
+			s.Template.Exposure = &v1alpha1.Exposure{Type: v1alpha1.ExposureRoute}
 		})
 		pool := w.poolCondition(v1alpha1.ConditionAPIRestricted, v1alpha1.ReasonPublicCredentialsExposed, "template.allowedSourceRanges")
 		if !meta.IsStatusConditionFalse(pool.Status.Conditions, v1alpha1.ConditionAPIRestricted) || !meta.IsStatusConditionTrue(pool.Status.Conditions, v1alpha1.ConditionReady) {
@@ -35,6 +36,21 @@ func TestAnOpenCRCPoolWarnsAndWorks(t *testing.T) {
 		w.poolCondition(v1alpha1.ConditionAPIRestricted, v1alpha1.ReasonPublicCredentialsExposed, "instance pool-0")
 		w.release(job)
 		w.poolCondition(v1alpha1.ConditionAPIRestricted, v1alpha1.ReasonAccessLimited)
+	})
+}
+
+func TestACRCPoolIsNotPublishedByDefault(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := runningCRC(t, nil)
+		w.pool(func(s *v1alpha1.ClusterPoolSpec) {
+			crcPool(1)(s)
+			s.Template.Exposure = nil
+		})
+		w.available(1)
+		w.poolCondition(v1alpha1.ConditionAPIRestricted, v1alpha1.ReasonAccessLimited, "the pods of the management cluster")
+		if got := w.slot(0).Status.Exposure; got != v1alpha1.ExposureClusterIP {
+			t.Errorf("the exposure is %s", got)
+		}
 	})
 }
 

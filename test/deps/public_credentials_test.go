@@ -12,6 +12,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 )
 
 var typeCRC = regexp.MustCompile(`\btype"?: *"?crc\b`)
@@ -37,10 +38,7 @@ func TestCRCExamplesLimitWhoReachesTheAPI(t *testing.T) {
 				t.Errorf("%s shows type crc outside a manifest: print a whole pool, or link to an example", file)
 				continue
 			}
-			exposure := v1alpha1.ExposureRoute
-			if pool.Spec.Template.Exposure != nil {
-				exposure = pool.Spec.Template.Exposure.Type
-			}
+			exposure := plan.Exposure(pool.Spec.Type, &pool.Spec.Template, true)
 			if problem := topology.OpenToAll(exposure, &pool.Spec.Template, nil); problem != "" {
 				t.Errorf("%s: pool %s: %s", file, pool.Name, problem)
 			}

@@ -74,7 +74,7 @@ func standalone(t *testing.T, ns string) {
 	if err := rig.ApplyText(t.Context(), "", bundle); err != nil {
 		t.Fatal(err)
 	}
-	yaml := fmt.Sprintf("{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterInstance, metadata: {name: alone}, spec: {type: crc, provisioning: {timeout: 15m, pipeline: provision-crc}, template: {crcVersion: %q}}}", crcVersion)
+	yaml := fmt.Sprintf("{apiVersion: guestcluster.opdev.io/v1alpha1, kind: ClusterInstance, metadata: {name: alone}, spec: {type: crc, provisioning: {timeout: 15m, pipeline: provision-crc}, template: {crcVersion: %q, exposure: {type: Route}}}}", crcVersion)
 	if err := rig.ApplyText(t.Context(), ns, yaml); err != nil {
 		t.Fatal(err)
 	}

@@ -45,6 +45,7 @@ spec:
     matchLabels: {` + ciLabel + `: "true"}
   provisioning: {timeout: 20m}
   template:
+    exposure: {type: Route}
     crcVersion: "` + crcVersion + `"
     ocpVersion: "` + crcVersion + `"
 `

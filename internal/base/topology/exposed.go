@@ -34,6 +34,14 @@ func OpenToAll(exposure v1alpha1.ExposureType, t *v1alpha1.ClusterTemplate, alwa
 	return ""
 }
 
+// ExposeAdvice says how a pool's owner opens its clusters to clients outside the management cluster.
+func ExposeAdvice(kind v1alpha1.ClusterType) string {
+	if Of(kind).PublicCredentials {
+		return "ask the pool's owner to set template.allowedSourceRanges, with the exposure Route or LoadBalancer"
+	}
+	return "ask the pool's owner to set template.exposure.type to NodePort or LoadBalancer"
+}
+
 // notPublic are the large networks that the internet does not route.
 var notPublic = []netip.Prefix{netip.MustParsePrefix("240.0.0.0/4"), netip.MustParsePrefix("fc00::/7"), netip.MustParsePrefix("fe80::/10")}
 

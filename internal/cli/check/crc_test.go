@@ -56,6 +56,7 @@ func podTemplate(noProxy string) string {
 
 func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 	const proxied = "{spec: {noProxy: corp.test}, status: {httpsProxy: 'http://u:hunter2@proxy.test', noProxy: '.svc,corp.test%s'}}"
+	routed := crcPool("exposure: {type: Route}")
 	for name, tt := range map[string]struct {
 		objects objects
 		preset  v1alpha1.CRCPreset
@@ -83,18 +84,18 @@ func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 		"two pools": {objects: objects{poolsPath: "items: [{spec: {type: crc}}, {spec: {type: crc}}]"}, want: "CPU request", absent: "(?s)CPU request.*CPU request"},
 
 		"no proxy":              {absent: "Proxy"},
-		"the cluster's proxy":   {objects: objects{proxyPath: fmt.Sprintf(proxied, "")}, want: `note +Proxy: .*\n.*"noProxy":"corp.test,.apps.example.com"`, absent: "hunter2"},
-		"an exempt parent":      {objects: objects{proxyPath: fmt.Sprintf(proxied, ",example.com")}, want: "pass +Proxy"},
-		"a similar domain":      {objects: objects{proxyPath: fmt.Sprintf(proxied, ",ps.example.com")}, want: "note +Proxy"},
-		"the pod template's":    {objects: objects{defaultsPath: podTemplate(".svc")}, want: "note +Proxy: .*add .apps.example.com to NO_PROXY in default-pod-template", absent: "hunter2"},
-		"the pod template wins": {objects: objects{proxyPath: fmt.Sprintf(proxied, ",*"), defaultsPath: podTemplate(".svc")}, want: "note +Proxy: .*default-pod-template"},
-		"Services":              {objects: objects{"/apis/route.openshift.io/v1": "", defaultsPath: podTemplate("localhost")}, want: "note +Proxy: .*add .svc to"},
-		"the controller's domain": {objects: objects{proxyPath: fmt.Sprintf(proxied, ",example.com"),
+		"the cluster's proxy":   {objects: objects{poolsPath: routed, proxyPath: fmt.Sprintf(proxied, "")}, want: `note +Proxy: .*\n.*"noProxy":"corp.test,.apps.example.com"`, absent: "hunter2"},
+		"an exempt parent":      {objects: objects{poolsPath: routed, proxyPath: fmt.Sprintf(proxied, ",example.com")}, want: "pass +Proxy"},
+		"a similar domain":      {objects: objects{poolsPath: routed, proxyPath: fmt.Sprintf(proxied, ",ps.example.com")}, want: "note +Proxy"},
+		"the pod template's":    {objects: objects{poolsPath: routed, defaultsPath: podTemplate(".svc")}, want: "note +Proxy: .*add .apps.example.com to NO_PROXY in default-pod-template", absent: "hunter2"},
+		"the pod template wins": {objects: objects{poolsPath: routed, proxyPath: fmt.Sprintf(proxied, ",*"), defaultsPath: podTemplate(".svc")}, want: "note +Proxy: .*default-pod-template"},
+		"Services":              {objects: objects{defaultsPath: podTemplate("localhost")}, want: "note +Proxy: .*add .svc to"},
+		"the controller's domain": {objects: objects{poolsPath: routed, proxyPath: fmt.Sprintf(proxied, ",example.com"),
 			controllerPath: "spec: {template: {spec: {containers: [{args: [--ingress-domain, ci.test]}]}}}"}, want: "note +Proxy: .*add .ci.test to"},
-		"the setting replaces the flag": {objects: objects{proxyPath: fmt.Sprintf(proxied, ""), settingsPath: "data: {ingress-domain: key.test}",
+		"the setting replaces the flag": {objects: objects{poolsPath: routed, proxyPath: fmt.Sprintf(proxied, ""), settingsPath: "data: {ingress-domain: key.test}",
 			controllerPath: "spec: {template: {spec: {containers: [{args: [--ingress-domain=ci.test]}]}}}"}, want: "note +Proxy: .*add .key.test to"},
 		"invalid settings": {objects: objects{settingsPath: "data: {route-lables: a=b}"}, want: "fail +Controller settings: .*route-lables: unknown key"},
-		"hidden settings":  {objects: objects{settingsPath: forbidden}, want: "(?s)note +Controller settings.*pass +Ingress domain"},
+		"hidden settings":  {objects: objects{poolsPath: routed, settingsPath: forbidden}, want: "(?s)note +Controller settings.*pass +Ingress domain"},
 
 		"OpenShift":               {want: "fail +Secret pull-secret"},
 		"OKD":                     {preset: "okd", want: "KubeVirt and CDI", absent: "pull-secret"},

@@ -38,6 +38,10 @@ func (c *checker) exposure(ctx context.Context, spec v1alpha1.ClusterPoolSpec) {
 		c.serviceExposure(spec, "Exposure", withoutRoutes, "")
 		return
 	}
+	if byDefault := plan.Exposure(spec.Type, &t, true); byDefault != v1alpha1.ExposureRoute {
+		c.serviceExposure(spec, "Default exposure", byDefault, ", because the clusters accept public credentials")
+		return
+	}
 	err := c.served(ctx, routes)
 	if !needed && apierrors.IsNotFound(err) {
 		c.serviceExposure(spec, "Default exposure", withoutRoutes, ", because Routes are not served")

@@ -179,7 +179,8 @@ func TestPublicCredentials(t *testing.T) {
 	const reported = "items: [{metadata: {name: p}, spec: {type: crc, template: {exposure: {type: ClusterIP}}}, status: {conditions: [{type: APIRestricted, status: 'False', message: instance p-0 is open}]}}]"
 	const warning = "warn .*public credentials"
 	expectReports(t, map[string]reportCase{
-		"a Route":           {objects: objects{poolsPath: crcPool("")}, want: "warn +Source ranges: .*public credentials"},
+		"the default":       {objects: objects{poolsPath: crcPool("")}, want: "pass +Default exposure: ClusterIP", absent: warning},
+		"a Route":           {objects: objects{poolsPath: crcPool("exposure: {type: Route}")}, want: "warn +Source ranges: .*public credentials"},
 		"known clients":     {objects: objects{poolsPath: crcPool("allowedSourceRanges: [10.0.0.0/8]")}, want: "Route API", absent: warning},
 		"every address":     {objects: objects{poolsPath: crcPool("appsRoutes: Console, allowedSourceRanges: [0.0.0.0/0]")}, want: "warn +Source ranges: .*has 0.0.0.0/0"},
 		"a load balancer":   {objects: objects{poolsPath: crcPool("exposure: {type: LoadBalancer}, allowedSourceRanges: ['::/0']")}, want: "warn +Exposure: .*has ::/0"},

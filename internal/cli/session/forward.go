@@ -13,6 +13,7 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"opdev.io/guestcluster/internal/base/shellword"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/cli/cmdutil"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -61,7 +62,7 @@ func (s *Session) ReportInternal(ctx context.Context, lease *v1alpha1.ClusterLea
 // ReportConnect prints a command that reaches a lease's cluster from this machine, or else what would allow one.
 // file has the cluster's kubeconfig, unless it is empty.
 func (s *Session) ReportConnect(ctx context.Context, lease *v1alpha1.ClusterLease, file string) {
-	const expose = "ask the pool's owner to set template.exposure.type to NodePort or LoadBalancer"
+	expose := topology.ExposeAdvice(v1alpha1.ClusterType(lease.Status.Topology))
 	host := unresolvedService(ctx, lease)
 	if host != "" && file != "" {
 		s.Printf(internalWarning, shellword.Printable(file))
@@ -114,7 +115,7 @@ func (s *Session) forwardIfNeeded(ctx context.Context, lease *v1alpha1.ClusterLe
 	}
 	if ctx.Err() == nil {
 		s.Printf("Warning: %s resolves only inside the management cluster, and port forwarding failed: %v; "+
-			"run this in a pod, or set the pool's template.exposure.type to NodePort or LoadBalancer", host, err)
+			"run this in a pod, or %s", host, err, topology.ExposeAdvice(v1alpha1.ClusterType(lease.Status.Topology)))
 	}
 	return kubeconfig
 }

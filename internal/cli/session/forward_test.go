@@ -35,6 +35,7 @@ func TestReportConnectPrintsWhatWorks(t *testing.T) {
 		"no port is needed":     {external, "pod", "", "portforward", "--lease job"},
 		"no port is allowed":    {internal, "pod", "", "portforward", "may not forward ports there; ask the pool's owner"},
 		"a host has no pod":     {internal, "host", "", "", "NodePort or LoadBalancer"},
+		"crc needs ranges":      {internal, "crc", "", "portforward", "owner to set template.allowedSourceRanges"},
 		"the Secret is refused": {external, "pod", "", "secrets", "RoleBinding to ClusterRole " + kubeconfigRole},
 	} {
 		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

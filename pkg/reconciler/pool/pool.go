@@ -62,7 +62,6 @@ type Reconciler struct {
 	hosts    *hostclient.Client
 	dynamic  dynamic.Interface
 	exposure expose.Settings
-	routes   routeAPI
 	budget   *budget.Keeper
 	register sync.Once
 	registry provider.Registry

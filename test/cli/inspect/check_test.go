@@ -111,7 +111,7 @@ func TestCheckFixesVirtualTopologies(t *testing.T) {
 		f.match(line, `^GET |^POST .*(accessreviews|/pods\?dryRun=All)`)
 	}
 
-	f.pool("crc", `type: crc, template: {crcVersion: "4.22.7"}`, "")
+	f.pool("crc", `type: crc, template: {crcVersion: "4.22.7", exposure: {type: Route}}`, "")
 	f.repair("-n $NS", "Tekton set-security-context", check.Fail)
 	f.apply("apiVersion: storage.k8s.io/v1, kind: StorageClass, metadata: {name: fast}, provisioner: example.com/none", "")
 	f.repair("-n $NS", "Default StorageClass", check.Fail, "CLASS", "fast")

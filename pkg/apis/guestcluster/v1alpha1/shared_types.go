@@ -164,6 +164,7 @@ type ClusterTemplate struct {
 	// +optional
 	Setup *SetupPipeline `json:"setup,omitempty"`
 	// Exposure configures how clients reach the cluster's API; default Route, or ClusterIP where Routes are not served.
+	// For type crc it is also ClusterIP unless allowedSourceRanges or appsRoutes is set.
 	// +optional
 	Exposure *Exposure `json:"exposure,omitempty"`
 	// AppsRoutes exposes the cluster's own Routes; default none (crc).
