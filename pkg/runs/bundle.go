@@ -9,8 +9,8 @@ import (
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
-	"k8s.io/apimachinery/pkg/api/resource"
 
+	quantities "opdev.io/guestcluster/internal/base/quantity"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -134,7 +134,7 @@ func BundleSpec(run *pipelinev1.PipelineRun) (v1alpha1.CRCBundleSpec, bool) {
 		BundleURL: given[ParamBundleURL], SHA256URL: given[ParamSHA256URL], SHA256: given[ParamSHA256],
 		StorageClassName: given[ParamStorageClass], Preset: v1alpha1.CRCPreset(given[paramPreset]),
 	}
-	if size, err := resource.ParseQuantity(given[ParamGoldenVolumeSize]); err == nil {
+	if size, err := quantities.Parse(given[ParamGoldenVolumeSize]); err == nil {
 		spec.GoldenVolumeSize = &size
 	}
 	spec.AllowExpiredBundle, _ = strconv.ParseBool(given[paramAllowExpired]) // the step reports a wrong value

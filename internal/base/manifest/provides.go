@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 	"strings"
+
+	"k8s.io/apimachinery/pkg/runtime/schema"
 )
 
 // RunsCode reports whether an object starts a program, which can then create any object, such as a namespace or a CRD.
@@ -11,24 +13,30 @@ func (o Object) RunsCode() bool {
 	return slices.Contains(strings.Fields("Pod ReplicationController ReplicaSet Deployment DaemonSet StatefulSet Job CronJob APIService"), o.Kind)
 }
 
-// HasCRD reports whether one of the objects is a CRD that serves the kind and version of o.
-func HasCRD(objects []Object, o Object) bool {
-	type version struct {
-		Name   string
-		Served bool
-	}
-	wanted := o.GroupVersionKind()
-	return slices.ContainsFunc(objects, func(candidate Object) bool {
+// ServedKinds returns the kinds and versions that the CRDs among the objects serve.
+func ServedKinds(objects []Object) map[schema.GroupVersionKind]bool {
+	served := map[schema.GroupVersionKind]bool{}
+	for _, o := range objects {
 		var crd struct {
 			Spec struct {
 				Names    struct{ Kind string }
-				Versions []version
+				Versions []struct {
+					Name   string
+					Served bool
+				}
 			}
 		}
-		_, group, _ := strings.Cut(candidate.Name, ".")
-		return candidate.Kind == "CustomResourceDefinition" && group == wanted.Group && json.Unmarshal(candidate.JSON, &crd) == nil &&
-			crd.Spec.Names.Kind == wanted.Kind && slices.Contains(crd.Spec.Versions, version{wanted.Version, true})
-	})
+		if o.Kind != "CustomResourceDefinition" || json.Unmarshal(o.JSON, &crd) != nil {
+			continue
+		}
+		_, group, _ := strings.Cut(o.Name, ".")
+		for _, version := range crd.Spec.Versions {
+			if version.Served {
+				served[schema.GroupVersionKind{Group: group, Version: version.Name, Kind: crd.Spec.Names.Kind}] = true
+			}
+		}
+	}
+	return served
 }
 
 // Has reports whether the objects have one of this kind and name, or every cluster soon does.

@@ -6,8 +6,7 @@ import (
 	"strconv"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/resource"
-
+	"opdev.io/guestcluster/internal/base/quantity"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
@@ -81,8 +80,8 @@ func amount(value string, total float64) float64 {
 		if percent, err := strconv.ParseFloat(text, 64); err == nil && percent <= 100 {
 			return total * percent / 100
 		}
-	} else if quantity, err := resource.ParseQuantity(value); err == nil {
-		return quantity.AsApproximateFloat64()
+	} else if parsed, err := quantity.Parse(value); err == nil {
+		return parsed.AsApproximateFloat64()
 	}
 	return 0
 }

@@ -1,6 +1,7 @@
 package kubeadm
 
 import (
+	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
@@ -61,6 +62,9 @@ var kinds = map[string]struct {
 	proxyKind:   {"kubeproxy.config.k8s.io/v1alpha1", "", ""},
 }
 
+// maxExpandedPatches is eight times the limit of the field, whose characters take at most six bytes each in JSON.
+const maxExpandedPatches = 128 << 10
+
 func (c *Cluster) setPatches(text string) error {
 	c.patches, c.flags = map[string][][]byte{}, map[string]map[string]flagList{}
 	if text == "" { // Each plan of hosts comes here for each template, and most templates have no patches.
@@ -77,6 +81,10 @@ func (c *Cluster) addPatches(text string, nodeKinds []string) error {
 		return fmt.Errorf("%w; JSON 6902 patches are not supported, and from a configuration of kind, %s", err, kindAdvice)
 	} else if err != nil {
 		return err
+	}
+	// Each patch is decoded many times, by every worker of the controller.
+	if len(bytes.Join(documents, nil)) > maxExpandedPatches {
+		return fmt.Errorf("with their aliases written out, the patches exceed %d KiB; shorten them", maxExpandedPatches>>10)
 	}
 	converters, numbers := map[string]*converter{}, readNumbers(text)
 	for kind := range kinds {

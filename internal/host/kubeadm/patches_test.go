@@ -207,3 +207,13 @@ func FuzzPatchErrorsShowNoGoType(f *testing.F) {
 		}
 	})
 }
+
+func TestPatchesMustNotExpandFarBeyondTheirField(t *testing.T) {
+	for aliases, refused := range map[int]bool{7: false, 69: true} {
+		patch := "kind: ClusterConfiguration\napiServer: {certSANs: [&a " + strings.Repeat("a", 15_000) + strings.Repeat(",*a", aliases) + "]}"
+		err := (&Cluster{}).setPatches(patch)
+		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "128 KiB") {
+			t.Errorf("%d aliases: got %v", aliases, err)
+		}
+	}
+}

@@ -3,8 +3,7 @@ package podnode
 import (
 	"strings"
 
-	"k8s.io/apimachinery/pkg/api/resource"
-
+	"opdev.io/guestcluster/internal/base/quantity"
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podjob"
@@ -24,7 +23,7 @@ func Reserved(job *podjob.Job, c *kubeadm.Cluster, node int) (r Reservation, ign
 	smallest := topology.Of(v1alpha1.TypePod).MinimumVM
 	for item := range strings.SplitSeq(c.SystemReserved(Name(node), node > 0), ",") {
 		name, value, _ := strings.Cut(item, "=")
-		amount, err := resource.ParseQuantity(value)
+		amount, err := quantity.Parse(value)
 		fits := func(room int64) bool { return err == nil && amount.Sign() >= 0 && amount.CmpInt64(room) <= 0 }
 		switch {
 		case item == "":

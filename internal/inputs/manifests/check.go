@@ -24,6 +24,7 @@ import (
 	"k8s.io/client-go/kubernetes/scheme"
 
 	"opdev.io/guestcluster/internal/base/manifest"
+	"opdev.io/guestcluster/internal/base/quantity"
 	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -52,23 +53,25 @@ var namespaced = strings.Fields("ConfigMap Secret Service ServiceAccount Persist
 func Check(objects []manifest.Object, t *v1alpha1.HostTemplate) error {
 	// The admission plugins NamespaceAutoProvision and NamespaceLifecycle decide whether a namespace must exist.
 	patched := strings.Contains(t.KubeadmPatches, "Namespace")
+	// A ConfigMap can have tens of thousands of objects, so no check searches them all for each one.
+	created, served := map[string]bool{}, manifest.ServedKinds(objects)
+	for _, o := range objects {
+		created[o.Name] = created[o.Name] || o.Kind == "Namespace"
+	}
 	lacksNamespace := func(o manifest.Object) bool {
 		return !patched && slices.Contains(namespaced, o.Kind) && builtIn().Recognizes(o.GroupVersionKind()) &&
-			!manifest.Has(objects, "Namespace", cmp.Or(o.Namespace, metav1.NamespaceDefault))
+			!created[o.Namespace] && !manifest.Has(nil, "Namespace", cmp.Or(o.Namespace, metav1.NamespaceDefault))
 	}
 	// An operator can create namespaces and CRDs.
 	passive := !slices.ContainsFunc(objects, func(o manifest.Object) bool { return o.RunsCode() && !lacksNamespace(o) })
-	served := map[metav1.TypeMeta]bool{}
 	for _, o := range objects {
 		err := cmp.Or(checkKind(o.GroupVersionKind()), checkFields(o))
 		switch group := o.GroupVersionKind().Group; {
 		case err != nil || !passive:
 		case lacksNamespace(o):
 			err = fmt.Errorf("no manifest creates its namespace; add the Namespace %s", o.Namespace)
-		case strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && !served[o.TypeMeta]:
-			if served[o.TypeMeta] = manifest.HasCRD(objects, o); !served[o.TypeMeta] {
-				err = fmt.Errorf("no manifest defines this kind in %s; check the spelling, or add its CRD", o.APIVersion)
-			}
+		case strings.Contains(group, ".") && !strings.HasSuffix(group, ".k8s.io") && !served[o.GroupVersionKind()]:
+			err = fmt.Errorf("no manifest defines this kind in %s; check the spelling, or add its CRD", o.APIVersion)
 		}
 		if err != nil {
 			return fmt.Errorf("manifest %s: %s %s: %w", o.File, o.Kind, o.Name, err)
@@ -131,7 +134,7 @@ func checkFields(o manifest.Object) error {
 		return nil
 	}
 	normalized, err := u.MarshalJSON() // 1.0 becomes 1
-	if err == nil {
+	if err == nil && !quantity.MayStall(normalized) {
 		err = json.Unmarshal(normalized, typed)
 	}
 	if _, corrupt := errors.AsType[base64.CorruptInputError](err); corrupt {

@@ -5,7 +5,6 @@ package manifests
 import (
 	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -18,7 +17,6 @@ import (
 
 	"opdev.io/guestcluster/internal/base/manifest"
 	"opdev.io/guestcluster/internal/base/savedtext"
-	"opdev.io/guestcluster/internal/base/yamllimit"
 )
 
 var (
@@ -53,7 +51,7 @@ func Read(configMap *corev1.ConfigMap) (files map[string]string, objects []manif
 			return nil, nil, fmt.Errorf("manifest %s: %w", name, tooLarge)
 		case err == nil:
 			objects = append(objects, found...)
-		case meantAsManifest(name, files[name]), errors.Is(err, yamllimit.ErrExceeded):
+		case meantAsManifest(name, files[name]):
 			refused = cmp.Or(refused, err)
 		default:
 			ignored = cmp.Or(ignored, err)

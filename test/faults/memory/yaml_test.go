@@ -14,7 +14,6 @@ import (
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
-	"opdev.io/guestcluster/internal/hostclient"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 	"opdev.io/guestcluster/test/internal/broker"
@@ -127,12 +126,7 @@ func TestMemoryWithCostlyManifests(t *testing.T) {
 // newHostCluster has a paused inventory, so that accepted objects wait for a host.
 func newHostCluster(t *testing.T) *cluster {
 	c := newCluster(t)
-	_, err := c.Kube.CoreV1().Secrets(c.team).Create(t.Context(), broker.NewCredentials(broker.CredentialsName), metav1.CreateOptions{})
-	c.must(err)
-	inventory := broker.NewInventory("192.0.2.1")
-	inventory.Spec.Paused = true
-	_, err = hostclient.NewAPI(c.Guest).Inventories(c.team).Create(t.Context(), inventory, metav1.CreateOptions{})
-	c.must(err)
+	c.addInventory(c.team)
 	return c
 }
 
