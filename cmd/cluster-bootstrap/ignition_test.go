@@ -3,8 +3,10 @@
 package main
 
 import (
+	"encoding/base64"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 )
@@ -20,5 +22,33 @@ func TestIgnitionAcceptsTheInPlaceOutput(t *testing.T) {
 	inPlace(t, dir, 0, "Wrote")
 	if out, err := exec.Command("ignition-validate", dir+"/master.ign").CombinedOutput(); err != nil || len(out) > 0 {
 		t.Errorf("ignition-validate: %v\n%s", err, out)
+	}
+}
+
+func TestTheManualsEditOfTheIgnitionFile(t *testing.T) {
+	page, err := os.ReadFile("../../docs/reference/cluster-bootstrap.md")
+	must(t, err)
+	printed := regexp.MustCompile(`(?s)jq --arg image .*?>edited.ign`).Find(page)
+	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
+	file := func(path, text string) string {
+		return `{"path": "` + path + `", "mode": 365, "contents": {"source": "data:text/plain;charset=utf-8;base64,` + encode(text) + `"}}`
+	}
+	const image, script = "registry.example.com/cluster-bootstrap@sha256:0a", "#!/bin/bash\n# é\nIMAGE=$(image_for cluster-bootstrap)\n"
+	edit := func(bootkube string) (string, error) {
+		dir := t.TempDir()
+		files{"cluster-bootstrap-image.txt": image + "\n", "bootstrap.ign": `{"ignition": {"version": "3.2.0"}, "storage": {"files": [` +
+			file("/usr/local/bin/other.sh", script) + "," + file("/usr/local/bin/bootkube.sh", bootkube) + "]}}"}.write(t, dir)
+		command := exec.Command("sh", "-ec", string(printed)+"; ignition-validate edited.ign; cat edited.ign")
+		command.Dir = dir
+		out, err := command.CombinedOutput()
+		return string(out), err
+	}
+	edited, err := edit(script)
+	want := encode(strings.Replace(script, "$(image_for cluster-bootstrap)", image, 1))
+	if err != nil || !strings.Contains(edited, want) || strings.Count(edited, encode(script)) != 1 {
+		t.Errorf("%v:\n%s", err, edited)
+	}
+	if out, err := edit("#!/bin/bash\n"); err == nil {
+		t.Errorf("a script without the image was accepted:\n%s", out)
 	}
 }

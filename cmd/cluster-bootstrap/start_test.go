@@ -31,15 +31,28 @@ func TestLogNamesTheFailingChecks(t *testing.T) {
 	}
 }
 
+const clusterVersion = "apiVersion: config.openshift.io/v1\nkind: ClusterVersion\nmetadata: {name: version}\n"
+
+// A whole run with three replicas would wait 30 seconds for the load balancers.
+func TestThreeReplicasAreNoBootstrapInPlace(t *testing.T) {
+	for replicas, want := range map[string]bool{"1": true, "3": false} {
+		n := newNode(t, files{"manifests/version": clusterVersion, clusterConfig: installConfig("controlPlane: {replicas: " + replicas + "}")})
+		o := &options{assetDir: n.assets, temporaryAPI: "localhost:6443"}
+		must(t, o.loadAssets())
+		if o.InPlace != want {
+			t.Errorf("%s replicas: in place is %t", replicas, o.InPlace)
+		}
+	}
+}
+
 func TestOnlyBootstrapInPlaceWaitsForOperators(t *testing.T) {
-	const clusterVersion = "apiVersion: config.openshift.io/v1\nkind: ClusterVersion\nmetadata: {name: version}\n"
 	for name, tt := range map[string]struct {
 		manifest, flags string
 		waits           bool
 	}{
 		"the installer's command line": {clusterVersion, "--tear-down-early=false", true},
 		"an early tear-down":           {clusterVersion, "--tear-down-early=true", false},
-		"required pods":                {clusterVersion, "--required-pods=kube-system/etcd", false},
+		"required pods":                {clusterVersion, "--tear-down-early=false --required-pods=kube-system/etcd", false},
 		"not OpenShift":                {object("ConfigMap", "version"), "--tear-down-early=false", false},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -51,7 +64,7 @@ func TestOnlyBootstrapInPlaceWaitsForOperators(t *testing.T) {
 				}
 				return false
 			}
-			n.start(0, "", tt.flags)
+			n.start(0, "", strings.Fields(tt.flags)...)
 			if asked.Load() != tt.waits {
 				t.Errorf("it waits: %t, want %t", asked.Load(), tt.waits)
 			}

@@ -73,7 +73,7 @@ func reachable(ctx context.Context, client rest.Interface) error {
 	if _, answered := errors.AsType[*apierrors.StatusError](err); err == nil || answered {
 		return nil
 	}
-	return fmt.Errorf("no answer on the bootstrap node: %w", err)
+	return fmt.Errorf("get /version: %w", err)
 }
 
 // terminated matches text, because a tunnel reports a refusal without an errno.

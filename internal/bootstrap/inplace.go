@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -11,9 +12,9 @@ import (
 
 const operatorsTimeout = 5 * time.Minute
 
-// waitForOperators keeps the temporary cluster version operator running until it has created two Deployments.
-// It does not return after the reboot. The permanent one mounts a certificate that only the service CA issues,
-// and the service CA needs the pod network. A release can rename the two, so the limit is not an error.
+// waitForOperators keeps the temporary cluster version operator running until it has created what the permanent one
+// needs, because only the permanent one runs after the reboot. That mounts a certificate from the service CA, which needs
+// the pod network. A release can rename these objects, so the timeout causes only a warning.
 func (e *engine) waitForOperators(ctx context.Context) error {
 	err := e.poll(ctx, "the cluster version operator", operatorsTimeout, e.client(), operatorsDeployed)
 	if errors.Is(err, ErrTimeout) {
@@ -24,10 +25,16 @@ func (e *engine) waitForOperators(ctx context.Context) error {
 }
 
 func operatorsDeployed(ctx context.Context, client rest.Interface) error {
-	for _, name := range []string{"network-operator", "service-ca-operator"} {
-		_, err := send(ctx, client.Get().AbsPath("/apis/apps/v1/namespaces", "openshift-"+name, "deployments", name))
-		if err != nil {
-			return fmt.Errorf("get Deployment %s: %w", name, err)
+	const deployments, crds = "/apis/apps/v1/namespaces/", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
+	for _, object := range []string{
+		deployments + "openshift-network-operator/deployments/network-operator",
+		deployments + "openshift-service-ca-operator/deployments/service-ca-operator",
+		// The network operator reads these kinds before it deploys anything.
+		crds + "networks.operator.openshift.io",
+		crds + "machineconfigs.machineconfiguration.openshift.io",
+	} {
+		if _, err := send(ctx, client.Get().AbsPath(object)); err != nil {
+			return fmt.Errorf("get %s: %w", path.Base(object), err)
 		}
 	}
 	return nil

@@ -8,13 +8,16 @@ import (
 )
 
 func TestInPlaceKeepsTheControlPlaneForTheOperators(t *testing.T) {
+	const crds = "/apis/apiextensions.k8s.io/v1/customresourcedefinitions/"
 	for name, tt := range map[string]struct {
-		network, serviceCA, tearDownAt time.Duration
-		warns                          bool
+		network, serviceCA, networks, machineConfigs, tearDownAt time.Duration
+		warns                                                    bool
 	}{
-		"the service CA is late":       {0, 2 * time.Minute, 2 * time.Minute, false},
-		"the network operator is late": {3 * time.Minute, 0, 3 * time.Minute, false},
-		"one never appears":            {0, never, 70*time.Second + 5*time.Minute, true},
+		"the service CA is late":       {serviceCA: 2 * time.Minute, tearDownAt: 2 * time.Minute},
+		"the network operator is late": {network: 3 * time.Minute, tearDownAt: 3 * time.Minute},
+		"its own CRD is late":          {networks: 3 * time.Minute, tearDownAt: 3 * time.Minute},
+		"MachineConfig's CRD is late":  {machineConfigs: 3 * time.Minute, tearDownAt: 3 * time.Minute},
+		"one never appears":            {serviceCA: never, tearDownAt: 70*time.Second + 5*time.Minute, warns: true},
 	} {
 		simulate(t, name, func(w *world) {
 			var log strings.Builder
@@ -22,6 +25,8 @@ func TestInPlaceKeepsTheControlPlaneForTheOperators(t *testing.T) {
 			createdAt := map[string]time.Duration{
 				"/apis/apps/v1/namespaces/openshift-network-operator/deployments/network-operator":       tt.network,
 				"/apis/apps/v1/namespaces/openshift-service-ca-operator/deployments/service-ca-operator": tt.serviceCA,
+				crds + "networks.operator.openshift.io":                                                  tt.networks,
+				crds + "machineconfigs.machineconfiguration.openshift.io":                                tt.machineConfigs,
 			}
 			w.intercept = func(r *http.Request) (int, string) {
 				at, known := createdAt[r.URL.Path]

@@ -114,7 +114,7 @@ func TestFailureNamesItsCauseAndTearsDown(t *testing.T) {
 		"waiting for event ns/gate":                {func(w *world) { w.gateAt = never }, ErrTimeout, 60},
 		"manifest invalid.yaml":                    {invalid, ErrTimeout, 60},
 		"create ConfigMap invalid":                 {func(w *world) { invalid(w); w.Manifests.Strict, w.podsAt = true, never }, ErrRejected, 0},
-		"no answer on the bootstrap node":          {func(w *world) { w.deadAt = 0 }, ErrTimeout, 20},
+		"get /version: ":                           {func(w *world) { w.deadAt = 0 }, ErrTimeout, 20},
 		"permission denied":                        {func(w *world) { w.Join = func(context.Context) error { return fs.ErrPermission } }, fs.ErrPermission, 0},
 		"slow: the API server rejected it": {func(w *world) { // in the second round
 			w.Manifests.Strict, w.gateAt = true, 0
