@@ -90,7 +90,8 @@ func (o *Options) restConfig() (*rest.Config, error) {
 	flagNamesNoFile := *o.Kube.KubeConfig != "" && !IsFile(*o.Kube.KubeConfig)
 	if err != nil && (flagNamesNoFile || strings.Contains(err.Error(), syscall.ENAMETOOLONG.Error())) {
 		// client-go's error quotes the name, which has the token if a CI job has passed its secret as text.
-		return nil, errors.New("the kubeconfig was not found: KUBECONFIG and --kubeconfig take a path, not the file's content")
+		return nil, errors.New("the kubeconfig cannot be read: check its path and permissions; " +
+			"KUBECONFIG and --kubeconfig take a path, not the file's content")
 	}
 	if err != nil {
 		return nil, err
