@@ -63,37 +63,13 @@ func OpenArchive(source io.Reader) (*Archive, error) {
 			return nil, step.UserError("the bundle is compressed with %s, not zstd: its version is too old", name)
 		}
 	}
-	if a.zstd, err = newDecoder(buffered); err != nil {
+	a.zstd, err = zstd.NewReader(buffered, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
+	if err != nil {
 		return nil, Damaged(err)
 	}
 	a.total.Reader = a.zstd
 	a.tar = tar.NewReader(unpacked{a})
 	return a, nil
-}
-
-// A decoder copies its whole window each time that its buffer is full, which
-// has 1 MiB more. It keeps the buffer of an earlier frame: an empty one with a
-// larger window gives it 33 MiB more.
-const (
-	room  = maxWindow + 32<<20
-	roomy = "\x28\xb5\x2f\xfd\x00\x8a\x01\x00\x00"
-)
-
-func newDecoder(source *bufio.Reader) (*zstd.Decoder, error) {
-	var first zstd.Header
-	head, _ := source.Peek(zstd.HeaderMaxSize)
-	_ = first.Decode(head) // what is wrong with it, the decoder says
-	if first.WindowSize <= maxWindow/8 {
-		return zstd.NewReader(source, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow))
-	}
-	decoder, err := zstd.NewReader(strings.NewReader(roomy), zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(room))
-	if err != nil {
-		return nil, err
-	}
-	if _, err := io.Copy(io.Discard, decoder); err != nil {
-		return nil, err
-	}
-	return decoder, decoder.ResetWithOptions(source, zstd.WithDecoderMaxWindow(maxWindow))
 }
 
 // Close frees the window.
