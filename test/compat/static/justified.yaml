@@ -1,2 +1,7 @@
 # Reported changes that break no user of the newest release, by check. Each entry
 # has the change as the test prints it, and the reason why it is compatible.
+plugin:
+  - change: "run: --no-in-cluster-config: default changed from none to true"
+    reason: >-
+      With the old default, a command in a pod could act on the runner's own cluster instead of the leased one.
+      The flag still works, and the upgrade notes name `=false` for a job that needs the runner's cluster.

@@ -109,7 +109,8 @@ func TestMemoryWithANeighborsCostlyPools(t *testing.T) {
 				t.Errorf("the neighbor's pool got its status after %s", took)
 			}
 			verdict := c.awaitVerdict(costly)
-			if refused := strings.HasPrefix(verdict, string(v1alpha1.ReasonInvalidTemplate)); refused != (tt.refusal != "") || !strings.Contains(verdict, tt.refusal) {
+			refused := strings.HasPrefix(verdict, string(v1alpha1.ReasonInvalidHostTemplate))
+			if refused != (tt.refusal != "") || !strings.Contains(verdict, tt.refusal) {
 				t.Errorf("the costly pool has %s", verdict)
 			}
 			c.checkPeak(began)
