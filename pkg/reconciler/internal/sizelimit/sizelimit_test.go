@@ -257,3 +257,16 @@ func FuzzCopyList(f *testing.F) {
 		}
 	})
 }
+
+// kubectl apply stores a copy of a Task's script in an annotation. Runs get the Task's other annotations.
+func TestATaskKeepsItsAnnotations(t *testing.T) {
+	task := object{Kind: "Task", ObjectMeta: metav1.ObjectMeta{Namespace: "ci", Name: "make", Annotations: map[string]string{
+		"kubectl.kubernetes.io/last-applied-configuration": strings.Repeat("a", 9000),
+		"vault.hashicorp.com/agent-inject":                 "true",
+	}}}
+	const path = "/apis/tekton.dev/v1/namespaces/ci/tasks"
+	read, cached := get(newAPI(t), path+"/make", task)[0], get(newAPI(t), path+"?watch=true", event{"ADDED", task})[0]
+	if diff := cmp.Diff([]object{task, task}, []object{read, cached.Object}); diff != "" {
+		t.Errorf("(-want +got):\n%s", diff)
+	}
+}

@@ -40,6 +40,7 @@ var (
 	hosts        = schema.GroupResource{Group: guestcluster.GroupName, Resource: "hosts"}
 	bundles      = schema.GroupResource{Group: guestcluster.GroupName, Resource: "crcbundles"}
 	pipelineRuns = schema.GroupResource{Group: "tekton.dev", Resource: "pipelineruns"}
+	tasks        = schema.GroupResource{Group: "tekton.dev", Resource: "tasks"}
 
 	// decoding lets one large object be decoded at a time. Its maps can take ten times its size.
 	decoding sync.Mutex
@@ -64,7 +65,8 @@ func trim(object []byte, t target) ([]byte, error) {
 			return verdict, nil
 		}
 	}
-	if len(object) <= smallObject {
+	// Runs get a Task's labels and annotations. The controller caches Tasks only from its own namespaces.
+	if len(object) <= smallObject || t.GroupResource == tasks {
 		return object, nil
 	}
 	var fields map[string]json.RawMessage
