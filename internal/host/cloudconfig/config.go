@@ -69,7 +69,7 @@ func Render(data []byte, instance Instance) (*Config, error) {
 		return nil, fmt.Errorf("the cloud-config has %d YAML documents; it needs one", len(documents))
 	}
 	c := &Config{}
-	modules := fields{"bootcmd": script(&c.BootScript), "write_files": list(c.addFile), "users": list(c.addUser), "runcmd": script(&c.RunScript)}
+	modules := fields{"bootcmd": script(&c.BootScript), "write_files": list(c.addFile), "users": c.users(), "runcmd": script(&c.RunScript)}
 	if err := modules.decode(withoutHarmless(documents[0], modules), "module"); err != nil {
 		return nil, err
 	}

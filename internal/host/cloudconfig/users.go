@@ -3,10 +3,10 @@ package cloudconfig
 import (
 	"errors"
 	"path"
-	"slices"
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+	"k8s.io/apimachinery/pkg/util/sets"
 )
 
 // User is an item of users. Empty fields take the host's defaults.
@@ -21,7 +21,12 @@ type User struct {
 	AuthorizedKeys []string
 }
 
-func (c *Config) addUser(n *yaml.Node) error {
+func (c *Config) users() decoder {
+	names := sets.New[string]()
+	return list(func(n *yaml.Node) error { return c.addUser(n, names) })
+}
+
+func (c *Config) addUser(n *yaml.Node, earlier sets.Set[string]) error {
 	u := User{LockPassword: true}
 	var groups []string
 	err := fields{
@@ -37,7 +42,7 @@ func (c *Config) addUser(n *yaml.Node) error {
 		return err
 	case strings.Trim(u.Name, "0123456789") == "":
 		return expected(n, "the key name with a user name")
-	case slices.ContainsFunc(c.Users, func(other User) bool { return other.Name == u.Name }):
+	case earlier.Has(u.Name):
 		return errors.New("name: an earlier item has the same; merge them")
 	}
 	for _, names := range groups {
@@ -46,6 +51,7 @@ func (c *Config) addUser(n *yaml.Node) error {
 	if u.Home != "" {
 		u.Home = path.Clean(u.Home)
 	}
+	earlier.Insert(u.Name)
 	c.Users = append(c.Users, u)
 	return nil
 }

@@ -92,6 +92,12 @@ func (c *Cluster) addPatches(text string, nodeKinds []string) error {
 		maps.Copy(converters[kind].flags, c.flags[kind])
 		c.flags[kind] = converters[kind].flags
 	}
+	var certSANs []string
+	if nodeKinds != nil {
+		before, _ := c.patched(clusterKind) // This error was reported for the template's patches.
+		certSANs = before.APIServer.CertSANs
+	}
+	earlier := len(c.patches[clusterKind])
 	for n, document := range documents {
 		if nodeKinds == nil {
 			err = c.addPatch(document, converters)
@@ -101,6 +107,9 @@ func (c *Cluster) addPatches(text string, nodeKinds []string) error {
 		if err != nil {
 			return fmt.Errorf("document %d: %w", n+1, err)
 		}
+	}
+	if nodeKinds != nil {
+		c.joinCertSANs(certSANs, c.patches[clusterKind][earlier:])
 	}
 	patched, err := c.patched(clusterKind)
 	if err != nil {
@@ -174,20 +183,28 @@ func (c *Cluster) addPatch(document []byte, converters map[string]*converter) er
 	return nil
 }
 
-// addNodePatch is addPatch for a node that takes some kinds. It keeps the earlier certSANs.
+// addNodePatch is addPatch for a node that takes some kinds.
 func (c *Cluster) addNodePatch(document []byte, converters map[string]*converter, nodeKinds []string) error {
 	if kind, err := kindOf(document); err == nil && !slices.Contains(nodeKinds, kind) {
 		return fmt.Errorf("%s has no effect on this node, which takes %s; move it to the template's kubeadmPatches", kind, strings.Join(nodeKinds, ", "))
 	}
-	before, _ := c.patched(clusterKind) // addPatches reports this error
-	if err := c.addPatch(document, converters); err != nil || !hasField(document, "apiServer.certSANs") {
-		return err
+	return c.addPatch(document, converters)
+}
+
+// joinCertSANs makes the certSANs of a node's patches add to the template's, instead of replacing them.
+func (c *Cluster) joinCertSANs(ofTemplate []string, nodePatches [][]byte) {
+	names, replaced := ofTemplate, false
+	for _, patch := range nodePatches {
+		var node configuration
+		if hasField(patch, "apiServer.certSANs") && json.Unmarshal(patch, &node) == nil {
+			names, replaced = append(names, node.APIServer.CertSANs...), true
+		}
 	}
-	after, _ := c.patched(clusterKind)
-	names := slices.Compact(slices.Sorted(slices.Values(slices.Concat(before.APIServer.CertSANs, after.APIServer.CertSANs))))
-	patch, err := json.Marshal(configuration{APIServer: component{CertSANs: names}})
-	c.patches[clusterKind] = append(c.patches[clusterKind], patch)
-	return err
+	if replaced {
+		slices.Sort(names)
+		patch, _ := json.Marshal(configuration{APIServer: component{CertSANs: slices.Compact(names)}}) // Strings always encode.
+		c.patches[clusterKind] = append(c.patches[clusterKind], patch)
+	}
 }
 
 func kindOf(document []byte) (string, error) {

@@ -2,6 +2,7 @@ package kubeadm
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -215,5 +216,20 @@ func TestPatchesMustNotExpandFarBeyondTheirField(t *testing.T) {
 		if (err != nil) != refused || refused && !strings.Contains(err.Error(), "128 KiB") {
 			t.Errorf("%d aliases: got %v", aliases, err)
 		}
+	}
+}
+
+func TestTheWorkForANodesPatchesGrowsLinearly(t *testing.T) {
+	allocations := func(documents int) float64 {
+		patches := strings.Repeat("---\nkind: ClusterConfiguration\napiServer: {certSANs: [a]}\n", documents)
+		return testing.AllocsPerRun(1, func() {
+			var c Cluster
+			if err := errors.Join(c.setPatches(""), c.SetNode("a", NodeSettings{Patches: patches})); err != nil {
+				t.Fatal(err)
+			}
+		})
+	}
+	if few, many := allocations(20), allocations(200); many > 12*few {
+		t.Errorf("20 documents take %.0f allocations, and 200 take %.0f", few, many)
 	}
 }
