@@ -248,9 +248,12 @@ func (s *Images) readReference(ctx context.Context, sources *Sources, source str
 	case localErr != nil:
 	case err != nil:
 		return nil, fmt.Errorf("%w; %s", err, local.advice())
-	case !pinned(source) && !found[0].hasID(ctx, local.id) && !local.isServed(ctx, found[0].open):
-		return nil, fmt.Errorf("%s has an image of this name that the registry lacks, such as a newer build; %s; "+
-			"to load the registry's, write %s@%s", local.engine, local.advice(), withTag(source), found[0].digests[0])
+	case pinned(source) || found[0].hasID(ctx, local.id):
+	case local.isServed(ctx, found[0].open):
+		report.Printf("Warning: %s has another image of that name; %s", local.engine, local.advice())
+	default:
+		return nil, fmt.Errorf("%s has another image of this name that the registry did not serve, such as a newer build; "+
+			"%s; to load the registry's, write %s@%s", local.engine, local.advice(), withTag(source), found[0].digests[0])
 	}
 	return found, err
 }

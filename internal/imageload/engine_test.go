@@ -177,6 +177,9 @@ func TestTheRegistryPrecedesTheEngine(t *testing.T) {
 		if err != nil || ids[want.name] != idOf(want.content) || !strings.Contains(output, " from "+want.from+"\n") {
 			t.Errorf("%s: got %v, %q and %v, want %+v", arg, err, output, ids, want)
 		}
+		if strings.Contains(output, "write docker-daemon:") != (arg == both) {
+			t.Errorf("%s: only an image that is not the engine's needs a warning, got %q", arg, output)
+		}
 	}
 	_, _, err := open(EngineFallback, r.host+"/absent:1")
 	wantError(t, err, `has no such image; image: ".*absent:1" not present locally$`)
