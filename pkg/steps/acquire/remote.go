@@ -16,6 +16,7 @@ import (
 	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/base/kubeconfig"
+	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/lessee"
@@ -133,8 +134,8 @@ func (a *Acquirer) probe(ctx context.Context, lease *v1alpha1.ClusterLease, cont
 	config.Timeout = probeTimeout
 	endpoint, _ := url.Parse(config.Host) // Parse has checked it
 	if strings.HasSuffix(endpoint.Hostname(), ".svc") {
-		return step.UserError("the endpoint %s of pool %s exists only inside the management cluster: "+
-			"ask its owner for template.exposure.type NodePort, LoadBalancer or Route", config.Host, lease.PoolKey())
+		return step.UserError("the endpoint %s of pool %s exists only inside the management cluster: %s",
+			config.Host, lease.PoolKey(), topology.ExposeAdvice(v1alpha1.ClusterType(lease.Status.Topology)))
 	}
 	client, err := rest.HTTPClientFor(config)
 	if err != nil {

@@ -120,6 +120,10 @@ func (*Base) Release(context.Context, *v1alpha1.ClusterInstance) error { return 
 
 // Target describes an instance's API, whose backend is the pod with the instance's endpoint label.
 func (b *Base) Target(ctx context.Context, i *v1alpha1.ClusterInstance) expose.Target {
+	alternatives := "NodePort or ClusterIP"
+	if topology.Of(i.Spec.Type).PublicCredentials {
+		alternatives = "ClusterIP, or to Route with source ranges"
+	}
 	return expose.Target{
 		Client:       expose.Client{Settings: b.Exposure.Current(), Kube: b.Kube, Dynamic: b.Dynamic, Clock: b.Clock, Repairs: b.Repairs, Nodes: b.Nodes},
 		Owner:        kit.InstanceOwner(ctx, b.Client, i),
@@ -132,7 +136,7 @@ func (b *Base) Target(ctx context.Context, i *v1alpha1.ClusterInstance) expose.T
 		OwnPipeline:  topology.HasOwnPipeline(i.Spec.Type, i.Spec.Provisioning),
 		CheckNode:    meta.IsStatusConditionFalse(i.Status.Conditions, v1alpha1.ConditionGuestAPIReachable),
 		Field:        "template",
-		Alternatives: "NodePort or ClusterIP",
+		Alternatives: alternatives,
 		Lost:         func(message string) error { return endpointLost(i, message) },
 	}
 }
