@@ -60,6 +60,7 @@ func TestMistakesCreateNoLease(t *testing.T) {
 		want   string
 	}{
 		{"run --pool p", 125, "the command is missing"},
+		{"run --pool p --no-in-cluster-config true -- false", 125, "write --FLAG=true"},
 		{"run -- true", 125, "--pool is missing"},
 		{"run --pool tier=small -- true", 125, "by their labels with --selector"},
 		{"run --pool p --selector a=b -- true", 125, "both set"},

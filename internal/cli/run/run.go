@@ -90,9 +90,13 @@ func (r *Runner) AddFlags(o *cmdutil.Options, command *cobra.Command) {
 
 // Run leases a cluster, runs the command in args against it, and releases it.
 func (r *Runner) Run(o *cmdutil.Options, command *cobra.Command, args []string) (err error) {
+	// A Boolean flag takes no separate word. The program true would run in place of the tests, and the job would pass.
+	strayValue := command.ArgsLenAtDash() < 0 && len(args) > 1 && (args[0] == "true" || args[0] == "false")
 	switch {
 	case len(args) == 0:
 		return cmdutil.UsageError(command, errors.New("the command is missing: write it after --"))
+	case strayValue:
+		return cmdutil.UsageError(command, fmt.Errorf("%s would be the command: as a value, write --FLAG=%[1]s", args[0]))
 	case r.heartbeatTimeout.Duration < session.MinHeartbeatTimeout:
 		return fmt.Errorf("--heartbeat-timeout must be at least %s", cmdutil.ShortDuration(session.MinHeartbeatTimeout))
 	}
