@@ -122,8 +122,10 @@ func (r *reset) refusalToAccept(ctx context.Context, before *baseline) error {
 			advice = "no reset accepts the new machine-id, so unmount what findmnt shows in these paths, and then delete them"
 		}
 		return sshconn.Problem(v1alpha1.ReasonResetFailed, "the cluster's data or keys remain; "+advice+": "+pathList(found))
+	case err != nil || occupied != nil:
+		return cmp.Or(err, occupied)
 	}
-	return cmp.Or(err, occupied, c.lapsingRefusal(ctx))
+	return c.lapsingRefusal(ctx)
 }
 
 // showsRelease reports whether a claim has ended on a host that has no claim file, so that whatever is on the host
