@@ -22,6 +22,7 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/access"
 	"opdev.io/guestcluster/pkg/reconciler/binding"
 	"opdev.io/guestcluster/pkg/reconciler/bundle"
+	"opdev.io/guestcluster/pkg/reconciler/capi"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
 	"opdev.io/guestcluster/pkg/reconciler/clocks"
 	"opdev.io/guestcluster/pkg/reconciler/customrun"
@@ -110,7 +111,7 @@ func Namespaced() []injection.ControllerConstructor {
 	return []injection.ControllerConstructor{
 		pool.NewController, instance.NewController, timed(lease.NewController), timed(binding.NewController), customrun.NewController,
 		timed(host.NewController), timed(host.NewInventoryController), timed(host.NewAllocationController),
-		timed(host.NewClusterController), timed(host.NewMachineController), host.NewMachineTemplateController,
+		timed(capi.NewClusterController), timed(capi.NewMachineController), capi.NewTemplateController,
 	}
 }
 

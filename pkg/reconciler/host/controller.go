@@ -18,7 +18,6 @@ import (
 	listers "opdev.io/guestcluster/pkg/client/listers/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/index"
-	"opdev.io/guestcluster/pkg/reconciler/internal/capi"
 	"opdev.io/guestcluster/pkg/reconciler/internal/hostrun"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 )
@@ -70,21 +69,6 @@ func NewAllocationController(ctx context.Context, _ configmap.Watcher) *controll
 	r.watchInventories(ctx, impl, soon)
 	r.watchConsumers(ctx, func(inventory types.NamespacedName, _ types.UID) { soon(inventory) })
 	return impl
-}
-
-// NewMachineController creates the controller of SSHMachines. It is idle while their CRD is absent.
-func NewMachineController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
-	return capi.NewMachineController(ctx)
-}
-
-// NewClusterController creates the controller of SSHClusters. It is idle while their CRD is absent.
-func NewClusterController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
-	return capi.NewClusterController(ctx)
-}
-
-// NewMachineTemplateController creates the controller of SSHMachineTemplates. It is idle while their CRD is absent.
-func NewMachineTemplateController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
-	return capi.NewTemplateController(ctx)
 }
 
 // dependencies are the clients and caches of the controllers.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -16,7 +17,7 @@ import (
 )
 
 // NewTemplateController creates the controller that reports the capacity of SSHMachineTemplates. It is idle while their CRD is absent.
-func NewTemplateController(ctx context.Context) *controller.Impl {
+func NewTemplateController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	r := &clusterAPI{Runner: hostrun.New(ctx)}
 	impl := kit.NewImpl(ctx, "guestcluster-ssh-machine-template", r.CAPI.Templates.Informer, r.reconcileTemplate)
 	enqueue := func(namespace string) {

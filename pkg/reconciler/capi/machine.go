@@ -52,7 +52,8 @@ func (r *clusterAPI) reconcileMachine(ctx context.Context, namespace, name strin
 func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) (plan.MachineFacts, error) {
 	facts := plan.MachineFacts{Machine: m, Host: r.machineHost(m), Terminating: r.Terminating(m.Namespace)}
 	machine, cluster := r.CAPI.Machines.Find, r.CAPI.Clusters.Find
-	if m.DeletionTimestamp != nil { // a stale cache must not hide a pause, a move or a peer's deletion from the release
+	if m.DeletionTimestamp != nil {
+		// The host is about to be released, and the cache may miss a pause, a clusterctl move or a peer's deletion.
 		machine, cluster = r.CAPI.Machines.Live, r.CAPI.Clusters.Live
 	}
 	ref := clusterapi.Owner(m, "Machine")
@@ -61,7 +62,7 @@ func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) 
 		return facts, err
 	}
 	facts.Owner = owner
-	// A peer that the cache lacks only delays the release until its event arrives.
+	// Listing the peers from the cache is safe: a missing one only delays the host's release until the cache has it.
 	for _, cached := range r.CAPI.Machines.In(m.Namespace) {
 		if !owner.IsPeer(cached) {
 			continue

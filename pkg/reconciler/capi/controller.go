@@ -10,6 +10,7 @@ import (
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/cache"
+	"knative.dev/pkg/configmap"
 	"knative.dev/pkg/controller"
 	"knative.dev/pkg/injection/clients/dynamicclient"
 
@@ -33,7 +34,7 @@ type clusterAPI struct {
 }
 
 // NewMachineController creates the controller of SSHMachines. It is idle while their CRD is absent.
-func NewMachineController(ctx context.Context) *controller.Impl {
+func NewMachineController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	r := &clusterAPI{Runner: hostrun.New(ctx), network: expose.Client{Settings: expose.SettingsFrom(ctx)}}
 	impl := kit.NewImpl(ctx, "guestcluster-ssh-machine", r.CAPI.SSHMachines.Informer, r.reconcileMachine)
 	enqueue := func(namespace string, concerned func(*infrav1.SSHMachine) bool) {
@@ -67,7 +68,7 @@ func NewMachineController(ctx context.Context) *controller.Impl {
 }
 
 // NewClusterController creates the controller of SSHClusters. It is idle while their CRD is absent.
-func NewClusterController(ctx context.Context) *controller.Impl {
+func NewClusterController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 	r := &clusterAPI{Runner: hostrun.New(ctx)}
 	impl := kit.NewImpl(ctx, "guestcluster-ssh-cluster", r.CAPI.SSHClusters.Informer, r.reconcileCluster)
 	r.network = expose.Client{Settings: expose.SettingsFrom(ctx), Kube: r.Kube, Dynamic: dynamicclient.Get(ctx), Clock: r.Clock,
