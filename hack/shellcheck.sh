@@ -9,11 +9,11 @@ exempt=(
   hack/progress.sh
   hack/release.sh
   hack/uninstall.sh
-  pkg/steps/internal/bootstrapmachine/scripts/users.sh
+  pkg/steps/bootstrapmachine/scripts/users.sh
   pkg/steps/internal/hostinstall/scripts/configure.sh
   pkg/steps/internal/hostinstall/scripts/install.sh
-  pkg/steps/internal/provisionhost/scripts/find-endpoint.sh
-  pkg/steps/internal/provisionhost/scripts/kubeadm.sh
+  pkg/steps/internal/formcluster/scripts/find-endpoint.sh
+  pkg/steps/internal/formcluster/scripts/kubeadm.sh
   pkg/steps/internal/sshhost/scripts/claim.sh
   pkg/steps/internal/sshhost/scripts/common.sh
   pkg/steps/internal/sshhost/scripts/fence.sh
@@ -29,7 +29,7 @@ scripts=() fragments=()
 while IFS= read -r -d '' file; do
   if [[ ! -f $file || " ${exempt[*]} " == *" $file "* ]]; then
     continue
-  elif [[ /$file == */internal/*/scripts/* && $file != test/* ]]; then
+  elif [[ $file == pkg/*/scripts/* || $file == internal/*/scripts/* ]]; then
     fragments+=("$file")
   else
     scripts+=("$file")

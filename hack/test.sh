@@ -156,7 +156,7 @@ stage_race() {
   local -x CGO_ENABLED=1 GOGC=100 PATIENCE=10m
   half=.faults go_test "${flags[@]}" -run '^TestFaultAt' ./test/broker &
   local faults=$! # except starts further processes
-  except elsewhere "${flags[@]}" ./test/broker ./pkg/reconciler/... ./pkg/steps/internal/... ./internal/... || code=1
+  except elsewhere "${flags[@]}" ./test/broker ./pkg/reconciler/... ./pkg/steps/... ./internal/... || code=1
   wait "$faults" || code=1
   [ ! -f "$results/race.faults.json" ] || cat "$results/race.faults.json" >>"$results/race.json"
   return "$code"

@@ -24,6 +24,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/reconciler/probe"
 	"opdev.io/guestcluster/pkg/steps"
+	"opdev.io/guestcluster/pkg/steps/guest/fakeguest"
 	"opdev.io/guestcluster/pkg/steps/internal/sshhost"
 	"opdev.io/guestcluster/pkg/steps/step"
 	"opdev.io/guestcluster/test/rig/hosts"
@@ -62,6 +63,7 @@ func newCluster(w *world) *cluster {
 		c.job.Nodes = append(c.job.Nodes, hostjob.Node{Target: w.target(i), Role: v1alpha1.HostRoleWorker})
 	}
 	c.job.Nodes[0].Role = v1alpha1.HostRoleControlPlane
+	fakeguest.WriteIdentity(w.t, c.dir, apiHost, nil)
 	w.api.Put(kubeconfigPath, &corev1.Secret{ObjectMeta: metav1.ObjectMeta{Name: "guest-kubeconfig", OwnerReferences: []metav1.OwnerReference{{UID: "guest-uid"}}}})
 	return c
 }

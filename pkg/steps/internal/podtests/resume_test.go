@@ -17,8 +17,9 @@ import (
 	"opdev.io/guestcluster/internal/host/podjob"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
-	"opdev.io/guestcluster/pkg/steps/internal/provisionpod"
+	"opdev.io/guestcluster/pkg/steps/guest/fakeguest"
 	"opdev.io/guestcluster/pkg/steps/internal/sshhost"
+	"opdev.io/guestcluster/pkg/steps/provisionpod"
 	"opdev.io/guestcluster/test/rigtest"
 )
 
@@ -36,6 +37,7 @@ func TestPodStepRecoversHalfBuiltNodes(t *testing.T) {
 	text, err := json.Marshal(job)
 	noError(t, err)
 	noError(t, os.WriteFile(filepath.Join(dir, podjob.Key), text, 0o600))
+	fakeguest.WriteIdentity(t, dir, "api.guest.test", nil)
 
 	core := rig.Kube.CoreV1()
 	owner, err := core.ConfigMaps(pool.Namespace).Create(ctx, &corev1.ConfigMap{ObjectMeta: metav1.ObjectMeta{Name: "owner"}}, metav1.CreateOptions{})
