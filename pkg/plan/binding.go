@@ -91,9 +91,9 @@ func WithinNamespaceLimit(limit int32, leased map[string]int, waiting []WaitingL
 	return within, over
 }
 
-// Holds says whether a lease counts to its namespace's limit: it names an
-// instance and has not given it back.
-func Holds(l *v1alpha1.ClusterLease) bool { return l.Status.InstanceRef != nil && !l.Ended() }
+// HasInstance reports whether a lease names an instance and has not ended. Such a lease counts toward the limit of its
+// namespace.
+func HasInstance(l *v1alpha1.ClusterLease) bool { return l.Status.InstanceRef != nil && !l.Ended() }
 
 // WaitForNamespace says that others of the lease's namespace must end first. It
 // counts nobody: a text that changed with each lease would be written to each.

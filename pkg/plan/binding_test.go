@@ -131,18 +131,18 @@ func TestWithinNamespaceLimit(t *testing.T) {
 	queue := []WaitingLease{waits("ci/young", 0, time.Minute), waits("qe/only", 0, 0), waits("ci/old", 0, time.Hour), waits("ci/urgent", 5, 0)}
 	tests := map[string]struct {
 		limit        int32
-		held         map[string]int
+		leased       map[string]int
 		within, over []string
 	}{
-		"no limit":                            {within: []string{"ci/young", "qe/only", "ci/old", "ci/urgent"}},
-		"the first of each namespace":         {limit: 1, within: []string{"ci/urgent", "qe/only"}, over: []string{"ci/old", "ci/young"}},
-		"beside what is held":                 {limit: 3, held: map[string]int{"ci": 2}, within: []string{"ci/urgent", "qe/only"}, over: []string{"ci/old", "ci/young"}},
-		"nothing for one that holds too many": {limit: 1, held: map[string]int{"ci": 4}, within: []string{"qe/only"}, over: []string{"ci/urgent", "ci/old", "ci/young"}},
-		"all within":                          {limit: 3, within: []string{"ci/urgent", "ci/old", "ci/young", "qe/only"}},
+		"no limit":                          {within: []string{"ci/young", "qe/only", "ci/old", "ci/urgent"}},
+		"the first of each namespace":       {limit: 1, within: []string{"ci/urgent", "qe/only"}, over: []string{"ci/old", "ci/young"}},
+		"beside what is leased":             {limit: 3, leased: map[string]int{"ci": 2}, within: []string{"ci/urgent", "qe/only"}, over: []string{"ci/old", "ci/young"}},
+		"nothing for one that has too many": {limit: 1, leased: map[string]int{"ci": 4}, within: []string{"qe/only"}, over: []string{"ci/urgent", "ci/old", "ci/young"}},
+		"all within":                        {limit: 3, within: []string{"ci/urgent", "ci/old", "ci/young", "qe/only"}},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			within, over := WithinNamespaceLimit(tt.limit, tt.held, queue)
+			within, over := WithinNamespaceLimit(tt.limit, tt.leased, queue)
 			if diff := cmp.Diff([2][]string{tt.within, tt.over}, [2][]string{leaseNames(within), leaseNames(over)}); diff != "" {
 				t.Errorf("within and over (-want +got):\n%s", diff)
 			}
@@ -158,7 +158,7 @@ func leaseNames(list []WaitingLease) []string {
 	return names
 }
 
-func TestHolds(t *testing.T) {
+func TestHasInstance(t *testing.T) {
 	tests := map[string]struct {
 		lease *v1alpha1.ClusterLease
 		want  bool
@@ -173,7 +173,7 @@ func TestHolds(t *testing.T) {
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {
-			if got := Holds(tt.lease); got != tt.want {
+			if got := HasInstance(tt.lease); got != tt.want {
 				t.Errorf("got %t, want %t", got, tt.want)
 			}
 		})
@@ -344,7 +344,7 @@ func TestTellWait(t *testing.T) {
 		"the same is not told again":                {lease: said(second, time.Hour), wait: second},
 		"a new position waits for its interval":     {lease: said(second, 10*time.Second), wait: first, later: 20 * time.Second},
 		"a new position is told after its interval": {lease: said(second, QueueInterval), wait: first, tell: true},
-		"a clock set back holds nothing up":         {lease: said(second, -time.Hour), wait: first, tell: true},
+		"a clock set back delays nothing":           {lease: said(second, -time.Hour), wait: first, tell: true},
 		"new counts of Hosts wait for the interval": {lease: said(hosts("9 Available"), 0), wait: hosts("7 Available"), later: QueueInterval},
 		"a new problem of a Host is told at once":   {lease: said(hosts("9 Available"), 0), wait: hosts("9 Quarantined"), tell: true},
 		"the first position is told at once":        {lease: said(unqueued, 0), wait: first, tell: true},

@@ -178,7 +178,7 @@ func (b Budget) Confirm(reserved *v1alpha1.ClusterInstance, live []*v1alpha1.Clu
 
 func hasStarted(i *v1alpha1.ClusterInstance) bool { return i.IsAssigned() || i.Status.Run != nil }
 
-// usesBudget holds from an instance's reservation until its cluster is gone. The objects that a custom
+// usesBudget is true from an instance's reservation until its cluster is gone. The objects that a custom
 // Pipeline creates belong to the instance, so without a deprovision Pipeline they last as long as a failed one.
 func usesBudget(i *v1alpha1.ClusterInstance) bool {
 	remains := i.Spec.Type == v1alpha1.TypeCustom && i.Status.Run != nil && !meta.IsStatusConditionTrue(i.Status.Conditions, v1alpha1.ConditionDeprovisioned)
@@ -197,8 +197,8 @@ func usedBy(i *v1alpha1.ClusterInstance) amount {
 
 func isLive(i *v1alpha1.ClusterInstance) bool { return i.DeletionTimestamp == nil && !i.IsFailed() }
 
-func isLeased(i *v1alpha1.ClusterInstance, holder *v1alpha1.ClusterLease) bool {
-	return isLive(i) && (i.Spec.ClaimRef != nil || holder != nil)
+func isLeased(i *v1alpha1.ClusterInstance, lease *v1alpha1.ClusterLease) bool {
+	return isLive(i) && (i.Spec.ClaimRef != nil || lease != nil)
 }
 
 // isCleanedUp reports whether the controller has deleted what it can of a failed instance.

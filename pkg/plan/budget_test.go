@@ -48,7 +48,7 @@ type worldPool struct {
 func (w *budgetWorld) queue() QueueFacts {
 	facts := QueueFacts{Budget: w.Budget, Instances: w.Instances, Asking: w.Asking}
 	for _, p := range w.Pools {
-		offer := PoolOffer{Pool: p.Pool, Held: map[string]int{}}
+		offer := PoolOffer{Pool: p.Pool, Leased: map[string]int{}}
 		offer.Hash, _ = TemplateHash(p.Pool)
 		offer.Instances = slices.DeleteFunc(slices.Clone(w.Instances), func(i *budgeted) bool { return !belongsTo(i, p.Pool) })
 		offer.Spares = slices.DeleteFunc(slices.Clone(offer.Instances), func(i *budgeted) bool {
@@ -56,9 +56,9 @@ func (w *budgetWorld) queue() QueueFacts {
 		})
 		for _, l := range p.Leases {
 			switch {
-			case Holds(l):
-				facts.Holding = append(facts.Holding, l)
-				offer.Held[l.Namespace]++
+			case HasInstance(l):
+				facts.WithInstance = append(facts.WithInstance, l)
+				offer.Leased[l.Namespace]++
 			case l.Spec.PoolSelector != nil:
 				facts.Selecting = append(facts.Selecting, l)
 			default:
@@ -180,37 +180,37 @@ func TestTheQueueSharesABudget(t *testing.T) {
 		world                *budgetWorld
 		waits, evicted, full string
 	}{
-		"the last room goes to one":        {coreBudget(3).pool("a", 2, asWaiting).pool("b", 2, asWaiting), "b-0", "", ""},
-		"a reservation counts":             {coreBudget(2).pool("a", 2, asWaiting).pool("b", 2, asReserved), "a-0", "", ""},
-		"two reservations delete nothing":  {coreBudget(3).pool("a", 1, asSpare).pool("b", 2, asReserved, asReserved), "", "", ""},
-		"the pool with the fewest spares":  {coreBudget(2).pool("a", 1, asSpare, asWaiting).pool("b", 1, asWaiting), "a-1", "", ""},
-		"a lease before an older spare":    {coreBudget(2).pool("a", 2, asWaiting).pool("b", 2, asWaiting).lease(0, 0), "a-0", "", "a=0 b=1"},
-		"leases by priority":               {coreBudget(2).pool("a", 2, asWaiting).lease(0, 0).pool("b", 2, asWaiting).lease(1, 0), "a-0", "", "a=0 b=1"},
-		"leases by age":                    {coreBudget(2).pool("a", 2, asWaiting).lease(0, 0).pool("b", 2, asWaiting).lease(0, time.Minute), "a-0", "", "a=0 b=1"},
-		"spares make room":                 {coreBudget(4).pool("a", 1, asSpare, asSpare, asSpare, asStarted).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-2 a-3", ""},
-		"also for a standalone instance":   {coreBudget(2).pool("a", 2, asSpare).standalone("s", 2, asWaiting), "s", "a-0", "a=0"},
-		"not for a spare":                  {coreBudget(2).pool("a", 2, asSpare).pool("b", 2, asWaiting), "b-0", "", ""},
-		"not for a blocked instance":       {coreBudget(2).pool("a", 2, asSpare).pool("b", 2, asBlocked).lease(0, 0), "", "", ""},
-		"not if that is too little":        {coreBudget(2).pool("a", 1, asLeased, asSpare).pool("b", 2, asWaiting).lease(0, 0), "b-0", "", "b=0"},
-		"not those that a lease awaits":    {coreBudget(2).pool("a", 2, asStarted).lease(0, 0).pool("b", 2, asWaiting).lease(9, 0), "b-0", "", "a=1 b=0"},
-		"not those of a paused pool":       {coreBudget(2).pool("a", 2, asSpare).with(paused).pool("b", 2, asWaiting).lease(0, 0), "b-0", "", "a=1 b=0"},
-		"not while a deletion suffices":    {coreBudget(4).pool("a", 2, asSpare, asLeaving).pool("b", 2, asWaiting).lease(0, 0), "b-0", "", ""},
-		"but for a stuck deletion":         {coreBudget(4).pool("a", 2, asSpare, asStuck).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-0", "a=0 b=1"},
-		"a failed cluster counts":          {coreBudget(2).pool("a", 2, asFailed, asWaiting), "a-1", "", ""},
-		"until it is deleted":              {coreBudget(2).pool("a", 2, asCleaned, asWaiting), "", "", ""},
-		"which takes its instance's end":   {coreBudget(2).pool("a", 2, asAbandoned, asWaiting), "a-1", "", ""},
-		"it makes room before a spare":     {coreBudget(4).pool("a", 2, asAbandoned, asSpare).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-0", ""},
-		"a kept guest yields to no spare":  {coreBudget(2).pool("a", 2, asKept, asWaiting), "a-1", "", ""},
-		"but to a lease":                   {coreBudget(2).pool("a", 2, asKept).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-0", "a=0 b=1"},
-		"after the spares":                 {coreBudget(4).pool("a", 2, asKept, asSpare).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-1", ""},
-		"one large spare is enough":        {coreBudget(12).pool("a", 8, asSpare).pool("b", 1, asSpare, asSpare, asSpare, asSpare).pool("c", 8, asWaiting).lease(0, 0), "c-0", "a-0", "a=0 c=1"},
-		"a lowered budget deletes spares":  {coreBudget(1).pool("a", 1, asLeased, asLeased, asSpare), "", "a-2", "a=2"},
-		"a small lease overtakes":          {coreBudget(3).pool("a", 3, asWaiting).lease(0, 0).pool("b", 1, asLeased, asWaiting, asWaiting).lease(0, 0), "a-0 b-2", "", "a=0"},
-		"but not for ever":                 {coreBudget(3).pool("a", 3, asWaiting).lease(0, overtakenFor).pool("b", 1, asLeased, asWaiting).lease(0, 0), "a-0 b-1", "", "a=0 b=1"},
-		"what no release helps holds none": {coreBudget(3).standalone("s", 1, asSpare).pool("a", 3, asWaiting).lease(0, time.Hour).pool("b", 1, asWaiting), "a-0", "", "a=0"},
-		"room is kept for a slot's reuse":  {coreBudget(2).pool("a", 2).with(oneSlot).lease(0, 0).pool("b", 2, asWaiting), "b-0", "", "a=1 b=0"},
-		"not for a pool without a slot":    {coreBudget(4).pool("a", 2, asLeased).with(oneSlot).lease(0, 0).pool("b", 2, asWaiting), "", "", ""},
-		"not for a paused pool":            {coreBudget(2).pool("a", 2).with(paused).lease(0, 0).pool("b", 2, asWaiting), "", "", ""},
+		"the last room goes to one":           {coreBudget(3).pool("a", 2, asWaiting).pool("b", 2, asWaiting), "b-0", "", ""},
+		"a reservation counts":                {coreBudget(2).pool("a", 2, asWaiting).pool("b", 2, asReserved), "a-0", "", ""},
+		"two reservations delete nothing":     {coreBudget(3).pool("a", 1, asSpare).pool("b", 2, asReserved, asReserved), "", "", ""},
+		"the pool with the fewest spares":     {coreBudget(2).pool("a", 1, asSpare, asWaiting).pool("b", 1, asWaiting), "a-1", "", ""},
+		"a lease before an older spare":       {coreBudget(2).pool("a", 2, asWaiting).pool("b", 2, asWaiting).lease(0, 0), "a-0", "", "a=0 b=1"},
+		"leases by priority":                  {coreBudget(2).pool("a", 2, asWaiting).lease(0, 0).pool("b", 2, asWaiting).lease(1, 0), "a-0", "", "a=0 b=1"},
+		"leases by age":                       {coreBudget(2).pool("a", 2, asWaiting).lease(0, 0).pool("b", 2, asWaiting).lease(0, time.Minute), "a-0", "", "a=0 b=1"},
+		"spares make room":                    {coreBudget(4).pool("a", 1, asSpare, asSpare, asSpare, asStarted).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-2 a-3", ""},
+		"also for a standalone instance":      {coreBudget(2).pool("a", 2, asSpare).standalone("s", 2, asWaiting), "s", "a-0", "a=0"},
+		"not for a spare":                     {coreBudget(2).pool("a", 2, asSpare).pool("b", 2, asWaiting), "b-0", "", ""},
+		"not for a blocked instance":          {coreBudget(2).pool("a", 2, asSpare).pool("b", 2, asBlocked).lease(0, 0), "", "", ""},
+		"not if that is too little":           {coreBudget(2).pool("a", 1, asLeased, asSpare).pool("b", 2, asWaiting).lease(0, 0), "b-0", "", "b=0"},
+		"not those that a lease awaits":       {coreBudget(2).pool("a", 2, asStarted).lease(0, 0).pool("b", 2, asWaiting).lease(9, 0), "b-0", "", "a=1 b=0"},
+		"not those of a paused pool":          {coreBudget(2).pool("a", 2, asSpare).with(paused).pool("b", 2, asWaiting).lease(0, 0), "b-0", "", "a=1 b=0"},
+		"not while a deletion suffices":       {coreBudget(4).pool("a", 2, asSpare, asLeaving).pool("b", 2, asWaiting).lease(0, 0), "b-0", "", ""},
+		"but for a stuck deletion":            {coreBudget(4).pool("a", 2, asSpare, asStuck).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-0", "a=0 b=1"},
+		"a failed cluster counts":             {coreBudget(2).pool("a", 2, asFailed, asWaiting), "a-1", "", ""},
+		"until it is deleted":                 {coreBudget(2).pool("a", 2, asCleaned, asWaiting), "", "", ""},
+		"which takes its instance's end":      {coreBudget(2).pool("a", 2, asAbandoned, asWaiting), "a-1", "", ""},
+		"it makes room before a spare":        {coreBudget(4).pool("a", 2, asAbandoned, asSpare).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-0", ""},
+		"a kept guest yields to no spare":     {coreBudget(2).pool("a", 2, asKept, asWaiting), "a-1", "", ""},
+		"but to a lease":                      {coreBudget(2).pool("a", 2, asKept).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-0", "a=0 b=1"},
+		"after the spares":                    {coreBudget(4).pool("a", 2, asKept, asSpare).pool("b", 2, asWaiting).lease(0, 0), "b-0", "a-1", ""},
+		"one large spare is enough":           {coreBudget(12).pool("a", 8, asSpare).pool("b", 1, asSpare, asSpare, asSpare, asSpare).pool("c", 8, asWaiting).lease(0, 0), "c-0", "a-0", "a=0 c=1"},
+		"a lowered budget deletes spares":     {coreBudget(1).pool("a", 1, asLeased, asLeased, asSpare), "", "a-2", "a=2"},
+		"a small lease overtakes":             {coreBudget(3).pool("a", 3, asWaiting).lease(0, 0).pool("b", 1, asLeased, asWaiting, asWaiting).lease(0, 0), "a-0 b-2", "", "a=0"},
+		"but not for ever":                    {coreBudget(3).pool("a", 3, asWaiting).lease(0, overtakenFor).pool("b", 1, asLeased, asWaiting).lease(0, 0), "a-0 b-1", "", "a=0 b=1"},
+		"what no release helps reserves none": {coreBudget(3).standalone("s", 1, asSpare).pool("a", 3, asWaiting).lease(0, time.Hour).pool("b", 1, asWaiting), "a-0", "", "a=0"},
+		"room is kept for a slot's reuse":     {coreBudget(2).pool("a", 2).with(oneSlot).lease(0, 0).pool("b", 2, asWaiting), "b-0", "", "a=1 b=0"},
+		"not for a pool without a slot":       {coreBudget(4).pool("a", 2, asLeased).with(oneSlot).lease(0, 0).pool("b", 2, asWaiting), "", "", ""},
+		"not for a paused pool":               {coreBudget(2).pool("a", 2).with(paused).lease(0, 0).pool("b", 2, asWaiting), "", "", ""},
 		"a lease that is claiming a spare": {coreBudget(4).pool("a", 2, asSpare).pool("b", 2, asSpare, asWaiting).lease(0, 0).
 			with(func(p *worldPool) { p.Leases[0].Status.InstanceRef = &v1alpha1.ObjectReference{UID: "b-0"} }), "b-1", "", ""},
 	} {
@@ -345,7 +345,7 @@ func TestBudgetPlansAreSoundAndSettle(t *testing.T) {
 }
 
 // Reconciles interleave at each request, plan from any older state, and may be lost to a crash.
-func TestBudgetHoldsWithStaleCachesAndCrashes(t *testing.T) {
+func TestBudgetIsKeptWithStaleCachesAndCrashes(t *testing.T) {
 	for seed := range uint64(500) {
 		random := rand.New(rand.NewPCG(seed, 1))
 		w := randomBudgetWorld(random, asWaiting)

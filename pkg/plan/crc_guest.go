@@ -19,7 +19,7 @@ type GuestFacts struct {
 	Halted bool
 	// Running is the UID of the machine that runs; empty when none does, or it is ending.
 	Running types.UID
-	// Paused is why KubeVirt holds the running machine; empty when it does not.
+	// Paused is why KubeVirt has paused the VM. It is empty if the VM is not paused.
 	Paused string
 	// Known is the UID that was recorded.
 	Known types.UID

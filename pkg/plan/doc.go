@@ -13,20 +13,25 @@
 //	queue_choice.go    which pool is best for a lease
 //	queue_room.go      what a budget has left, and the reservations; queue_timeline.go has their arithmetic
 //	queue_turn.go      when room is reserved for a start that nobody can estimate
-//	queue_spares.go    which spares start, and which are deleted for room
+//	queue_spares.go    which spares start, and which are deleted for room in a budget
 //	queue_wait.go      what a lease that waits for a budget is told
 //	queue_deadlock.go  which run fails if runs wait for each other
 //	binding.go         which lease gets which Ready instance of one pool
 //	budget.go          how a budget is read and confirmed
-//	pool*, instance*, lease*   the next step of one such object
-//	host*, machine*            inventories, their allocation and resets, and Cluster API's machines
-//	bundle*, crc*, hosted*     the types crc and hcp
+//	group*             which groups of leases are admitted
+//	pool.go            which instances a pool creates and deletes; pool_* add one concern each
+//	lease.go           the next step of a lease; lease_hold.go decides its hold
+//	instance*          the next step of an instance; probe.go says when it is probed
+//	customrun.go       the next step of a CustomRun
+//	template*          a template's hash and its problems
+//	exposure*          how a cluster's API is served
+//	host*, machine*    inventories, their allocation and resets, and Cluster API's machines
+//	bundle*, crc*, hosted*   the types crc and hcp
 //
 // # Glossary
 //
 //   - A lease waits while it wants a cluster and has none. [Waits] is the definition. Kueue would call it pending.
-//   - A lease is held if it keeps its cluster after a failure, for debugging. Some exported names are older and say
-//     Held, Holds or Holding for a lease that has an instance.
+//   - A lease is held if it keeps its cluster after a failure, for debugging. [HoldTerm] is that period.
 //   - A lease's holder is its PipelineRun, which is called its run here. A run's next lease is one that waits while
 //     another of the run has a cluster.
 //   - A budget limits the clusters of a namespace, as the quota of a ClusterQueue does. Room is a part of it.

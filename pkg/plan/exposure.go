@@ -18,7 +18,7 @@ func Exposure(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate, routesServ
 	case t.Exposure != nil:
 		return t.Exposure.Type
 	case topology.Of(kind).PublicCredentials && len(t.AllowedSourceRanges) == 0 && t.AppsRoutes == "":
-		// An open Route would make everyone who learns its hostname an administrator.
+		// The credentials are public, so anyone who knew an unrestricted Route's hostname could be an administrator.
 	case routesServed || t.AppsRoutes != "" || topology.Of(kind).RoutesInAllNamespaces:
 		return v1alpha1.ExposureRoute
 	}

@@ -61,7 +61,7 @@ func outlastsReleases(i *v1alpha1.ClusterInstance, now time.Time) bool {
 func reservedInstances(leases []*v1alpha1.ClusterLease) map[types.UID]bool {
 	reserved := map[types.UID]bool{}
 	for _, l := range leases {
-		if Holds(l) {
+		if HasInstance(l) {
 			reserved[l.Status.InstanceRef.UID] = true
 		}
 	}

@@ -184,13 +184,13 @@ func (s *groupSite) delete(instance types.UID) {
 }
 
 func (s *groupSite) end(member *v1alpha1.ClusterLease, ofRun func(*v1alpha1.ClusterLease) bool) {
-	if Holds(member) {
+	if HasInstance(member) {
 		s.finished++
 	} else {
 		s.failed++
 	}
 	for _, l := range s.leases {
-		if ofRun(l) && Holds(l) {
+		if ofRun(l) && HasInstance(l) {
 			s.delete(l.Status.InstanceRef.UID)
 		}
 	}
@@ -310,7 +310,7 @@ func (s *groupSite) playMixed() (atGate int, problem string) {
 		// A group that can never fit may fail meanwhile, which frees the plain lease of its run.
 		isDoomed := func(l *v1alpha1.ClusterLease) bool { return l.Status.BoundReason() == v1alpha1.ReasonGroupFailed }
 		failing := circle.Failing
-		if Holds(failing) && !slices.ContainsFunc(circle.Leases, isDoomed) {
+		if HasInstance(failing) && !slices.ContainsFunc(circle.Leases, isDoomed) {
 			return atGate, "lease " + failing.Name + " would have been served: " + circle.Message
 		}
 		if leasegroup.AwaitsAdmission(failing) && Waits(failing) {

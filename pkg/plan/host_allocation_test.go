@@ -102,9 +102,9 @@ func TestAllocateHosts(t *testing.T) {
 		"a version pin must match": {func(w *hostWorld) {
 			w.hosts[0].Spec.KubernetesVersion, w.hosts[1].Spec.KubernetesVersion = "v1.35.0", "v1.36.3"
 		}, "-aa"},
-		"a starved request holds hosts back": {func(w *hostWorld) { leased(w.occupy(0, "x", 0)); w.instances = append(w.instances, aged(2)) }, "x--"},
-		"not for a permanent consumer":       {func(w *hostWorld) { w.occupy(0, "x", time.Hour); w.instances = append(w.instances, aged(2)) }, "xaa"},
-		"and is served first":                {func(w *hostWorld) { w.instances = append(w.instances, aged(2)) }, "zzz"},
+		"a starved request withholds hosts": {func(w *hostWorld) { leased(w.occupy(0, "x", 0)); w.instances = append(w.instances, aged(2)) }, "x--"},
+		"not for a permanent consumer":      {func(w *hostWorld) { w.occupy(0, "x", time.Hour); w.instances = append(w.instances, aged(2)) }, "xaa"},
+		"and is served first":               {func(w *hostWorld) { w.instances = append(w.instances, aged(2)) }, "zzz"},
 		"unless the healthy hosts are too few": {func(w *hostWorld) {
 			w.hosts[0].Status.Phase, w.instances = v1alpha1.HostQuarantined, append(w.instances, aged(2))
 		}, "-aa"},
@@ -167,7 +167,7 @@ func TestAllocationIsAllOrNothingAndFindsEverySet(t *testing.T) {
 			own, _ := HostsOf(i, w.inventory, w.hosts)
 			switch {
 			case strings.Count(consumers, i.Name) != len(own):
-				t.Fatalf("seed %d: %s holds part of a set: %s", seed, i.Name, consumers)
+				t.Fatalf("seed %d: %s has part of a set: %s", seed, i.Name, consumers)
 			case own == nil && w.satisfiable(template):
 				t.Fatalf("seed %d: %s waits although free hosts satisfy it: %s", seed, i.Name, consumers)
 			case own != nil && (len(own) != 1+int(*template.Workers.Replicas) || !groupMatches(template.ControlPlane, own[0]) ||

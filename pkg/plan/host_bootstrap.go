@@ -12,7 +12,7 @@ func AwaitBootstrapReset(i *v1alpha1.ClusterInstance, h *v1alpha1.Host) GuestPla
 	released := i.Status.Host.ReleasedHost
 	giveUp := func(cause string) GuestPlan {
 		return GuestPlan{Step: GuestGiveUp, Reason: v1alpha1.ReasonBootstrapHostNotReset, Message: fmt.Sprintf(
-			"bootstrap Host %s may still hold the cluster's keys, so the cluster is destroyed: %s; see kubectl get chost -n %s", released.Name, cause, i.Namespace)}
+			"bootstrap Host %s may still have the cluster's keys, so the cluster is destroyed: %s; see kubectl get chost -n %s", released.Name, cause, i.Namespace)}
 	}
 	switch {
 	case h == nil || h.UID != released.UID:

@@ -12,7 +12,7 @@ func TestAwaitBootstrapReset(t *testing.T) {
 		change func(*v1alpha1.Host)
 		want   GuestStep
 	}{
-		"still held":                     {func(*v1alpha1.Host) {}, GuestAils},
+		"still claimed":                  {func(*v1alpha1.Host) {}, GuestAils},
 		"released":                       {func(h *v1alpha1.Host) { h.RequestReset(v1alpha1.HostResetNormal) }, GuestAils},
 		"reset":                          {func(h *v1alpha1.Host) { h.Spec.Claim = nil }, GuestRuns},
 		"quarantined":                    {quarantine, GuestGiveUp},

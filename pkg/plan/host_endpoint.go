@@ -21,7 +21,7 @@ type HostEndpointFacts struct {
 	Servers     []HostAPIServer
 	Progress    hostjob.Progress
 	Provisioned bool
-	// Ready holds the results of /readyz by address. It lacks those that have none yet.
+	// Ready has the results of /readyz by address. It lacks those that have none yet.
 	Ready map[string]bool
 	// Listed are the addresses in the EndpointSlice.
 	Listed []string

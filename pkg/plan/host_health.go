@@ -6,8 +6,8 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// HostControlPlanes keeps a spare with an unready control plane from being leased. health.Judge decides
-// how long that may last. Leased and standalone clusters are in use, and stay Ready.
+// HostControlPlanes marks a spare as degraded while one of its control planes is not ready, so that it is not leased.
+// health.Judge decides when to replace it. Leased and standalone clusters are in use, and stay Ready.
 func HostControlPlanes(i *v1alpha1.ClusterInstance) GuestPlan {
 	if i.Spec.ClaimRef != nil || i.Standalone() || i.Status.Host == nil || len(i.Status.Host.UnreadyControlPlanes) == 0 {
 		return GuestPlan{}

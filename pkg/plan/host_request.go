@@ -41,9 +41,9 @@ type hostNeed struct {
 	count    int
 	selector labels.Selector
 	version  string
-	// spread is set for several control planes. heldByZone counts those that are already reserved.
-	spread     bool
-	heldByZone map[string]int
+	// spread is set for several control planes. reservedByZone counts those that are already reserved.
+	spread         bool
+	reservedByZone map[string]int
 	// zone, if set, restricts the need to one zone.
 	zone *string
 	// needs excludes the hosts on which the role cannot work. needsKey is its text.
@@ -122,15 +122,15 @@ func (r *hostRequest) add(role v1alpha1.HostRole, group *v1alpha1.HostGroup, ver
 	return err
 }
 
-// remaining returns the needs that held hosts leave open. A negative count is a surplus.
-func (r *hostRequest) remaining(held []*v1alpha1.Host) []hostNeed {
+// remaining returns the needs that reserved hosts leave open. A negative count is a surplus.
+func (r *hostRequest) remaining(reserved []*v1alpha1.Host) []hostNeed {
 	needs := slices.Clone(r.needs)
 	for n := range needs {
-		needs[n].heldByZone = map[string]int{}
-		for _, h := range held {
+		needs[n].reservedByZone = map[string]int{}
+		for _, h := range reserved {
 			if h.Spec.ConsumerRef.Role == needs[n].role {
 				needs[n].count--
-				needs[n].heldByZone[hostZone(h)]++
+				needs[n].reservedByZone[hostZone(h)]++
 			}
 		}
 	}

@@ -46,7 +46,7 @@ func (m *hostMatching) spread(need hostNeed, zones [][]int) bool {
 		open = append(open, len(m.needs))
 		m.needs, m.untried, m.chosen = append(m.needs, need), append(m.untried, zone), append(m.chosen, nil)
 	}
-	size := func(n int) int { return need.heldByZone[*m.needs[n].zone] + len(m.chosen[n]) }
+	size := func(n int) int { return need.reservedByZone[*m.needs[n].zone] + len(m.chosen[n]) }
 	for need.count > 0 && len(open) > 0 {
 		emptiest := slices.MinFunc(open, func(a, b int) int { return size(a) - size(b) })
 		if m.augment(emptiest, make([]bool, len(m.needs))) {

@@ -81,7 +81,7 @@ func TestAllocationFindsTheBestSpread(t *testing.T) {
 				continue
 			}
 			if best == math.MaxInt || h.Labels[string(ref.Role)] == "" || h.Spec.Claim == nil {
-				t.Fatalf("seed %d: %s is wrongly held as %s: %s", seed, h.Name, ref.Role, consumers)
+				t.Fatalf("seed %d: %s is wrongly reserved as %s: %s", seed, h.Name, ref.Role, consumers)
 			}
 			if open[ref.Role]--; ref.Role == v1alpha1.HostRoleControlPlane {
 				controlPlanes = append(controlPlanes, h)

@@ -20,7 +20,7 @@ type HostedFacts struct {
 	Claimed bool
 }
 
-// Hosted decides. health.Judge decides how long a cluster may be unhealthy.
+// Hosted judges the health of a hosted cluster. health.Judge decides how long it may be unhealthy.
 //
 //	HostedCluster or NodePool gone                give up
 //	kubeconfig rotated, unclaimed                 give up

@@ -12,7 +12,7 @@ const (
 )
 
 // ClaimStands says whether the lease that an instance's claimRef names still
-// holds it; nil means that there is no lease of that name.
+// has that instance; nil means that there is no lease of that name.
 func ClaimStands(i *v1alpha1.ClusterInstance, lease *v1alpha1.ClusterLease) bool {
 	if i.Spec.ClaimRef == nil {
 		return true

@@ -59,8 +59,8 @@ func TestDeprovisionEndsOnlyBySuccessOrAnnotation(t *testing.T) {
 				Failure: v1alpha1.FailureStatus{Task: strings.Repeat("t", 253), Message: strings.Repeat("m", random.IntN(4000))}}
 			next, created := Deprovision(f, now), before.Run != nil && before.Run.UID != ""
 			i.MarkDeprovision(next.Status, next.Reason, next.Message)
-			require := func(holds bool, property string) {
-				if !holds {
+			require := func(met bool, property string) {
+				if !met {
 					t.Fatalf("seed %d, step %d: %s: %+v", seed, step, property, next)
 				}
 			}

@@ -32,26 +32,26 @@ const (
 // Ended reports whether the run has finished or is gone.
 func (h Holder) Ended() bool { return h == HolderDone || h == HolderGone || h == HolderFailed }
 
-// Hold is what is known of the instance in a lease's instanceRef.
-type Hold int
+// InstanceState is what is known of the instance in a lease's instanceRef.
+type InstanceState int
 
 const (
-	// HoldNone: the lease names no instance.
-	HoldNone Hold = iota
-	// HoldGone: no object of that UID exists.
-	HoldGone
-	// HoldOther: another lease has claimed it.
-	HoldOther
-	// HoldDeleting: it is being deleted and is not claimed by this lease.
-	HoldDeleting
-	// HoldOpen: nobody has claimed it and it can be handed out.
-	HoldOpen
-	// HoldUnready: nobody has claimed it, and it cannot be handed out now.
-	HoldUnready
-	// HoldOurs: claimed by this lease.
-	HoldOurs
-	// HoldLost: claimed by this lease, and deleting or failed.
-	HoldLost
+	// InstanceNone: the lease names no instance.
+	InstanceNone InstanceState = iota
+	// InstanceGone: no object of that UID exists.
+	InstanceGone
+	// InstanceOther: another lease has claimed it.
+	InstanceOther
+	// InstanceDeleting: it is being deleted and is not claimed by this lease.
+	InstanceDeleting
+	// InstanceOpen: nobody has claimed it and it can be handed out.
+	InstanceOpen
+	// InstanceUnready: nobody has claimed it, and it cannot be handed out now.
+	InstanceUnready
+	// InstanceOurs: claimed by this lease.
+	InstanceOurs
+	// InstanceLost: claimed by this lease, and deleting or failed.
+	InstanceLost
 )
 
 // LeaseFacts is what a lease's next step is decided from.
@@ -62,8 +62,8 @@ type LeaseFacts struct {
 	OnlyReleases bool
 	// HolderCancelled: a finally task has released the lease, and a user has cancelled or stopped the holder.
 	HolderCancelled bool
-	Hold            Hold
-	// InstanceFailure is why the lease's instance failed; nil unless Hold is HoldLost.
+	Instance        InstanceState
+	// InstanceFailure is why the lease's instance failed; nil unless Instance is InstanceLost.
 	InstanceFailure *v1alpha1.FailureStatus
 	// Policy is the pool's, nil when the pool is unknown.
 	Policy *v1alpha1.LeasePolicy
@@ -97,7 +97,7 @@ const (
 	LeaseKeep
 	// LeaseRetime: the effective ttl or the term of the hold changed.
 	LeaseRetime
-	// LeaseEnd: give back what is held and end, with Reason and Message.
+	// LeaseEnd: release the instance, if any, and end, with Reason and Message.
 	LeaseEnd
 	// LeaseRemove: delete the ended lease, nobody needs to read it any more.
 	LeaseRemove
@@ -154,24 +154,24 @@ func Lease(f LeaseFacts, now time.Time) LeasePlan {
 	}
 	p.LookAgain = untilEnd(f, p.TTL, now)
 	bound := l.Status.Phase == v1alpha1.LeaseBound
-	switch f.Hold {
-	case HoldNone:
+	switch f.Instance {
+	case InstanceNone:
 		p.Step = LeaseWait
-	case HoldGone, HoldOther, HoldDeleting:
+	case InstanceGone, InstanceOther, InstanceDeleting:
 		p.Step = LeaseForget
 		if bound {
 			return lost(f)
 		}
-	case HoldLost:
+	case InstanceLost:
 		return lost(f)
-	case HoldOpen:
+	case InstanceOpen:
 		p.Step = LeaseClaim
 		if pause := ClaimPause(l, now); pause > 0 {
 			return LeasePlan{Step: LeaseWait, TTL: p.TTL, LookAgain: pause}
 		}
-	case HoldUnready:
+	case InstanceUnready:
 		p.Step = LeaseGiveUp
-	case HoldOurs:
+	case InstanceOurs:
 		p.Step = ours(f, p.TTL)
 	}
 	return p
@@ -275,7 +275,7 @@ func untilEnd(f LeaseFacts, ttl *v1alpha1.Duration, now time.Time) time.Duration
 }
 
 // EffectiveTTL is the lease's ttl or the pool's default, capped by the pool's
-// maximum, which also holds for leases that name none; nil for no limit.
+// maximum, which also applies to leases that name none; nil for no limit.
 // Only that maximum shortens the TTL that a bound lease has been granted.
 func EffectiveTTL(l *v1alpha1.ClusterLease, policy *v1alpha1.LeasePolicy) *v1alpha1.Duration {
 	ttl := l.Spec.TTL

@@ -50,7 +50,7 @@ func TestRefusedLeaseNeverExpiresLater(t *testing.T) {
 			l.Spec.TTL = maybe()
 			l.Spec.HoldOnFailure = span(l.Spec.HoldOnFailure.Duration.Duration + time.Hour)
 			l.Generation++
-			f := LeaseFacts{Lease: l, Hold: HoldOurs, ExtensionRefusal: "removed"}
+			f := LeaseFacts{Lease: l, Instance: InstanceOurs, ExtensionRefusal: "removed"}
 			if random.IntN(4) > 0 {
 				f.Policy = &v1alpha1.LeasePolicy{DefaultTTL: maybe(), MaxTTL: maybe(), MaxHold: maybe()}
 			}
@@ -80,9 +80,9 @@ func TestLeasesThatMustNotGoOn(t *testing.T) {
 		facts LeaseFacts
 		end   v1alpha1.Reason
 	}{
-		"a removed namespace gets no hold":      {LeaseFacts{Lease: newLease(bound, failed), Hold: HoldOurs, ExtensionRefusal: "removed"}, v1alpha1.ReasonHoldRefused},
-		"nor an instance that it has reserved":  {LeaseFacts{Lease: newLease(names), Hold: HoldOurs, ExtensionRefusal: "removed"}, v1alpha1.ReasonNamespaceNotAllowed},
-		"and expires despite a raised ttl":      {LeaseFacts{Lease: newLease(ttl(time.Hour), bound, ttl(9*time.Hour)), Hold: HoldOurs, ExtensionRefusal: "removed"}, v1alpha1.ReasonExpired},
+		"a removed namespace gets no hold":      {LeaseFacts{Lease: newLease(bound, failed), Instance: InstanceOurs, ExtensionRefusal: "removed"}, v1alpha1.ReasonHoldRefused},
+		"nor an instance that it has reserved":  {LeaseFacts{Lease: newLease(names), Instance: InstanceOurs, ExtensionRefusal: "removed"}, v1alpha1.ReasonNamespaceNotAllowed},
+		"and expires despite a raised ttl":      {LeaseFacts{Lease: newLease(ttl(time.Hour), bound, ttl(9*time.Hour)), Instance: InstanceOurs, ExtensionRefusal: "removed"}, v1alpha1.ReasonExpired},
 		"a pool may come late":                  {LeaseFacts{Lease: newLease(noPool), WithoutPool: NoPoolLimit - time.Second}, ""},
 		"but not too late":                      {LeaseFacts{Lease: newLease(noPool), WithoutPool: NoPoolLimit}, v1alpha1.ReasonAcquireTimeout},
 		"unless the lease has its own limit":    {LeaseFacts{Lease: newLease(noPool, acquireTimeout(9*time.Hour)), WithoutPool: NoPoolLimit}, ""},

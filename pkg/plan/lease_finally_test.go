@@ -22,7 +22,7 @@ func TestAReleaseInFinallyTakesEffectWhenNoOtherTaskIsLeft(t *testing.T) {
 		if failed {
 			l.Spec.HolderFailed, l.Spec.HoldOnFailure = true, &v1alpha1.Duration{Duration: metav1.Duration{Duration: time.Hour}}
 		}
-		f := LeaseFacts{Lease: l, Hold: HoldOurs, Holder: rapid.SampledFrom([]Holder{HolderRunning, HolderDone}).Draw(t, "holder")}
+		f := LeaseFacts{Lease: l, Instance: InstanceOurs, Holder: rapid.SampledFrom([]Holder{HolderRunning, HolderDone}).Draw(t, "holder")}
 		f.OnlyReleases = f.Holder == HolderRunning && rapid.Bool().Draw(t, "only releases")
 
 		want := LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonReleased}

@@ -42,7 +42,7 @@ func holdOnFailure(f LeaseFacts, now time.Time) LeasePlan {
 	l, term := f.Lease, holdTerm(f, now)
 	p := LeasePlan{Step: LeaseKeep, Term: term, LookAgain: term.Until.Sub(now)}
 	switch {
-	case f.Hold != HoldOurs:
+	case f.Instance != InstanceOurs:
 		return lost(f)
 	case !l.Held() && f.ExtensionRefusal != "":
 		return RefuseHold(f.ExtensionRefusal)

@@ -22,13 +22,13 @@ func TestHoldDecisions(t *testing.T) {
 		facts LeaseFacts
 		end   v1alpha1.Reason
 	}{
-		"success":        {LeaseFacts{Lease: newLease(held, hold, bound), Holder: HolderDone, Hold: HoldOurs}, v1alpha1.ReasonHolderDone},
-		"never bound":    {LeaseFacts{Lease: newLease(held, hold, names), Holder: HolderFailed, Hold: HoldOurs}, v1alpha1.ReasonHolderDone},
-		"no hold wanted": {LeaseFacts{Lease: newLease(bound, failed), Hold: HoldOurs}, v1alpha1.ReasonHolderFailed},
-		"release":        {LeaseFacts{Lease: newLease(hold, bound, granted, released), Hold: HoldOurs}, v1alpha1.ReasonReleased},
-		"lost instance":  {LeaseFacts{Lease: newLease(hold, bound, granted), Hold: HoldLost}, v1alpha1.ReasonInstanceLost},
-		"unknown pool":   {LeaseFacts{Lease: newLease(hold, bound, granted), Hold: HoldOurs}, ""},
-		"maxTTL is over": {LeaseFacts{Lease: newLease(hold, bound, failed), Hold: HoldOurs, Policy: &v1alpha1.LeasePolicy{MaxTTL: span(time.Hour)}}, v1alpha1.ReasonHoldRefused},
+		"success":        {LeaseFacts{Lease: newLease(withHolder, hold, bound), Holder: HolderDone, Instance: InstanceOurs}, v1alpha1.ReasonHolderDone},
+		"never bound":    {LeaseFacts{Lease: newLease(withHolder, hold, names), Holder: HolderFailed, Instance: InstanceOurs}, v1alpha1.ReasonHolderDone},
+		"no hold wanted": {LeaseFacts{Lease: newLease(bound, failed), Instance: InstanceOurs}, v1alpha1.ReasonHolderFailed},
+		"release":        {LeaseFacts{Lease: newLease(hold, bound, granted, released), Instance: InstanceOurs}, v1alpha1.ReasonReleased},
+		"lost instance":  {LeaseFacts{Lease: newLease(hold, bound, granted), Instance: InstanceLost}, v1alpha1.ReasonInstanceLost},
+		"unknown pool":   {LeaseFacts{Lease: newLease(hold, bound, granted), Instance: InstanceOurs}, ""},
+		"maxTTL is over": {LeaseFacts{Lease: newLease(hold, bound, failed), Instance: InstanceOurs, Policy: &v1alpha1.LeasePolicy{MaxTTL: span(time.Hour)}}, v1alpha1.ReasonHoldRefused},
 	} {
 		if got := Lease(tc.facts, ago(0)); got.Reason != tc.end || (got.Step == LeaseEnd) != (tc.end != "") {
 			t.Errorf("%s: %+v, want reason %q", name, got, tc.end)
@@ -41,8 +41,8 @@ func TestHoldLastsAsRequestedWithinThePoolsLimits(t *testing.T) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		minutes := func() time.Duration { return time.Duration(2+random.IntN(600)) * time.Minute }
 		wanted, maxHold, maxTTL := minutes(), minutes(), minutes()
-		l := newLease(held, ttl(minutes()), boundFor(time.Minute))
-		f := LeaseFacts{Lease: l, Holder: HolderFailed, Hold: HoldOurs, Policy: &v1alpha1.LeasePolicy{MaxHold: span(maxHold), MaxTTL: span(maxTTL)}}
+		l := newLease(withHolder, ttl(minutes()), boundFor(time.Minute))
+		f := LeaseFacts{Lease: l, Holder: HolderFailed, Instance: InstanceOurs, Policy: &v1alpha1.LeasePolicy{MaxHold: span(maxHold), MaxTTL: span(maxTTL)}}
 		for _, step := range []LeaseStep{LeaseRequestHold, LeaseRetime} {
 			l.Spec.HoldOnFailure = span(wanted)
 			l.Generation++

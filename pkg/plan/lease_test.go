@@ -47,7 +47,7 @@ func acquireTimeout(d time.Duration) leaseChange {
 
 func released(l *v1alpha1.ClusterLease) { l.Spec.Release = true }
 
-func held(l *v1alpha1.ClusterLease) {
+func withHolder(l *v1alpha1.ClusterLease) {
 	l.Spec.HolderRef = &v1alpha1.HolderReference{Kind: "PipelineRun", Name: "pr", UID: "pr-uid"}
 }
 
@@ -71,36 +71,36 @@ func TestLease(t *testing.T) {
 			facts: LeaseFacts{Lease: newLease(acquireTimeout(time.Hour))},
 			want:  LeasePlan{Step: LeaseWait, LookAgain: 50 * time.Minute}},
 		"a bound lease is looked at when its ttl is over": {
-			facts: LeaseFacts{Lease: newLease(ttl(time.Hour), bound), Hold: HoldOurs},
+			facts: LeaseFacts{Lease: newLease(ttl(time.Hour), bound), Instance: InstanceOurs},
 			want:  LeasePlan{Step: LeaseKeep, TTL: span(time.Hour), LookAgain: 30 * time.Minute}},
 		"a bound lease without a ttl is never looked at": {
-			facts: LeaseFacts{Lease: newLease(acquireTimeout(time.Minute), bound), Hold: HoldOurs}, want: LeasePlan{Step: LeaseKeep}},
+			facts: LeaseFacts{Lease: newLease(acquireTimeout(time.Minute), bound), Instance: InstanceOurs}, want: LeasePlan{Step: LeaseKeep}},
 
 		"release ends a waiting lease": {
 			facts: LeaseFacts{Lease: newLease(released)},
 			want:  LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonReleased, Message: "spec.release was set"}},
 		"release ends a bound lease": {
-			facts: LeaseFacts{Lease: newLease(released, bound), Hold: HoldOurs},
+			facts: LeaseFacts{Lease: newLease(released, bound), Instance: InstanceOurs},
 			want:  LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonReleased, Message: "spec.release was set"}},
 		"release ends a lease in the middle of its claim": {
-			facts: LeaseFacts{Lease: newLease(released, names), Hold: HoldOpen},
+			facts: LeaseFacts{Lease: newLease(released, names), Instance: InstanceOpen},
 			want:  LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonReleased, Message: "spec.release was set"}},
 		"release comes before every other reason": {
-			facts: LeaseFacts{Lease: newLease(released, held, acquireTimeout(time.Second)), Holder: HolderGone},
+			facts: LeaseFacts{Lease: newLease(released, withHolder, acquireTimeout(time.Second)), Holder: HolderGone},
 			want:  LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonReleased, Message: "spec.release was set"}},
 		"a running holder changes nothing": {
-			facts: LeaseFacts{Lease: newLease(held), Holder: HolderRunning}, want: LeasePlan{Step: LeaseWait}},
+			facts: LeaseFacts{Lease: newLease(withHolder), Holder: HolderRunning}, want: LeasePlan{Step: LeaseWait}},
 		"the holder's end ends a bound lease": {
-			facts: LeaseFacts{Lease: newLease(held, bound), Holder: HolderDone, Hold: HoldOurs},
+			facts: LeaseFacts{Lease: newLease(withHolder, bound), Holder: HolderDone, Instance: InstanceOurs},
 			want:  LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonHolderDone, Message: "PipelineRun pr has ended"}},
 		"the holder's end ends a waiting lease": {
-			facts: LeaseFacts{Lease: newLease(held), Holder: HolderDone},
+			facts: LeaseFacts{Lease: newLease(withHolder), Holder: HolderDone},
 			want:  LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonHolderDone, Message: "PipelineRun pr has ended"}},
 		"the holder's deletion ends a lease": {
-			facts: LeaseFacts{Lease: newLease(held, bound), Holder: HolderGone, Hold: HoldOurs},
+			facts: LeaseFacts{Lease: newLease(withHolder, bound), Holder: HolderGone, Instance: InstanceOurs},
 			want:  LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonHolderGone, Message: "PipelineRun pr (UID pr-uid) does not exist"}},
 		"the ttl is over": {
-			facts: LeaseFacts{Lease: newLease(ttl(30*time.Minute), bound), Hold: HoldOurs},
+			facts: LeaseFacts{Lease: newLease(ttl(30*time.Minute), bound), Instance: InstanceOurs},
 			want: LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonExpired,
 				Message: "the ttl of 30m0s has expired: request a longer one, up to the pool's maxTTL"}},
 		"the ttl does not run while the lease waits": {
@@ -114,30 +114,30 @@ func TestLease(t *testing.T) {
 			want: LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonAcquireTimeout,
 				Message: "not bound within 5m0s; it waited because: AtCapacity: position 3 of 3"}},
 		"the acquire timeout ends a claim that was never handed over": {
-			facts: LeaseFacts{Lease: newLease(acquireTimeout(time.Minute), names), Hold: HoldOurs},
+			facts: LeaseFacts{Lease: newLease(acquireTimeout(time.Minute), names), Instance: InstanceOurs},
 			want: LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonAcquireTimeout,
 				Message: "not bound within 1m0s; it waited because: Claiming: claiming instance clusters/crc-0"}},
 
 		"a longer ttl is written down": {
-			facts: LeaseFacts{Lease: newLease(ttl(time.Hour), bound, ttl(2*time.Hour)), Hold: HoldOurs},
+			facts: LeaseFacts{Lease: newLease(ttl(time.Hour), bound, ttl(2*time.Hour)), Instance: InstanceOurs},
 			want:  LeasePlan{Step: LeaseRetime, TTL: span(2 * time.Hour), LookAgain: 90 * time.Minute}},
 		"an added ttl is written down": {
-			facts: LeaseFacts{Lease: newLease(bound, ttl(time.Hour)), Hold: HoldOurs},
+			facts: LeaseFacts{Lease: newLease(bound, ttl(time.Hour)), Instance: InstanceOurs},
 			want:  LeasePlan{Step: LeaseRetime, TTL: span(time.Hour), LookAgain: 30 * time.Minute}},
 		"a pool's lower maximum is written down": {
-			facts: LeaseFacts{Lease: newLease(ttl(2*time.Hour), bound), Hold: HoldOurs, Policy: &v1alpha1.LeasePolicy{MaxTTL: span(time.Hour)}},
+			facts: LeaseFacts{Lease: newLease(ttl(2*time.Hour), bound), Instance: InstanceOurs, Policy: &v1alpha1.LeasePolicy{MaxTTL: span(time.Hour)}},
 			want:  LeasePlan{Step: LeaseRetime, TTL: span(time.Hour), LookAgain: 30 * time.Minute}},
 
 		"a lease that is being released goes on for its first reason": {
-			facts: LeaseFacts{Lease: newLease(bound, held, func(l *v1alpha1.ClusterLease) { l.MarkReleasing(v1alpha1.ReasonExpired, "over") }),
-				Holder: HolderDone, Hold: HoldLost},
+			facts: LeaseFacts{Lease: newLease(bound, withHolder, func(l *v1alpha1.ClusterLease) { l.MarkReleasing(v1alpha1.ReasonExpired, "over") }),
+				Holder: HolderDone, Instance: InstanceLost},
 			want: LeasePlan{Step: LeaseEnd, Reason: v1alpha1.ReasonExpired, Message: "over"}},
 		"an ended lease stays readable for an hour": {
 			facts: LeaseFacts{Lease: newLease(endedFor(20 * time.Minute))}, want: LeasePlan{Step: LeaseWait, LookAgain: 40 * time.Minute}},
 		"an ended lease is removed after an hour": {
 			facts: LeaseFacts{Lease: newLease(endedFor(time.Hour))}, want: LeasePlan{Step: LeaseRemove}},
 		"an ended lease cannot be released or expired again": {
-			facts: LeaseFacts{Lease: newLease(ttl(time.Minute), boundFor(time.Hour), endedFor(0), released), Holder: HolderGone, Hold: HoldLost},
+			facts: LeaseFacts{Lease: newLease(ttl(time.Minute), boundFor(time.Hour), endedFor(0), released), Holder: HolderGone, Instance: InstanceLost},
 			want:  LeasePlan{Step: LeaseWait, LookAgain: time.Hour}},
 		"a lease whose end has no time is removed": {
 			facts: LeaseFacts{Lease: newLease(endedFor(0), func(l *v1alpha1.ClusterLease) { l.Status.EndedTime = nil })},
@@ -152,8 +152,8 @@ func TestLease(t *testing.T) {
 	}
 }
 
-// TestLeaseByHoldAndPhase is the whole truth about a lease that need not end.
-func TestLeaseByHoldAndPhase(t *testing.T) {
+// TestLeaseByInstanceAndPhase is the whole truth about a lease that need not end.
+func TestLeaseByInstanceAndPhase(t *testing.T) {
 	const end = LeaseEnd
 	phases := map[string]*v1alpha1.ClusterLease{
 		"new":       newLease(),
@@ -165,32 +165,32 @@ func TestLeaseByHoldAndPhase(t *testing.T) {
 			l.MarkEnded(v1alpha1.ReasonAcquireTimeout, "", metav1.Time{Time: ago(time.Minute)})
 		}),
 	}
-	truth := map[Hold]map[string]LeaseStep{
-		HoldNone:     {"new": LeaseWait, "pending": LeaseWait, "bound": LeaseWait},
-		HoldGone:     {"pending": LeaseForget, "bound": end},
-		HoldOther:    {"pending": LeaseForget, "bound": end},
-		HoldDeleting: {"pending": LeaseForget, "bound": end},
-		HoldOpen:     {"pending": LeaseClaim, "bound": LeaseClaim},
-		HoldUnready:  {"pending": LeaseGiveUp, "bound": LeaseGiveUp},
-		HoldOurs:     {"pending": LeaseHandOver, "bound": LeaseKeep},
-		HoldLost:     {"pending": end, "bound": end},
+	truth := map[InstanceState]map[string]LeaseStep{
+		InstanceNone:     {"new": LeaseWait, "pending": LeaseWait, "bound": LeaseWait},
+		InstanceGone:     {"pending": LeaseForget, "bound": end},
+		InstanceOther:    {"pending": LeaseForget, "bound": end},
+		InstanceDeleting: {"pending": LeaseForget, "bound": end},
+		InstanceOpen:     {"pending": LeaseClaim, "bound": LeaseClaim},
+		InstanceUnready:  {"pending": LeaseGiveUp, "bound": LeaseGiveUp},
+		InstanceOurs:     {"pending": LeaseHandOver, "bound": LeaseKeep},
+		InstanceLost:     {"pending": end, "bound": end},
 	}
-	for hold, row := range truth {
+	for state, row := range truth {
 		row["releasing"], row["ended"], row["failed"] = end, LeaseWait, LeaseWait
 		for phase, want := range row {
-			got := Lease(LeaseFacts{Lease: phases[phase], Hold: hold}, noon)
+			got := Lease(LeaseFacts{Lease: phases[phase], Instance: state}, noon)
 			if got.Step != want {
-				t.Errorf("hold %d, %s: step %d, want %d", hold, phase, got.Step, want)
+				t.Errorf("instance state %d, %s: step %d, want %d", state, phase, got.Step, want)
 			}
 			if phase != "releasing" && got.Step == end && got.Reason != v1alpha1.ReasonInstanceLost {
-				t.Errorf("hold %d, %s: reason %s, want InstanceLost", hold, phase, got.Reason)
+				t.Errorf("instance state %d, %s: reason %s, want InstanceLost", state, phase, got.Reason)
 			}
 		}
 	}
 }
 
 func TestALostInstanceIsNamed(t *testing.T) {
-	got := Lease(LeaseFacts{Lease: newLease(boundFor(0)), Hold: HoldLost}, noon)
+	got := Lease(LeaseFacts{Lease: newLease(boundFor(0)), Instance: InstanceLost}, noon)
 	if !strings.Contains(got.Message, "clusters/crc-0") || !strings.Contains(got.Message, "create another lease") {
 		t.Errorf("message %q", got.Message)
 	}
@@ -209,7 +209,7 @@ func TestEffectiveTTL(t *testing.T) {
 		"the pool's default":                         {lease: newLease(), policy: both, want: span(time.Hour)},
 		"the maximum caps the lease's own":           {lease: newLease(ttl(9 * time.Hour)), policy: both, want: span(2 * time.Hour)},
 		"the maximum caps the default":               {lease: newLease(), policy: &v1alpha1.LeasePolicy{DefaultTTL: span(3 * time.Hour), MaxTTL: span(time.Hour)}, want: span(time.Hour)},
-		"the maximum holds for those without":        {lease: newLease(), policy: &v1alpha1.LeasePolicy{MaxTTL: span(time.Hour)}, want: span(time.Hour)},
+		"the maximum applies to those without":       {lease: newLease(), policy: &v1alpha1.LeasePolicy{MaxTTL: span(time.Hour)}, want: span(time.Hour)},
 		"an empty policy names none":                 {lease: newLease(), policy: &v1alpha1.LeasePolicy{}},
 		"what was bound keeps it when the pool goes": {lease: newLease(boundFor(0), func(l *v1alpha1.ClusterLease) { l.MarkTTL(span(time.Hour)) }), want: span(time.Hour)},
 		"what waits does not":                        {lease: newLease(func(l *v1alpha1.ClusterLease) { l.MarkTTL(span(time.Hour)) })},
@@ -250,12 +250,12 @@ func TestAClaimIsLeftToTheBindingAtFirst(t *testing.T) {
 	l := newLease(func(l *v1alpha1.ClusterLease) {
 		l.MarkClaiming(v1alpha1.ObjectReference{Namespace: "clusters", Name: "crc-0", UID: "i"}, metav1.Time{Time: ago(500 * time.Millisecond)})
 	})
-	got := Lease(LeaseFacts{Lease: l, Hold: HoldOpen}, noon)
+	got := Lease(LeaseFacts{Lease: l, Instance: InstanceOpen}, noon)
 	if want := (LeasePlan{Step: LeaseWait, LookAgain: 1500 * time.Millisecond}); !cmp.Equal(got, want) {
 		t.Errorf("got %+v, want %+v", got, want)
 	}
 	l.Status.ClaimedTime = &metav1.Time{Time: ago(-time.Hour)}
-	if got := Lease(LeaseFacts{Lease: l, Hold: HoldOpen}, noon); got.Step != LeaseClaim {
+	if got := Lease(LeaseFacts{Lease: l, Instance: InstanceOpen}, noon); got.Step != LeaseClaim {
 		t.Errorf("when the clock was set back: %+v", got)
 	}
 }
@@ -270,7 +270,7 @@ func TestBlockedTooLong(t *testing.T) {
 		want     bool
 	}{
 		"a person has time to make way":                 {since(9 * time.Minute), Obstacle{}, false},
-		"a cluster is not held for ever":                {since(10 * time.Minute), Obstacle{}, true},
+		"a cluster is not reserved for ever":            {since(10 * time.Minute), Obstacle{}, true},
 		"what cannot be removed is not waited for":      {since(0), Obstacle{Final: true}, true},
 		"without the time of the claim there is no end": {newLease(), Obstacle{}, true},
 	} {

@@ -135,8 +135,8 @@ func (f MachineFacts) deletion() MachinePlan {
 	return MachinePlan{Step: step}
 }
 
-// isLastControlPlane says whether a living Cluster would have no control plane without this one. Cluster API
-// cannot recover from that: once a Cluster is initialized, each new control plane has to join a running one.
+// isLastControlPlane reports whether an initialized Cluster that is not being deleted has no other control plane that
+// has a Node and stays. Cluster API cannot replace this one, because a new control plane has to join a running one.
 func (f MachineFacts) isLastControlPlane() bool {
 	living := f.Cluster.Status.Initialization.ControlPlaneInitialized && f.Cluster.DeletionTimestamp == nil
 	stays := func(peer *clusterapi.Machine) bool {
@@ -145,7 +145,7 @@ func (f MachineFacts) isLastControlPlane() bool {
 	return living && f.Owner.IsControlPlane() && !slices.ContainsFunc(f.Peers, stays)
 }
 
-// deletionCaveat follows each advice to delete a Machine that may run a control plane.
+// deletionCaveat returns a warning to append to any advice to delete the Machine, if it is the last control plane.
 func (f MachineFacts) deletionCaveat() string {
 	if !f.isLastControlPlane() {
 		return ""

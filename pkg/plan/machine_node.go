@@ -11,22 +11,23 @@ import (
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
 
-// ProviderIDHolder names another host's Node or SSHMachine that has a provider ID, or none. The Nodes are
-// listed live, so two machines that link at the same moment cannot both miss the other's Node.
-func (f MachineFacts) ProviderIDHolder(id string, others []corev1.Node, machines []*infrav1.SSHMachine) (holder string) {
+// ProviderIDUser names another Node or SSHMachine that already has the provider ID, or returns "". The Nodes must come
+// from the API server and not from a cache, so that two machines with the same ID cannot both miss the other's Node.
+func (f MachineFacts) ProviderIDUser(id string, others []corev1.Node, machines []*infrav1.SSHMachine) (user string) {
 	if name := nodeWithProviderID(id, others); name != "" {
 		return "Node " + name
 	}
 	for _, m := range machines {
 		if m.UID != f.Machine.UID && m.Spec.ProviderID == id {
-			holder = max(holder, "SSHMachine "+m.Name)
+			user = max(user, "SSHMachine "+m.Name)
 		}
 	}
-	return holder
+	return user
 }
 
-// AwaitUnlinkedMachine says why a stale Node must stay; nil if it may be deleted. Cluster API links a deleted
-// Machine to a Node as soon as exactly one has its provider ID, and then deletes that Node.
+// AwaitUnlinkedMachine returns why a stale Node must not be deleted yet, or nil. If a terminating Machine has no
+// nodeRef, Cluster API deletes the Node with its provider ID as soon as there is only one, which would then be another
+// host's Node.
 func (f MachineFacts) AwaitUnlinkedMachine(stale corev1.Node, others []corev1.Node, machines []*clusterapi.Machine) *v1alpha1.HostProblem {
 	twin := nodeWithProviderID(stale.Spec.ProviderID, others)
 	for _, m := range append(slices.Clip(machines), f.Owner) {

@@ -45,20 +45,20 @@ func TestMachinesShareAnInventory(t *testing.T) {
 		}
 		w.settle(t)
 		for _, m := range w.machines {
-			zone, held, free := m.Status.HostRequest.FailureDomain, 0, 0
+			zone, reserved, free := m.Status.HostRequest.FailureDomain, 0, 0
 			for _, h := range w.hosts {
 				fits := (zone == "" || zone == h.Labels["zone"]) && h.Spec.KubernetesVersion != "1.35.0" && !meta.IsStatusConditionTrue(m.Status.Conditions, infrav1.ConditionPaused)
 				switch own := MachineHost(m, h) != nil; {
 				case own && !fits:
 					t.Fatalf("seed %d: %s must not get %s", seed, m.Name, h.Name)
 				case own:
-					held++
+					reserved++
 				case fits && hostIsFree(h):
 					free++
 				}
 			}
-			if held > 1 || (held == 0 && free > 0) {
-				t.Fatalf("seed %d: %s has %d hosts, and %d that fit are free", seed, m.Name, held, free)
+			if reserved > 1 || (reserved == 0 && free > 0) {
+				t.Fatalf("seed %d: %s has %d hosts, and %d that fit are free", seed, m.Name, reserved, free)
 			}
 		}
 	}

@@ -8,6 +8,7 @@ import (
 
 	"k8s.io/apimachinery/pkg/types"
 
+	"opdev.io/guestcluster/internal/base/health"
 	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/internal/base/topology"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -18,9 +19,9 @@ const (
 	SurplusDelay = 2 * time.Minute
 	// FailedRetention is how long a Failed instance stays readable while its slot is not wanted.
 	FailedRetention = time.Hour
-	// spareable is after how long a silent instance would have failed, were it not
-	// spared since most of its pool is silent.
-	spareable = unreachableTooLong + probeTrust
+	// suspendedAfter is how long a spare can be unhealthy before it fails, unless an outage of its pool has suspended
+	// its replacement.
+	suspendedAfter = health.Patience + probeTrust
 )
 
 // PoolInstance is one object that occupies a slot of a pool.
@@ -131,10 +132,10 @@ type PoolPlan struct {
 //	breaker open, pause over     | one instance at a time
 //	breaker open, new template   | closed
 //	fewer live than wanted       | create in the lowest free slots, at most maxConcurrent provisioning
-//	leases wait, spares are held | create as if those were not there
+//	leases wait, suspended ones  | create as if the spares whose replacement is suspended were not there
 //	no free slot, Failed objects | delete as many of them as slots are wanted
 //	a failed guest is kept       | its slot is not for spares; delete it for a lease, or after keepFailed
-//	none of those, held spares   | delete one for a lease, while nothing else provisions or goes
+//	none of those, suspended one | delete it for a lease, while nothing else provisions or goes
 //	more work than wanted, 2 min | delete free ones: beyond maxSize, not Ready, stale, newest first
 //	stale, rejected by a lease   | delete one, unless the lease gets an instance anyway
 //	stale, never Ready           | delete at once: what it waits for may never come
@@ -176,7 +177,7 @@ type poolPlanner struct {
 	plan     PoolPlan
 	deleting map[string]bool
 
-	live, claimed, provisioning, available, held, wanted int
+	live, claimed, provisioning, available, suspended, wanted int
 	// slots are those below maxSize that neither foreign objects nor stuck deletions occupy.
 	slots, stuckDeletions int
 	breakerOpen           bool
@@ -229,8 +230,8 @@ func (p *poolPlanner) count() {
 		if i.Ready {
 			s.ReadyInstances++
 		}
-		if p.isHeld(i) {
-			p.held++
+		if p.isSuspended(i) {
+			p.suspended++
 		}
 		if i.Ready && i.free() && !p.withheld(i) {
 			s.AvailableInstances++
@@ -241,12 +242,12 @@ func (p *poolPlanner) count() {
 	p.plan.Status = s
 }
 
-// isHeld: a spare that does not answer and is spared.
-func (p *poolPlanner) isHeld(i PoolInstance) bool {
+// isSuspended reports whether a spare has been unhealthy for so long that its replacement must have been suspended.
+func (p *poolPlanner) isSuspended(i PoolInstance) bool {
 	if !i.unhealthySpare() {
 		return false
 	}
-	return p.lasted(i.UnreachableSince, spareable)
+	return p.lasted(i.UnreachableSince, suspendedAfter)
 }
 
 // unserved counts the leases that neither claimed an instance nor are about to.
@@ -381,9 +382,9 @@ func (p *poolPlanner) surplusOrder(a, b PoolInstance) int {
 
 func (p *poolPlanner) scaleUp() {
 	need := p.wanted - p.live
-	// What is held serves no lease: without this, those that wait would for ever.
+	// A spare whose replacement is suspended serves no lease, so the waiting leases need further instances.
 	if short := p.unserved() - p.available - p.provisioning; short > 0 {
-		need += min(short, p.held)
+		need += min(short, p.suspended)
 	}
 	room := int(max(p.Spec.MaxConcurrent, 1)) - p.progressing()
 	if p.breakerOpen {
@@ -409,10 +410,10 @@ func (p *poolPlanner) scaleUp() {
 	p.vacate(need - len(p.plan.Create))
 }
 
-// vacate makes room for as many new ones: it deletes the oldest Failed objects,
-// or one that is held. If that was spared rightly, its successor fails and goes first.
+// vacate frees slots for new instances. It deletes the oldest Failed objects, or else one spare whose replacement is
+// suspended. If the outage continues, that spare's successor fails and is the next to be deleted.
 func (p *poolPlanner) vacate(slots int) {
-	var failed, held []PoolInstance
+	var failed, suspended []PoolInstance
 	for _, i := range p.Instances {
 		switch {
 		case p.makesRoom(i):
@@ -421,8 +422,8 @@ func (p *poolPlanner) vacate(slots int) {
 		case i.Kept:
 		case i.Failed:
 			failed = append(failed, i)
-		case p.isHeld(i):
-			held = append(held, i)
+		case p.isSuspended(i):
+			suspended = append(suspended, i)
 		}
 	}
 	slices.SortFunc(failed, func(a, b PoolInstance) int { return compareFailures(a.Failure, b.Failure) })
@@ -430,14 +431,14 @@ func (p *poolPlanner) vacate(slots int) {
 		p.remove(i, "it failed and its slot is needed")
 	}
 	if slots > len(failed) {
-		p.yieldKept(len(held))
+		p.yieldKept(len(suspended))
 	}
 	// A terminating instance is about to free a slot, however slow its teardown is.
 	idle := p.provisioning == 0 && int(p.plan.Status.TerminatingInstances) == p.stuckDeletions
 	calm := idle && len(p.plan.Create)+len(p.plan.Delete) == 0
-	needed := slots > 0 && p.unserved() > p.available && len(held) > 0
+	needed := slots > 0 && p.unserved() > p.available && len(suspended) > 0
 	if calm && needed {
-		p.remove(held[0], "it is unhealthy and a lease needs its slot")
+		p.remove(suspended[0], "it is unhealthy and a lease needs its slot")
 	}
 }
 

@@ -22,7 +22,7 @@ func (p *poolPlanner) followBudget() {
 		}
 	}
 	slices.SortFunc(p.unfunded, func(a, b PoolInstance) int { return cmp.Compare(a.Slot, b.Slot) })
-	keep, why := len(p.unfunded)-max(p.live-p.held-p.wanted, 0), "it is no longer needed"
+	keep, why := len(p.unfunded)-max(p.live-p.suspended-p.wanted, 0), "it is no longer needed"
 	if p.Spec.Paused {
 		keep, why = 0, "the pool is paused"
 	}

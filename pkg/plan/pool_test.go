@@ -42,14 +42,17 @@ func failedSince(age time.Duration) func(*PoolInstance) {
 
 func ready(i *PoolInstance)       { readySince(time.Hour)(i) }
 func unreachable(i *PoolInstance) { ready(i); i.Ready = false }
-func spared(i *PoolInstance)      { unreachable(i); i.UnreachableSince = ago(spareable) }
-func recently(i *PoolInstance)    { unreachable(i); i.UnreachableSince = ago(spareable - time.Minute) }
-func claimed(i *PoolInstance)     { ready(i); i.Claimed = true }
-func named(i *PoolInstance)       { ready(i); i.Named = true }
-func stale(i *PoolInstance)       { i.Stale = true }
-func deleting(i *PoolInstance)    { i.DeletionTime = noon }
-func foreign(i *PoolInstance)     { i.Foreign = true }
-func failed(i *PoolInstance)      { failedSince(time.Minute)(i) }
+func spared(i *PoolInstance)      { unreachable(i); i.UnreachableSince = ago(suspendedAfter) }
+func recently(i *PoolInstance) {
+	unreachable(i)
+	i.UnreachableSince = ago(suspendedAfter - time.Minute)
+}
+func claimed(i *PoolInstance)  { ready(i); i.Claimed = true }
+func named(i *PoolInstance)    { ready(i); i.Named = true }
+func stale(i *PoolInstance)    { i.Stale = true }
+func deleting(i *PoolInstance) { i.DeletionTime = noon }
+func foreign(i *PoolInstance)  { i.Foreign = true }
+func failed(i *PoolInstance)   { failedSince(time.Minute)(i) }
 
 // supply is a pool of maxSize 5 that wants two spares.
 func supply(spec func(*v1alpha1.ClusterPoolSpec), instances ...PoolInstance) PoolFacts {
@@ -141,7 +144,7 @@ func TestPoolSupply(t *testing.T) {
 			facts: supply(nil, inSlot(0, claimed), inSlot(1, claimed)), create: []int32{2, 3}},
 		"a waiting lease adds to the spares": {
 			facts: supply(nil, inSlot(0, ready), inSlot(1, ready)).waiting(1), create: []int32{2}},
-		"minSize holds when nothing else asks for as much": {
+		"minSize applies when nothing else asks for as much": {
 			facts: supply(func(s *spec) { s.WarmSpares, s.MinSize = 0, 3 }), create: []int32{0, 1, 2}},
 		"minSize counts leased instances": {
 			facts: supply(func(s *spec) { s.WarmSpares, s.MinSize = 0, 3 }, inSlot(0, claimed), inSlot(1, claimed)), create: []int32{2}},
@@ -151,21 +154,21 @@ func TestPoolSupply(t *testing.T) {
 			facts: supply(nil, inSlot(0, ready), inSlot(1, ready), inSlot(2, ready)).waiting(50), create: []int32{3, 4}},
 		"an unreachable instance still counts as supply": {
 			facts: supply(nil, inSlot(0, unreachable), inSlot(1, ready))},
-		"so does one that is held": {
+		"so does one that is suspended": {
 			facts: supply(nil, inSlot(0, spared), inSlot(1, spared))},
-		"a lease does not wait for those that are held": {
+		"a lease does not wait for those that are suspended": {
 			facts: supply(func(s *spec) { s.WarmSpares, s.MinSize = 0, 2 }, inSlot(0, spared), inSlot(1, spared)).waiting(1), create: []int32{2}},
-		"one that is held makes room for a lease": {
+		"one that is suspended makes room for a lease": {
 			facts: supply(full, inSlot(0, spared), inSlot(1, spared)).waiting(2), remove: []string{"pool-0: it is unhealthy and a lease needs its slot"}},
-		"one that is silent for less is not held": {
+		"one that is silent for less is not suspended": {
 			facts: supply(full, inSlot(0, recently), inSlot(1, recently)).waiting(2)},
-		"a free slot comes before the one that is held": {
+		"a free slot comes before the one that is suspended": {
 			facts: supply(func(s *spec) { s.WarmSpares, s.MaxSize = 1, 2 }, inSlot(0, spared)).waiting(1), create: []int32{1}},
 		"a lease that names its instance needs no other": {
 			facts: supply(full, inSlot(0, spared), inSlot(1, named)).waiting(1)},
-		"the next one that is held waits for the successor": {
+		"the next one that is suspended waits for the successor": {
 			facts: supply(full, inSlot(0), inSlot(1, spared)).waiting(2)},
-		"a Failed object makes room before one that is held": {
+		"a Failed object makes room before one that is suspended": {
 			facts: supply(full, inSlot(0, spared), inSlot(1, failed)).waiting(2), remove: []string{"pool-1: " + whyVacate}},
 		"maxConcurrent counts those that provision already": {
 			facts:  supply(func(s *spec) { s.MaxConcurrent = 2 }, inSlot(0)).waiting(5),
@@ -317,7 +320,7 @@ func TestPoolSupply(t *testing.T) {
 			remove: []string{"pool-0: " + whyOverAge}},
 		"a custom spare has no age by default": {
 			facts: supply(oneSpare, inSlot(0, monthOld))},
-		"spareMaxAge holds for every topology": {
+		"spareMaxAge applies to every topology": {
 			facts: supply(func(s *spec) {
 				oneSpare(s)
 				s.SpareMaxAge = &v1alpha1.Duration{Duration: metav1.Duration{Duration: time.Hour}}
@@ -615,7 +618,7 @@ func TestPoolVerdicts(t *testing.T) {
 }
 
 // TestPoolInvariants plans for random facts, carries the plan out and looks at
-// what must hold whatever the facts were.
+// what must be true whatever the facts were.
 func TestPoolInvariants(t *testing.T) {
 	for seed := range int64(20000) {
 		rng := rand.New(rand.NewSource(seed))

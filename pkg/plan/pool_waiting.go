@@ -41,13 +41,13 @@ func (p *poolPlanner) countWaiting() {
 func (p *poolPlanner) progressing() int { return p.provisioning - len(p.stalled) }
 
 // relieveStalled deletes a stalled instance that is no longer wanted, or else an
-// unreachable or rejected spare whose hosts a lease is waiting for.
+// unhealthy or rejected spare whose hosts a lease is waiting for.
 func (p *poolPlanner) relieveStalled() {
 	if len(p.stalled) == 0 || len(p.plan.Delete) > 0 || p.recentDeletion() != "" {
 		return
 	}
-	expendable := func(i PoolInstance) bool { return p.isHeld(i) && !i.Irreplaceable }
-	if p.live-p.held > p.wanted {
+	expendable := func(i PoolInstance) bool { return p.isSuspended(i) && !i.Irreplaceable }
+	if p.live-p.suspended > p.wanted {
 		p.remove(p.stalled[len(p.stalled)-1], "it is waiting for hosts and is no longer needed")
 	} else if n := slices.IndexFunc(p.Instances, expendable); n >= 0 && p.progressing() == 0 && p.unserved() > p.available {
 		p.remove(p.Instances[n], "it is unhealthy and a lease is waiting for hosts")

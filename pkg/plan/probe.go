@@ -18,8 +18,7 @@ const (
 	// probeTrust is two intervals at least: what a leader remembers from an earlier term
 	// says nothing of the guest now. It is no shorter before Ready, since probes
 	// take longer then than the pause between them.
-	probeTrust         = 2 * probeInterval
-	unreachableTooLong = 10 * time.Minute
+	probeTrust = 2 * probeInterval
 )
 
 // ProbeFacts is what is known of the guest API of a provisioned instance.
@@ -142,7 +141,7 @@ func Upkeep(usual time.Duration, guests int) time.Duration {
 }
 
 // looksPerSecond is how many healthy instances or leases a new leader looks at in a
-// second. All at once would hold up the leases that wait, then and each time
+// second. All at once would delay the leases that wait, then and each time
 // that the looks are due again.
 const looksPerSecond = 100
 

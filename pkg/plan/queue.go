@@ -21,8 +21,9 @@ const budgetPause = time.Minute
 type QueueFacts struct {
 	// Offers has each pool that is not being deleted.
 	Offers []PoolOffer
-	// Selecting are the waiting leases that have a poolSelector for this namespace. Holding are the leases that have an instance here.
-	Selecting, Holding []*v1alpha1.ClusterLease
+	// Selecting are the waiting leases that have a poolSelector for this namespace. WithInstance are the leases that
+	// have an instance here.
+	Selecting, WithInstance []*v1alpha1.ClusterLease
 	// NamespaceLabels has the labels of each selecting lease's namespace.
 	NamespaceLabels map[string]map[string]string
 	// AccessMissing has that message for each of those namespaces in which the controller cannot write Secrets.
@@ -107,7 +108,7 @@ func compareEntries(a, b *entry) int { return compareLeases(a.WaitingLease, b.Wa
 func (s *scheduler) observe() {
 	byInstance := map[types.UID]*v1alpha1.ClusterLease{}
 	s.byRun = map[runID][]*v1alpha1.ClusterLease{}
-	for _, l := range s.Holding {
+	for _, l := range s.WithInstance {
 		byInstance[l.Status.InstanceRef.UID] = l
 		s.byRun[runOf(l)] = append(s.byRun[runOf(l)], l)
 	}

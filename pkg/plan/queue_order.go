@@ -31,7 +31,7 @@ func (w WaitingLease) InRun(leases []*v1alpha1.ClusterLease) WaitingLease {
 	for _, l := range leases {
 		ofRun := runOf(l) == runOf(w.Lease) && l.PoolNamespace() == w.Lease.PoolNamespace()
 		isFirst := w.first == nil || compareLeaseAges(l, w.first) < 0
-		if ofRun && isFirst && Holds(l) {
+		if ofRun && isFirst && HasInstance(l) {
 			w.first = l
 		}
 	}

@@ -20,8 +20,8 @@ type PoolOffer struct {
 	Instances, Spares []*v1alpha1.ClusterInstance
 	// Named are the waiting leases that name the pool and may use it.
 	Named []*v1alpha1.ClusterLease
-	// Held counts the leases of each namespace that have an instance of the pool.
-	Held map[string]int
+	// Leased counts the leases of each namespace that have an instance of the pool.
+	Leased map[string]int
 }
 
 // Placement is the pool that a lease is to wait for.

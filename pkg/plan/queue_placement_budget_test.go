@@ -62,16 +62,16 @@ func TestALeaseMovesToAPoolThatFitsTheBudget(t *testing.T) {
 		want      string
 		lookAgain time.Duration
 	}{
-		"a young lease":                {world().selects(0, 0).pool("b", 2), "b", 0},
-		"one that holds back the room": {world().selects(0, old).pool("b", 2), "b", 0},
-		"each resource must fit":       {twoLimits, "c", 0},
-		"as many as fit":               {world().selects(0, older).selects(0, old).pool("b", 2), "b a", budgetPause},
-		"a later one holds room too":   {world().selects(0, older).lease(0, old).pool("b", 2), "b", budgetPause},
-		"a later one waits there":      {world().selects(0, older).pool("b", 2, asWaiting).with(oneSlot).lease(0, old), "b", 0},
-		"not past an earlier lease":    {world().selects(0, old).lease(0, older).pool("b", 2), "a", budgetPause},
-		"nor by losing its priority":   {world().selects(2, old).lease(1, old).pool("b", 2).with(func(p *worldPool) { p.Pool.Spec.Lease = nil }), "a", budgetPause},
-		"not to a pool without a slot": {world().selects(0, old).pool("b", 1, asLeased).with(oneSlot), "a", budgetPause},
-		"not to a paused pool":         {world().selects(0, old).pool("b", 1).with(func(p *worldPool) { p.Pool.Spec.Paused = true }), "a", budgetPause},
+		"a young lease":                 {world().selects(0, 0).pool("b", 2), "b", 0},
+		"one that reserves the room":    {world().selects(0, old).pool("b", 2), "b", 0},
+		"each resource must fit":        {twoLimits, "c", 0},
+		"as many as fit":                {world().selects(0, older).selects(0, old).pool("b", 2), "b a", budgetPause},
+		"a later one reserves room too": {world().selects(0, older).lease(0, old).pool("b", 2), "b", budgetPause},
+		"a later one waits there":       {world().selects(0, older).pool("b", 2, asWaiting).with(oneSlot).lease(0, old), "b", 0},
+		"not past an earlier lease":     {world().selects(0, old).lease(0, older).pool("b", 2), "a", budgetPause},
+		"nor by losing its priority":    {world().selects(2, old).lease(1, old).pool("b", 2).with(func(p *worldPool) { p.Pool.Spec.Lease = nil }), "a", budgetPause},
+		"not to a pool without a slot":  {world().selects(0, old).pool("b", 1, asLeased).with(oneSlot), "a", budgetPause},
+		"not to a paused pool":          {world().selects(0, old).pool("b", 1).with(func(p *worldPool) { p.Pool.Spec.Paused = true }), "a", budgetPause},
 	} {
 		if got, lookAgain := tt.world.settle(t, name); placed(got) != tt.want || lookAgain != tt.lookAgain {
 			t.Errorf("%s: got %q and %s, want %q and %s", name, placed(got), lookAgain, tt.want, tt.lookAgain)

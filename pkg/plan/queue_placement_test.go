@@ -66,7 +66,7 @@ func offerPaused(o *PoolOffer)  { o.Pool.Spec.Paused = true }
 func offerPrivate(o *PoolOffer) { o.Pool.Spec.AllowedNamespaces = nil }
 func offerLarge(o *PoolOffer)   { o.Pool.Labels["tier"] = "large" }
 func offerAtLimit(o *PoolOffer) {
-	o.Pool.Spec.Lease.MaxPerNamespace, o.Held = 1, map[string]int{"ci": 1}
+	o.Pool.Spec.Lease.MaxPerNamespace, o.Leased = 1, map[string]int{"ci": 1}
 }
 
 func offerBreaker(left time.Duration) offerChange {

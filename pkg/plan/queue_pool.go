@@ -184,7 +184,7 @@ func (s *scheduler) bookSupply(q *poolQueue) {
 	if !s.Budget.Exists() {
 		return
 	}
-	awaiting, _ := WithinNamespaceLimit(q.namespaceLimit(), q.Held, slices.Clone(q.members))
+	awaiting, _ := WithinNamespaceLimit(q.namespaceLimit(), q.Leased, slices.Clone(q.members))
 	slices.SortFunc(awaiting, func(a, b WaitingLease) int {
 		return cmp.Or(cmp.Compare(termOf(a.Lease, q.Pool), termOf(b.Lease, q.Pool)), compareLeases(a, b))
 	})
@@ -272,7 +272,7 @@ func (q *poolQueue) namespaceLimit() int32 {
 
 func (q *poolQueue) atLimit(namespace string) bool {
 	limit := int(q.namespaceLimit())
-	return limit > 0 && q.Held[namespace]+q.byNamespace[namespace] >= limit
+	return limit > 0 && q.Leased[namespace]+q.byNamespace[namespace] >= limit
 }
 
 // compareAdvance puts the instance first that is nearest to serving a lease.

@@ -244,7 +244,7 @@ func TestALeaseStartsUnlessItWouldDelayAnEarlierOne(t *testing.T) {
 	}
 }
 
-func TestPriorityHoldsAtAnyConcurrency(t *testing.T) {
+func TestPriorityAppliesAtAnyConcurrency(t *testing.T) {
 	for seed := range uint64(500) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		w := randomBudgetWorld(random, asLeased, asSpare, asStarted)

@@ -9,7 +9,7 @@ import (
 )
 
 // referencesProblem finds a name that no object can have. It skips the fields that a type ignores,
-// because such a pool provisions whatever they hold.
+// because such a pool provisions whatever they contain.
 func referencesProblem(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate) string {
 	problem := referenceProblem("trustedCARef", t.TrustedCARef)
 	switch {

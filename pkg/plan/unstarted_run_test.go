@@ -25,7 +25,7 @@ func TestUnstartedPolicies(t *testing.T) {
 		policy := UnstartedPolicy(random.IntN(int(RepeatUnstarted) + 1))
 		got := policy.Apply(f, plain, now)
 		seen[got.Step] = true
-		for rule, holds := range map[string]bool{
+		for rule, met := range map[string]bool{
 			"a started run keeps its outcome":           f.Unstarted || got.Step == plain.Step,
 			"a failing policy keeps every outcome":      policy != FailUnstarted || got.Step == plain.Step,
 			"an end keeps its reason":                   got.Step != RunFail || got == plain,
@@ -37,7 +37,7 @@ func TestUnstartedPolicies(t *testing.T) {
 			"a wait names its cause": f.Cause == "" || (got.Step != RunWait && got.Step != RunRepeat) ||
 				(got.Reason == v1alpha1.ReasonRunBlocked && strings.Contains(got.Message, f.Cause)),
 		} {
-			if !holds {
+			if !met {
 				t.Fatalf("%s: policy %d turns %+v into %+v for %+v", rule, policy, plain, got, f)
 			}
 		}

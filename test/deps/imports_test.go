@@ -235,7 +235,7 @@ func TestControllerCarriesTimeZones(t *testing.T) {
 // Decisions are pure: nothing that asks the world is imported directly.
 func TestPlanImportsOnlyPurePackages(t *testing.T) {
 	pure := []string{"bytes", "cmp", "crypto", "encoding", "errors", "fmt", "maps", "math", "reflect", "slices", "sort", "strconv", "strings", "time",
-		"internal/base/objectname", "internal/base/plural",
+		"internal/base/health", "internal/base/objectname", "internal/base/plural",
 		"k8s.io/apimachinery", "pkg/apis", "pkg/lessee", "internal/base/backoff", "internal/base/childmeta", "internal/base/crcbundle", "internal/base/denial", "internal/base/leasegroup", "internal/base/leasereason", "internal/base/poolselector", "internal/base/savedtext", "internal/base/topology", "internal/base/window", "internal/host/hostjob", "internal/host/hostfit", "internal/host/hostreset", "internal/host/kubeadm", "internal/base/clusterapi", "net/netip", "hash/crc32", "k8s.io/api/core/v1"}
 	for _, imported := range imports(t)["pkg/plan"] {
 		if !within(imported, pure...) {

@@ -211,7 +211,7 @@ func (r *Reconciler) withinLimit(pool *v1alpha1.ClusterPool, waiting []plan.Wait
 	if pool.Spec.Lease == nil || pool.Spec.Lease.MaxPerNamespace == 0 {
 		return waiting, nil, nil
 	}
-	leased, err := r.queue().Held(pool)
+	leased, err := r.queue().Leased(pool)
 	if err != nil {
 		return nil, nil, err
 	}

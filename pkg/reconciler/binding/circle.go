@@ -63,7 +63,7 @@ func (r *Reconciler) breakCircle(ctx context.Context, namespace string, runs [][
 		isRemote := func(l *v1alpha1.ClusterLease) bool { return l.Spec.HolderRef == nil }
 		return slices.ContainsFunc(leases, isRemote)
 	})
-	if !slices.ContainsFunc(slices.Concat(runs...), plan.Holds) {
+	if !slices.ContainsFunc(slices.Concat(runs...), plan.HasInstance) {
 		return nil
 	}
 	r.EnqueueAfter(placementKey(namespace), circlePause)

@@ -81,14 +81,14 @@ func NewController(ctx context.Context, _ configmap.Watcher) *controller.Impl {
 // alreadyServed reports whether passes count a lease as served, by the same instance, before and after an update.
 // They read nothing else of such a lease.
 func (r *Reconciler) alreadyServed(before, after *v1alpha1.ClusterLease) bool {
-	if !plan.Holds(after) {
+	if !plan.HasInstance(after) {
 		return false
 	}
 	if before.Status.InstanceRef == nil {
 		pool, reserved := r.claimed.Note(before)
 		return reserved && pool == after.PoolName() && after.Status.BoundReason() == v1alpha1.ReasonClaiming
 	}
-	return plan.Holds(before) && *before.Status.InstanceRef == *after.Status.InstanceRef
+	return plan.HasInstance(before) && *before.Status.InstanceRef == *after.Status.InstanceRef
 }
 
 // staysClaimed reports whether an update leaves an instance claimed that had been provisioned before.

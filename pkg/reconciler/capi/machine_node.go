@@ -183,7 +183,7 @@ func (r *clusterAPI) copyProviderID(ctx context.Context, f plan.MachineFacts, cl
 	}
 	node := found[0]
 	providerID := cmp.Or(node.Spec.ProviderID, hostjob.ProviderID(id))
-	if user := f.ProviderIDHolder(providerID, others, r.CAPI.MachinesOf(f.Machine.Namespace, f.Cluster.Name)); user != "" {
+	if user := f.ProviderIDUser(providerID, others, r.CAPI.MachinesOf(f.Machine.Namespace, f.Cluster.Name)); user != "" {
 		return kit.Waitf(infrav1.ReasonWaitingForNode, "Node %s has the same provider ID as %s: remove the kubelet's flag "+
 			"provider-id from the KubeadmConfig's template, then delete the Machine that joined last", node.Name, user)
 	}

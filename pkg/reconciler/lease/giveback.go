@@ -30,7 +30,7 @@ func (r *Reconciler) returnInstance(ctx context.Context, lease *v1alpha1.Cluster
 	if lease.Status.InstanceRef == nil {
 		return nil
 	}
-	_, i, err := r.hold(ctx, lease)
+	_, i, err := r.instanceState(ctx, lease)
 	switch {
 	case err != nil:
 		return err

@@ -154,53 +154,53 @@ func (r *Reconciler) observe(ctx context.Context, lease *v1alpha1.ClusterLease) 
 	}
 	r.observePool(&seen.LeaseFacts)
 	seen.HeartbeatLost = r.heartbeatLost(ctx, lease)
-	seen.Hold, seen.instance, err = r.hold(ctx, lease)
-	if seen.Hold == plan.HoldLost {
+	seen.Instance, seen.instance, err = r.instanceState(ctx, lease)
+	if seen.Instance == plan.InstanceLost {
 		seen.InstanceFailure = seen.instance.Status.Failure
 	}
 	return seen, err
 }
 
-// hold reads the instance that the lease names. The cache is believed when it
+// instanceState reads the instance that the lease names. The cache is believed when it
 // shows our claim, which never moves to another lease (the instance's end comes as
 // an event), and while the binding has its time to write it; else a live GET decides.
-func (r *Reconciler) hold(ctx context.Context, lease *v1alpha1.ClusterLease) (plan.Hold, *v1alpha1.ClusterInstance, error) {
+func (r *Reconciler) instanceState(ctx context.Context, lease *v1alpha1.ClusterLease) (plan.InstanceState, *v1alpha1.ClusterInstance, error) {
 	ref := lease.Status.InstanceRef
 	if ref == nil {
-		return plan.HoldNone, nil, nil
+		return plan.InstanceNone, nil, nil
 	}
 	if cached, err := r.Instances.ClusterInstances(ref.Namespace).Get(ref.Name); err == nil {
-		hold := holdOf(lease, cached)
-		if hold == plan.HoldOurs || (hold == plan.HoldOpen && plan.ClaimPause(lease, r.Clock.Now()) > 0) {
-			return hold, cached, nil
+		state := stateOf(lease, cached)
+		if state == plan.InstanceOurs || (state == plan.InstanceOpen && plan.ClaimPause(lease, r.Clock.Now()) > 0) {
+			return state, cached, nil
 		}
 	}
 	live, err := r.Client.GuestclusterV1alpha1().ClusterInstances(ref.Namespace).Get(ctx, ref.Name, metav1.GetOptions{})
 	if catalog.ObjectNotFound(err) {
-		return plan.HoldGone, nil, nil
+		return plan.InstanceGone, nil, nil
 	}
 	if err != nil {
-		return plan.HoldNone, nil, fmt.Errorf("get instance %s/%s: %w", ref.Namespace, ref.Name, err)
+		return plan.InstanceNone, nil, fmt.Errorf("get instance %s/%s: %w", ref.Namespace, ref.Name, err)
 	}
-	return holdOf(lease, live), live, nil
+	return stateOf(lease, live), live, nil
 }
 
-func holdOf(lease *v1alpha1.ClusterLease, i *v1alpha1.ClusterInstance) plan.Hold {
+func stateOf(lease *v1alpha1.ClusterLease, i *v1alpha1.ClusterInstance) plan.InstanceState {
 	switch {
 	case i.UID != lease.Status.InstanceRef.UID:
-		return plan.HoldGone
+		return plan.InstanceGone
 	case i.ClaimedBy(lease) && (i.DeletionTimestamp != nil || i.IsFailed()):
-		return plan.HoldLost
+		return plan.InstanceLost
 	case i.ClaimedBy(lease):
-		return plan.HoldOurs
+		return plan.InstanceOurs
 	case i.Spec.ClaimRef != nil:
-		return plan.HoldOther
+		return plan.InstanceOther
 	case i.DeletionTimestamp != nil:
-		return plan.HoldDeleting
+		return plan.InstanceDeleting
 	case i.IsReady():
-		return plan.HoldOpen
+		return plan.InstanceOpen
 	default:
-		return plan.HoldUnready
+		return plan.InstanceUnready
 	}
 }
 

@@ -17,7 +17,7 @@ func (r *Reconciler) leftToBinding(before, after *v1alpha1.ClusterLease) bool {
 		return false
 	}
 	instance, err := r.Instances.ClusterInstances(ref.Namespace).Get(ref.Name)
-	if err != nil || holdOf(after, instance) != plan.HoldOpen {
+	if err != nil || stateOf(after, instance) != plan.InstanceOpen {
 		return false
 	}
 	time.AfterFunc(pause, func() {

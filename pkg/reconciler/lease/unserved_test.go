@@ -21,9 +21,9 @@ func TestUnservedAPIIsNotADeletion(t *testing.T) {
 		return true, nil, apierrors.NewGenericServerResponse(http.StatusNotFound, a.GetVerb(), a.GetResource().GroupResource(), "", "404 page not found", 0, true)
 	})
 	r := &Reconciler{Client: client, Instances: listers.NewClusterInstanceLister(cache.NewIndexer(cache.MetaNamespaceKeyFunc, nil))}
-	_, _, holdErr := r.hold(t.Context(), lease)
+	_, _, readErr := r.instanceState(t.Context(), lease)
 	for call, err := range map[string]error{
-		"read the instance":   holdErr,
+		"read the instance":   readErr,
 		"delete the instance": claim.DeleteClaimed(t.Context(), client, i.Namespace, i.Name, i.UID),
 		"read the lease":      r.takeBack(t.Context(), lease),
 		"delete the lease":    r.remove(t.Context(), lease),

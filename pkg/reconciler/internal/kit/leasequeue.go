@@ -48,8 +48,8 @@ func (q LeaseQueue) Facts(namespace string, budget plan.Budget) (plan.QueueFacts
 		}
 		leases, leasesErr := index.LeasesOfPool(q.Leases, namespace+"/"+pool.Name)
 		for _, l := range leases {
-			if plan.Holds(l) {
-				facts.Holding = append(facts.Holding, l)
+			if plan.HasInstance(l) {
+				facts.WithInstance = append(facts.WithInstance, l)
 			} else if l.Spec.PoolSelector == nil && waits(l) && mayWaitFor(pool, l, facts.NamespaceLabels[l.Namespace]) {
 				offer.Named = append(offer.Named, l)
 			}
@@ -87,7 +87,7 @@ func (q LeaseQueue) offer(pool *v1alpha1.ClusterPool) (offer plan.PoolOffer, err
 	}
 	offer.Spares, err = q.Unreserved(offer.Instances, func(i *v1alpha1.ClusterInstance) bool { return plan.Available(pool, i, offer.Hash) })
 	if err == nil && pool.Spec.Lease != nil && pool.Spec.Lease.MaxPerNamespace > 0 {
-		offer.Held, err = q.Held(pool)
+		offer.Leased, err = q.Leased(pool)
 	}
 	return offer, err
 }
@@ -109,8 +109,8 @@ func (q LeaseQueue) Unreserved(instances []*v1alpha1.ClusterInstance, fits func(
 	return found, nil
 }
 
-// Held counts the leases of each namespace that have an instance of the pool, or have just reserved one.
-func (q LeaseQueue) Held(pool *v1alpha1.ClusterPool) (map[string]int, error) {
+// Leased counts the leases of each namespace that have an instance of the pool, or have just reserved one.
+func (q LeaseQueue) Leased(pool *v1alpha1.ClusterPool) (map[string]int, error) {
 	namespaces := map[types.UID]string{}
 	selecting, selectingErr := index.LeasesSelecting(q.Leases, pool.Namespace)
 	for _, l := range selecting {
@@ -120,15 +120,15 @@ func (q LeaseQueue) Held(pool *v1alpha1.ClusterPool) (map[string]int, error) {
 	}
 	leases, err := index.LeasesOfPool(q.Leases, pool.Namespace+"/"+pool.Name)
 	for _, l := range leases {
-		if plan.Holds(l) || (l.Spec.PoolSelector == nil && q.Claimed.Has(l)) {
+		if plan.HasInstance(l) || (l.Spec.PoolSelector == nil && q.Claimed.Has(l)) {
 			namespaces[l.UID] = l.Namespace
 		}
 	}
-	held := map[string]int{}
+	leased := map[string]int{}
 	for _, namespace := range namespaces {
-		held[namespace]++
+		leased[namespace]++
 	}
-	return held, errors.Join(selectingErr, err)
+	return leased, errors.Join(selectingErr, err)
 }
 
 // Pointers returns the items of a list as a cache has them.

@@ -14,8 +14,8 @@ import (
 // leaseKind is the kind in the access Secret's owner reference.
 const leaseKind = "ClusterLease"
 
-// CopyForLease is <lease>-access with what CI may know of the instance.
-// The source already has the lease's kubeconfig.
+// CopyForLease returns the Secret <lease>-access, with those keys of the source that a lessee may read. The kubeconfig
+// in the source must already be the one for the lease.
 func CopyForLease(lease *v1alpha1.ClusterLease, source *corev1.Secret) *corev1.Secret {
 	isController := true
 	data := map[string][]byte{}
