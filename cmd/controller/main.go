@@ -32,11 +32,8 @@ const component = "guestcluster-controller"
 
 func main() {
 	var settings wiring.Settings
-	flag.StringVar(&settings.Instances.IngressDomain, "ingress-domain", "", "base domain of guest cluster hostnames; defaults to spec.domain of ingresses.config.openshift.io/cluster")
-	settings.Instances.Routes.Bind(flag.CommandLine)
-	flag.IntVar(&settings.Threads, "threads-per-controller", wiring.Threads, "number of concurrent reconciles per controller")
-	flag.BoolVar(&settings.SweepDryRun, "sweep-dry-run", false, "report orphaned objects of deleted instances without deleting them")
-	flag.Var(&settings.PullSecrets, "step-pull-secret", "name of an image pull secret for the pods of all runs, in each run's namespace; can be repeated")
+	settings.Flags.Threads = wiring.Threads
+	settings.Flags.Bind(flag.CommandLine)
 	uninstall := flag.Bool("check-uninstall", false, "start no controller, and exit with status 1 if clusters exist")
 	flag.BoolFunc("version", "print the version and exit", printVersion)
 	cfg := injection.ParseAndGetRESTConfigOrDie()

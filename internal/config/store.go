@@ -27,7 +27,7 @@ import (
 // remindEvery repeats the Event about an invalid ConfigMap before it expires, by default after an hour.
 const remindEvery = 30 * time.Minute
 
-// Store holds the last valid settings. A nil Store has none, and its readers use their flags.
+// Store holds the last valid settings. A nil Store has none.
 type Store struct {
 	flags   settings.Values
 	events  record.EventRecorder
@@ -156,17 +156,4 @@ func With(ctx context.Context, s *Store) context.Context {
 func From(ctx context.Context) *Store {
 	s, _ := ctx.Value(storeKey{}).(*Store)
 	return s
-}
-
-type routeFlagsKey struct{}
-
-// WithRouteFlags adds what the flags for Routes have set to a context.
-func WithRouteFlags(ctx context.Context, flags settings.Values) context.Context {
-	return context.WithValue(ctx, routeFlagsKey{}, flags)
-}
-
-// RouteFlags returns the values of WithRouteFlags, or none.
-func RouteFlags(ctx context.Context) settings.Values {
-	flags, _ := ctx.Value(routeFlagsKey{}).(settings.Values)
-	return flags
 }

@@ -46,12 +46,11 @@ func Register(threads int) {
 	injection.Default.RegisterInformerFactory(catalog.TolerateMissingTekton)
 }
 
-// Settings are what the controller's flags set. A key of its ConfigMap replaces the flag.
+// Settings configure the controllers.
 type Settings struct {
-	Instances   instance.Config
-	PullSecrets catalog.PullSecrets
-	SweepDryRun bool
-	Threads     int
+	// Flags are the values of the controller's flags. A key of its ConfigMap replaces the flag.
+	Flags     settings.Values
+	Instances instance.Config
 	// ServerClock replaces the clock that follows the API server's responses.
 	ServerClock clock.Clock
 }
@@ -75,9 +74,7 @@ func Connect(ctx context.Context, config *rest.Config, s Settings) (context.Cont
 	}
 	kube := kubernetes.NewForConfigOrDie(config)
 	ctx = instance.WithConfig(ctx, s.Instances)
-	flags := controllerconfig.RouteFlags(ctx)
-	flags.StepPullSecrets, flags.SweepDryRun, flags.Threads = s.PullSecrets, s.SweepDryRun, s.Threads
-	store, err := controllerconfig.Watch(ctx, kube, flags)
+	store, err := controllerconfig.Watch(ctx, kube, s.Flags)
 	if err != nil {
 		return nil, fmt.Errorf("read ConfigMap %s: %w", settings.Name, err)
 	}

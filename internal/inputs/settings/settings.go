@@ -1,4 +1,4 @@
-// Package settings parses the controller's ConfigMap, for the controller and for the plugin's check.
+// Package settings parses the controller's flags and its ConfigMap, for the controller and for the plugin's check.
 package settings
 
 import (
@@ -88,8 +88,8 @@ func (v Values) String() string {
 // List splits at commas and white space.
 func List(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
 
-// RouteLabels parses key=value,key=value, and refuses the labels that the controller sets.
-func RouteLabels(text string) (labels.Set, error) {
+// routeLabels parses key=value,key=value, and refuses the labels that the controller sets.
+func routeLabels(text string) (labels.Set, error) {
 	set, err := labels.ConvertSelectorToLabelsMap(text)
 	if err != nil {
 		return nil, fmt.Errorf("%w: write key=value,key=value", err)
@@ -112,7 +112,7 @@ func (v *Values) setDomain(text string) error {
 
 func (v *Values) setLabels(text string) (err error) {
 	pairs := List(text)
-	if v.RouteLabels, err = RouteLabels(strings.Join(pairs, ",")); err == nil && len(v.RouteLabels) < len(pairs) {
+	if v.RouteLabels, err = routeLabels(strings.Join(pairs, ",")); err == nil && len(v.RouteLabels) < len(pairs) {
 		return fmt.Errorf("%q repeats a label: keep one", text)
 	}
 	return err

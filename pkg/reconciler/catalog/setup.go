@@ -26,8 +26,8 @@ func (c *Catalog) Setup(ctx context.Context, namespace string, template *v1alpha
 	return pipeline, "", err
 }
 
-// CheckSetup is Setup for a cluster that is yet to be provisioned. It follows Check, and also
-// compares template.workspaces with all the Pipelines that can get them.
+// CheckSetup validates the setup Pipeline before a cluster is provisioned, and checks template.workspaces against the
+// Pipelines that get them. Call it after Check.
 func (c *Catalog) CheckSetup(ctx context.Context, namespace string, kind v1alpha1.ClusterType, p *v1alpha1.Provisioning,
 	template *v1alpha1.ClusterTemplate) (problem string, err error) {
 	setup, problem, err := c.Setup(ctx, namespace, template)

@@ -13,10 +13,6 @@ import (
 // Config is what the reconciler needs beyond injected clients. Zero fields
 // have working defaults.
 type Config struct {
-	// IngressDomain overrides the domain of the cluster's ingress configuration.
-	IngressDomain string
-	// Routes are the settings of all Routes.
-	Routes RouteConfig
 	// Dial replaces the dialer of the default prober.
 	Dial probe.DialFunc
 	// NewProber replaces the default prober; notify enqueues an instance.
@@ -27,8 +23,7 @@ type configKey struct{}
 
 // WithConfig hands a Config to NewController.
 func WithConfig(ctx context.Context, c Config) context.Context {
-	ctx = expose.WithSettings(ctx, expose.Settings{IngressDomain: c.IngressDomain, RouteLabels: c.Routes.labels, AlwaysAllowed: c.Routes.sourceRanges, Dial: c.Dial})
-	return context.WithValue(ctx, configKey{}, c)
+	return context.WithValue(expose.WithDial(ctx, c.Dial), configKey{}, c)
 }
 
 func configFrom(ctx context.Context) Config {

@@ -164,7 +164,7 @@ func version(secret *corev1.Secret, results map[string]string) string {
 	return v1alpha1.Truncate(printable.Text(cmp.Or(writtenVersion(secret), results[runs.ResultOCPVersion])), maxVersion)
 }
 
-// writtenVersion allows for a key that was copied from the file of a result, with its newline.
+// writtenVersion returns the version in the Secret, without the newline that a copy of a Tekton result file can have.
 func writtenVersion(secret *corev1.Secret) string {
 	return string(bytes.TrimSpace(secret.Data[guestcluster.OCPVersionKey]))
 }

@@ -1,8 +1,6 @@
 package instance
 
 import (
-	"flag"
-	"io"
 	"testing"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -13,32 +11,16 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
-func parseRouteFlags(args ...string) (*RouteConfig, error) {
-	config, flags := &RouteConfig{}, flag.NewFlagSet("controller", flag.ContinueOnError)
-	flags.SetOutput(io.Discard)
-	config.Bind(flags)
-	return config, flags.Parse(args)
-}
-
-func TestInvalidRouteFlags(t *testing.T) {
-	for _, arg := range []string{"--route-labels=ci", "--route-labels=a=b c", "--route-labels=guestcluster.opdev.io/instance-uid=x", "--route-source-ranges=nodes"} {
-		if _, err := parseRouteFlags(arg); err == nil {
-			t.Errorf("%s is accepted", arg)
-		}
-	}
-}
-
 func TestRouteMetadata(t *testing.T) {
-	config, err := parseRouteFlags("--route-labels=shard=ci", "--route-source-ranges=10.0.0.0/16, 100.64.0.0/16")
-	if err != nil {
-		t.Fatal(err)
+	settings := expose.Settings{
+		RouteLabels: map[string]string{"shard": "ci"}, AlwaysAllowed: []string{"10.0.0.0/16", "100.64.0.0/16"},
 	}
 	const noRoute = "no Route"
 	for want, ranges := range map[string][]string{"": nil, "192.0.2.7/32 10.0.0.0/16 100.64.0.0/16": {"192.0.2.7"}, noRoute: {"office"}} {
 		i := provisioning()
 		i.Spec.Template.AllowedSourceRanges = ranges
 		w := newWorld(t, []runtime.Object{i}, nil)
-		base := provider.Base{Client: w.client, Dynamic: w.dynamic, Exposure: expose.SettingsFrom(WithConfig(w.ctx, Config{Routes: *config}))}
+		base := provider.Base{Client: w.client, Dynamic: w.dynamic, Exposure: settings}
 		refused := base.Target(w.ctx, i).EnsureRoute(w.ctx, resources.HostedRoute(i, "api.test"))
 		route, err := w.dynamic.Resource(provider.Routes).Namespace(i.ControlPlaneNamespace()).Get(w.ctx, i.DerivedName(), metav1.GetOptions{})
 		if want == noRoute && refused != nil && err != nil {

@@ -69,7 +69,7 @@ func (r *Reconciler) buildSetup(ctx context.Context, i *v1alpha1.ClusterInstance
 	return r.withAccount(ctx, i, run)
 }
 
-// setupError makes an instance wait until a problem of its template or setup Pipeline is fixed.
+// setupError turns a problem of the template or the setup Pipeline into an error that makes the instance wait.
 func setupError(problem string, err error) error {
 	if problem != "" {
 		return &kit.WaitError{Reason: v1alpha1.ReasonInvalidTemplate, Message: problem, Denied: true, After: kit.RetryInterval}

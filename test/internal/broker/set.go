@@ -25,6 +25,7 @@ import (
 	"knative.dev/pkg/injection"
 	"knative.dev/pkg/logging"
 
+	"opdev.io/guestcluster/internal/inputs/settings"
 	"opdev.io/guestcluster/internal/wiring"
 	"opdev.io/guestcluster/pkg/client/clientset/versioned/scheme"
 	"opdev.io/guestcluster/pkg/reconciler/catalog"
@@ -110,14 +111,14 @@ func startSet(t testing.TB, config *rest.Config, o SetOptions) (*Set, error) {
 	if o.Namespace != "" {
 		ctx = injection.WithNamespaceScope(ctx, o.Namespace)
 	}
-	settings := wiring.Settings{
-		Instances:   instance.Config{IngressDomain: Domain, NewProber: o.NewProber},
-		PullSecrets: o.PullSecrets, SweepDryRun: o.SweepDryRun, ServerClock: o.Clock,
+	wired := wiring.Settings{
+		Flags:     settings.Values{IngressDomain: Domain, StepPullSecrets: o.PullSecrets, SweepDryRun: o.SweepDryRun},
+		Instances: instance.Config{NewProber: o.NewProber}, ServerClock: o.Clock,
 	}
 	if o.Guests != nil {
-		settings.Instances.Dial = o.Guests.Dial
+		wired.Instances.Dial = o.Guests.Dial
 	}
-	ctx, err := wiring.Connect(clocks.With(ctx, o.Clock), config, settings)
+	ctx, err := wiring.Connect(clocks.With(ctx, o.Clock), config, wired)
 	if err != nil {
 		close(set.done)
 		return nil, err

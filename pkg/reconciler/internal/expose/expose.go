@@ -16,7 +16,6 @@ import (
 	"k8s.io/utils/clock"
 
 	"opdev.io/guestcluster/internal/config"
-	"opdev.io/guestcluster/internal/inputs/settings"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
@@ -36,7 +35,7 @@ type Settings struct {
 	store *config.Store
 }
 
-// Current replaces the values of the flags with those in force now. Call it for each Target.
+// Current fills in the values that are in force now. Call it for each Target.
 func (s Settings) Current() Settings {
 	if now, ok := s.store.Load(); ok {
 		s.IngressDomain, s.RouteLabels, s.AlwaysAllowed = now.IngressDomain, now.RouteLabels, now.RouteSourceRanges
@@ -48,20 +47,15 @@ type dialKey struct{}
 
 type dialFunc = func(ctx context.Context, network, address string) (net.Conn, error)
 
-// WithSettings adds the settings to a context.
-func WithSettings(ctx context.Context, s Settings) context.Context {
-	ctx = config.WithRouteFlags(ctx, settings.Values{IngressDomain: s.IngressDomain, RouteLabels: s.RouteLabels, RouteSourceRanges: s.AlwaysAllowed})
-	return context.WithValue(ctx, dialKey{}, s.Dial)
+// WithDial sets the Dial of the settings that SettingsFrom returns.
+func WithDial(ctx context.Context, dial dialFunc) context.Context {
+	return context.WithValue(ctx, dialKey{}, dial)
 }
 
-// SettingsFrom returns the settings of a context, or the defaults.
+// SettingsFrom returns settings that follow the controller's. They have no values before Current is called.
 func SettingsFrom(ctx context.Context) Settings {
-	flags := config.RouteFlags(ctx)
 	dial, _ := ctx.Value(dialKey{}).(dialFunc)
-	return Settings{
-		IngressDomain: flags.IngressDomain, RouteLabels: flags.RouteLabels, AlwaysAllowed: flags.RouteSourceRanges,
-		Dial: dial, store: config.From(ctx),
-	}
+	return Settings{Dial: dial, store: config.From(ctx)}
 }
 
 // Client holds what the Targets of a controller share.
