@@ -16,9 +16,6 @@ import (
 func (a *Acquirer) results(lease *v1alpha1.ClusterLease) []step.Result {
 	var results []step.Result
 	for _, r := range lessee.Results(lease) {
-		if (r.Name == lessee.ResultConsoleURL || r.Name == lessee.ResultPool) && a.Paths.path(r.Name) == "" {
-			continue // older Tasks lack these results
-		}
 		results = append(results, step.Result{Path: a.Paths.path(r.Name), Value: r.Value})
 	}
 	return results

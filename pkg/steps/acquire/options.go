@@ -68,8 +68,8 @@ func (o *Options) Bind(flags *flag.FlagSet) {
 	flags.StringVar(&o.Paths.OCPVersion, "ocp-version-path", "", "result file")
 	flags.StringVar(&o.Paths.Topology, "topology-path", "", "result file")
 	flags.StringVar(&o.Paths.ExpiresAt, "expires-at-path", "", "result file")
-	step.OptionalFunc(flags, "console-url-path", "result file", func(value string) error { o.Paths.ConsoleURL = value; return nil })
-	step.OptionalFunc(flags, "pool-path", "result file", func(value string) error { o.Paths.Pool = value; return nil })
+	flags.StringVar(&o.Paths.ConsoleURL, "console-url-path", "", "result file")
+	flags.StringVar(&o.Paths.Pool, "pool-path", "", "result file")
 }
 
 // bindParam leaves an invalid value to validate, which reports it in the param's own terms.

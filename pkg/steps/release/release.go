@@ -80,7 +80,7 @@ func Command() step.Command {
 	}
 }
 
-// bind declares the flags that older Tasks lack.
+// bind declares the flags that say which leases to release and how. All of them are optional.
 func (r *Releaser) bind(flags *flag.FlagSet) {
 	optional(flags, &r.all, "all", "release every lease of the run")
 	optional(flags, &r.testResult, lessee.ParamTestResult, "result of the test, which decides on a hold")

@@ -21,7 +21,7 @@ func (r required) String() string {
 	return *r.to
 }
 
-// OptionalFunc declares a flag that a Task may omit, as Tasks that are older than the flag do.
+// OptionalFunc declares a flag that a Task may omit.
 func OptionalFunc(flags *flag.FlagSet, name, usage string, set func(string) error) {
 	flags.Var(optionalFunc(set), name, usage)
 }
