@@ -12,7 +12,7 @@ import (
 	"opdev.io/guestcluster/test/rig/hosts"
 )
 
-// cloudConfig returns one that writes files, by their paths, and then runs a script that must succeed.
+// cloudConfig returns a cloud-config that writes the files, and then runs a script that must succeed.
 func cloudConfig(files map[string]string, script string) string {
 	text := "#cloud-config\nwrite_files:\n"
 	for path, content := range files {
@@ -41,7 +41,7 @@ func (w *world) installPackage(name string) {
 func TestResetStopsTheClustersKeepalived(t *testing.T) {
 	w := newWorld(t, 48)
 	w.installPackage("keepalived")
-	// This address is not the endpoint, so only the end of keepalived removes it.
+	// This is not the control-plane endpoint, so the address disappears only if the reset stops keepalived.
 	const address = "192.0.2.98"
 	const config = "vrrp_instance api {\nstate MASTER\ninterface eth0\nvirtual_router_id 7\npriority 100\nadvert_int 0.2\n" +
 		"virtual_ipaddress {\n" + address + "\n}\n}\n"

@@ -26,7 +26,7 @@ echo newer | tee new pods/20270101-0930-prod-east-fullsnapshot plugins/b.so chec
 	listDisk = `cd /srv/disk; find . ! -type d -printf '%P\n' | sort | xargs`
 )
 
-// A subPath makes the kubelet bind-mount the owner's directory below its own.
+// With a subPath, the kubelet bind-mounts the owner's directory below the kubelet's root directory.
 const hostPathUser = `
 apiVersion: v1
 kind: Pod
@@ -97,7 +97,7 @@ func TestResetCleansAMachinesMovedData(t *testing.T) {
 	})
 }
 
-// wantDeletionByHand expects a quarantine that no kind of reset ends until the files that its log lists are deleted.
+// wantDeletionByHand checks that every mode of reset quarantines the host until the paths in its messages are deleted.
 func (w *world) wantDeletionByHand(target hostjob.Target, texts ...string) {
 	w.t.Helper()
 	const bootTime = "stat -c %y /run/systemd/system"
@@ -110,6 +110,9 @@ func (w *world) wantDeletionByHand(target hostjob.Target, texts ...string) {
 		w.t.Error("the reset has rebooted the host")
 	}
 	w.wantReport(w.reset(target, v1alpha1.HostResetAcceptState), v1alpha1.ReasonResetFailed, "retry the reset")
+	if !strings.Contains(w.jobLog, "remains: /") {
+		w.t.Error("the log of accept-state lists no path")
+	}
 
 	// A message has no room for every file, so the owner may need several rounds.
 	var messages string

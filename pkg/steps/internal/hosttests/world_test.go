@@ -6,6 +6,7 @@ import (
 	"context"
 	"crypto/rand"
 	"encoding/json"
+	"io"
 	"net"
 	"os"
 	"path/filepath"
@@ -43,6 +44,8 @@ type world struct {
 
 	mu      sync.Mutex
 	sockets []net.Conn
+	// jobLog is the output of the check or reset that has ended last.
+	jobLog string
 }
 
 func newWorld(t *testing.T, numbers ...int) *world {
@@ -159,10 +162,15 @@ func executeJob[Job hostjob.Check | hostjob.Reset](ctx context.Context, w *world
 	if err != nil {
 		return err
 	}
-	return command.Execute(ctx, []string{
+	var log strings.Builder
+	err = command.Execute(ctx, []string{
 		"--namespace=" + namespace, "--job=" + string(encoded), "--credentials=" + w.credentials,
 		"--reconnect=" + reconnect, "--timeout=5m", "--failure-path=",
-	}, w.t.Output())
+	}, io.MultiWriter(&log, w.t.Output()))
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.jobLog = log.String()
+	return err
 }
 
 // check runs the step check-hosts.

@@ -17,14 +17,14 @@ import (
 const adminKeyKind = "admin-key"
 
 const (
-	// has_link checks a path from the top down, so that it reads nothing behind a link.
+	// has_link checks the components of a path from the root down, so that the script never follows a symbolic link.
 	readKubeconfigsScript = `has_link() { [[ $1 ]] && { has_link "${1%/*}" || [[ -L $1 ]]; }; }
 for path; do
   if has_link "$path" || [[ ! -f $path || ! -r $path ]]; then continue; fi
   section "kubeconfig $path"; describe "$path"; print_content "$path"
 done
 `
-	// The user who owns the directory may have replaced it or the file since it was read.
+	// The script first checks that the user has replaced neither ~/.kube nor the file since the file was read.
 	deleteKubeconfigScript = `cd -P -- "${1%/*}" && [[ $PWD == "${1%/*}" && $(describe config) == "$2" ]] || exit "$exit_stale"
 rm -- config
 sync .
@@ -47,8 +47,8 @@ func onlyKey(kubeconfig string) (dataRecord, bool) {
 	return dataRecord{Kind: adminKeyKind, SHA256: fmt.Sprintf("%x", sha256.Sum256(key))}, len(key) > 0
 }
 
-// adminKeys returns the keys in the output of scripts/data.sh. A renewal of the certificates replaces
-// those in /etc/kubernetes, while the recorded ones still open the cluster.
+// adminKeys returns the hashes of the administrator's current and recorded keys, from the output of scripts/data.sh.
+// Renewing the certificates replaces the keys in /etc/kubernetes, but the earlier keys still give access to the cluster.
 func adminKeys(out sections) []dataRecord {
 	keys := slices.DeleteFunc(parseRecords(out), func(r dataRecord) bool { return r.Kind != adminKeyKind })
 	for _, name := range []string{"admin.conf", "super-admin.conf"} {
@@ -59,8 +59,8 @@ func adminKeys(out sections) []dataRecord {
 	return keys
 }
 
-// homeKubeconfigs returns the paths at which users keep their kubeconfig. It leaves out shares, what
-// an automounter would mount, and the files of the journal, which the reset restores or deletes anyway.
+// homeKubeconfigs returns the path of each user's ~/.kube/config. It leaves out paths on network shares and below
+// autofs mounts, and files that the journal lists, which the reset restores or deletes anyway.
 func (s *survey) homeKubeconfigs() (paths []string) {
 	for _, home := range s.out.lines("homes") {
 		name := path.Join("/", home, ".kube/config")
@@ -73,7 +73,7 @@ func (s *survey) homeKubeconfigs() (paths []string) {
 	return paths
 }
 
-// deleteAdminCopies deletes each ~/.kube/config that has nothing but a key of the cluster's administrator.
+// deleteAdminCopies deletes each ~/.kube/config whose only user has a client key of the cluster's administrator.
 func (c cleaner) deleteAdminCopies(ctx context.Context, stopped *survey) error {
 	keys, paths := adminKeys(stopped.out), stopped.homeKubeconfigs()
 	if len(keys) == 0 {

@@ -114,7 +114,8 @@ func (c cleaner) unplugCommand(stopped *survey) sshconn.Command {
 	return network.command(stopped.out)
 }
 
-// freshVars returns the variables of scripts/fresh.sh, for a decision that rests on two listings.
+// freshVars returns the variables with which scripts/fresh.sh ends a command whose listings of the host are out of date:
+// the host has rebooted since the first listing, or the last one is older than listingLifetime.
 func freshVars(first, last *survey) map[string]string {
 	return map[string]string{
 		"listed_boot_id": first.out.text("listed-boot-id"),

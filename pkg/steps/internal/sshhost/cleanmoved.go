@@ -11,14 +11,16 @@ import (
 )
 
 const (
-	// The files that name these directories are deleted next, so the deletion must first be on disk.
-	// A mount below the kubelet's own is the owner's. umount then fails, and verification reports both.
+	// finishMovedScript syncs the deletions to disk, because the reset next deletes the files that say where the data was.
+	// It then unmounts the kubelet's bind mounts of its directory onto itself. If the host's owner has mounted something
+	// below such a mount, umount fails, and the reset's verification reports both mounts.
 	finishMovedScript = `for path in "${surveyed[@]}"; do sync -- "${path%/*}/"; done
 while IFS= read -r path; do [[ -z $path ]] || umount --no-canonicalize -- "$path" || true; done < <(printf '%s\n' "$self_binds")
 `
 )
 
-// listData runs a command that ends with dataScript, and repeats it if the host names other than the default directories.
+// listData runs a command that ends with dataScript, to list the cluster's data. It starts with the default directories,
+// and runs the command again if the host's configuration names other ones.
 func (c cleaner) listData(ctx context.Context, command sshconn.Command) (*survey, movedData, error) {
 	directories := dataDirectories(nil)
 	for range cleanAttempts {
@@ -38,10 +40,11 @@ func (c cleaner) listData(ctx context.Context, command sshconn.Command) (*survey
 	return nil, movedData{}, errStale
 }
 
-// stop stops Kubernetes, deletes its moved data and the copies of its kubeconfig, and lists the host.
-// If such data remains, it deletes no further file, so that a retry finds that data again.
+// stop stops Kubernetes, deletes its moved data (see movedData) and the copies of its kubeconfig, and lists the host.
+// If moved data remains, stop returns an error and keeps the files that say where it is, so that a retry finds it again.
 func (c cleaner) stop(ctx context.Context) (*survey, error) {
-	// A unit that stops can take a link or a mount with it. A full disk must not keep the cluster running.
+	// Record where the data is first, because stopping a unit can remove a link or a mount that leads to it.
+	// A failure to record, as on a full disk, must not keep the cluster running.
 	records, err := c.recordData(ctx, c.fenced)
 	if err != nil {
 		c.log("warning: " + err.Error())
@@ -69,7 +72,8 @@ func (c cleaner) stop(ctx context.Context) (*survey, error) {
 	return nil, c.leaveMoved(ctx, stopped, moved)
 }
 
-// deleteMoved cleans the entries as the reset cleans Kubernetes' own paths: it unmounts what is new, and spares what is older.
+// deleteMoved deletes the paths in moved.deletable by the same rules as Kubernetes' default directories:
+// it unmounts what was mounted during the claim, and keeps the files that existed before the claim.
 func (c cleaner) deleteMoved(ctx context.Context, stopped *survey, moved movedData) error {
 	c.log("deleting " + summary(moved.deletable))
 	w := sweep{roots: moved.deletable, marks: map[string]mark{}}
@@ -92,8 +96,9 @@ func (c cleaner) deleteMoved(ctx context.Context, stopped *survey, moved movedDa
 	return err
 }
 
-// leaveMoved takes the host out of the cluster's network, and returns the problem that quarantines it.
-// It unmounts the pods' volumes, because the owner's rm would otherwise delete their content.
+// leaveMoved handles moved data that the reset cannot delete. It disconnects the host from the cluster's network, and
+// returns the error that quarantines the host. It also unmounts the pods' volumes, so that the host's owner does not
+// delete their content when removing the remaining paths by hand.
 func (c cleaner) leaveMoved(ctx context.Context, stopped *survey, moved movedData) error {
 	var volumes sweep
 	for _, entry := range moved.remaining {
@@ -103,8 +108,8 @@ func (c cleaner) leaveMoved(ctx context.Context, stopped *survey, moved movedDat
 		}
 	}
 	command := c.unplugCommand(stopped)
-	// Undoing the journal ends the cluster's users, open ports and virtual IP. Its files can lead
-	// to the cluster's data, so they and the journal itself wait for a retry.
+	// Undoing the journal removes the cluster's users, open ports and virtual IP. The files that the journal lists can
+	// say where the cluster's data is, so these files and the journal itself are kept for a retry.
 	command.Name, command.Vars["keep_journal"] = "end the cluster's access", "true"
 	command.Script += sweepScript + undoScript
 	command.Args = slices.Concat(command.Args, volumes.args(stopped.before.Mounts))
@@ -115,7 +120,8 @@ func (c cleaner) leaveMoved(ctx context.Context, stopped *survey, moved movedDat
 	return cmp.Or(err, moved.problem())
 }
 
-// revokeKeys undoes only the journal's files of SSH keys. That needs free disk space, so it follows all else.
+// revokeKeys restores or deletes the files of SSH keys that the journal lists, and no other files.
+// It runs last, because it can fail on a full disk.
 func (c cleaner) revokeKeys(ctx context.Context, stopped *survey) error {
 	s, err := c.list(ctx, sshconn.Command{Name: "list the SSH keys", Script: describeScript + versionsScript + placesScript})
 	if err != nil {
@@ -132,7 +138,7 @@ func (c cleaner) revokeKeys(ctx context.Context, stopped *survey) error {
 	return err
 }
 
-// findData changes nothing.
+// findData lists the cluster's data without changing the host.
 func (c cleaner) findData(ctx context.Context) (*survey, movedData, error) {
 	return c.listData(ctx, sshconn.Command{Name: "find the cluster's data", Script: placesScript + dataScript, Vars: c.vars()})
 }

@@ -17,10 +17,10 @@ type dataKind struct {
 	// name is stored on hosts, in recordFile.
 	name        string
 	defaultPath string
-	// patterns match what the program writes there. They are narrow, because the directory can be a whole disk.
-	// A pattern below another one finds the data behind a link or a mount in between.
+	// patterns match the files that the program writes there. They are narrow, because the directory can be a whole disk
+	// with other files. Both member and member/snap/db are patterns, because a link or mount can put the latter elsewhere.
 	patterns []string
-	// reusesFiles is true if the program also writes a cluster's data into files that it finds.
+	// reusesFiles is true if the program may write the cluster's data into files that existed before the claim.
 	reusesFiles bool
 }
 
@@ -73,7 +73,8 @@ func withSuffixes(names string, suffixes ...string) (all []string) {
 type dataDirectory struct {
 	*dataKind
 	path string
-	// part is set if path is only a subdirectory of the program's, such as "member/wal/", to which a link or mount led.
+	// part is empty unless path holds only one subdirectory of the program's directory, because a link or mount has put
+	// that subdirectory elsewhere. part is then its name, such as "member/wal/".
 	part string
 }
 
@@ -97,7 +98,8 @@ func dataDirectories(out sections) (all []dataDirectory) {
 	}
 	add := func(kind *dataKind, name string) { addPart(kind, name, "") }
 	etcd, apiServer := parseStaticPod(out.text("static-pod etcd")), out.text("static-pod kube-apiserver")
-	// The keys of an external etcd are not kubeadm's. A join that fails early has keys, but no static pod for etcd.
+	// The keys for an external etcd belong to the user, so the reset looks for etcd's keys only if etcd is local.
+	// It also looks if there is no API server yet, because a join that fails early leaves keys but no static pods.
 	localEtcd := len(etcd.Containers) > 0 || strings.Contains(apiServer, "--etcd-servers=https://127.0.0.1:2379\n")
 	for _, kind := range dataKinds {
 		if kind != etcdKeys || localEtcd || apiServer == "" {

@@ -13,10 +13,10 @@ import (
 )
 
 const (
-	// recordFile outlasts the static pods, flags, links and mounts that lead to a cluster's data.
-	// A reset deletes it when that data is gone, and before it unmounts a disk that the file names.
+	// recordFile says where a cluster's data is, even after the static pods, flags, links and mounts that led there are gone.
+	// A reset deletes the file once the data is deleted, and before it unmounts a disk that the file names.
 	recordFile = "/var/lib/guestcluster/journal/data"
-	// recordTimeout limits how long a record delays a failed provisioning, or keeps a released cluster running.
+	// recordTimeout limits the writing of recordFile, which delays both a provisioning's failure and the stop of a cluster.
 	recordTimeout = 30 * time.Second
 	notRecorded   = "the journal does not record where the cluster's data is: %w"
 
@@ -94,7 +94,7 @@ func (h *Host) RecordData(ctx context.Context, store *Store) error {
 	return err
 }
 
-// recordData returns the new lines, also if it cannot write them.
+// recordData appends the missing lines to recordFile. It returns these lines even if it cannot write them.
 func (c cleaner) recordData(ctx context.Context, fence func(sshconn.Command) sshconn.Command) (string, error) {
 	ctx, cancel := context.WithTimeout(ctx, recordTimeout)
 	defer cancel()

@@ -67,7 +67,7 @@ func aliases(directory string, mounts mountTable) []string {
 	var paths []string
 	for _, m := range mounts {
 		switch {
-		case m.device != stored.device, m.newTarget: // the reset unmounts it, or it quarantines the host
+		case m.device != stored.device, m.newTarget: // the reset unmounts a new mount, or else quarantines the host
 		case within(stored.path, m.root):
 			paths = append(paths, path.Join(m.target, strings.TrimPrefix(stored.path, m.root)))
 		case within(m.root, stored.path):

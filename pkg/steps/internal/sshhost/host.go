@@ -1,5 +1,3 @@
-// Package sshhost implements the life cycle of a host over SSH: check, claim,
-// fenced and journalled changes, reset and verification.
 package sshhost
 
 import (

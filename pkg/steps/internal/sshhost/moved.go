@@ -7,25 +7,28 @@ import (
 	"slices"
 	"strings"
 
+	"opdev.io/guestcluster/internal/base/plural"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
 )
 
-// movedData is the decision on the cluster's data and keys that lie outside the directories that every reset cleans.
-// The cluster's own files, links and mounts and recordFile say where they are, so the reset deals with them first.
+// movedData says what a reset does with moved data: the cluster's data and keys outside the directories that every reset
+// cleans, such as an etcd directory on another disk. Only the cluster's configuration files, links and mounts, and
+// recordFile, say where such data is, so the reset deletes the data before it deletes any of those.
 type movedData struct {
-	// deletable has the entries that the reset deletes, and selfBinds the kubelet's mounts of its directory onto itself.
+	// deletable has the paths that the reset deletes. selfBinds has the kubelet's bind mounts of its directory onto itself.
 	deletable, selfBinds []string
-	// remaining has the entries that the owner must delete. cause says why, for the first of them.
+	// remaining has the paths that the host's owner must delete by hand. cause says why, for the first path that was found.
 	remaining []string
 	cause     string
-	// hidden says where such data may be although the reset cannot list it, and what the owner can do.
+	// hidden is set if data may be in a place that the reset cannot list. It names that place, and says what to do.
 	hidden string
 	// records say how to find the deletable and remaining entries without the cluster's files, links and mounts.
 	records []dataRecord
 }
 
-// planMoved judges what scripts/data.sh has listed. swept are the directories that the reset cleans anyway.
+// planMoved decides which of the paths that scripts/data.sh has listed are deleted, and which remain.
+// swept has the directories that every reset cleans.
 func (s *survey) planMoved(directories []dataDirectory, swept []string) movedData {
 	var m movedData
 	births := map[string]birth{}
@@ -57,7 +60,7 @@ func (s *survey) planMoved(directories []dataDirectory, swept []string) movedDat
 				switch {
 				case atDefaultPath, s.mounts.reaches(swept, parent.resolved): // the rest of the reset deletes it, or reports it
 					continue
-				case older && !directory.reusesFiles: // it is the owner's
+				case older && !directory.reusesFiles: // the file existed before the claim, so it is not the cluster's
 					continue
 				case shared:
 					m.keep(entry, "other hosts may use the network share "+escape(share.target))
@@ -80,7 +83,8 @@ func (s *survey) planMoved(directories []dataDirectory, swept []string) movedDat
 	return m
 }
 
-// record returns the record for an entry that a pattern of the directory has matched. parent has no link in it.
+// record returns the dataRecord for a path that matches one of the directory's patterns.
+// parent is the directory that contains this path, with symbolic links resolved.
 func (s *survey) record(directory dataDirectory, pattern, parent string) dataRecord {
 	below, _ := path.Split(pattern)
 	top, _ := s.mounts.lastingPath(s.place(directory.path).resolved)
@@ -111,14 +115,23 @@ func (m movedData) problem() error {
 		bounded(m.cause, maxItemLength), recordFile, pathList(m.remaining)))
 }
 
-// pathList leaves room for the rest of a message. One that is cut within a path would name a parent directory for deletion.
+// pathList lists those paths that fit whole into a condition's message, and counts the others. A truncated path
+// would tell the user to delete a parent directory.
 func pathList(paths []string) string {
-	const room = 250
-	var names []string
+	room := 250
+	var shown []string
 	for _, name := range paths {
-		names = append(names, escape(name))
+		if name = escape(name); len(name) <= room {
+			shown, room = append(shown, name), room-len(name)-len(", ")
+		}
 	}
-	return summaryWithin(room, names)
+	switch {
+	case len(shown) == len(paths):
+		return strings.Join(shown, ", ")
+	case len(shown) == 0:
+		return plural.Count(len(paths), "path that is", "paths that are") + " too long for this message"
+	}
+	return fmt.Sprintf("%s and %d more", strings.Join(shown, ", "), len(paths)-len(shown))
 }
 
 // blocks reports whether the reset must not go on.

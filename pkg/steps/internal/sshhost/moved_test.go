@@ -58,6 +58,16 @@ func TestTheMessageCutsNoPath(t *testing.T) {
 	if got := m.problem().Error(); !strings.HasSuffix(got, " more") {
 		t.Errorf("got %q", got)
 	}
+	long, tooLong := "/srv"+strings.Repeat("/etcd", 40), "/srv"+strings.Repeat("/etcd", 60)
+	for want, paths := range map[string][]string{
+		long:            {long},
+		"/a and 1 more": {tooLong, "/a"},
+		"1 path that is too long for this message": {tooLong},
+	} {
+		if got := pathList(paths); got != want {
+			t.Errorf("got %q, want %q", got, want)
+		}
+	}
 }
 
 func FuzzDataDirectories(f *testing.F) {

@@ -109,14 +109,12 @@ func (f *Facts) diskFull() error {
 func sameClaim(a, b *v1alpha1.HostClaim) bool { return a != nil && b != nil && *a == *b }
 
 // summary lists as many items as fit into a message, and counts the rest.
-func summary(items []string) string { return summaryWithin(maxListLength, items) }
-
-func summaryWithin(limit int, items []string) string {
+func summary(items []string) string {
 	var shown []string
 	length := 0
 	for i, item := range items {
 		item = bounded(item, maxItemLength)
-		if length += len(item) + len(", "); length > limit {
+		if length += len(item) + len(", "); length > maxListLength {
 			return fmt.Sprintf("%s and %d more", strings.Join(shown, ", "), len(items)-i)
 		}
 		shown = append(shown, item)

@@ -102,7 +102,7 @@ func (r *reset) run(ctx context.Context) error {
 	return err
 }
 
-// refusalToAccept returns why the claim must not be removed from the host as it is.
+// refusalToAccept returns an error if accept-state must not release the host, such as when the cluster's data remains.
 func (r *reset) refusalToAccept(ctx context.Context, before *baseline) error {
 	occupied := r.facts.occupied()
 	if !r.facts.hasClaimFile {
@@ -116,7 +116,10 @@ func (r *reset) refusalToAccept(ctx context.Context, before *baseline) error {
 	case moved.hidden != "":
 		return moved.problem()
 	case len(found) > 0:
-		// This mode unmounts no volume of a pod, and rm would empty it. So deleting by hand is the last resort.
+		for _, name := range found { // the message has room for only a few
+			c.log("remains: " + escape(name))
+		}
+		// accept-state does not unmount the pods' volumes, so a user's rm would delete their content. Advise a reset if possible.
 		advice := "retry the reset, which deletes them or says what you must do"
 		if r.facts.otherMachine(r.target.MachineID) != nil {
 			advice = "no reset accepts the new machine-id, so unmount what findmnt shows in these paths, and then delete them"
@@ -151,7 +154,7 @@ func (r *reset) observe(ctx context.Context, command sshconn.Command) (sections,
 
 // restore cleans the host, and once more after a reboot if that is due.
 func (r *reset) restore(ctx context.Context, before *baseline) error {
-	// Once the claim is no longer active, an earlier attempt has stopped the member, and may have deleted its keys.
+	// If the claim is no longer active, an earlier attempt has stopped the etcd member, and may have deleted etcd's keys.
 	if r.job.LeaveEtcd && r.facts.claimActive {
 		err := r.cleaner(before).leaveEtcd(ctx)
 		if err != nil {

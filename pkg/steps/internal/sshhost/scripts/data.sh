@@ -1,6 +1,6 @@
 # Prints the files that say where etcd, kubeadm and the kubelet keep their data, and lists that data. Writes nothing.
 # Follows places.sh. Expects pairs of arguments: a directory, and a pattern for names in it.
-# The variable records may have lines for the journal's file "data", which a full disk may not have taken.
+# The variable records may have further lines for the file "data" in the journal, in case a full disk kept them out of it.
 
 section data-records; head -c 65536 "$journal_dir/data" 2>/dev/null || true; printf '\n%s' "${records-}"
 for name in admin.conf super-admin.conf; do

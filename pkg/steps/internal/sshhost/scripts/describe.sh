@@ -23,7 +23,7 @@ describe() {
   fi
 }
 
-# The output of a command is limited.
+# The output of an SSH command is limited, so print_content prints at most max_content bytes of a file, and room in total.
 max_content=$((256 << 10)) room=$((2 << 20))
 
 print_content() {

@@ -76,7 +76,8 @@ claim_is resetting || exit "$exit_fenced"
 
 entries=("$journal_dir"/*.entry)
 units=(kubelet.service containerd.service 'guestcluster-*.service')
-# A template stands for all its instances. An entry with a third field names a unit that the owner has enabled.
+# A template unit (name@.service) stands for all its instances. If an entry has a third field, the unit was already
+# enabled before the claim, so it is stopped but stays enabled.
 for file in "${entries[@]}"; do
   if ! read_entry "$file" || [[ ${entry[0]} != unit ]]; then continue; fi
   name=${entry[1]}

@@ -77,8 +77,8 @@ undo_file() {
   fi
 }
 
-# rebuild_trust ends the trust in a CA whose file is gone. Debian's tool keeps the links to such a file,
-# and would then not hash a later CA of the same name.
+# rebuild_trust updates the trust store after the file of a CA was deleted. On Debian it first deletes the dangling links,
+# because update-ca-certificates keeps them, and would then create no hash link for a later CA of the same name.
 rebuild_trust() {
   if have update-ca-trust; then
     update-ca-trust extract
