@@ -31,7 +31,7 @@ func ParseEvent(text string) (types.NamespacedName, error) {
 }
 
 func (e *engine) reportSuccess(ctx context.Context) error {
-	e.endRound(ctx) // no request of the first round overlaps the switch of clients
+	e.endRound(ctx) // Later manifests may go through another client, so no request may still be in flight.
 	return e.createEvent(ctx, e.Temporary, successEvent, eventTimeout)
 }
 

@@ -50,5 +50,11 @@ func (m *Manifests) lacksPrerequisite(o manifest.Object, err error) bool {
 	if strings.Contains(err.Error(), "failed quota: ") {
 		return !slices.ContainsFunc(m.all, func(other manifest.Object) bool { return other.Kind == "LimitRange" })
 	}
-	return errors.Is(err, errUnserved) && !manifest.ServedKinds(m.all)[o.GroupVersionKind()]
+	if !errors.Is(err, errUnserved) {
+		return false
+	}
+	if m.crdKinds == nil {
+		m.crdKinds = manifest.ServedKinds(m.all)
+	}
+	return !m.crdKinds[o.GroupVersionKind()]
 }

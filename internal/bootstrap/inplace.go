@@ -12,9 +12,10 @@ import (
 
 const operatorsTimeout = 5 * time.Minute
 
-// waitForOperators keeps the temporary cluster version operator running until it has created what the permanent one
-// needs, because only the permanent one runs after the reboot. That mounts a certificate from the service CA, which needs
-// the pod network. A release can rename these objects, so the timeout causes only a warning.
+// waitForOperators waits until the temporary cluster version operator (CVO) has deployed the service CA operator and
+// the network operator. After the reboot only the permanent CVO runs, and its pod cannot start without them: it mounts
+// a certificate from the service CA, which needs the pod network.
+// An OpenShift release may rename these objects, so a timeout causes only a warning.
 func (e *engine) waitForOperators(ctx context.Context) error {
 	err := e.poll(ctx, "the cluster version operator", operatorsTimeout, e.client(), operatorsDeployed)
 	if errors.Is(err, ErrTimeout) {

@@ -20,8 +20,7 @@ func TestInPlaceKeepsTheControlPlaneForTheOperators(t *testing.T) {
 		"one never appears":            {serviceCA: never, tearDownAt: 70*time.Second + 5*time.Minute, warns: true},
 	} {
 		simulate(t, name, func(w *world) {
-			var log strings.Builder
-			w.InPlace, w.Replicas, w.RequiredPods, w.Log = true, 1, nil, &log
+			w.InPlace, w.Replicas, w.RequiredPods = true, 1, nil
 			createdAt := map[string]time.Duration{
 				"/apis/apps/v1/namespaces/openshift-network-operator/deployments/network-operator":       tt.network,
 				"/apis/apps/v1/namespaces/openshift-service-ca-operator/deployments/service-ca-operator": tt.serviceCA,
@@ -37,8 +36,8 @@ func TestInPlaceKeepsTheControlPlaneForTheOperators(t *testing.T) {
 			}
 			w.must(w.run())
 			w.wantAt("remove /pods/api", tt.tearDownAt)
-			if strings.Contains(log.String(), "Warning: the installation may hang") != tt.warns {
-				w.t.Errorf("got the log:\n%s", &log)
+			if strings.Contains(w.log.String(), "Warning: the installation may hang") != tt.warns {
+				w.t.Errorf("got the log:\n%s", &w.log)
 			}
 		})
 	}

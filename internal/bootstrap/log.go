@@ -16,7 +16,7 @@ import (
 func LogReadiness(ctx context.Context, client rest.Interface, log io.Writer) {
 	var last string
 	for sleep.For(ctx, maxInterval) {
-		// Do would drop a body of plain text. The stages report a server that does not answer.
+		// DoRaw keeps the plain-text body, which Do would drop. An unreachable server is reported by the bootstrap's stages.
 		body, err := client.Get().AbsPath("/readyz").MaxRetries(0).DoRaw(ctx)
 		failed := failedChecks(string(body))
 		switch {
@@ -42,7 +42,7 @@ func failedChecks(readyz string) string {
 	return strings.Join(failed, ", ")
 }
 
-// objectKey is the key of the object for which a request is sent, in the context of that request.
+// objectKey is the context key under which a request carries the manifest that it sends.
 type objectKey struct{}
 
 type warningLog struct{ rest.WarningHandler }

@@ -14,6 +14,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
+	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/base/manifest"
@@ -31,8 +32,8 @@ type Manifests struct {
 	Pending []manifest.Object
 	// Apply accepts what kubectl apply does, and also updates. Without it, an existing object stays as it is.
 	Apply bool
-	// Strict reports an object that a ready API server finds invalid as ErrRejected.
-	// Without it, that is a failure like any other. With Apply, the caller has waited for readiness.
+	// Strict makes it an ErrRejected if the API server is ready and refuses an object as invalid. Otherwise such an
+	// object is retried like any other. With Apply, readiness is not checked, because the caller has waited for it.
 	Strict bool
 	// Optional, if set, selects the objects to which Config.Patience applies.
 	Optional func(manifest.Object) bool
@@ -45,6 +46,8 @@ type Manifests struct {
 	all     []manifest.Object
 	applied map[string]*definition
 	running bool
+	// crdKinds has the kinds that the CRDs among the manifests serve. It is nil until an object needs it.
+	crdKinds map[schema.GroupVersionKind]bool
 }
 
 // Try sends each pending object once, and returns nil when none remains.

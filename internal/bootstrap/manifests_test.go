@@ -76,8 +76,7 @@ func TestCreation(t *testing.T) {
 func TestEveryFailedManifestIsNamed(t *testing.T) {
 	for _, strict := range []bool{false, true} {
 		simulate(t, fmt.Sprint("strict is ", strict), func(w *world) {
-			var log strings.Builder
-			w.Log, w.podsAt, w.Manifests = &log, never, Manifests{Strict: strict}
+			w.podsAt, w.Manifests = never, Manifests{Strict: strict}
 			for i := range 8 {
 				w.Manifests.Pending = append(w.Manifests.Pending, testObject("Machine", strconv.Itoa(i)))
 			}
@@ -91,7 +90,7 @@ func TestEveryFailedManifestIsNamed(t *testing.T) {
 				w.t.Fatalf("got %v", err)
 			}
 			for _, o := range all {
-				logged := strict || strings.Contains(log.String(), o.File)
+				logged := strict || strings.Contains(w.log.String(), o.File)
 				if !logged || !strings.Contains(err.Error(), o.File) {
 					w.t.Errorf("%s is missing from the error or from the log: %v", o.File, err)
 				}
@@ -139,8 +138,7 @@ func TestATokenSecretWaitsForItsServiceAccount(t *testing.T) {
 
 func TestStrictBelievesOnlyAReadyServer(t *testing.T) {
 	simulate(t, "", func(w *world) {
-		var log strings.Builder
-		w.Log, w.Manifests.Strict, w.readyAt = &log, true, 5*time.Second
+		w.Manifests.Strict, w.readyAt = true, 5*time.Second
 		w.intercept = func(r *http.Request) (int, string) {
 			if r.Method == http.MethodPost && time.Since(w.began) < w.readyAt {
 				return http.StatusUnprocessableEntity, ""
@@ -148,8 +146,8 @@ func TestStrictBelievesOnlyAReadyServer(t *testing.T) {
 			return 0, ""
 		}
 		w.must(w.run())
-		if !strings.Contains(log.String(), "Finished waiting for the manifests\n") {
-			t.Errorf("the log does not say that the refusals have ended:\n%s", &log)
+		if !strings.Contains(w.log.String(), "Finished waiting for the manifests\n") {
+			t.Errorf("the log does not say that the refusals have ended:\n%s", &w.log)
 		}
 	})
 }

@@ -86,8 +86,8 @@ func (m *Manifests) create(ctx context.Context, client rest.Interface, collectio
 	return err
 }
 
-// creatable removes the resourceVersion that the output of kubectl get has.
-// Encoding the object again also turns 80.0 into 80, which a field for whole numbers requires.
+// creatable removes the resourceVersion, which a manifest saved with kubectl get has, and which a create must not have.
+// Encoding the object again also turns 80.0 into 80, which an integer field requires.
 func creatable(object []byte) []byte {
 	var u unstructured.Unstructured
 	if u.UnmarshalJSON(object) != nil {

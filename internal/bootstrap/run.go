@@ -23,10 +23,10 @@ type engine struct {
 	state state
 	// abort ends the run with the error of a background task.
 	abort context.CancelCauseFunc
-	// round creates manifests. It holds sending during each attempt.
+	// round is the background task that creates the manifests. It holds the semaphore sending during each attempt.
 	round   *task
 	sending *semaphore.Weighted
-	// resumed is set until a run that continues after bootstrap-success has checked its files.
+	// resumed is true if an earlier run has reported bootstrap-success, and this run has not yet called restoreFiles.
 	resumed bool
 }
 

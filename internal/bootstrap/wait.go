@@ -86,8 +86,8 @@ func (e *engine) stopRound() {
 	}
 }
 
-// endRound gives the attempt in progress some time to finish, and then stops the round.
-// If a request is cancelled after the API server has accepted it, the next round reports the object as existing.
+// endRound stops the background creation of manifests, after giving the current attempt some time to finish. Otherwise
+// a request could be cancelled after the API server has accepted it, and its object would later be logged as existing.
 func (e *engine) endRound(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()

@@ -12,8 +12,6 @@ import (
 
 func TestErrorsThatDifferInNumbersDoNotFloodTheLog(t *testing.T) {
 	simulate(t, "a port changes with each attempt", func(w *world) {
-		var log strings.Builder
-		w.Log = &log
 		port := 9990
 		e := engine{Config: w.Config}
 		err := e.poll(w.t.Context(), "a webhook", 80*time.Second, nil, func(context.Context, rest.Interface) error {
@@ -22,7 +20,7 @@ func TestErrorsThatDifferInNumbersDoNotFloodTheLog(t *testing.T) {
 		})
 		w.wantError(err, ErrTimeout, fmt.Sprint(port))
 		// A count that changes must still appear, so the line is repeated every 30 seconds.
-		if lines := strings.Count(log.String(), "\n"); lines != 3 {
+		if lines := strings.Count(w.log.String(), "\n"); lines != 3 {
 			w.t.Errorf("got %d lines, want 3", lines)
 		}
 	})

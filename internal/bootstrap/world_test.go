@@ -5,7 +5,6 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"maps"
 	"net/http"
@@ -40,6 +39,7 @@ type world struct {
 	readyAt, podsAt, availableAt, gateAt, slowAt, deadAt time.Duration
 	// intercept answers a request instead of the simulator, unless it returns status 0.
 	intercept func(r *http.Request) (int, string)
+	log       lockedLog
 
 	mu          sync.Mutex
 	files       map[string]string
@@ -54,6 +54,20 @@ type world struct {
 	cancel context.CancelFunc
 }
 
+// lockedLog collects the lines that the engine writes from several goroutines. Read it after the run has returned.
+type lockedLog struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *lockedLog) Write(line []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(line)
+}
+
+func (l *lockedLog) String() string { return l.text.String() }
+
 // simulate also fails if the engine leaves a goroutine behind.
 func simulate(t *testing.T, name string, test func(w *world)) {
 	t.Run(name, func(t *testing.T) {
@@ -65,7 +79,7 @@ func simulate(t *testing.T, name string, test func(w *world)) {
 				files: map[string]string{"/pods/foreign": "kept"},
 			}
 			w.Config = Config{
-				Files: w, StateFile: "/state", PodManifestPath: "/pods", SecretsDir: "/secrets", Log: io.Discard,
+				Files: w, StateFile: "/state", PodManifestPath: "/pods", SecretsDir: "/secrets", Log: &w.log,
 				StaticPods: map[string][]byte{"api": []byte("a"), "etcd": []byte("e")}, Secrets: map[string][]byte{"key": []byte("k")},
 				Manifests: Manifests{Pending: []manifest.Object{testObject("ConfigMap", "slow"), testObject("ConfigMap", "quick")}},
 				Temporary: w.client("temporary"), Endpoint: w.client("endpoint"), Replicas: 3, Available: OperatorsAvailable,
