@@ -1346,8 +1346,9 @@ spec:
                     type: array
                     x-kubernetes-list-type: atomic
                   workspaces:
-                    description: Workspaces bind those that the setup Pipeline declares,
-                      or the provisioning and deprovision Pipelines of type custom.
+                    description: |-
+                      Workspaces bind the workspaces that the setup Pipeline declares and, for type custom, those of the provisioning
+                      and deprovision Pipelines.
                     items:
                       description: Workspace binds a workspace of a Pipeline, with
                         a subset of the fields of a PipelineRun's workspaces.
@@ -1394,10 +1395,11 @@ spec:
                             which its Tasks share.
                           properties:
                             spec:
-                              description: Spec of the claim.
+                              description: Spec of the PersistentVolumeClaim.
                               properties:
                                 accessModes:
-                                  description: AccessModes of the claim, such as ReadWriteOnce.
+                                  description: AccessModes of the PersistentVolumeClaim,
+                                    such as ReadWriteOnce.
                                   items:
                                     enum:
                                     - ReadWriteOnce
@@ -1410,10 +1412,10 @@ spec:
                                   type: array
                                   x-kubernetes-list-type: set
                                 resources:
-                                  description: Resources has the size of the claim.
+                                  description: Resources has the size of the PersistentVolumeClaim.
                                   properties:
                                     requests:
-                                      description: Requests has the size of the claim.
+                                      description: Requests has the size of the PersistentVolumeClaim.
                                       properties:
                                         storage:
                                           allOf:
@@ -1423,7 +1425,8 @@ spec:
                                           - type: integer
                                           - type: string
                                           description: Storage is the size of the
-                                            claim, a positive quantity such as 1Gi.
+                                            PersistentVolumeClaim, a positive quantity
+                                            such as 1Gi.
                                           maxLength: 32
                                           x-kubernetes-int-or-string: true
                                           x-kubernetes-validations:
@@ -1438,8 +1441,8 @@ spec:
                                   - requests
                                   type: object
                                 storageClassName:
-                                  description: StorageClassName of the claim; default
-                                    is the cluster's default class.
+                                  description: StorageClassName of the PersistentVolumeClaim;
+                                    default is the cluster's default class.
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$
                                   type: string

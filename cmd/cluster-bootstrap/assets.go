@@ -43,7 +43,7 @@ func (o *options) loadAssets() error {
 	if err != nil {
 		return err
 	}
-	// For a bootstrap in place, the installer requires no pods and asks for a late tear-down.
+	// OpenShift's installer passes these options for a single-node bootstrap in place.
 	singleNode := len(o.RequiredPods) == 0 && o.Replicas <= 1 && !o.TearDownEarly
 	o.InPlace = singleNode && manifest.Has(objects, "ClusterVersion", "version")
 	// State files hold the ID, so what it covers must not change. Hidden files are no part of it.

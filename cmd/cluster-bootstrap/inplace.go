@@ -68,7 +68,7 @@ func translate(ctx context.Context, input, assetDir, output string, pretty bool,
 	return nil
 }
 
-// followLinks returns the name unchanged if the file does not exist.
+// followLinks resolves the symbolic links in a path. It returns the path unchanged if the file does not exist.
 func followLinks(name string) string {
 	if target, err := filepath.EvalSymlinks(name); err == nil {
 		return target

@@ -143,7 +143,8 @@ func (o *options) reportDuplicates(objects []manifest.Object) error {
 	return nil
 }
 
-// duplicate reports two definitions of one object. Identical ones are no mistake, and the installer renders some.
+// duplicate reports an object that two manifests define differently.
+// Identical definitions are accepted, because OpenShift's installer renders some objects twice.
 func (o *options) duplicate(first, second manifest.Object) error {
 	if identical(first, second) {
 		return nil

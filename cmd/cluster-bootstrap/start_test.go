@@ -33,7 +33,7 @@ func TestLogNamesTheFailingChecks(t *testing.T) {
 
 const clusterVersion = "apiVersion: config.openshift.io/v1\nkind: ClusterVersion\nmetadata: {name: version}\n"
 
-// A whole run with three replicas would wait 30 seconds for the load balancers.
+// The test only loads the assets, because a whole run with three replicas would wait 30 seconds for the load balancers.
 func TestThreeReplicasAreNoBootstrapInPlace(t *testing.T) {
 	for replicas, want := range map[string]bool{"1": true, "3": false} {
 		n := newNode(t, files{"manifests/version": clusterVersion, clusterConfig: installConfig("controlPlane: {replicas: " + replicas + "}")})

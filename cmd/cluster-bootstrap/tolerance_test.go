@@ -85,7 +85,8 @@ func TestAssetsKeepTheirID(t *testing.T) {
 	}
 }
 
-// The ID is the one that 4b309191 computed. It covers the JSON as it was saved, not as it is sent.
+// State files store the ID, so it must not change between releases. It is a hash of the JSON as the file has it (80.0),
+// and not as it is sent to the API server (80).
 func TestAssetsInJSONKeepTheirID(t *testing.T) {
 	o := loaded(t, files{"manifests/a": `{"kind": "Service", "apiVersion": "v1", "metadata": {"name": "a"}, "port": 80.0}`})
 	if o.ID != "af914b6893cdfe2efd82f9e32c9ad49195b6611f1df1e938bb29e902d071b216" {

@@ -1,4 +1,4 @@
-# These Tasks connect a cloud's Tasks to Guestcluster. They suit any cloud.
+# These Tasks adapt the Tasks in cloud-tasks.yaml to Guestcluster. They need no change for another cloud.
 apiVersion: tekton.dev/v1
 kind: Task
 metadata:

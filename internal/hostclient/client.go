@@ -1,5 +1,5 @@
-// Package hostclient reads and writes Hosts, HostInventories and the Cluster API kinds. They are not
-// part of the generated clientset, whose released interfaces cannot gain methods.
+// Package hostclient reads and writes Hosts, HostInventories and the Cluster API kinds. Only the controller needs
+// a typed client for them, so they are not in pkg/client, which has to stay compatible for other programs.
 package hostclient
 
 import (

@@ -216,8 +216,8 @@ func (s *Images) addFromEngines(ctx context.Context, refs []string, report Repor
 	return s.accept(strings.Join(together, ", "), "", found, err, report)
 }
 
-// readReference never takes a local image for a name that the registry serves. It refuses that name
-// if an engine has an unpushed build of it, because the job would test older code.
+// readReference reads an image by its name, and prefers the registry to a local container engine. If both have the name,
+// and the engine's image was never pushed, it returns an error: the job would otherwise test the registry's older code.
 func (s *Images) readReference(ctx context.Context, sources *Sources, source string, report Reporter) ([]*image, error) {
 	prefix, ref, _ := strings.Cut(source, ":")
 	if e, explicit := engineTransports[prefix]; explicit && ref != "" && sources.Engine == EngineFallback {
@@ -258,8 +258,8 @@ func (s *Images) readReference(ctx context.Context, sources *Sources, source str
 	return found, err
 }
 
-// isServed reports whether a repository has the image, which was then pulled or pushed earlier.
-// It must be asked, because podman and Docker's containerd store give a build a RepoDigest too.
+// isServed reports whether the repository has the local image, which means that it was pulled or pushed earlier.
+// A RepoDigest alone does not prove that, because podman and Docker's containerd store also give one to a local build.
 func (l localImage) isServed(ctx context.Context, repository opener) bool {
 	names, _ := l.engine.output(ctx, "image", "inspect", "-f", "{{ range .RepoDigests }}{{ . }} {{ end }}", l.ref)
 	for name := range strings.FieldsSeq(names) {

@@ -55,7 +55,7 @@ func client(store string, args []string) error {
 			fmt.Println(must(image.ConfigName()))
 		}
 		return err
-	case len(args) == 5 && strings.Contains(args[3], ".RepoDigests"): // podman gives a build one too
+	case len(args) == 5 && strings.Contains(args[3], ".RepoDigests"): // podman also gives a local build a RepoDigest
 		name, image, err := find(args[4])
 		if err == nil {
 			fmt.Printf("%s@%s \n", name[:strings.LastIndex(name, ":")], must(image.Digest()))
@@ -156,7 +156,7 @@ func idOf(text string) v1.Hash { return must(sample("linux/amd64", text).ConfigN
 func TestTheRegistryPrecedesTheEngine(t *testing.T) {
 	e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"both:1": sample("linux/amd64", "pushed")})
 	both, local, podman := r.host+"/both:1", r.host+"/local:1", r.host+"/podman:1"
-	// The tag has moved on since Docker pulled it.
+	// The registry's tag now names another image than the one that Docker pulled.
 	check(remote.Write(must(name.NewTag(r.host+"/both:0")), sample("linux/amd64", "docker"+both), remote.WithTransport(r.Client().Transport)))
 	e.install("docker", dockerVersion, both, local)
 	e.install("podman", podmanVersion, both, podman)

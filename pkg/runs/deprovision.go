@@ -10,7 +10,7 @@ import (
 )
 
 // ValidateDeprovision is Validate for a deprovision Pipeline, which needs no results and declares only the params
-// that it uses. It precedes the provisioning, so it also refuses a Pipeline that only Tekton would refuse later.
+// that it uses. It also checks what Tekton would refuse at run time, so that no cluster is created that cannot be deleted.
 func ValidateDeprovision(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, tasks map[string]*pipelinev1.Task, template *v1alpha1.ClusterTemplate) error {
 	problem := cmp.Or(
 		valueProblem(kind, p.Spec.Params, template.Params, noValue),
@@ -25,7 +25,8 @@ func ValidateDeprovision(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, task
 }
 
 // BuildDeprovision builds the deprovision run of one attempt, with the params of a provisioning run.
-// It refuses only what it cannot build. ofPool supplies the workspaces that the instance's template lacks.
+// Unlike ValidateDeprovision, it fails only if no run can be built. ofPool has the pool's current template.workspaces,
+// which bind the workspaces that the instance's own template does not.
 func BuildDeprovision(in Input, ofPool []v1alpha1.Workspace) (*pipelinev1.PipelineRun, error) {
 	i, spec := in.Instance, &in.Pipeline.Spec
 	entries := slices.Concat(i.Spec.Template.Workspaces, ofPool)

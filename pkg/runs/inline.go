@@ -34,8 +34,9 @@ func inlineTasks(list []pipelinev1.PipelineTask, outer pipelinev1.ParamSpecs, ta
 	}
 }
 
-// embed replaces a task's reference with the Task, which keeps its meaning. Tekton prefers the run's labels
-// and annotations to the Task's. It prefers a param of the Pipeline, in outer, to an embedded Task's default.
+// embed replaces a task's taskRef with the named Task's spec, labels and annotations. Tekton lets a param of the
+// Pipeline (in outer) override an embedded Task's default of the same name, but not a referenced Task's.
+// embed passes such a default explicitly, so that the Task behaves as it would by reference.
 func embed(task *pipelinev1.PipelineTask, named *pipelinev1.Task, outer pipelinev1.ParamSpecs) {
 	delete(named.Annotations, corev1.LastAppliedConfigAnnotation)
 	task.TaskRef, task.TaskSpec = nil, &pipelinev1.EmbeddedTask{
@@ -43,7 +44,7 @@ func embed(task *pipelinev1.PipelineTask, named *pipelinev1.Task, outer pipeline
 		TaskSpec: named.Spec,
 	}
 	for _, p := range named.Spec.Params {
-		// The Pipeline has only strings, which replace no key of an object.
+		// The Pipeline's params are all strings, and a string does not override the keys of an object param.
 		replaceable := p.Default != nil && p.Default.Type != pipelinev1.ParamTypeObject
 		if replaceable && declares(outer, p.Name) && !(taskCall{task: task}).passes(p.Name) {
 			task.Params = append(task.Params, pipelinev1.Param{Name: p.Name, Value: *p.Default})

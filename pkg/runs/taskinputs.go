@@ -44,7 +44,8 @@ func (c taskCall) passes(name string) bool {
 	return slices.Concat(c.task.Params, c.task.Matrix.GetAllParams()).ExtractNames().Has(name)
 }
 
-// refusal finds what Tekton refuses before it starts any task, whatever the run binds and whatever a "when" says.
+// refusal finds a missing param or a wrongly optional workspace. Tekton fails the whole run for these before it starts
+// any task, regardless of the run's workspaces and of "when" expressions.
 func (c taskCall) refusal() string {
 	for _, p := range c.spec.Params {
 		if p.Default == nil && !c.passes(p.Name) {
@@ -62,7 +63,8 @@ func (c taskCall) refusal() string {
 	return ""
 }
 
-// shadowedMatrix finds a param of a matrix for which Tekton would give the inlined Task the Pipeline's value.
+// shadowedMatrix finds a matrix param that has the name of a Pipeline param.
+// Once the Task is embedded, Tekton would give it the Pipeline's value instead of the matrix's.
 func (c taskCall) shadowedMatrix() string {
 	for _, p := range c.task.Matrix.GetAllParams() {
 		isString := func(d pipelinev1.ParamSpec) bool { return d.Name == p.Name && d.Type != pipelinev1.ParamTypeArray }
@@ -82,8 +84,8 @@ func (c taskCall) requiredWorkspaces() (names []string) {
 	return names
 }
 
-// unboundWorkspace returns the check for a workspace that a Task requires, and that no entry binds.
-// Tekton notices that only when the task starts, so a task with a "when" may never need it.
+// unboundWorkspace returns a check for a workspace that a Task requires and that template.workspaces does not bind.
+// The check skips a task with a "when" expression, because Tekton fails only if that task actually starts.
 func unboundWorkspace(entries []v1alpha1.Workspace) func(taskCall) string {
 	return func(c taskCall) string {
 		// Tekton gives an embedded Task the Pipeline's workspace of the same name if a step refers to it.

@@ -51,7 +51,8 @@ const (
 	noStoredValue = "param %q has no default, and the instance keeps the template.params with which it was created: give it a default"
 )
 
-// valueProblem finds a declared param that would get no value, and reports it with the format.
+// valueProblem finds a declared param that is not a string, or that would get no value.
+// format is the message for the latter, and takes the param's name.
 func valueProblem(kind v1alpha1.ClusterType, declared pipelinev1.ParamSpecs, given map[string]v1alpha1.ParamValue, format string) string {
 	for _, p := range declared {
 		if p.Type != "" && p.Type != pipelinev1.ParamTypeString {

@@ -11,11 +11,11 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// cleanupAnnotation has Tekton delete a run's claim when the run ends, and not only with the run.
+// cleanupAnnotation makes Tekton delete a run's PVC when the run ends, instead of when the run is deleted.
 const cleanupAnnotation = "tekton.dev/auto-cleanup-pvc"
 
 // ProvisionsWithWorkspaces reports whether a type's provisioning and deprovision Pipelines get template.workspaces.
-// Those of the built-in types do not, so that an entry for a setup cannot replace one of their workspaces.
+// Those of the built-in types do not, so that a workspace meant for the setup Pipeline cannot replace one of theirs.
 func ProvisionsWithWorkspaces(kind v1alpha1.ClusterType) bool { return kind == v1alpha1.TypeCustom }
 
 // bindWorkspaces binds the workspaces that a Pipeline declares, each to the first entry of its name.
@@ -41,8 +41,9 @@ func bindWorkspaces(run *pipelinev1.PipelineRun, in Input, entries []v1alpha1.Wo
 	}
 }
 
-// claimTemplate names the instance as the owner. Tekton replaces that with the run, except with coschedule:
-// pipelineruns. There a StatefulSet creates the claim, which would otherwise outlast a run that is deleted early.
+// claimTemplate returns a PVC template whose owner is the instance. Tekton normally makes the run the owner instead.
+// But with its setting "coschedule: pipelineruns", a StatefulSet creates the PVC, and without this owner the PVC would
+// remain if the run is deleted before it ends.
 func claimTemplate(i *v1alpha1.ClusterInstance, spec v1alpha1.WorkspaceClaimSpec) *corev1.PersistentVolumeClaim {
 	claim := &corev1.PersistentVolumeClaim{ObjectMeta: i.ChildMeta("")}
 	claim.Spec.AccessModes = spec.AccessModes
@@ -71,7 +72,7 @@ func declaresWorkspace(p *pipelinev1.Pipeline, name string) bool {
 	return p != nil && slices.ContainsFunc(p.Spec.Workspaces, named)
 }
 
-// bindingProblem finds a required workspace that no entry binds.
+// bindingProblem finds a required workspace that no entry of template.workspaces binds.
 func bindingProblem(declared []pipelinev1.PipelineWorkspaceDeclaration, entries []v1alpha1.Workspace) string {
 	for _, w := range declared {
 		switch _, bound := entryNamed(entries, w.Name); {
@@ -85,8 +86,8 @@ func bindingProblem(declared []pipelinev1.PipelineWorkspaceDeclaration, entries 
 	return ""
 }
 
-// EntriesProblem finds an entry of template.workspaces that cannot do what its author expects.
-// A Pipeline is nil if the pool has none, or if it gets no entries.
+// EntriesProblem finds an entry of template.workspaces that no Pipeline declares, or that provisioning and deprovision
+// share although it starts empty in each run. Pass nil for a Pipeline that the pool lacks or that gets no workspaces.
 func EntriesProblem(entries []v1alpha1.Workspace, setup, provision, deprovision *pipelinev1.Pipeline) string {
 	for _, w := range entries {
 		creates, deletes := declaresWorkspace(provision, w.Name), declaresWorkspace(deprovision, w.Name)

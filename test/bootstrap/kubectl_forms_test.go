@@ -175,7 +175,7 @@ var refused = map[string]refusal{
 	"change, unknown":     {object("v1", "Service", "default", "kubernetes", "spec: {prots: []}"), `unknown field "spec.prots"`, false},
 }
 
-// poolHints has the refusals for which the pool's check gives other advice than the apply does, with that advice.
+// poolHints maps a test case to the advice that the pool's validation gives, where that differs from the apply's advice.
 var poolHints = map[string]string{"no CRD": "add its CRD"}
 
 // surroundings are the objects that the files above rely on.

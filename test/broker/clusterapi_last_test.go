@@ -12,7 +12,7 @@ import (
 
 const initializedCluster = "status: {initialization: {controlPlaneInitialized: true}}"
 
-// deleteOwningCluster deletes the Cluster, which stays as it does while it has Machines.
+// deleteOwningCluster deletes the Cluster. A finalizer keeps it terminating, as Cluster API does while it has Machines.
 func (w *capiWorld) deleteOwningCluster() {
 	w.t.Helper()
 	w.patch("Cluster", workload, "metadata: {finalizers: [example.com/cluster]}")
@@ -32,7 +32,7 @@ func TestTheLastControlPlaneIsNotReset(t *testing.T) {
 			w.patch("SSHMachine", "cp-1", "spec: {ignoreResetError: true}")
 			w.deleteMachine("cp-1")
 			w.machineIs("cp-1", infrav1.ReasonLastControlPlane, "only copy of etcd", "delete the Cluster")
-			time.Sleep(3 * time.Hour) // This is longer than the limit of late resets.
+			time.Sleep(3 * time.Hour) // A reset must begin within two hours of its request, and this wait must not count.
 			w.inUse(hostA)
 			w.routed(hostA)
 			w.counted(hostA, 1, 0)

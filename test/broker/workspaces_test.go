@@ -29,7 +29,7 @@ func TestAWorkspaceThatIsAddedLaterReachesTheTeardown(t *testing.T) {
 
 		patch(`{"template":{"workspaces":[{"name":"keys","secret":{"secretName":"cloud"}}]}}`)
 		w.poolCondition(v1alpha1.ConditionProvisioningAllowed, v1alpha1.ReasonInvalidTemplate, `"keys", which no Pipeline declares`)
-		// The declaration makes the pool valid, which then replaces its spare.
+		// Once the Pipeline declares the workspace, the pool is valid again, and replaces its spare.
 		w.applyManifest(strings.Replace(pipeline, "spec:", "spec:\n  workspaces: [{name: keys}]", 1))
 		w.deprovisioning(v1alpha1.ReasonDeprovisioning, i.DeprovisionRunName(0))
 		w.onlyRuns(i.DeprovisionRunName(0))

@@ -144,7 +144,8 @@ func (w world) replaceControlPlane() {
 	}
 }
 
-// replaceMovedEtcd rolls the control plane twice. The bootstrap data of a machine that joins does not name etcd's directory.
+// replaceMovedEtcd checks that a reset deletes etcd's data from a custom dataDir. One rollout sets dataDir, and a second
+// releases that host. The host has joined the cluster, so its bootstrap data does not name the directory.
 func (w world) replaceMovedEtcd() {
 	const controlPlane = "kubeadmcontrolplane/" + capi.Name + "-control-plane"
 	const findSecret = "grep -rlF secret-of-the-team /srv /var/lib/etcd /etc/kubernetes 2>/dev/null || true"
@@ -167,7 +168,8 @@ func (w world) replaceMovedEtcd() {
 	}
 }
 
-// deleteOnlyControlPlane leaves a Machine that only the deletion of the Cluster removes.
+// deleteOnlyControlPlane deletes the only control-plane Machine, and checks that its host keeps running the cluster.
+// The Machine stays terminating until the Cluster is deleted.
 func (w world) deleteOnlyControlPlane() {
 	const reason = `--for=jsonpath={.status.conditions[?(@.type=="Ready")].reason}=`
 	machine := w.ready(2)[0]

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Check reads the source tree of a release.
+// Check reads the source tree of a release, and returns the function that compares another tree with it.
 type Check func(released string) (Compare, error)
 
 // Compare returns one line for each change in a source tree that may break a user of that release.

@@ -18,7 +18,8 @@ import (
 
 const testDataPool = "test-data-pool"
 
-// awaitTestData applies examples/setup with pairs of old and new text, and waits until its instance's condition has a text.
+// awaitTestData applies examples/setup/test-data.yaml, and waits until the status or message of the instance's condition
+// contains text. edits are pairs of an old and a new string to replace in the file.
 func awaitTestData(t *testing.T, condition, text string, edits ...string) (i *v1alpha1.ClusterInstance) {
 	t.Helper()
 	t.Cleanup(func() { removePool(t, poolNamespace, testDataPool) })
@@ -40,7 +41,7 @@ func awaitClaims(t *testing.T, i *v1alpha1.ClusterInstance, want int) {
 	}))
 }
 
-// writerOfTestData returns the user that has written the claim, as the new cluster shows it.
+// writerOfTestData returns the UID that wrote to the PVC, which the setup saves in a ConfigMap of the new cluster.
 func writerOfTestData(t *testing.T, i *v1alpha1.ClusterInstance) string {
 	t.Helper()
 	secret, err := rig.Kube.CoreV1().Secrets(i.Namespace).Get(t.Context(), i.KubeconfigSecretName(), metav1.GetOptions{})

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// Coschedule sets Tekton's feature flag for its affinity assistant until a test ends. The rig turns that off.
+// Coschedule sets Tekton's feature flag coschedule until the test ends, and then restores the rig's value, "disabled".
 func (r *Rig) Coschedule(t *testing.T, mode string) {
 	t.Helper()
 	set := func(mode string) {

@@ -53,7 +53,7 @@ func OfInstance(i *v1alpha1.ClusterInstance, secret *corev1.Secret) []byte {
 	if i.Status.Exposure != v1alpha1.ExposureExternal {
 		return raw
 	}
-	// What is removed need not be valid: another server's user may have an exec plugin.
+	// The kubeconfig is loaded without validation, because a user that is about to be removed may have an exec plugin.
 	config, err := load(raw)
 	if f := (&File{config}); err == nil && f.current() != nil && f.Cluster() != nil && f.RemoveOtherServers() {
 		if fewer, err := f.Bytes(); err == nil {

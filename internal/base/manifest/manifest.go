@@ -29,10 +29,12 @@ var (
 	metadataLine = regexp.MustCompile(`(?m)^metadata:`)
 )
 
-// These bound the memory, because each List copies its items, and each item can get a copy of the List's type.
+// These limit how deeply Lists nest, and the length of a List's apiVersion and kind. Both multiply the memory:
+// each level of nesting copies the items, and an item without a type gets a copy of the List's.
 const maxListDepth, maxListType = 4, 400
 
-// CheckGrowth refuses a size in JSON that only aliases in many documents can reach. An escaped character takes six bytes.
+// CheckGrowth returns an error if YAML aliases have made the JSON of several documents far larger than their text.
+// Each document alone may pass yamllimit.Check. The factor 6 allows for JSON escapes, such as \u003c for "<".
 func CheckGrowth(textBytes, jsonBytes int) error {
 	const maxAdded = 8 << 20
 	if jsonBytes > 6*textBytes+maxAdded {

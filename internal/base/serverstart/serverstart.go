@@ -23,8 +23,8 @@ var errStarting = errors.New("the API server has refused the request just after 
 // refusedEarly leaves out the API server's message, because callers recognize a refusal by its text too.
 func refusedEarly(code int) error { return fmt.Errorf("%w (status %d)", errStarting, code) }
 
-// Guard replaces 401 and 403 with an error of the connection, if the request was sent within a Window after a
-// connection has failed. Callers then repeat the request as they did during the outage.
+// Guard turns a 401 or 403 response into a transport error if the request was sent within Window of a failed
+// connection. Callers then retry the request, as they did during the outage.
 // The clients of one API server share one Guard.
 type Guard struct {
 	mu     sync.Mutex
@@ -43,7 +43,7 @@ func (g *Guard) recordOutage() {
 }
 
 // distrusts reports whether a response with this status code may be that of a starting API server.
-// The time of the request counts, because a server that has opened its port can wait long for etcd before it answers.
+// It compares the time at which the request was sent, because a starting server can wait long for etcd before it answers.
 func (g *Guard) distrusts(sent time.Time, code int) bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()

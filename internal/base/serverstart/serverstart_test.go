@@ -21,7 +21,7 @@ import (
 
 // outcome is a transport that gives every request one result, after a pause.
 type outcome struct {
-	// idle passes before the request is sent.
+	// idle is how long the test waits before it sends the request.
 	idle  time.Duration
 	pause time.Duration
 	code  int

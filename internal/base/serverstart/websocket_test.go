@@ -11,7 +11,7 @@ import (
 	"k8s.io/client-go/transport/websocket"
 )
 
-// The error comes from client-go's own transport, because its type can change with client-go's version.
+// The test uses client-go's real WebSocket transport, because the type of its error can change with client-go's version.
 func TestRefusedWebSocket(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.WriteHeader(http.StatusForbidden)

@@ -16,28 +16,30 @@ import (
 )
 
 const (
-	// A value takes hundreds of bytes while it is parsed, however short it is. Each separator can start two values,
-	// so their number bounds the memory before anything is parsed.
+	// The parser allocates hundreds of bytes for each value, however short. Each of these characters starts at most
+	// two values, so counting them bounds the memory before anything is parsed.
 	separators    = ",:?-[{#"
 	maxSeparators = 250_000
-	// The libraries limit only the number of values that aliases add, not their size. The factor bounds the sum
-	// over many small texts. Each added value counts as its length plus valueBytes.
+	// The YAML libraries limit how many values aliases add, but not their size. Aliases may add maxAliasBytes, and at
+	// most maxAliasFactor times the text's length, so that many small texts cannot add up to a large one.
+	// Each added value counts as its length plus valueBytes.
 	maxAliasBytes, maxAliasFactor, valueBytes = 1 << 20, 100, 8
-	// Version 3 of the library compares all pairs of a map's keys, and builds an error for each equal pair.
-	// The errors quote the key, so a repetition counts once more for each longKey bytes.
+	// yaml/v3 compares all pairs of a map's keys, and builds an error for each equal pair.
+	// These errors quote the key, so a repeated key counts as one more repetition for each longKey bytes of its length.
 	maxKeys, maxRepeats, longKey = 5000, 200, 256
-	// An encoder indents each line by its depth.
+	// Deep nesting makes a text far larger when it is encoded again, because each line is indented by its depth.
 	maxDepth = 200
 )
 
-// tagDirective also matches in UTF-16. It defines a prefix that the parser copies into each value with that tag.
+// tagDirective matches the directive %TAG, in UTF-8 and UTF-16. The directive defines a prefix of any length,
+// which the parser copies into each value that uses the tag.
 var tagDirective = regexp.MustCompile(`%\x00?T\x00?A\x00?G[\x00 \t]+!`)
 
 // ErrExceeded marks the errors of Check for a text that is beyond a limit.
 var ErrExceeded = errors.New("the YAML exceeds a limit")
 
-// Check measures all documents of a text together. It leaves a syntax error to the caller's decoder,
-// unless that decoder would accept the text and expand aliases that were not measured.
+// Check returns an error if the documents of a text together exceed a limit. It ignores a syntax error, which the
+// caller's decoder will report, unless that decoder would accept the text and expand aliases that Check cannot measure.
 func Check(text []byte) error {
 	count := 0
 	for separator := range strings.SplitSeq(separators, "") {
@@ -66,13 +68,13 @@ func Check(text []byte) error {
 	}
 }
 
-// hidesAliases reports whether Kubernetes' decoder could expand aliases in a text that version 3 cannot parse.
-// That decoder uses version 2, which reads only the first document, and not as far beyond its end.
+// hidesAliases reports whether Kubernetes' decoder could expand aliases in a text that yaml/v3 cannot parse. Kubernetes
+// uses yaml/v2, which stops sooner after the first document, and so can miss a syntax error that follows it.
 func hidesAliases(text []byte) bool {
 	if !bytes.Contains(text, []byte("&")) || !bytes.Contains(text, []byte("*")) {
 		return false
 	}
-	_, parsed := errors.AsType[*yamlv2.TypeError](yamlv2.Unmarshal(text, new(int))) // An integer takes no map or list.
+	_, parsed := errors.AsType[*yamlv2.TypeError](yamlv2.Unmarshal(text, new(int))) // Decoding into an int expands nothing.
 	return parsed
 }
 

@@ -90,7 +90,7 @@ func TestAliasesBeforeASyntaxErrorAreNotAccepted(t *testing.T) {
 	}
 }
 
-// FuzzAcceptedTextStaysSmall compares the check, which uses version 3 of the library, with Kubernetes' decoder.
+// FuzzAcceptedTextStaysSmall compares Check, which uses yaml/v3, with Kubernetes' decoder, which uses yaml/v2.
 func FuzzAcceptedTextStaysSmall(f *testing.F) {
 	for _, seed := range []string{aliases(1000, 20), aliases(5000, 500), repeated(3), "&a [*a]", "a: &a {b: c}\nd: {<<: *a}",
 		"{a: &a " + strings.Repeat("<", 2000) + ", b: [" + strings.Repeat("*a,", 500) + "]}\n...\n@", "%TAG ! a\n--- !b c"} {

@@ -10,7 +10,8 @@ import (
 )
 
 // guardInClusterConfig deals with commands that prefer the pod's ServiceAccount to KUBECONFIG, and would test the
-// pod's own cluster. It hides the cluster's address unless this run and every enclosing one were told not to.
+// pod's own cluster. It hides KUBERNETES_SERVICE_HOST from the command, unless this run and every run that encloses it
+// have --no-in-cluster-config=false.
 func (r *Runner) guardInClusterConfig(hiddenByEnclosingRun string) {
 	if r.noInClusterConfig || hiddenByEnclosingRun != "" {
 		r.description.ServiceHost = cmp.Or(os.Getenv(cmdutil.ServiceHostVariable), hiddenByEnclosingRun)

@@ -90,7 +90,8 @@ func (r *Runner) AddFlags(o *cmdutil.Options, command *cobra.Command) {
 
 // Run leases a cluster, runs the command in args against it, and releases it.
 func (r *Runner) Run(o *cmdutil.Options, command *cobra.Command, args []string) (err error) {
-	// A Boolean flag takes no separate word. The program true would run in place of the tests, and the job would pass.
+	// In "--flag true make test", the word true is not the flag's value but the command.
+	// The program true would then run in place of the tests, and the job would pass.
 	strayValue := command.ArgsLenAtDash() < 0 && len(args) > 1 && (args[0] == "true" || args[0] == "false")
 	switch {
 	case len(args) == 0:

@@ -22,7 +22,7 @@ var (
 	header      = regexp.MustCompile(`^\s*#cloud-config(\s|$)`)
 )
 
-// decoding keeps the memory for large data from adding up over the controller's workers.
+// decoding lets only one of the controller's workers decode a cloud-config at a time, which bounds the peak memory.
 var decoding sync.Mutex
 
 // Config is a valid cloud-config.
@@ -73,7 +73,7 @@ func Render(data []byte, instance Instance) (*Config, error) {
 	if err := modules.decode(withoutHarmless(documents[0], modules), "module"); err != nil {
 		return nil, err
 	}
-	// HostRequirements decodes these files as one text, and has no error with which to refuse it.
+	// HostRequirements decodes kubeadm's configuration files as one text and cannot return an error, so check them here.
 	path, joined := c.kubeadmConfig()
 	err = yamllimit.Check([]byte(joined))
 	if err != nil {

@@ -61,7 +61,8 @@ type decoder func(*yaml.Node) error
 // fields are the supported keys of a mapping.
 type fields map[string]decoder
 
-// kubeadmConfigFields follow a module's name in errors, because users write those fields and not the cloud-config.
+// kubeadmConfigFields maps a cloud-config module to the KubeadmConfig fields from which it is generated.
+// Errors name these fields too, because users write them and not the cloud-config.
 var kubeadmConfigFields = map[string]string{
 	"bootcmd":     " (the KubeadmConfig's bootCommands)",
 	"disk_setup":  " (the KubeadmConfig's diskSetup.partitions)",

@@ -62,7 +62,8 @@ var kinds = map[string]struct {
 	proxyKind:   {"kubeproxy.config.k8s.io/v1alpha1", "", ""},
 }
 
-// maxExpandedPatches is eight times the limit of the field, whose characters take at most six bytes each in JSON.
+// maxExpandedPatches limits the size of the patches in JSON. It is eight times the API field's maximum length, and a
+// character takes at most six bytes in JSON, so in practice only patches with YAML aliases exceed it.
 const maxExpandedPatches = 128 << 10
 
 func (c *Cluster) setPatches(text string) error {
@@ -183,7 +184,7 @@ func (c *Cluster) addPatch(document []byte, converters map[string]*converter) er
 	return nil
 }
 
-// addNodePatch is addPatch for a node that takes some kinds.
+// addNodePatch is addPatch for a node's own patch, which must have one of nodeKinds.
 func (c *Cluster) addNodePatch(document []byte, converters map[string]*converter, nodeKinds []string) error {
 	if kind, err := kindOf(document); err == nil && !slices.Contains(nodeKinds, kind) {
 		return fmt.Errorf("%s has no effect on this node, which takes %s; move it to the template's kubeadmPatches", kind, strings.Join(nodeKinds, ", "))

@@ -29,8 +29,8 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// maxTypedValues leaves the fields of a larger object to the cluster's API server, which checks them anyway.
-// Even an empty item of a list takes the whole size of its Go type, such as 400 bytes for a container.
+// maxTypedValues is the most values that an object may have to be decoded into its Go type, in which even an empty
+// container takes 400 bytes. The fields of a larger object are checked only by the API server that it is applied to.
 const maxTypedValues = 50_000
 
 // oldestMinor is that of the oldest Kubernetes that hosts run. The removal of an API after it could still be postponed.
@@ -53,7 +53,7 @@ var namespaced = strings.Fields("ConfigMap Secret Service ServiceAccount Persist
 func Check(objects []manifest.Object, t *v1alpha1.HostTemplate) error {
 	// The admission plugins NamespaceAutoProvision and NamespaceLifecycle decide whether a namespace must exist.
 	patched := strings.Contains(t.KubeadmPatches, "Namespace")
-	// A ConfigMap can have tens of thousands of objects, so no check searches them all for each one.
+	// A ConfigMap can have tens of thousands of manifests, so the checks use maps instead of searching the list each time.
 	created, served := map[string]bool{}, manifest.ServedKinds(objects)
 	for _, o := range objects {
 		created[o.Name] = created[o.Name] || o.Kind == "Namespace"

@@ -8,7 +8,7 @@ import (
 	corev1 "k8s.io/api/core/v1"
 )
 
-// growing is within the limit of aliases, and has 6 MB in JSON.
+// growing stays within the limit for aliases, but takes 6 MB when it is converted to JSON.
 var growing = "x: [&a " + strings.Repeat("<", 50_000) + strings.Repeat(",*a", 20) + "]\n"
 
 func TestAliasesInManyFilesAddUp(t *testing.T) {

@@ -83,8 +83,8 @@ func (f Finder) Refusal(ctx context.Context, run *pipelinev1.PipelineRun, now ti
 	return cause, cause != "" && now.Sub(run.CreationTimestamp.Time) >= refusalBackoff, err
 }
 
-// creationRefusals are the reasons of a run whose TaskRun or claim was refused. Tekton keeps a run pending
-// while a quota refuses its claim, and its older releases fail that run.
+// creationRefusals are the reasons that Tekton gives a run whose TaskRun or PVC could not be created. If a quota
+// refuses the PVC, Tekton keeps the run pending, and its older releases fail the run.
 var creationRefusals = []string{
 	pipelinev1.PipelineRunReasonCreateRunFailed.String(), pipelinev1.PipelineRunReasonPending.String(), "CouldntCreateWorkspacePVC",
 }

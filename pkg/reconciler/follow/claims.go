@@ -12,11 +12,11 @@ import (
 	"k8s.io/client-go/kubernetes"
 )
 
-// claimGrace keeps the ordinary creation of a volume out of conditions.
+// claimGrace is how long a pod may wait for its PVC before a condition reports that.
 const claimGrace = 30 * time.Second
 
-// unboundClaim names a claim for which a pod without a node waits, with its Event. The controller may not read
-// claims, and the list of warnings is not enough: a missing default class or provisioner causes only Normal Events.
+// unboundClaim says which PVC an unscheduled pod waits for, and why. The controller has no permission to read PVCs, so
+// it lists their Events, including Normal ones: a missing default StorageClass or provisioner causes no warning.
 func (s *snapshot) unboundClaim(ctx context.Context, kube kubernetes.Interface) (string, error) {
 	for _, pod := range s.pods {
 		waits := pod.Spec.NodeName == "" && s.now.Sub(pod.CreationTimestamp.Time) >= claimGrace

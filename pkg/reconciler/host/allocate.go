@@ -33,7 +33,8 @@ func (r *dependencies) allocate(ctx context.Context, namespace, name string) (ti
 		return 0, nil
 	}
 	hosts := r.Hosts.HostsOf(namespace, name)
-	// A plan that lacks the last writes would reserve further hosts for the same consumers, and then roll all back.
+	// Wait until the cache shows the allocator's last writes. Otherwise it would reserve further hosts for the same
+	// instances and machines, and then have to undo the reservations.
 	if slices.ContainsFunc(hosts, func(h *v1alpha1.Host) bool { return r.allocated.Has(h) }) {
 		return 0, nil
 	}

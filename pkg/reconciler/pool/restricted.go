@@ -15,7 +15,7 @@ func (r *Reconciler) markRestricted(pool *v1alpha1.ClusterPool) {
 	if !topology.Of(pool.Spec.Type).PublicCredentials {
 		return
 	}
-	// A template whose exposure depends on the Route API gets no cluster without it.
+	// Assume that the Route API is served: without it, a template that would use a Route gets no cluster at all.
 	exposure := plan.Exposure(pool.Spec.Type, &pool.Spec.Template, true)
 	instances, _ := index.InstancesInSlots(r.Instances, pool.Namespace+"/"+pool.Name) // NewController has added the index
 	v := plan.APIRestricted(pool, exposure, instances, r.exposure.Current().AlwaysAllowed)

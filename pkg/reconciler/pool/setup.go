@@ -8,7 +8,8 @@ import (
 	"opdev.io/guestcluster/pkg/reconciler/internal/provider"
 )
 
-// checkSetup validates the Pipeline of template.setup, and template.workspaces. InvalidTemplate keeps the pool's spares.
+// checkSetup validates the Pipeline of template.setup, and template.workspaces. A problem gets the reason
+// InvalidTemplate, with which the pool keeps its existing spares.
 func (r *Reconciler) checkSetup(ctx context.Context, pool *v1alpha1.ClusterPool) (v1alpha1.Verdict, error) {
 	problem, err := r.Catalog.CheckSetup(ctx, pool.Namespace, pool.Spec.Type, pool.Spec.Provisioning, &pool.Spec.Template)
 	if problem != "" {

@@ -78,7 +78,8 @@ func FuzzSignedList(f *testing.F) {
 	})
 }
 
-// FuzzMembers: whatever the tar headers, names are plain and the end comes.
+// FuzzMembers checks that, for any tar stream, Next returns only file names without a directory or special characters,
+// and returns at most maxEntries of them.
 func FuzzMembers(f *testing.F) {
 	for _, way := range []string{bundletest.Dense, bundletest.GNU, bundletest.PAX} {
 		members := bundletest.Members(bundletest.Info())

@@ -21,7 +21,7 @@ const parallel = 10
 func Command() step.Command {
 	return step.Command{
 		Name:  "check-hosts",
-		Short: "Check that SSH hosts are reachable, supported and vacant",
+		Short: "check that SSH hosts are reachable, supported and vacant",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			return checker{sshhost.NewReporter(flags, progress, v1alpha1.ReasonCheckFailed)}
 		},

@@ -57,7 +57,7 @@ func TestAppsHostsResumeAtEveryStage(t *testing.T) {
 	if conf := b.guest.File(dnsmasqConf); strings.Count(conf, "address=/apps-1.test/") != 1 {
 		t.Errorf("dnsmasq:\n%s", conf)
 	}
-	// No dnsmasq of the tests is old enough to show what the other order breaks.
+	// The order matters only to an older dnsmasq than the tests run (see appsDNS), so the test checks the file's text.
 	ordered := "address=/apps-1.test/" + fakeguest.Address + "\nlocal=/apps-1.test/\n"
 	if conf := b.guest.File(dnsmasqConf); !strings.Contains(conf, ordered) {
 		t.Errorf("dnsmasq lacks %q:\n%s", ordered, conf)

@@ -17,7 +17,7 @@ import (
 func Command() step.Command {
 	return step.Command{
 		Name:  "reset-host",
-		Short: "Remove Kubernetes from an SSH host and compare the host with its baseline",
+		Short: "remove Kubernetes from an SSH host and compare the host with its baseline",
 		New: func(flags *flag.FlagSet, progress io.Writer) step.Runner {
 			return resetter{sshhost.NewReporter(flags, progress, v1alpha1.ReasonResetFailed), progress}
 		},

@@ -83,7 +83,8 @@ func TestMemoryWithCostlyCloudConfigs(t *testing.T) {
 func TestMemoryWithCostlyManifests(t *testing.T) {
 	const object = "apiVersion: v1\nkind: ConfigMap\nmetadata: {name: a}\nx: "
 	const pod = `{"apiVersion": "v1", "kind": "Pod", "metadata": {"name": "a"}, "spec": {"ephemeralContainers": [`
-	// The comment allows more growth. The controller decodes such a file, and only then finds it too large to pass on.
+	// A long YAML comment raises the limit of manifest.CheckGrowth, which depends on the text's length.
+	// The controller then decodes the file, and refuses it only because the result does not fit in a Secret.
 	longComment := "#" + strings.Repeat("a", 800_000)
 	inLists := strings.Repeat("{kind: List, items: [", 4) +
 		"{apiVersion: v1, kind: ConfigMap, metadata: {name: a}, x: " + aliases(50_000, 20) + "}" + strings.Repeat("]}", 4)

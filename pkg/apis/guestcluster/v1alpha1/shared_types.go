@@ -189,7 +189,8 @@ type ClusterTemplate struct {
 	// +kubebuilder:validation:MaxLength=253
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-a-z0-9]*[a-z0-9])?([.][a-z0-9]([-a-z0-9]*[a-z0-9])?)*$`
 	PriorityClassName string `json:"priorityClassName,omitempty"`
-	// Workspaces bind those that the setup Pipeline declares, or the provisioning and deprovision Pipelines of type custom.
+	// Workspaces bind the workspaces that the setup Pipeline declares and, for type custom, those of the provisioning
+	// and deprovision Pipelines.
 	// +optional
 	// +listType=map
 	// +listMapKey=name

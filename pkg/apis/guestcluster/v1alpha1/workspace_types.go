@@ -49,37 +49,37 @@ type WorkspaceEmptyDir struct{}
 
 // WorkspaceClaim is the template of a PersistentVolumeClaim.
 type WorkspaceClaim struct {
-	// Spec of the claim.
+	// Spec of the PersistentVolumeClaim.
 	Spec WorkspaceClaimSpec `json:"spec"`
 }
 
 // WorkspaceClaimSpec is a subset of a PersistentVolumeClaim's spec.
 type WorkspaceClaimSpec struct {
-	// AccessModes of the claim, such as ReadWriteOnce.
+	// AccessModes of the PersistentVolumeClaim, such as ReadWriteOnce.
 	// +listType=set
 	// +kubebuilder:validation:MinItems=1
 	// +kubebuilder:validation:MaxItems=3
 	// +kubebuilder:validation:items:Enum=ReadWriteOnce;ReadOnlyMany;ReadWriteMany;ReadWriteOncePod
 	AccessModes []corev1.PersistentVolumeAccessMode `json:"accessModes"`
-	// Resources has the size of the claim.
+	// Resources has the size of the PersistentVolumeClaim.
 	Resources WorkspaceClaimResources `json:"resources"`
-	// StorageClassName of the claim; default is the cluster's default class.
+	// StorageClassName of the PersistentVolumeClaim; default is the cluster's default class.
 	// +optional
 	StorageClassName ObjectName `json:"storageClassName,omitempty"`
 }
 
-// WorkspaceClaimResources are the resources of a claim.
+// WorkspaceClaimResources are the resources of a PersistentVolumeClaim.
 type WorkspaceClaimResources struct {
-	// Requests has the size of the claim.
+	// Requests has the size of the PersistentVolumeClaim.
 	Requests WorkspaceClaimRequests `json:"requests"`
 }
 
 // The CEL rule of our other quantities would exceed the API server's cost limit in a list,
 // so a pattern accepts the same positive quantities here.
 
-// WorkspaceClaimRequests are the requests of a claim.
+// WorkspaceClaimRequests are the requests of a PersistentVolumeClaim.
 type WorkspaceClaimRequests struct {
-	// Storage is the size of the claim, a positive quantity such as 1Gi.
+	// Storage is the size of the PersistentVolumeClaim, a positive quantity such as 1Gi.
 	// +kubebuilder:validation:XIntOrString
 	// +kubebuilder:validation:MaxLength=32
 	// +kubebuilder:validation:Pattern=`^[+]?(0*[1-9][0-9]*([.][0-9]*)?|0*[.]0*[1-9][0-9]*)([KMGTPE]i|[numkMGTPE]|[eE][+-]?[0-9]{1,2})?$`

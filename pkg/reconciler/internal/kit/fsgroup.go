@@ -14,8 +14,8 @@ const qemuGroup int64 = 107
 // groupsAnnotation has the groups that OpenShift has allocated to a namespace, such as 1000650000/10000.
 const groupsAnnotation = "openshift.io/sa.scc.supplemental-groups"
 
-// FSGroup lets the steps in a namespace write a new volume. OpenShift's restricted SCCs accept only the
-// namespace's first group, and assign it. An SCC that allows a fixed user, such as nonroot-v2, assigns none.
+// FSGroup returns the fsGroup with which a step's pod can write to a new volume. On OpenShift that is the namespace's
+// first group: the restricted SCCs accept no other, and an SCC such as nonroot-v2 does not set one by itself.
 func (c Clients) FSGroup(namespace string) (*int64, error) {
 	for _, resource := range []schema.GroupVersionResource{
 		{Group: "route.openshift.io", Version: "v1", Resource: "routes"},
@@ -28,7 +28,7 @@ func (c Clients) FSGroup(namespace string) (*int64, error) {
 	return new(qemuGroup), nil
 }
 
-// allocatedGroup returns nil if it is unknown, which leaves the choice to the SCC.
+// allocatedGroup returns the namespace's first group, or nil if that is unknown, in which case the SCC chooses.
 func (c Clients) allocatedGroup(namespace string) *int64 {
 	var group int64
 	if ns, err := c.Namespaces.Get(namespace); err != nil {

@@ -17,7 +17,7 @@ import (
 // MaxJobSize is the room for a job and the trusted CA in the identity Secret, beside its keys and certificates.
 const MaxJobSize = corev1.MaxSecretSize - 16<<10
 
-// decodingManifests keeps the memory for large manifests from adding up over the controller's workers.
+// decodingManifests lets only one worker decode manifests at a time, which bounds the peak memory.
 var decodingManifests sync.Mutex
 
 // Manifests reads and checks the manifests of a kubeadm cluster. A problem starts with the name of its field in t.

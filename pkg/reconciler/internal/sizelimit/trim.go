@@ -65,7 +65,8 @@ func trim(object []byte, t target) ([]byte, error) {
 			return verdict, nil
 		}
 	}
-	// Runs get a Task's labels and annotations. The controller caches Tasks only from its own namespaces.
+	// Tasks are not trimmed, because runs copy their labels and annotations. That is affordable, because only the Tasks
+	// in the controller's own namespaces are cached.
 	if len(object) <= smallObject || t.GroupResource == tasks {
 		return object, nil
 	}

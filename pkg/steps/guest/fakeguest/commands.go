@@ -179,8 +179,8 @@ func (g *Guest) RestartNetworkManager() {
 	g.manage()
 }
 
-// host answers as on a site whose name servers refuse unknown names. Without -t, the program also asks for AAAA and
-// MX records, and dnsmasq forwards those queries since version 2.86.
+// host simulates the DNS tool host on a network whose name servers refuse unknown names. Without -t, the tool also asks
+// for AAAA and MX records, and fails because dnsmasq 2.86 and later forward those queries to these name servers.
 func (g *Guest) host(c call) (string, string, int) {
 	asks := regexp.MustCompile(`nameserver (\S+)`).FindStringSubmatch(string(g.Files[resolvConf].Content))
 	conf := string(g.Files["/etc/dnsmasq.d/crc-dnsmasq.conf"].Content)

@@ -11,9 +11,9 @@ import (
 	"opdev.io/guestcluster/pkg/steps/step"
 )
 
-// networksScript prints lines that begin with their kind. On a claimed host, an earlier attempt
-// has passed this check, and the pod network has its own addresses in the range.
-// An interface without a zone gets the rules of the default zone.
+// networksScript lists the host's addresses, its routes and firewalld's trusted zone. The first word of a line is its kind.
+// If the default zone is the trusted one, the interfaces without a zone count as trusted too. The script prints nothing if
+// the host is already claimed: an earlier attempt has passed the check, and the pod network now has addresses in the CIDR.
 const networksScript = `! exists "$claim_file" && systemctl --quiet is-active firewalld.service 2>/dev/null || exit 0
 ip -o address show scope global | sed -E 's/^\S+ (\S+) +inet6? (\S+).*/network \2 dev \1/'
 for family in -4 -6; do ip -o "$family" route show type unicast 2>/dev/null | sed 's/^/route /' || true; done
@@ -22,7 +22,8 @@ firewall-cmd --zone=trusted --list-all
 zoned=$(firewall-cmd --get-active-zones | sed -n 's/^ *interfaces://p' | xargs)
 for link in /sys/class/net/*; do [[ " $zoned " == *" ${link##*/} "* ]] || echo "interfaces: ${link##*/}"; done`
 
-// CheckFirewall refuses pod CIDRs whose trust in firewalld would open the host to its neighbors. It changes nothing.
+// CheckFirewall refuses a pod CIDR that overlaps one of the host's networks. The installation makes firewalld trust the
+// pod CIDRs, which would open every port to that network. CheckFirewall changes nothing on the host.
 func CheckFirewall(ctx context.Context, host *sshhost.Host, podCIDRs ...string) error {
 	out, err := host.Run(ctx, sshconn.Command{Name: "list the host's networks", Script: networksScript})
 	if err != nil {
@@ -39,7 +40,8 @@ func CheckFirewall(ctx context.Context, host *sshhost.Host, podCIDRs ...string) 
 	return nil
 }
 
-// openedNetwork returns a network in the output of networksScript that firewalld trusts only once it trusts the pods.
+// openedNetwork returns a network of the host that overlaps the pod CIDR and that firewalld does not trust yet, or the
+// zero Prefix. out is the output of networksScript.
 func openedNetwork(out string, pods netip.Prefix) netip.Prefix {
 	lines := map[string][][]string{}
 	for line := range strings.Lines(out) {
@@ -48,7 +50,7 @@ func openedNetwork(out string, pods netip.Prefix) netip.Prefix {
 		}
 	}
 	interfaces, sources := slices.Concat(lines["interfaces:"]...), slices.Concat(lines["sources:"]...)
-	// A wider route, such as one to 10.0.0.0/8 through a gateway or a tunnel, says no more about the range than a default route.
+	// Only routes within the pod CIDR count. A wider one, such as a default route, does not show that the CIDR is in use.
 	routes := slices.DeleteFunc(lines["route"], func(words []string) bool { return !contains(pods, parseNetwork(words[0])) })
 	for _, words := range slices.Concat(lines["network"], routes) {
 		network, device := parseNetwork(words[0]), slices.Index(words, "dev")+1

@@ -58,7 +58,8 @@ func (a *Accounts) Reconcile(ctx context.Context) error {
 }
 
 func (a *Accounts) create(ctx context.Context, ns *corev1.Namespace) error {
-	// openshift/cluster-policy-controller, pkg/security/controller/namespace_scc_allocation_controller.go, allocate.
+	// This simulates allocate in openshift/cluster-policy-controller,
+	// pkg/security/controller/namespace_scc_allocation_controller.go.
 	groups := fmt.Appendf(nil, `{"metadata":{"annotations":{"openshift.io/sa.scc.supplemental-groups":"%d/%d"}}}`, firstID(ns.Name), rangeSize)
 	if _, err := a.client.CoreV1().Namespaces().Patch(ctx, ns.Name, types.MergePatchType, groups, metav1.PatchOptions{}); loop.Outdated(err) != nil {
 		return err

@@ -77,8 +77,8 @@ configure_registries() {
   write /etc/guestcluster/containerd.env <<<"$(containerd_environment)"
 }
 
-# containerd refuses registry.mirrors beside a config_path, and a command can write a drop-in at any time.
-# So each start asks containerd for its merged configuration, and sets config_path only if that has no mirrors.
+# containerd refuses registry.mirrors together with config_path, and a bootstrap command can add mirrors in a drop-in.
+# So before each start of containerd, a script reads the merged configuration, and sets config_path only without mirrors.
 choose_config_path_at_start() {
   write /etc/guestcluster/config-path.sh <<EOF
 : >/etc/guestcluster/config-path.toml
