@@ -42,6 +42,8 @@ type cluster struct {
 	// dir holds the job and the results.
 	dir string
 	log strings.Builder
+	// wrappers receive the step's output too.
+	wrappers []io.Writer
 	// balancer is set with several API servers.
 	balancer *balancer
 	// podCIDRs are those of a Machine's Cluster.
@@ -95,7 +97,7 @@ func (c *cluster) start(ctx context.Context, flags ...string) <-chan error {
 	c.must(err)
 	c.must(os.WriteFile(filepath.Join(c.dir, hostjob.ProvisionKey), job, 0o600))
 	command, _ := steps.Find("provision-host")
-	done, output := make(chan error, 1), io.MultiWriter(&c.log, c.t.Output())
+	done, output := make(chan error, 1), io.MultiWriter(&c.log, c.t.Output(), io.MultiWriter(c.wrappers...))
 	c.t.Cleanup(func() { <-done })
 	go func() {
 		defer close(done)

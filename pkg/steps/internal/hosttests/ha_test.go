@@ -184,28 +184,20 @@ func readiness(node *corev1.Node) string {
 
 // failKubeadm makes some runs of kubeadm whose output has the text end with an error, after they have done all their work.
 func (c *cluster) failKubeadm(i, times int, text, message string) {
-	c.await(i, "[[ -s /run/guestcluster/install.unit/code ]]")
-	c.sh(i, fmt.Sprintf(`cp /usr/local/bin/kubeadm /run/kubeadm
-		cat >/run/failing <<'EOF'
-#!/bin/sh
-/run/kubeadm "$@" || exit
-grep -qF '%s' %s/kubeadm.log || exit 0
+	c.wrapKubeadm(i, fmt.Sprintf(`grep -qF '%s' %s/kubeadm.log || exit 0
 echo >>/run/failures
 [ $(wc -l </run/failures) -lt %d ] || umount --lazy /usr/local/bin/kubeadm
 echo 'error: error execution phase %s: context deadline exceeded'
-exit 1
-EOF
-		chmod +x /run/failing; mount --bind /run/failing /usr/local/bin/kubeadm`, text, sshhost.WorkDir, times, message))
+exit 1`, text, sshhost.WorkDir, times, message))
 }
 
 func TestProvisionSurvivesSlowRequestsOfKubeadm(t *testing.T) {
 	c := newHACluster(newWorld(t, 65, 66, 67, 68), v1alpha1.HostBootstrapInPlace)
-	done := c.start(c.ctx)
 	c.failKubeadm(0, 1, "addon: CoreDNS", "addon/coredns: unable to create a new DNS service")
 	// Each time, the second of two members must leave etcd before its host is reset.
 	c.failKubeadm(1, 2, "has joined the cluster", "control-plane-join/mark-control-plane: error patching Node")
 	c.failKubeadm(3, 1, "has joined the cluster", "kubelet-start: cannot get Node")
-	c.must(<-done)
+	c.must(<-c.start(c.ctx))
 	c.equal("repeated commands", fmt.Sprint(strings.Count(c.log.String(), "context deadline exceeded; trying again")), "4")
 	c.checkControlPlanes("h65 h66 h67")
 	c.checkNodes(1, 1, 1, 0)

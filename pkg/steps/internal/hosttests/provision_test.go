@@ -159,15 +159,12 @@ func (c *cluster) provisionWithFaults() string {
 	if err := <-done; step.ExitCode(err) != step.ExitInterrupted {
 		c.t.Fatalf("the killed step returned %v", err)
 	}
+	// A join is short, so the worker holds it open until the power cut.
+	c.wrapKubeadm(1, `[ $1 != join ] || { touch /run/joined; sleep 600; }`)
 	done = c.start(c.ctx)
 	c.await(0, "[[ -d /var/lib/etcd/member ]]")
 	c.t.Log("power cut during init")
 	c.reboot(0)
-	// A join is short, so the worker holds it open until the power cut.
-	c.await(1, "[[ -s /run/guestcluster/install.unit/code ]]")
-	c.sh(1, `cp /usr/local/bin/kubeadm /run/kubeadm
-		printf '#!/bin/sh\n/run/kubeadm "$@" || exit\n[ $1 != join ] || { touch /run/joined; sleep 600; }' >/run/slow
-		chmod +x /run/slow; mount --bind /run/slow /usr/local/bin/kubeadm`)
 	c.await(0, "[[ -e "+sshhost.WorkDir+"/kubeadm.finished ]]")
 	c.await(1, "[[ -e /run/joined ]]")
 	token := c.sh(1, "grep token: "+kubeadm.DiscoveryFile)
