@@ -5,9 +5,9 @@ set -euo pipefail
 
 refuse() { echo "conda-clients: $*" >&2; exit 2; }
 
-runtimes=(python=3.13 python-kubernetes=35.0.0 openjdk=25 nodejs=24)
+runtimes=(python=3.13 python-kubernetes=35.0.0 openjdk=25 nodejs=26)
 spark=pyspark=4.1.2 # conda-forge has fabric8, in version 7.4.1, only as a part of Spark.
-node_client=@kubernetes/client-node@2.0.2
+node_client=@kubernetes/client-node@2.0.3
 
 folder=$(realpath -m "${RIG_CACHE:-$HOME/.cache/guestcluster-rig}/conda-forge/clients")
 versions="${runtimes[*]} $spark $node_client"
