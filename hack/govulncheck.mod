@@ -1,6 +1,6 @@
 module opdev.io/guestcluster/hack
 
-go 1.26.4
+go 1.27.3
 
 tool golang.org/x/vuln/cmd/govulncheck
 

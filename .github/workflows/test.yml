@@ -18,8 +18,7 @@ jobs:
       matrix:
         target: [verify, test, test-e2e, vulncheck, cross-build]
         image: [1.27-bookworm]
-        include: # the README's two commands, with the oldest Go and with the newest Debian
-          - {target: demo test, image: 1.26-bookworm}
+        include: # the README's two commands, with the newest Debian
           - {target: demo test, image: 1.27-trixie}
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0

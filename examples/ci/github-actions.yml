@@ -21,7 +21,7 @@ jobs:
           path: guestcluster-source
       - uses: actions/setup-go@v5
         with:
-          go-version: 1.26.x
+          go-version: 1.27.x
           check-latest: true
           cache: false # a self-hosted runner keeps Go's cache
       - name: Build the plugin

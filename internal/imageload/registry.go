@@ -150,7 +150,7 @@ func (r repository) explain(err error) error {
 	case answered && answer.StatusCode == http.StatusNotFound:
 		return fmt.Errorf("%s has no such image%s", registry, r.advice)
 	case strings.Contains(text, "x509: "):
-		return fmt.Errorf("%s; trust the registry's CA in the system's trust store, with SSL_CERT_FILE on Linux, "+
+		return fmt.Errorf("%s; trust the registry's CA in the system's trust store, with SSL_CERT_FILE, "+
 			"or with the Task's workspace registry-ca", text)
 	case strings.Contains(text, http.ErrSchemeMismatch.Error()):
 		return fmt.Errorf("%s does not serve HTTPS: allow HTTP with load --plain-http, run --load-plain-http, or the Task's param plain-http", registry)

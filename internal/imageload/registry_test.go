@@ -82,7 +82,7 @@ func TestRegistry(t *testing.T) {
 		r.host, r.host+"/team", base64.StdEncoding.EncodeToString([]byte("ci:secret")), r.host+"/one"))
 	wantError(t, w.load(r.sources(repository+":2")), "team/app:2: "+r.host+" has no such image")
 	wantError(t, w.load(r.sources(repository+".tra")), "app.tra: no archive or OCI directory has this name, so it was read as the image "+repository+".tra:latest: .*has no such image")
-	wantError(t, w.load(Sources{Args: []string{repository + ":1"}}), "system's trust store, with SSL_CERT_FILE on Linux")
+	wantError(t, w.load(Sources{Args: []string{repository + ":1"}}), "system's trust store, with SSL_CERT_FILE, or")
 	check(w.load(r.sources(repository + digest)))
 	w.wantImage("n1", repository+digest, app)
 	check(w.load(r.sources(repository+":other"+digest, "app:dev="+r.host+"/one:1")))

@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
 
 	"opdev.io/guestcluster/internal/base/backoff"
 	"opdev.io/guestcluster/internal/host/hostjob"
@@ -161,7 +161,7 @@ func setFactLabels(h *v1alpha1.Host, info *v1alpha1.HostNodeInfo) {
 	} {
 		key := guestcluster.GroupName + "/" + name
 		delete(h.Labels, key)
-		if value != "" && len(validation.IsValidLabelValue(value)) == 0 {
+		if value != "" && len(content.IsLabelValue(value)) == 0 {
 			metav1.SetMetaDataLabel(&h.ObjectMeta, key, value)
 		}
 	}

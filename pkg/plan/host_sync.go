@@ -11,8 +11,8 @@ import (
 	"strings"
 
 	"k8s.io/apimachinery/pkg/api/equality"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -144,7 +144,7 @@ func entryLabelProblem(labels map[string]v1alpha1.LabelValue) string {
 		if reservedLabel(key) {
 			return fmt.Sprintf("label %q has the reserved prefix %s/", key, guestcluster.GroupName)
 		}
-		if problems := append(validation.IsQualifiedName(key), validation.IsValidLabelValue(string(labels[key]))...); len(problems) > 0 {
+		if problems := append(content.IsLabelKey(key), content.IsLabelValue(string(labels[key]))...); len(problems) > 0 {
 			return fmt.Sprintf("label %q: %s", key, problems[0])
 		}
 	}

@@ -10,7 +10,7 @@ import (
 
 var (
 	// pflagUsage matches an entry of pflag's usage text: shorthand, name, type and description.
-	pflagUsage = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[\w-]+) ?(\S*) +(.*)$`)
+	pflagUsage = regexp.MustCompile(`(?m)^  (?:(-\w), |    )(--[\w-]+)(?:\[=true\|false\])? ?(\S*) +(.*)$`)
 	// helpSection matches a heading of cobra's help text and the indented lines below it.
 	helpSection = regexp.MustCompile(`(?m)^(\S.*):\n((?:  .*\n)+)`)
 )

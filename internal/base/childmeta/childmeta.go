@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 )
@@ -67,10 +67,10 @@ func Problem[L, A ~string](labels map[string]L, annotations map[string]A) string
 func SyntaxProblem[V ~string](field string, labels map[string]V) string {
 	const syntax = "at most 63 letters, digits, '-', '_' and '.', with a letter or digit at both ends"
 	for _, key := range slices.Sorted(maps.Keys(labels)) {
-		if len(validation.IsQualifiedName(key)) > 0 {
+		if len(content.IsLabelKey(key)) > 0 {
 			return fmt.Sprintf("%s: key %.80q is invalid: write an optional prefix such as example.com/, then %s", field, key, syntax)
 		}
-		if len(validation.IsValidLabelValue(string(labels[key]))) > 0 {
+		if len(content.IsLabelValue(string(labels[key]))) > 0 {
 			return fmt.Sprintf("%s: value %.80q of %s is invalid: write %s", field, labels[key], key, syntax)
 		}
 	}

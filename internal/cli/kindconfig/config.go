@@ -13,7 +13,7 @@ import (
 	"strings"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"sigs.k8s.io/kind/pkg/apis/config/v1alpha4"
 
 	"opdev.io/guestcluster/internal/host/kubeadm"
@@ -187,7 +187,7 @@ func parseLabels(list string) (map[string]string, error) {
 }
 
 func syntaxProblems(key, value string) []string {
-	return append(validation.IsQualifiedName(key), validation.IsValidLabelValue(value)...)
+	return append(content.IsLabelKey(key), content.IsLabelValue(value)...)
 }
 
 // cutTaints returns the taints with which kubeadm would register a node.

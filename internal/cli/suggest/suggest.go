@@ -89,7 +89,7 @@ func withoutSecret(name, value string) string {
 	switch name {
 	case "token", "password":
 		return strings.ToUpper(name)
-	case "server":
+	case "server", "proxy-url":
 		return login.ReplaceAllString(value, "${1}USER:PASSWORD@")
 	}
 	return value

@@ -68,6 +68,7 @@ func TestFlagsHaveNoSecret(t *testing.T) {
 		"--password=hunter2":                    " --password=PASSWORD",
 		"--server=https://me:hunter@2@hub:6443": " --server='https://USER:PASSWORD@hub:6443'",
 		"--server=me:hunter2@hub":               " --server='USER:PASSWORD@hub'",
+		"--proxy-url=socks5://me:hunter2@proxy": " --proxy-url='socks5://USER:PASSWORD@proxy'",
 		"--server=https://hub:6443":             " --server=https://hub:6443",
 	} {
 		if got := targetOf(t, given).Flags(); got != want {
@@ -79,7 +80,8 @@ func TestFlagsHaveNoSecret(t *testing.T) {
 // A flag that a newer kubectl adds would be printed, so someone must first decide whether it is a secret.
 func TestEveryGlobalFlagIsKnown(t *testing.T) {
 	known := strings.Fields(`as as-group as-uid as-user-extra certificate-authority client-certificate client-key cluster context
-		disable-compression insecure-skip-tls-verify kubeconfig namespace password request-timeout server tls-server-name token user username`)
+		disable-compression insecure-skip-tls-verify kubeconfig namespace password proxy-url request-timeout server tls-server-name
+		token user username`)
 	globalFlags().VisitAll(func(f *pflag.Flag) {
 		if !slices.Contains(known, f.Name) {
 			t.Errorf("--%s is new: if its value can be a secret, add it to withoutSecret", f.Name)

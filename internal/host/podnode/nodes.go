@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	corev1 "k8s.io/api/core/v1"
-	"k8s.io/apimachinery/pkg/util/validation"
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/host/kubeadm"
@@ -87,7 +87,7 @@ func setNode(c *kubeadm.Cluster, n v1alpha1.PodNode) error {
 }
 
 func syntaxProblem(key, value string) string {
-	if problems := append(validation.IsQualifiedName(key), validation.IsValidLabelValue(value)...); len(problems) > 0 {
+	if problems := append(content.IsLabelKey(key), content.IsLabelValue(value)...); len(problems) > 0 {
 		return problems[0]
 	}
 	return ""

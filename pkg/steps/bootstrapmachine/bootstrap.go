@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/util/validation"
 
 	"opdev.io/guestcluster/internal/host/cloudconfig"
@@ -91,7 +92,7 @@ func (b *bootstrapper) instanceID() string { return string(b.job.Host.Claim.Cons
 func (b *bootstrapper) render(facts *sshhost.Facts) (*cloudconfig.Config, error) {
 	name := strings.ToLower(facts.Hostname)
 	unusable := b.job.DuplicateHostname || strings.HasPrefix(name+".", "localhost.") ||
-		len(validation.IsDNS1123Subdomain(name))+len(validation.IsValidLabelValue(name)) > 0
+		len(validation.IsDNS1123Subdomain(name))+len(content.IsLabelValue(name)) > 0
 	if unusable {
 		name = b.job.Host.Name
 	}

@@ -1,6 +1,6 @@
 module opdev.io/guestcluster/test/capispecs/suite
 
-go 1.26.0
+go 1.27.3
 
 require (
 	github.com/onsi/ginkgo/v2 v2.32.0

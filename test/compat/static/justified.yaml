@@ -14,3 +14,20 @@ steps:
     reason: *in-the-task
   - change: "acquire: --pool-path: type changed from value to string"
     reason: *in-the-task
+go:
+  - change: "opdev.io/guestcluster/pkg/client/clientset/versioned: Interface.Discovery: changed from func() k8s.io/client-go/discovery.DiscoveryInterface to func() k8s.io/client-go/discovery.DiscoveryInterfaces"
+    reason: &wider-result >-
+      The generators of Kubernetes 1.37 return an interface that has every method of the old one, so callers still compile.
+      The upgrade notes have a step for a program that implements these interfaces.
+  - change: "opdev.io/guestcluster/pkg/client/clientset/versioned: (*Clientset).Discovery: changed from func() k8s.io/client-go/discovery.DiscoveryInterface to func() k8s.io/client-go/discovery.DiscoveryInterfaces"
+    reason: *wider-result
+  - change: "opdev.io/guestcluster/pkg/client/clientset/versioned/fake: (*Clientset).Discovery: changed from func() k8s.io/client-go/discovery.DiscoveryInterface to func() k8s.io/client-go/discovery.DiscoveryInterfaces"
+    reason: *wider-result
+  - change: "opdev.io/guestcluster/pkg/client/informers/externalversions/guestcluster/v1alpha1: Interface.CRCBundles: changed from func() CRCBundleInformer to func() TypedCRCBundleInformer"
+    reason: *wider-result
+  - change: "opdev.io/guestcluster/pkg/client/informers/externalversions/guestcluster/v1alpha1: Interface.ClusterInstances: changed from func() ClusterInstanceInformer to func() TypedClusterInstanceInformer"
+    reason: *wider-result
+  - change: "opdev.io/guestcluster/pkg/client/informers/externalversions/guestcluster/v1alpha1: Interface.ClusterLeases: changed from func() ClusterLeaseInformer to func() TypedClusterLeaseInformer"
+    reason: *wider-result
+  - change: "opdev.io/guestcluster/pkg/client/informers/externalversions/guestcluster/v1alpha1: Interface.ClusterPools: changed from func() ClusterPoolInformer to func() TypedClusterPoolInformer"
+    reason: *wider-result

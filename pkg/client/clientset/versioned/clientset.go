@@ -15,7 +15,7 @@ import (
 )
 
 type Interface interface {
-	Discovery() discovery.DiscoveryInterface
+	Discovery() discovery.DiscoveryInterfaces
 	GuestclusterV1alpha1() guestclusterv1alpha1.GuestclusterV1alpha1Interface
 }
 
@@ -31,7 +31,7 @@ func (c *Clientset) GuestclusterV1alpha1() guestclusterv1alpha1.GuestclusterV1al
 }
 
 // Discovery retrieves the DiscoveryClient
-func (c *Clientset) Discovery() discovery.DiscoveryInterface {
+func (c *Clientset) Discovery() discovery.DiscoveryInterfaces {
 	if c == nil {
 		return nil
 	}

@@ -8,6 +8,7 @@ import (
 	"io"
 	"time"
 
+	"k8s.io/apimachinery/pkg/api/validate/content"
 	"k8s.io/apimachinery/pkg/util/validation"
 	"k8s.io/utils/clock"
 
@@ -85,7 +86,7 @@ func (p *hostProvisioner) loadNodes() error {
 			return errors.New("the job must list the bootstrap host, if any, then one control plane for each replica, then the workers")
 		case n.Claim == nil:
 			return fmt.Errorf("host %s has no claim in the job", n.Name)
-		case len(validation.IsDNS1123Subdomain(n.Name))+len(validation.IsValidLabelValue(n.Name)) > 0:
+		case len(validation.IsDNS1123Subdomain(n.Name))+len(content.IsLabelValue(n.Name)) > 0:
 			return fmt.Errorf("host name %q is not a valid Node name of at most 63 characters", n.Name)
 		}
 		p.nodes = append(p.nodes, &node{Target: n.Target, role: n.Role, index: i})

@@ -20,11 +20,39 @@ import (
 )
 
 // ClusterInstanceInformer provides access to a shared informer and lister for
-// ClusterInstances.
+// ClusterInstances. Prefer using the type-safe variant (see [TypedClusterInstanceInformer]).
 type ClusterInstanceInformer interface {
 	Informer() cache.SharedIndexInformer
 	Lister() guestclusterv1alpha1.ClusterInstanceLister
 }
+
+// TypedClusterInstanceInformer provides access to a shared informer and lister for
+// ClusterInstances, including the type-safe TypedInformer variant.
+// It is a superset of ClusterInstanceInformer.
+type TypedClusterInstanceInformer interface {
+	Informer() cache.SharedIndexInformer
+	TypedInformer() ClusterInstanceIndexInformer
+	Lister() guestclusterv1alpha1.ClusterInstanceLister
+}
+
+// ClusterInstanceIndexInformer is a wrapper around the underlying [cache.SharedIndexInformer]
+// with type-safe variants of several methods.
+type ClusterInstanceIndexInformer cache.TypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterInstance]
+
+// ClusterInstanceHandlerFuncs is a specialization of [cache.TypedResourceEventHandlerFuncs] for ClusterInstance.
+type ClusterInstanceHandlerFuncs = cache.TypedResourceEventHandlerFuncs[*apisguestclusterv1alpha1.ClusterInstance]
+
+// ClusterInstanceDetailedHandlerFuncs is a specialization of [cache.TypedResourceEventHandlerDetailedFuncs] for ClusterInstance.
+type ClusterInstanceDetailedHandlerFuncs = cache.TypedResourceEventHandlerDetailedFuncs[*apisguestclusterv1alpha1.ClusterInstance]
+
+// ClusterInstanceFilteringHandler is a specialization of [cache.TypedFilteringResourceEventHandler] for ClusterInstance.
+type ClusterInstanceFilteringHandler = cache.TypedFilteringResourceEventHandler[*apisguestclusterv1alpha1.ClusterInstance]
+
+// ClusterInstanceIndexers is a specialization of [cache.TypedIndexers] for ClusterInstance.
+type ClusterInstanceIndexers = cache.TypedIndexers[*apisguestclusterv1alpha1.ClusterInstance]
+
+// DeletedClusterInstance is a specialization of [cache.DeletedObject] for ClusterInstance.
+type DeletedClusterInstance = cache.DeletedObject[*apisguestclusterv1alpha1.ClusterInstance]
 
 type clusterInstanceInformer struct {
 	factory          internalinterfaces.SharedInformerFactory
@@ -35,25 +63,49 @@ type clusterInstanceInformer struct {
 // NewClusterInstanceInformer constructs a new informer for ClusterInstance type.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedClusterInstanceInformer]).
 func NewClusterInstanceInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers cache.Indexers) cache.SharedIndexInformer {
 	return NewClusterInstanceInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers})
+}
+
+// NewTypedClusterInstanceInformer constructs a new informer for ClusterInstance type.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedClusterInstanceInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers ClusterInstanceIndexers) ClusterInstanceIndexInformer {
+	return NewTypedClusterInstanceInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.TypedIndexersToIndexers(indexers)})
 }
 
 // NewFilteredClusterInstanceInformer constructs a new informer for ClusterInstance type.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedFilteredClusterInstanceInformer]).
 func NewFilteredClusterInstanceInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers cache.Indexers, tweakListOptions internalinterfaces.TweakListOptionsFunc) cache.SharedIndexInformer {
-	return NewClusterInstanceInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers, TweakListOptions: tweakListOptions})
+	return NewTypedClusterInstanceInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers, TweakListOptions: tweakListOptions})
+}
+
+// NewTypedFilteredClusterInstanceInformer constructs a new informer for ClusterInstance type.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedFilteredClusterInstanceInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers ClusterInstanceIndexers, tweakListOptions internalinterfaces.TweakListOptionsFunc) ClusterInstanceIndexInformer {
+	return NewTypedClusterInstanceInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.TypedIndexersToIndexers(indexers), TweakListOptions: tweakListOptions})
 }
 
 // NewClusterInstanceInformerWithOptions constructs a new informer for ClusterInstance type with additional options.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedClusterInstanceInformerWithOptions]).
 func NewClusterInstanceInformerWithOptions(client versioned.Interface, namespace string, options internalinterfaces.InformerOptions) cache.SharedIndexInformer {
+	return NewTypedClusterInstanceInformerWithOptions(client, namespace, options)
+}
+
+// NewTypedClusterInstanceInformerWithOptions constructs a new informer for ClusterInstance type with additional options.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedClusterInstanceInformerWithOptions(client versioned.Interface, namespace string, options internalinterfaces.InformerOptions) ClusterInstanceIndexInformer {
 	gvr := schema.GroupVersionResource{Group: "guestcluster.opdev.io", Version: "v1alpha1", Resource: "clusterinstances"}
 	identifier := options.InformerName.WithResource(gvr)
 	tweakListOptions := options.TweakListOptions
-	return cache.NewSharedIndexInformerWithOptions(
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterInstance](cache.NewSharedIndexInformerWithOptions(
 		cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{
 			ListFunc: func(opts v1.ListOptions) (runtime.Object, error) {
 				if tweakListOptions != nil {
@@ -86,17 +138,57 @@ func NewClusterInstanceInformerWithOptions(client versioned.Interface, namespace
 			Indexers:     options.Indexers,
 			Identifier:   identifier,
 		},
-	)
+	))
 }
 
 func (f *clusterInstanceInformer) defaultInformer(client versioned.Interface, resyncPeriod time.Duration) cache.SharedIndexInformer {
-	return NewClusterInstanceInformerWithOptions(client, f.namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc}, InformerName: f.factory.InformerName(), TweakListOptions: f.tweakListOptions})
+	return NewTypedClusterInstanceInformerWithOptions(client, f.namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc}, InformerName: f.factory.InformerName(), TweakListOptions: f.tweakListOptions})
 }
 
 func (f *clusterInstanceInformer) Informer() cache.SharedIndexInformer {
-	return f.factory.InformerFor(&apisguestclusterv1alpha1.ClusterInstance{}, f.defaultInformer)
+	return f.TypedInformer()
+}
+
+func (f *clusterInstanceInformer) TypedInformer() ClusterInstanceIndexInformer {
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterInstance](f.factory.InformerFor(&apisguestclusterv1alpha1.ClusterInstance{}, f.defaultInformer))
 }
 
 func (f *clusterInstanceInformer) Lister() guestclusterv1alpha1.ClusterInstanceLister {
 	return guestclusterv1alpha1.NewClusterInstanceLister(f.Informer().GetIndexer())
+}
+
+// ToTypedClusterInstanceInformer converts an untyped informer into a TypedClusterInstanceInformer.
+//
+// WARNING: this conversion is only safe if the informer handles objects of type
+// *ClusterInstance. If that is not the case, calling type-safe methods of the returned
+// TypedClusterInstanceInformer leads to runtime panics. A safer alternative is to pass
+// around a TypedClusterInstanceInformer instances that was obtained from a
+// SharedInformerFactory.
+func ToTypedClusterInstanceInformer(informer ClusterInstanceInformer) TypedClusterInstanceInformer {
+	if informer, ok := informer.(TypedClusterInstanceInformer); ok {
+		return informer
+	}
+	return &clusterInstanceTypedInformerAdapter{informer}
+}
+
+type clusterInstanceTypedInformerAdapter struct {
+	ClusterInstanceInformer
+}
+
+func (a *clusterInstanceTypedInformerAdapter) TypedInformer() ClusterInstanceIndexInformer {
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterInstance](a.Informer())
+}
+
+// ToClusterInstanceIndexInformer converts an untyped informer into a ClusterInstanceIndexInformer.
+//
+// WARNING: this conversion is only safe if the informer handles objects of type
+// *ClusterInstance. If that is not the case, calling type-safe methods of the returned
+// ClusterInstanceIndexInformer leads to runtime panics. A safer alternative is to pass
+// around a ClusterInstanceIndexInformer instances that was obtained from a
+// SharedInformerFactory.
+func ToClusterInstanceIndexInformer(informer cache.SharedIndexInformer) ClusterInstanceIndexInformer {
+	if informer, ok := informer.(ClusterInstanceIndexInformer); ok {
+		return informer
+	}
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterInstance](informer)
 }

@@ -20,11 +20,39 @@ import (
 )
 
 // ClusterLeaseInformer provides access to a shared informer and lister for
-// ClusterLeases.
+// ClusterLeases. Prefer using the type-safe variant (see [TypedClusterLeaseInformer]).
 type ClusterLeaseInformer interface {
 	Informer() cache.SharedIndexInformer
 	Lister() guestclusterv1alpha1.ClusterLeaseLister
 }
+
+// TypedClusterLeaseInformer provides access to a shared informer and lister for
+// ClusterLeases, including the type-safe TypedInformer variant.
+// It is a superset of ClusterLeaseInformer.
+type TypedClusterLeaseInformer interface {
+	Informer() cache.SharedIndexInformer
+	TypedInformer() ClusterLeaseIndexInformer
+	Lister() guestclusterv1alpha1.ClusterLeaseLister
+}
+
+// ClusterLeaseIndexInformer is a wrapper around the underlying [cache.SharedIndexInformer]
+// with type-safe variants of several methods.
+type ClusterLeaseIndexInformer cache.TypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterLease]
+
+// ClusterLeaseHandlerFuncs is a specialization of [cache.TypedResourceEventHandlerFuncs] for ClusterLease.
+type ClusterLeaseHandlerFuncs = cache.TypedResourceEventHandlerFuncs[*apisguestclusterv1alpha1.ClusterLease]
+
+// ClusterLeaseDetailedHandlerFuncs is a specialization of [cache.TypedResourceEventHandlerDetailedFuncs] for ClusterLease.
+type ClusterLeaseDetailedHandlerFuncs = cache.TypedResourceEventHandlerDetailedFuncs[*apisguestclusterv1alpha1.ClusterLease]
+
+// ClusterLeaseFilteringHandler is a specialization of [cache.TypedFilteringResourceEventHandler] for ClusterLease.
+type ClusterLeaseFilteringHandler = cache.TypedFilteringResourceEventHandler[*apisguestclusterv1alpha1.ClusterLease]
+
+// ClusterLeaseIndexers is a specialization of [cache.TypedIndexers] for ClusterLease.
+type ClusterLeaseIndexers = cache.TypedIndexers[*apisguestclusterv1alpha1.ClusterLease]
+
+// DeletedClusterLease is a specialization of [cache.DeletedObject] for ClusterLease.
+type DeletedClusterLease = cache.DeletedObject[*apisguestclusterv1alpha1.ClusterLease]
 
 type clusterLeaseInformer struct {
 	factory          internalinterfaces.SharedInformerFactory
@@ -35,25 +63,49 @@ type clusterLeaseInformer struct {
 // NewClusterLeaseInformer constructs a new informer for ClusterLease type.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedClusterLeaseInformer]).
 func NewClusterLeaseInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers cache.Indexers) cache.SharedIndexInformer {
 	return NewClusterLeaseInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers})
+}
+
+// NewTypedClusterLeaseInformer constructs a new informer for ClusterLease type.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedClusterLeaseInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers ClusterLeaseIndexers) ClusterLeaseIndexInformer {
+	return NewTypedClusterLeaseInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.TypedIndexersToIndexers(indexers)})
 }
 
 // NewFilteredClusterLeaseInformer constructs a new informer for ClusterLease type.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedFilteredClusterLeaseInformer]).
 func NewFilteredClusterLeaseInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers cache.Indexers, tweakListOptions internalinterfaces.TweakListOptionsFunc) cache.SharedIndexInformer {
-	return NewClusterLeaseInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers, TweakListOptions: tweakListOptions})
+	return NewTypedClusterLeaseInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers, TweakListOptions: tweakListOptions})
+}
+
+// NewTypedFilteredClusterLeaseInformer constructs a new informer for ClusterLease type.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedFilteredClusterLeaseInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers ClusterLeaseIndexers, tweakListOptions internalinterfaces.TweakListOptionsFunc) ClusterLeaseIndexInformer {
+	return NewTypedClusterLeaseInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.TypedIndexersToIndexers(indexers), TweakListOptions: tweakListOptions})
 }
 
 // NewClusterLeaseInformerWithOptions constructs a new informer for ClusterLease type with additional options.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedClusterLeaseInformerWithOptions]).
 func NewClusterLeaseInformerWithOptions(client versioned.Interface, namespace string, options internalinterfaces.InformerOptions) cache.SharedIndexInformer {
+	return NewTypedClusterLeaseInformerWithOptions(client, namespace, options)
+}
+
+// NewTypedClusterLeaseInformerWithOptions constructs a new informer for ClusterLease type with additional options.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedClusterLeaseInformerWithOptions(client versioned.Interface, namespace string, options internalinterfaces.InformerOptions) ClusterLeaseIndexInformer {
 	gvr := schema.GroupVersionResource{Group: "guestcluster.opdev.io", Version: "v1alpha1", Resource: "clusterleases"}
 	identifier := options.InformerName.WithResource(gvr)
 	tweakListOptions := options.TweakListOptions
-	return cache.NewSharedIndexInformerWithOptions(
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterLease](cache.NewSharedIndexInformerWithOptions(
 		cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{
 			ListFunc: func(opts v1.ListOptions) (runtime.Object, error) {
 				if tweakListOptions != nil {
@@ -86,17 +138,57 @@ func NewClusterLeaseInformerWithOptions(client versioned.Interface, namespace st
 			Indexers:     options.Indexers,
 			Identifier:   identifier,
 		},
-	)
+	))
 }
 
 func (f *clusterLeaseInformer) defaultInformer(client versioned.Interface, resyncPeriod time.Duration) cache.SharedIndexInformer {
-	return NewClusterLeaseInformerWithOptions(client, f.namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc}, InformerName: f.factory.InformerName(), TweakListOptions: f.tweakListOptions})
+	return NewTypedClusterLeaseInformerWithOptions(client, f.namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc}, InformerName: f.factory.InformerName(), TweakListOptions: f.tweakListOptions})
 }
 
 func (f *clusterLeaseInformer) Informer() cache.SharedIndexInformer {
-	return f.factory.InformerFor(&apisguestclusterv1alpha1.ClusterLease{}, f.defaultInformer)
+	return f.TypedInformer()
+}
+
+func (f *clusterLeaseInformer) TypedInformer() ClusterLeaseIndexInformer {
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterLease](f.factory.InformerFor(&apisguestclusterv1alpha1.ClusterLease{}, f.defaultInformer))
 }
 
 func (f *clusterLeaseInformer) Lister() guestclusterv1alpha1.ClusterLeaseLister {
 	return guestclusterv1alpha1.NewClusterLeaseLister(f.Informer().GetIndexer())
+}
+
+// ToTypedClusterLeaseInformer converts an untyped informer into a TypedClusterLeaseInformer.
+//
+// WARNING: this conversion is only safe if the informer handles objects of type
+// *ClusterLease. If that is not the case, calling type-safe methods of the returned
+// TypedClusterLeaseInformer leads to runtime panics. A safer alternative is to pass
+// around a TypedClusterLeaseInformer instances that was obtained from a
+// SharedInformerFactory.
+func ToTypedClusterLeaseInformer(informer ClusterLeaseInformer) TypedClusterLeaseInformer {
+	if informer, ok := informer.(TypedClusterLeaseInformer); ok {
+		return informer
+	}
+	return &clusterLeaseTypedInformerAdapter{informer}
+}
+
+type clusterLeaseTypedInformerAdapter struct {
+	ClusterLeaseInformer
+}
+
+func (a *clusterLeaseTypedInformerAdapter) TypedInformer() ClusterLeaseIndexInformer {
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterLease](a.Informer())
+}
+
+// ToClusterLeaseIndexInformer converts an untyped informer into a ClusterLeaseIndexInformer.
+//
+// WARNING: this conversion is only safe if the informer handles objects of type
+// *ClusterLease. If that is not the case, calling type-safe methods of the returned
+// ClusterLeaseIndexInformer leads to runtime panics. A safer alternative is to pass
+// around a ClusterLeaseIndexInformer instances that was obtained from a
+// SharedInformerFactory.
+func ToClusterLeaseIndexInformer(informer cache.SharedIndexInformer) ClusterLeaseIndexInformer {
+	if informer, ok := informer.(ClusterLeaseIndexInformer); ok {
+		return informer
+	}
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterLease](informer)
 }

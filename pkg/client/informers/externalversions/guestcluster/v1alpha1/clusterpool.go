@@ -20,11 +20,39 @@ import (
 )
 
 // ClusterPoolInformer provides access to a shared informer and lister for
-// ClusterPools.
+// ClusterPools. Prefer using the type-safe variant (see [TypedClusterPoolInformer]).
 type ClusterPoolInformer interface {
 	Informer() cache.SharedIndexInformer
 	Lister() guestclusterv1alpha1.ClusterPoolLister
 }
+
+// TypedClusterPoolInformer provides access to a shared informer and lister for
+// ClusterPools, including the type-safe TypedInformer variant.
+// It is a superset of ClusterPoolInformer.
+type TypedClusterPoolInformer interface {
+	Informer() cache.SharedIndexInformer
+	TypedInformer() ClusterPoolIndexInformer
+	Lister() guestclusterv1alpha1.ClusterPoolLister
+}
+
+// ClusterPoolIndexInformer is a wrapper around the underlying [cache.SharedIndexInformer]
+// with type-safe variants of several methods.
+type ClusterPoolIndexInformer cache.TypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterPool]
+
+// ClusterPoolHandlerFuncs is a specialization of [cache.TypedResourceEventHandlerFuncs] for ClusterPool.
+type ClusterPoolHandlerFuncs = cache.TypedResourceEventHandlerFuncs[*apisguestclusterv1alpha1.ClusterPool]
+
+// ClusterPoolDetailedHandlerFuncs is a specialization of [cache.TypedResourceEventHandlerDetailedFuncs] for ClusterPool.
+type ClusterPoolDetailedHandlerFuncs = cache.TypedResourceEventHandlerDetailedFuncs[*apisguestclusterv1alpha1.ClusterPool]
+
+// ClusterPoolFilteringHandler is a specialization of [cache.TypedFilteringResourceEventHandler] for ClusterPool.
+type ClusterPoolFilteringHandler = cache.TypedFilteringResourceEventHandler[*apisguestclusterv1alpha1.ClusterPool]
+
+// ClusterPoolIndexers is a specialization of [cache.TypedIndexers] for ClusterPool.
+type ClusterPoolIndexers = cache.TypedIndexers[*apisguestclusterv1alpha1.ClusterPool]
+
+// DeletedClusterPool is a specialization of [cache.DeletedObject] for ClusterPool.
+type DeletedClusterPool = cache.DeletedObject[*apisguestclusterv1alpha1.ClusterPool]
 
 type clusterPoolInformer struct {
 	factory          internalinterfaces.SharedInformerFactory
@@ -35,25 +63,49 @@ type clusterPoolInformer struct {
 // NewClusterPoolInformer constructs a new informer for ClusterPool type.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedClusterPoolInformer]).
 func NewClusterPoolInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers cache.Indexers) cache.SharedIndexInformer {
 	return NewClusterPoolInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers})
+}
+
+// NewTypedClusterPoolInformer constructs a new informer for ClusterPool type.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedClusterPoolInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers ClusterPoolIndexers) ClusterPoolIndexInformer {
+	return NewTypedClusterPoolInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.TypedIndexersToIndexers(indexers)})
 }
 
 // NewFilteredClusterPoolInformer constructs a new informer for ClusterPool type.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedFilteredClusterPoolInformer]).
 func NewFilteredClusterPoolInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers cache.Indexers, tweakListOptions internalinterfaces.TweakListOptionsFunc) cache.SharedIndexInformer {
-	return NewClusterPoolInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers, TweakListOptions: tweakListOptions})
+	return NewTypedClusterPoolInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers, TweakListOptions: tweakListOptions})
+}
+
+// NewTypedFilteredClusterPoolInformer constructs a new informer for ClusterPool type.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedFilteredClusterPoolInformer(client versioned.Interface, namespace string, resyncPeriod time.Duration, indexers ClusterPoolIndexers, tweakListOptions internalinterfaces.TweakListOptionsFunc) ClusterPoolIndexInformer {
+	return NewTypedClusterPoolInformerWithOptions(client, namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.TypedIndexersToIndexers(indexers), TweakListOptions: tweakListOptions})
 }
 
 // NewClusterPoolInformerWithOptions constructs a new informer for ClusterPool type with additional options.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedClusterPoolInformerWithOptions]).
 func NewClusterPoolInformerWithOptions(client versioned.Interface, namespace string, options internalinterfaces.InformerOptions) cache.SharedIndexInformer {
+	return NewTypedClusterPoolInformerWithOptions(client, namespace, options)
+}
+
+// NewTypedClusterPoolInformerWithOptions constructs a new informer for ClusterPool type with additional options.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedClusterPoolInformerWithOptions(client versioned.Interface, namespace string, options internalinterfaces.InformerOptions) ClusterPoolIndexInformer {
 	gvr := schema.GroupVersionResource{Group: "guestcluster.opdev.io", Version: "v1alpha1", Resource: "clusterpools"}
 	identifier := options.InformerName.WithResource(gvr)
 	tweakListOptions := options.TweakListOptions
-	return cache.NewSharedIndexInformerWithOptions(
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterPool](cache.NewSharedIndexInformerWithOptions(
 		cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{
 			ListFunc: func(opts v1.ListOptions) (runtime.Object, error) {
 				if tweakListOptions != nil {
@@ -86,17 +138,57 @@ func NewClusterPoolInformerWithOptions(client versioned.Interface, namespace str
 			Indexers:     options.Indexers,
 			Identifier:   identifier,
 		},
-	)
+	))
 }
 
 func (f *clusterPoolInformer) defaultInformer(client versioned.Interface, resyncPeriod time.Duration) cache.SharedIndexInformer {
-	return NewClusterPoolInformerWithOptions(client, f.namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc}, InformerName: f.factory.InformerName(), TweakListOptions: f.tweakListOptions})
+	return NewTypedClusterPoolInformerWithOptions(client, f.namespace, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc}, InformerName: f.factory.InformerName(), TweakListOptions: f.tweakListOptions})
 }
 
 func (f *clusterPoolInformer) Informer() cache.SharedIndexInformer {
-	return f.factory.InformerFor(&apisguestclusterv1alpha1.ClusterPool{}, f.defaultInformer)
+	return f.TypedInformer()
+}
+
+func (f *clusterPoolInformer) TypedInformer() ClusterPoolIndexInformer {
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterPool](f.factory.InformerFor(&apisguestclusterv1alpha1.ClusterPool{}, f.defaultInformer))
 }
 
 func (f *clusterPoolInformer) Lister() guestclusterv1alpha1.ClusterPoolLister {
 	return guestclusterv1alpha1.NewClusterPoolLister(f.Informer().GetIndexer())
+}
+
+// ToTypedClusterPoolInformer converts an untyped informer into a TypedClusterPoolInformer.
+//
+// WARNING: this conversion is only safe if the informer handles objects of type
+// *ClusterPool. If that is not the case, calling type-safe methods of the returned
+// TypedClusterPoolInformer leads to runtime panics. A safer alternative is to pass
+// around a TypedClusterPoolInformer instances that was obtained from a
+// SharedInformerFactory.
+func ToTypedClusterPoolInformer(informer ClusterPoolInformer) TypedClusterPoolInformer {
+	if informer, ok := informer.(TypedClusterPoolInformer); ok {
+		return informer
+	}
+	return &clusterPoolTypedInformerAdapter{informer}
+}
+
+type clusterPoolTypedInformerAdapter struct {
+	ClusterPoolInformer
+}
+
+func (a *clusterPoolTypedInformerAdapter) TypedInformer() ClusterPoolIndexInformer {
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterPool](a.Informer())
+}
+
+// ToClusterPoolIndexInformer converts an untyped informer into a ClusterPoolIndexInformer.
+//
+// WARNING: this conversion is only safe if the informer handles objects of type
+// *ClusterPool. If that is not the case, calling type-safe methods of the returned
+// ClusterPoolIndexInformer leads to runtime panics. A safer alternative is to pass
+// around a ClusterPoolIndexInformer instances that was obtained from a
+// SharedInformerFactory.
+func ToClusterPoolIndexInformer(informer cache.SharedIndexInformer) ClusterPoolIndexInformer {
+	if informer, ok := informer.(ClusterPoolIndexInformer); ok {
+		return informer
+	}
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.ClusterPool](informer)
 }

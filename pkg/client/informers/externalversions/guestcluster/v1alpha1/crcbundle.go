@@ -20,11 +20,39 @@ import (
 )
 
 // CRCBundleInformer provides access to a shared informer and lister for
-// CRCBundles.
+// CRCBundles. Prefer using the type-safe variant (see [TypedCRCBundleInformer]).
 type CRCBundleInformer interface {
 	Informer() cache.SharedIndexInformer
 	Lister() guestclusterv1alpha1.CRCBundleLister
 }
+
+// TypedCRCBundleInformer provides access to a shared informer and lister for
+// CRCBundles, including the type-safe TypedInformer variant.
+// It is a superset of CRCBundleInformer.
+type TypedCRCBundleInformer interface {
+	Informer() cache.SharedIndexInformer
+	TypedInformer() CRCBundleIndexInformer
+	Lister() guestclusterv1alpha1.CRCBundleLister
+}
+
+// CRCBundleIndexInformer is a wrapper around the underlying [cache.SharedIndexInformer]
+// with type-safe variants of several methods.
+type CRCBundleIndexInformer cache.TypedSharedIndexInformer[*apisguestclusterv1alpha1.CRCBundle]
+
+// CRCBundleHandlerFuncs is a specialization of [cache.TypedResourceEventHandlerFuncs] for CRCBundle.
+type CRCBundleHandlerFuncs = cache.TypedResourceEventHandlerFuncs[*apisguestclusterv1alpha1.CRCBundle]
+
+// CRCBundleDetailedHandlerFuncs is a specialization of [cache.TypedResourceEventHandlerDetailedFuncs] for CRCBundle.
+type CRCBundleDetailedHandlerFuncs = cache.TypedResourceEventHandlerDetailedFuncs[*apisguestclusterv1alpha1.CRCBundle]
+
+// CRCBundleFilteringHandler is a specialization of [cache.TypedFilteringResourceEventHandler] for CRCBundle.
+type CRCBundleFilteringHandler = cache.TypedFilteringResourceEventHandler[*apisguestclusterv1alpha1.CRCBundle]
+
+// CRCBundleIndexers is a specialization of [cache.TypedIndexers] for CRCBundle.
+type CRCBundleIndexers = cache.TypedIndexers[*apisguestclusterv1alpha1.CRCBundle]
+
+// DeletedCRCBundle is a specialization of [cache.DeletedObject] for CRCBundle.
+type DeletedCRCBundle = cache.DeletedObject[*apisguestclusterv1alpha1.CRCBundle]
 
 type cRCBundleInformer struct {
 	factory          internalinterfaces.SharedInformerFactory
@@ -34,25 +62,49 @@ type cRCBundleInformer struct {
 // NewCRCBundleInformer constructs a new informer for CRCBundle type.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedCRCBundleInformer]).
 func NewCRCBundleInformer(client versioned.Interface, resyncPeriod time.Duration, indexers cache.Indexers) cache.SharedIndexInformer {
 	return NewCRCBundleInformerWithOptions(client, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers})
+}
+
+// NewTypedCRCBundleInformer constructs a new informer for CRCBundle type.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedCRCBundleInformer(client versioned.Interface, resyncPeriod time.Duration, indexers CRCBundleIndexers) CRCBundleIndexInformer {
+	return NewTypedCRCBundleInformerWithOptions(client, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.TypedIndexersToIndexers(indexers)})
 }
 
 // NewFilteredCRCBundleInformer constructs a new informer for CRCBundle type.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedFilteredCRCBundleInformer]).
 func NewFilteredCRCBundleInformer(client versioned.Interface, resyncPeriod time.Duration, indexers cache.Indexers, tweakListOptions internalinterfaces.TweakListOptionsFunc) cache.SharedIndexInformer {
-	return NewCRCBundleInformerWithOptions(client, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers, TweakListOptions: tweakListOptions})
+	return NewTypedCRCBundleInformerWithOptions(client, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: indexers, TweakListOptions: tweakListOptions})
+}
+
+// NewTypedFilteredCRCBundleInformer constructs a new informer for CRCBundle type.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedFilteredCRCBundleInformer(client versioned.Interface, resyncPeriod time.Duration, indexers CRCBundleIndexers, tweakListOptions internalinterfaces.TweakListOptionsFunc) CRCBundleIndexInformer {
+	return NewTypedCRCBundleInformerWithOptions(client, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.TypedIndexersToIndexers(indexers), TweakListOptions: tweakListOptions})
 }
 
 // NewCRCBundleInformerWithOptions constructs a new informer for CRCBundle type with additional options.
 // Always prefer using an informer factory to get a shared informer instead of getting an independent
 // one. This reduces memory footprint and number of connections to the server.
+// If you really need an independent one, prefer using the type-safe variant (see [NewTypedCRCBundleInformerWithOptions]).
 func NewCRCBundleInformerWithOptions(client versioned.Interface, options internalinterfaces.InformerOptions) cache.SharedIndexInformer {
+	return NewTypedCRCBundleInformerWithOptions(client, options)
+}
+
+// NewTypedCRCBundleInformerWithOptions constructs a new informer for CRCBundle type with additional options.
+// Always prefer using an informer factory to get a shared informer instead of getting an independent
+// one. This reduces memory footprint and number of connections to the server.
+func NewTypedCRCBundleInformerWithOptions(client versioned.Interface, options internalinterfaces.InformerOptions) CRCBundleIndexInformer {
 	gvr := schema.GroupVersionResource{Group: "guestcluster.opdev.io", Version: "v1alpha1", Resource: "crcbundles"}
 	identifier := options.InformerName.WithResource(gvr)
 	tweakListOptions := options.TweakListOptions
-	return cache.NewSharedIndexInformerWithOptions(
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.CRCBundle](cache.NewSharedIndexInformerWithOptions(
 		cache.ToListWatcherWithWatchListSemantics(&cache.ListWatch{
 			ListFunc: func(opts v1.ListOptions) (runtime.Object, error) {
 				if tweakListOptions != nil {
@@ -85,17 +137,57 @@ func NewCRCBundleInformerWithOptions(client versioned.Interface, options interna
 			Indexers:     options.Indexers,
 			Identifier:   identifier,
 		},
-	)
+	))
 }
 
 func (f *cRCBundleInformer) defaultInformer(client versioned.Interface, resyncPeriod time.Duration) cache.SharedIndexInformer {
-	return NewCRCBundleInformerWithOptions(client, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc}, InformerName: f.factory.InformerName(), TweakListOptions: f.tweakListOptions})
+	return NewTypedCRCBundleInformerWithOptions(client, internalinterfaces.InformerOptions{ResyncPeriod: resyncPeriod, Indexers: cache.Indexers{cache.NamespaceIndex: cache.MetaNamespaceIndexFunc}, InformerName: f.factory.InformerName(), TweakListOptions: f.tweakListOptions})
 }
 
 func (f *cRCBundleInformer) Informer() cache.SharedIndexInformer {
-	return f.factory.InformerFor(&apisguestclusterv1alpha1.CRCBundle{}, f.defaultInformer)
+	return f.TypedInformer()
+}
+
+func (f *cRCBundleInformer) TypedInformer() CRCBundleIndexInformer {
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.CRCBundle](f.factory.InformerFor(&apisguestclusterv1alpha1.CRCBundle{}, f.defaultInformer))
 }
 
 func (f *cRCBundleInformer) Lister() guestclusterv1alpha1.CRCBundleLister {
 	return guestclusterv1alpha1.NewCRCBundleLister(f.Informer().GetIndexer())
+}
+
+// ToTypedCRCBundleInformer converts an untyped informer into a TypedCRCBundleInformer.
+//
+// WARNING: this conversion is only safe if the informer handles objects of type
+// *CRCBundle. If that is not the case, calling type-safe methods of the returned
+// TypedCRCBundleInformer leads to runtime panics. A safer alternative is to pass
+// around a TypedCRCBundleInformer instances that was obtained from a
+// SharedInformerFactory.
+func ToTypedCRCBundleInformer(informer CRCBundleInformer) TypedCRCBundleInformer {
+	if informer, ok := informer.(TypedCRCBundleInformer); ok {
+		return informer
+	}
+	return &cRCBundleTypedInformerAdapter{informer}
+}
+
+type cRCBundleTypedInformerAdapter struct {
+	CRCBundleInformer
+}
+
+func (a *cRCBundleTypedInformerAdapter) TypedInformer() CRCBundleIndexInformer {
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.CRCBundle](a.Informer())
+}
+
+// ToCRCBundleIndexInformer converts an untyped informer into a CRCBundleIndexInformer.
+//
+// WARNING: this conversion is only safe if the informer handles objects of type
+// *CRCBundle. If that is not the case, calling type-safe methods of the returned
+// CRCBundleIndexInformer leads to runtime panics. A safer alternative is to pass
+// around a CRCBundleIndexInformer instances that was obtained from a
+// SharedInformerFactory.
+func ToCRCBundleIndexInformer(informer cache.SharedIndexInformer) CRCBundleIndexInformer {
+	if informer, ok := informer.(CRCBundleIndexInformer); ok {
+		return informer
+	}
+	return cache.NewTypedSharedIndexInformer[*apisguestclusterv1alpha1.CRCBundle](informer)
 }

@@ -11,13 +11,13 @@ import (
 // Interface provides access to all the informers in this group version.
 type Interface interface {
 	// CRCBundles returns a CRCBundleInformer.
-	CRCBundles() CRCBundleInformer
+	CRCBundles() TypedCRCBundleInformer
 	// ClusterInstances returns a ClusterInstanceInformer.
-	ClusterInstances() ClusterInstanceInformer
+	ClusterInstances() TypedClusterInstanceInformer
 	// ClusterLeases returns a ClusterLeaseInformer.
-	ClusterLeases() ClusterLeaseInformer
+	ClusterLeases() TypedClusterLeaseInformer
 	// ClusterPools returns a ClusterPoolInformer.
-	ClusterPools() ClusterPoolInformer
+	ClusterPools() TypedClusterPoolInformer
 }
 
 type version struct {
@@ -31,22 +31,22 @@ func New(f internalinterfaces.SharedInformerFactory, namespace string, tweakList
 	return &version{factory: f, namespace: namespace, tweakListOptions: tweakListOptions}
 }
 
-// CRCBundles returns a CRCBundleInformer.
-func (v *version) CRCBundles() CRCBundleInformer {
+// CRCBundles returns a TypedCRCBundleInformer.
+func (v *version) CRCBundles() TypedCRCBundleInformer {
 	return &cRCBundleInformer{factory: v.factory, tweakListOptions: v.tweakListOptions}
 }
 
-// ClusterInstances returns a ClusterInstanceInformer.
-func (v *version) ClusterInstances() ClusterInstanceInformer {
+// ClusterInstances returns a TypedClusterInstanceInformer.
+func (v *version) ClusterInstances() TypedClusterInstanceInformer {
 	return &clusterInstanceInformer{factory: v.factory, namespace: v.namespace, tweakListOptions: v.tweakListOptions}
 }
 
-// ClusterLeases returns a ClusterLeaseInformer.
-func (v *version) ClusterLeases() ClusterLeaseInformer {
+// ClusterLeases returns a TypedClusterLeaseInformer.
+func (v *version) ClusterLeases() TypedClusterLeaseInformer {
 	return &clusterLeaseInformer{factory: v.factory, namespace: v.namespace, tweakListOptions: v.tweakListOptions}
 }
 
-// ClusterPools returns a ClusterPoolInformer.
-func (v *version) ClusterPools() ClusterPoolInformer {
+// ClusterPools returns a TypedClusterPoolInformer.
+func (v *version) ClusterPools() TypedClusterPoolInformer {
 	return &clusterPoolInformer{factory: v.factory, namespace: v.namespace, tweakListOptions: v.tweakListOptions}
 }
