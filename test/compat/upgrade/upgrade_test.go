@@ -27,7 +27,7 @@ var batches = []batch{
 	},
 	{"pod": leasedPodClusterAndWaitingSelector, "kept": keptGuest},
 	{"host": leasedHostCluster, "machines": runningAndFailedMachines},
-	{"reset": resetInFlightAndQuarantine},
+	{"reset": resetInFlightAndQuarantine, "workspaces": spareWithWorkspaces},
 }
 
 // TestUpgrade replaces the rig's installation by the newest release, and upgrades to the working tree,
