@@ -21,3 +21,12 @@ func TestMatrixSharesAWorkspace(t *testing.T) {
 		t.Errorf("want one test on each of two clusters:\n%s", logs)
 	}
 }
+
+func TestALateBranchCannotTakeTheKubeconfigFile(t *testing.T) {
+	ns := ciNamespace(t)
+	run := runPipeline(t, ns, "branches", example(t, "../test/e2e/testdata/workspace-branches.yaml", ns))
+	done, logs := waitRun(t, ns, run.Name), podLogs(t, ns)
+	if done.IsSuccessful() || !strings.Contains(logs, "file kubeconfig of workspace kubeconfig belongs to lease") {
+		t.Fatalf("two leases shared a file: %+v\n%s", done.Status.Conditions, logs)
+	}
+}
