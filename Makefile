@@ -207,9 +207,9 @@ test-kubevirt: rig-deploy ## test VMs and a lease on real KubeVirt; run make rig
 .PHONY: test-tekton
 test-tekton: KUBEVIRT := played
 test-tekton: TEKTON := v1.3.1
-test-tekton: rig-deploy ## test leases on the oldest supported Tekton, or TEKTON=VERSION, go.mod or latest; run make rig-down before and after
+test-tekton: rig-hosts rig-deploy ## test leases on the oldest supported Tekton, or TEKTON=VERSION, go.mod or latest; run make rig-down before and after
 	$(TOOL) gotestsum --format testname -- -count=1 -parallel 6 $(E2E) -timeout 60m \
-		-run '^TestCRC$$/^a_pipeline|^TestLeases$$|^TestKilledPods$$|^TestReleaseNeedsNoTekton$$' ./test/e2e
+		-run '^TestCRC$$/^a_pipeline|^TestLeases$$|^TestKilledPods$$|^TestReleaseNeedsNoTekton$$|^TestUnstartedRunIsReplaced$$' ./test/e2e
 
 .PHONY: test-readme readme-tools in-debian ci-runner ci-low-inotify ci-trial-tag ci-weekly-result
 test-readme: ## run the README's installation and an image on this machine's Docker and kind; NODE_IMAGE and GUEST_IMAGE replace its node image

@@ -48,6 +48,7 @@ e2e_tests=(
   TestHostedClusters/a_leased_hosted_cluster_tells_what_ails_it
   TestHostLease
   TestPodLease
+  TestUnstartedRunIsReplaced
   TestLeases/a_pipeline_tests_on_a_leased_cluster
   TestLeases/every_way_a_run_ends_frees_the_lease/Cancelled
   TestEveryImageIsPinnedByDigest

@@ -18,8 +18,13 @@ const (
 	pullError        = `the step "boot" in TaskRun "run" failed to pull the image "example.org/boot". The pod errored with the message: "no such host."`
 	waitingStepEnded = `, "podName": "pod", "steps": [{"name": "boot", "terminationReason": "TaskRunImagePullFailed",
 		"terminated": {"exitCode": 1, "reason": "TaskRunImagePullFailed", "startedAt": "CREATED", "finishedAt": "CREATED"}}]`
-	noPod        = `, "podName": ""`
-	overOwnLimit = "Pod ephemeral local storage usage exceeds the total limit of containers 1Gi."
+	// Since Tekton 1.20, a step that never ran has the TaskRun's completion as its start.
+	containerNotCreated = `, "podName": "pod", "completionTime": "2100-01-01T00:00:00Z", "steps": [{"name": "boot",
+		"terminationReason": "PodCreationFailed", "terminated": {"exitCode": 1, "reason": "PodCreationFailed",
+		"startedAt": "2100-01-01T00:00:00Z", "finishedAt": "2100-01-01T00:00:00Z"}}]`
+	containerError = `the step "boot" in TaskRun "run" failed to start. The pod errored with the message: "no space left."`
+	noPod          = `, "podName": ""`
+	overOwnLimit   = "Pod ephemeral local storage usage exceeds the total limit of containers 1Gi."
 )
 
 // registryLogin is the pull secret that the controllers name in every run.
@@ -280,6 +285,18 @@ func TestEveryRunMeetsEveryFault(t *testing.T) {
 				kind.meets(t, inject)
 			})
 		}
+	}
+}
+
+// Unlike a denied pod or a failed pull, this failure has no reason by which the controller could recognize it.
+func TestARunWhoseContainerWasNotCreatedIsReplaced(t *testing.T) {
+	t.Parallel()
+	for _, name := range []string{"check", "reset", "machine"} {
+		runInMemory(t, name, func(t *testing.T) {
+			runKinds[name].meets(t, func(k runKind, w *runWorld) {
+				k.podNeverStarts(w, "PodCreationFailed", containerError, containerNotCreated, "no space left")
+			})
+		})
 	}
 }
 

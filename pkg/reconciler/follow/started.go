@@ -51,11 +51,13 @@ func stepContainerRan(c corev1.ContainerStatus) bool {
 }
 
 // stepStarted allows for the TaskRuns that Tekton fails itself: it then reports a waiting step as
-// terminated, with the TaskRun's reason, and its creation as the start (pkg/reconciler/taskrun: terminateStepsInPod).
+// terminated, with the TaskRun's reason and an invented start (pkg/reconciler/taskrun: terminateStepsInPod).
+// That start is the TaskRun's completion since Tekton 1.20, and its creation in earlier releases.
 func stepStarted(t *pipelinev1.TaskRun) bool {
 	return t.IsSuccessful() || slices.ContainsFunc(t.Status.Steps, func(s pipelinev1.StepState) bool {
 		end := s.Terminated
-		ran := end != nil && (end.Reason != t.Status.GetCondition(apis.ConditionSucceeded).GetReason() || !end.StartedAt.Equal(&t.CreationTimestamp))
+		invented := end != nil && (end.StartedAt.Equal(t.Status.CompletionTime) || end.StartedAt.Equal(&t.CreationTimestamp))
+		ran := end != nil && (end.Reason != t.Status.GetCondition(apis.ConditionSucceeded).GetReason() || !invented)
 		return ran || s.Running != nil || s.ImageID != ""
 	})
 }

@@ -17,6 +17,7 @@ import (
 
 func TestStarted(t *testing.T) {
 	const created, later = `"startedAt": "2026-08-01T12:00:00Z"`, `"startedAt": "2026-08-01T12:00:09Z"`
+	const completed = `"startedAt": "2026-08-01T12:10:00Z"`
 	for name, row := range map[string]struct {
 		step     string
 		pod      corev1.PodPhase
@@ -24,9 +25,12 @@ func TestStarted(t *testing.T) {
 		taskGone bool
 		want     bool
 	}{
-		"a waiting step":                       {step: `"waiting": {}`, pod: corev1.PodPending},
-		"a running step":                       {step: `"running": {}`, want: true},
-		"a timeout while the step waited":      {step: `"terminated": {"reason": "TaskRunTimeout", ` + created + `}`},
+		"a waiting step":                  {step: `"waiting": {}`, pod: corev1.PodPending},
+		"a running step":                  {step: `"running": {}`, want: true},
+		"a timeout while the step waited": {step: `"terminated": {"reason": "TaskRunTimeout", ` + created + `}`},
+		"the same on Tekton 1.20":         {step: `"terminated": {"reason": "TaskRunTimeout", ` + completed + `}`},
+		"a step that started at the timeout": {
+			step: `"imageID": "sha256:0", "terminated": {"reason": "TaskRunTimeout", ` + completed + `}`, want: true},
 		"a timeout while the step ran":         {step: `"terminated": {"reason": "TaskRunTimeout", ` + later + `}`, want: true},
 		"a timeout of a step that ran at once": {step: `"imageID": "sha256:0", "terminated": {"reason": "TaskRunTimeout", ` + created + `}`, want: true},
 		"a step that failed at once":           {step: `"terminated": {"reason": "Error", ` + created + `}`, want: true},
@@ -38,7 +42,8 @@ func TestStarted(t *testing.T) {
 			run, task := &pipelinev1.PipelineRun{ObjectMeta: metav1.ObjectMeta{Name: "run"}}, &pipelinev1.TaskRun{}
 			run.Status.ChildReferences = []pipelinev1.ChildStatusReference{{Name: "task"}}
 			if err := json.Unmarshal([]byte(`{"metadata": {"name": "task", "creationTimestamp": "2026-08-01T12:00:00Z"},
-				"status": {"conditions": [{"type": "Succeeded", "reason": "TaskRunTimeout"}], "steps": [{`+row.step+`}]}}`), task); err != nil {
+				"status": {"completionTime": "2026-08-01T12:10:00Z",
+					"conditions": [{"type": "Succeeded", "reason": "TaskRunTimeout"}], "steps": [{`+row.step+`}]}}`), task); err != nil {
 				t.Fatal(err)
 			}
 			if row.taskGone {
