@@ -30,9 +30,11 @@ func TestBlockage(t *testing.T) {
 		sidecar       = `"status": {"phase": "Running", "containerStatuses": ` + hanging + `}`
 		claim         = `"spec": {"volumes": [{"persistentVolumeClaim": {"claimName": "source"}}]}, `
 		ofClaim       = `"involvedObject": {"kind": "PersistentVolumeClaim", "name": "source"}, "type": "Normal", "message": "why", "reason": `
+		assisted      = `"metadata": {"annotations": {"pipeline.tekton.dev/affinity-assistant": "assistant"}}, `
+		failedCreate  = `"involvedObject": {"name": "assistant"}, "reason": "FailedCreate", "message": "minimum cpu"`
 		creation      = `"involvedObject": {"uid": "run"}, "reason": "TaskRunsCreationFailed", "message": `
 	)
-	for name, row := range map[string]struct{ pod, event, want string }{
+	for name, row := range map[string]struct{ pod, otherPod, event, want string }{
 		"a running task":       {},
 		"no node fits":         {pod: unschedulable, want: "task boot of PipelineRun run: its pod cannot be scheduled: Insufficient cpu"},
 		"a new pod":            {pod: recent + unschedulable},
@@ -49,6 +51,11 @@ func TestBlockage(t *testing.T) {
 		"a later TaskRun":      {event: creation + `"[\"run-boot\"]: exceeded quota"`},
 		"no storage": {pod: `"spec": {"volumes": [{"persistentVolumeClaim": {"claimName": "golden"}}]}`,
 			event: `"involvedObject": {"kind": "PersistentVolumeClaim", "name": "golden"}, "type": "Warning", "message": "no space"`, want: "golden is not bound: no space"},
+		"a refused assistant": {pod: assisted + unschedulable, event: failedCreate,
+			want: "its pod cannot be scheduled without Tekton's affinity assistant: minimum cpu"},
+		"another run's assistant": {pod: unschedulable, event: failedCreate, want: "Insufficient cpu"},
+		"an assistant that was admitted later": {
+			pod: assisted + unschedulable, otherPod: "assistant-0", event: failedCreate, want: "Insufficient cpu"},
 		"no default class":    {pod: claim + unschedulable, event: ofClaim + `"FailedBinding"`, want: "PersistentVolumeClaim source is not bound: why"},
 		"no provisioner":      {pod: claim + `"status": {}`, event: ofClaim + `"ExternalProvisioning"`, want: "PersistentVolumeClaim source is not bound: why"},
 		"a new claim":         {pod: recent + claim + `"status": {}`, event: ofClaim + `"ExternalProvisioning"`},
@@ -67,7 +74,11 @@ func TestBlockage(t *testing.T) {
 			if err := errors.Join(json.Unmarshal([]byte("{"+row.pod+"}"), pod), json.Unmarshal([]byte("{"+row.event+"}"), event)); err != nil {
 				t.Fatal(err)
 			}
-			got, err := Finder{Client: tektonfake.NewSimpleClientset(task)}.Blockage(t.Context(), kubefake.NewSimpleClientset(pod, event), run, now)
+			objects := []runtime.Object{pod, event}
+			if row.otherPod != "" {
+				objects = append(objects, &corev1.Pod{Name: row.otherPod, Labels: pod.Labels})
+			}
+			got, err := Finder{Client: tektonfake.NewSimpleClientset(task)}.Blockage(t.Context(), kubefake.NewSimpleClientset(objects...), run, now)
 			if err != nil || !strings.Contains(got, row.want) || (got == "") != (row.want == "") {
 				t.Errorf("got %q, %v; want %q", got, err, row.want)
 			}

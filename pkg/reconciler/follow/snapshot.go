@@ -9,6 +9,7 @@ import (
 	"time"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
+	"github.com/tektoncd/pipeline/pkg/workspace"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -79,6 +80,9 @@ func (s *snapshot) podBlockage(pod *corev1.Pod) string {
 	started := false
 	for _, c := range pod.Status.Conditions {
 		if c.Type == corev1.PodScheduled && c.Status == corev1.ConditionFalse {
+			if refusal := s.assistantRefusal(pod); refusal != "" {
+				return "its pod cannot be scheduled without Tekton's affinity assistant: " + refusal
+			}
 			return "its pod cannot be scheduled: " + cmp.Or(c.Message, c.Reason)
 		}
 		started = started || (c.Type == corev1.PodReadyToStartContainers && c.Status == corev1.ConditionTrue)
@@ -92,6 +96,16 @@ func (s *snapshot) podBlockage(pod *corev1.Pod) string {
 		return ""
 	}
 	return s.newest(func(e corev1.Event) bool { return e.InvolvedObject.UID == pod.UID && e.Reason != "FailedScheduling" })
+}
+
+// assistantRefusal says why the affinity assistant beside which a pod must run has no pod of its own.
+// The assistant is a StatefulSet with one replica, whose pod has the labels of the run.
+func (s *snapshot) assistantRefusal(pod *corev1.Pod) string {
+	name := pod.Annotations[workspace.AnnotationAffinityAssistantName]
+	if slices.ContainsFunc(s.pods, func(p corev1.Pod) bool { return p.Name == name+"-0" }) {
+		return ""
+	}
+	return s.newest(func(e corev1.Event) bool { return e.Reason == "FailedCreate" && e.InvolvedObject.Name == name })
 }
 
 // newest returns the message of the newest matching warning.
