@@ -49,8 +49,19 @@ func (f *OrderFlags) AddFlags(o *cmdutil.Options, command *cobra.Command) {
 	flags.Int32Var(&f.priority, lessee.ParamPriority, 0, "Leases of higher priority are served first, up to the pool's maxPriority")
 	flags.StringVar(&f.requestedBy, lessee.ParamRequestedBy, "", "Who uses the cluster, such as a job's URL (default: the user of --as, or else USER@HOST)")
 	flags.StringToStringVar(&f.labels, lessee.ParamLabels, nil, "Labels of the lease, as key=value,key=value")
-	flags.StringToStringVar(&f.annotations, lessee.ParamAnnotations, nil, "Annotations of the lease, as key=value; repeatable")
+	f.annotations = map[string]string{}
+	flags.Func(lessee.ParamAnnotations, "An annotation of the lease, as `key=value`; repeatable", f.annotate)
 	cmdutil.CompleteFlag(command, lessee.ParamPool, o.CompleteNames("clusterpools"))
+}
+
+// annotate keeps the value as it is. pflag's type for maps would read its commas and quotes as CSV.
+func (f *OrderFlags) annotate(pair string) error {
+	key, value, ok := strings.Cut(pair, "=")
+	if !ok {
+		return errors.New("write key=value")
+	}
+	f.annotations[key] = value
+	return nil
 }
 
 // Lasting is the longest wait for a cluster plus the requested ttl.

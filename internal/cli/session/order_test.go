@@ -5,6 +5,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/spf13/cobra"
 	"k8s.io/cli-runtime/pkg/genericclioptions"
 
 	"opdev.io/guestcluster/internal/cli/cmdutil"
@@ -34,5 +36,32 @@ contexts: [{name: plain, context: {cluster: c, user: plain}}, {name: carol, cont
 		if err != nil || lease.Spec.RequestedBy != tt.want {
 			t.Errorf("%+v: got %+v, %v", tt, lease, err)
 		}
+	}
+}
+
+func TestAnnotationsKeepTheirText(t *testing.T) {
+	parse := func(args ...string) (map[string]string, error) {
+		flags, command := &OrderFlags{}, &cobra.Command{}
+		flags.AddFlags(&cmdutil.Options{}, command)
+		err := command.ParseFlags(args)
+		return flags.annotations, err
+	}
+	want := map[string]string{
+		"quoted": `Revert "Add the cache"`,
+		"job":    "https://ci.example.org/job/e2e/os=linux,arch=amd64/12/",
+		"comma":  "Set replicas=3, drop the probe",
+		"both":   `Revert "set replicas=3"`,
+		"empty":  "",
+	}
+	var args []string
+	for key, value := range want {
+		args = append(args, "--annotations", key+"="+value)
+	}
+	got, err := parse(args...)
+	if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		t.Errorf("error: %v; annotations (-want +got):\n%s", err, diff)
+	}
+	if _, err := parse("--annotations", "title"); err == nil {
+		t.Error("an argument without = was accepted")
 	}
 }
