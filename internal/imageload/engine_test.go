@@ -71,11 +71,10 @@ func client(store string, args []string) error {
 		}
 		_, err := os.Stdout.Write(must(indexOf(images...).RawManifest()))
 		return err
-	case podman && args[0] == "images":
+	case podman && slices.Equal(args, []string{"images", "--all", "--format", "{{.ID}} {{.Digest}} {{.RepoDigests}}"}):
 		for _, name := range keys(store, "images") {
-			if args[len(args)-1] == "digest="+must(stored(store, name).Digest()).String() {
-				fmt.Println(must(stored(store, name).ConfigName()).Hex[:shortID])
-			}
+			image := stored(store, name)
+			fmt.Println(must(image.ConfigName()).Hex[:shortID], must(image.Digest()), "[]")
 		}
 		return nil
 	case args[0] != "save":

@@ -59,15 +59,18 @@ func (e engine) imagesOfList(ctx context.Context, list string) ([]string, error)
 	if err != nil {
 		return nil, fmt.Errorf("the list %s cannot be parsed: %w", list, err)
 	}
+	// podman 4.3 cannot filter images by their digest.
+	listing, err := e.output(ctx, "images", "--all", "--format", "{{.ID}} {{.Digest}} {{.RepoDigests}}")
+	if err != nil {
+		return nil, fmt.Errorf("%s images failed: %w", e, err)
+	}
 	var ids []string
 	for _, manifest := range index.Manifests {
-		found, err := e.output(ctx, "images", "--all", "--quiet", "--filter", "digest="+manifest.Digest.String())
-		if err != nil {
-			return nil, fmt.Errorf("%s images failed: %w", e, err)
-		}
-		id, _, _ := strings.Cut(found, "\n")
-		if id != "" {
-			ids = append(ids, id)
+		for line := range strings.Lines(listing) {
+			if id, digests, _ := strings.Cut(line, " "); strings.Contains(digests, manifest.Digest.String()) {
+				ids = append(ids, id)
+				break
+			}
 		}
 	}
 	if len(ids) == 0 {
