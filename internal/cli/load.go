@@ -18,8 +18,9 @@ is standard input. It may be compressed with gzip, zstd, xz or bzip2. An IMAGE i
 read from its registry, with the login of docker or podman. If the registry lacks
 the image or cannot be reached, the image is read from your local Docker or podman.
 
-docker-daemon:IMAGE reads only from Docker, and containers-storage:IMAGE only from
-podman. Write NAME=ARCHIVE or NAME=IMAGE to choose the name that pods use.
+If both have the name but the images differ, the load fails. docker://IMAGE reads
+only from the registry, docker-daemon:IMAGE from Docker, and containers-storage:IMAGE
+from podman. Write NAME=ARCHIVE or NAME=IMAGE to choose the name that pods use.
 
 Layers that a node has are not sent. A pod pulls the tag latest again unless it
 sets imagePullPolicy, so prefer another tag.`

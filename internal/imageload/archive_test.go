@@ -173,7 +173,7 @@ func TestRefusedArguments(t *testing.T) {
 		`without the prefix "oci-archive:"`:      {"oci-archive:" + one},
 		`without the prefix "docker-archive:"`:   {"app:dev=docker-archive:" + one},
 		`without the prefix "oci:"`:              {"oci:" + t.TempDir()},
-		`without the prefix "docker://"`:         {"docker://localhost/app:1"},
+		`^docker://: .*"" is not an image name`:  {"docker://"},
 		"output of docker save app:dev$":         {"docker-daemon:app:dev"},
 		"output of podman save app:dev$":         {"containers-storage:app:dev"},
 		"has 2 images":                           {"app:dev=" + two},

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-containerregistry/pkg/name"
 	v1 "github.com/google/go-containerregistry/pkg/v1"
 	"github.com/google/go-containerregistry/pkg/v1/remote"
 )
@@ -20,6 +19,7 @@ import (
 // client simulates that of Docker 26 or podman 5. Its store has the folder images, which maps a name to the text of its layer,
 // and optionally the files version and fault. It appends each save to the file calls.
 // The folder lists maps the name of a manifest list to the names of its images. An image whose name ends in :arm is for arm64.
+// The folders ids and archives map a name to what the client prints as its ID, and to what it saves.
 func client(store string, args []string) error {
 	version := string(must(os.ReadFile(filepath.Join(store, "version"))))
 	podman := strings.HasPrefix(version, "podman")
@@ -50,15 +50,13 @@ func client(store string, args []string) error {
 		fmt.Println(version)
 		return nil
 	case len(args) == 5 && slices.Equal(args[:4], []string{"image", "inspect", "-f", "{{ .Id }}"}):
+		if id, err := os.ReadFile(filepath.Join(store, "ids", url.PathEscape(args[4]))); err == nil {
+			fmt.Println(string(id))
+			return nil
+		}
 		_, image, err := find(args[4])
 		if err == nil {
 			fmt.Println(must(image.ConfigName()))
-		}
-		return err
-	case len(args) == 5 && strings.Contains(args[3], ".RepoDigests"): // podman also gives a local build a RepoDigest
-		name, image, err := find(args[4])
-		if err == nil {
-			fmt.Printf("%s@%s \n", name[:strings.LastIndex(name, ":")], must(image.Digest()))
 		}
 		return err
 	case podman && len(args) == 3 && args[1] == "exists":
@@ -81,6 +79,10 @@ func client(store string, args []string) error {
 		return fmt.Errorf("unknown arguments %q", args)
 	}
 	put(store, "calls", strings.Join(args, " "), "")
+	if archive, err := os.ReadFile(filepath.Join(store, "archives", url.PathEscape(args[1]))); err == nil {
+		_, err = os.Stdout.Write(archive)
+		return err
+	}
 	name, first, err := find(args[1])
 	if err != nil {
 		return err
@@ -152,11 +154,11 @@ func opened(t *testing.T, sources Sources) (output string, ids map[string]v1.Has
 
 func idOf(text string) v1.Hash { return must(sample("linux/amd64", text).ConfigName()) }
 
-func TestTheRegistryPrecedesTheEngine(t *testing.T) {
-	e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"both:1": sample("linux/amd64", "pushed")})
+func TestWhereAnImageIsReadFrom(t *testing.T) {
+	pushed := sample("linux/amd64", "pushed")
+	e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"both:1": pushed, "remote:1": pushed})
 	both, local, podman := r.host+"/both:1", r.host+"/local:1", r.host+"/podman:1"
-	// The registry's tag now names another image than the one that Docker pulled.
-	check(remote.Write(must(name.NewTag(r.host+"/both:0")), sample("linux/amd64", "docker"+both), remote.WithTransport(r.Client().Transport)))
+	pin := both + "@" + must(pushed.Digest()).String()
 	e.install("docker", dockerVersion, both, local)
 	e.install("podman", podmanVersion, both, podman)
 	open := func(use EngineUse, arg string) (string, map[string]v1.Hash, error) {
@@ -165,7 +167,10 @@ func TestTheRegistryPrecedesTheEngine(t *testing.T) {
 		return opened(t, sources)
 	}
 	for arg, want := range map[string]struct{ name, content, from string }{
-		both:                                 {both, "pushed", "the registry " + r.host},
+		r.host + "/remote:1":                 {r.host + "/remote:1", "pushed", "the registry " + r.host},
+		pin:                                  {both, "pushed", "the registry " + r.host},
+		"docker://" + both:                   {both, "pushed", "the registry " + r.host},
+		"app:dev=docker://" + pin:            {appName, "pushed", "the registry " + r.host},
 		local:                                {local, "docker" + local, "docker"},
 		podman:                               {podman, "podman" + podman, "podman"},
 		"docker-daemon:" + both:              {both, "docker" + both, "docker"},
@@ -176,12 +181,15 @@ func TestTheRegistryPrecedesTheEngine(t *testing.T) {
 		if err != nil || ids[want.name] != idOf(want.content) || !strings.Contains(output, " from "+want.from+"\n") {
 			t.Errorf("%s: got %v, %q and %v, want %+v", arg, err, output, ids, want)
 		}
-		if strings.Contains(output, "write docker-daemon:") != (arg == both) {
-			t.Errorf("%s: only an image that is not the engine's needs a warning, got %q", arg, output)
-		}
 	}
 	_, _, err := open(EngineFallback, r.host+"/absent:1")
 	wantError(t, err, `has no such image; image: ".*absent:1" not present locally$`)
+	_, _, err = open(EngineFallback, "docker://"+local)
+	wantError(t, err, "has no such image$")
+	_, _, err = open(EngineFallback, "docker://"+r.host+"/untagged")
+	wantError(t, err, "untagged: "+r.host+" has no such image$")
+	_, _, err = open(EngineOnly, "docker://"+both)
+	wantError(t, err, "it is not an image name")
 	_, _, err = open(EngineNever, local)
 	wantError(t, err, "has no such image. If the image is only in your Docker")
 	r.intercept = func(out http.ResponseWriter, request *http.Request) bool {
@@ -191,35 +199,8 @@ func TestTheRegistryPrecedesTheEngine(t *testing.T) {
 		}
 		return broken
 	}
-	_, _, err = open(EngineFallback, both)
-	wantError(t, err, "501")
-}
-
-func TestABuildThatTheRegistryHidesIsRefused(t *testing.T) {
-	e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"built:1": sample("linux/amd64", "pushed")})
-	built, pulled := r.host+"/built:1", r.host+"/pulled:1"
-	check(remote.Write(must(name.NewTag(pulled)), sample("linux/amd64", "docker"+pulled), remote.WithTransport(r.Client().Transport)))
-	e.install("docker", dockerVersion, built, pulled)
-	open := func(arg string) (string, error) {
-		sources := r.sources(arg)
-		sources.Engine = EngineFallback
-		output, _, err := opened(t, sources)
-		return output, err
-	}
-	ofRegistry := built + "@" + must(sample("linux/amd64", "pushed").Digest()).String()
-	for _, arg := range []string{pulled, ofRegistry, "docker-daemon:" + built} {
-		if _, err := open(arg); err != nil {
-			t.Errorf("%s: %v", arg, err)
-		}
-	}
-	_, err := open(built)
-	wantError(t, err, "write docker-daemon:"+built+"; to load the registry's, write "+ofRegistry+"$")
-	r.intercept = func(out http.ResponseWriter, _ *http.Request) bool {
-		out.WriteHeader(http.StatusNotImplemented)
-		return true
-	}
-	_, err = open(built)
-	wantError(t, err, "docker-daemon:"+built)
+	_, _, err = open(EngineFallback, "app:dev="+both)
+	wantError(t, err, "501.*write app:dev=docker-daemon:"+both+" ")
 }
 
 func TestImagesOfTheEngineOnly(t *testing.T) {

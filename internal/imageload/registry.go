@@ -26,6 +26,9 @@ import (
 // registryPatience is how long a registry may send nothing.
 const registryPatience = 2 * time.Minute
 
+// registryPrefix is skopeo's prefix of an image that only its registry may supply.
+const registryPrefix = "docker://"
+
 var errPlainHTTP = errors.New("plain HTTP is not allowed")
 
 // errDownload is a failure after a registry has begun to send a layer. The load then starts again.
@@ -43,6 +46,7 @@ type repository struct {
 type notSupplied struct{ error }
 
 func readRegistry(ctx context.Context, sources *Sources, source string, report Reporter) ([]*image, error) {
+	source, prefixed := strings.CutPrefix(source, registryPrefix)
 	normal, err := normalize(source)
 	if err != nil {
 		return nil, fmt.Errorf("there is no such file, and %w", err)
@@ -69,7 +73,7 @@ func readRegistry(ctx context.Context, sources *Sources, source string, report R
 	root, err := r.puller.Get(ctx, ref)
 	if err != nil {
 		explained := r.explain(err)
-		if !hasTag(source) { // it may be a mistyped path
+		if !prefixed && !hasTag(source) { // it may be a mistyped path
 			explained = fmt.Errorf("no archive or OCI directory has this name, so it was read as the image %s: %w", normal, explained)
 		}
 		if overloaded(err) {

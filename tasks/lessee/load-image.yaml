@@ -19,8 +19,9 @@ spec:
       description: The result of acquire-cluster that has this name.
     - name: images
       description: >-
-        Registry references, and paths of docker save or OCI archives in the workspace
-        source, separated by white space. NAME=SOURCE sets the name that pods use.
+        Registry references, with or without docker://, and paths of docker save or OCI
+        archives in the workspace source, separated by white space. NAME=SOURCE sets
+        the name that pods use.
     - name: plain-http
       description: With "true", registries without TLS are allowed.
       default: "false"

@@ -51,6 +51,7 @@ func TestInputs(t *testing.T) {
 		{"neither config.json nor", []string{"--dockerconfig-dir=" + t.TempDir()}},
 		{"registry-ca has no file", []string{"--registry-ca-dir=" + t.TempDir()}},
 		{"denied access", []string{image, ca}},
+		{"denied access", []string{"--images=app:dev=docker://" + host + "/app:1", ca}},
 		{"/app:1: " + host + " has no such image", []string{image, ca, "--dockerconfig-dir=" + workspace(t, ".dockerconfigjson", logins)}},
 		{"/app:1: " + host + " has no such image", []string{image, ca, "--dockerconfig-dir=" + workspace(t, "config.json", logins)}},
 	} {

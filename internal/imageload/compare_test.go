@@ -1,0 +1,160 @@
+package imageload
+
+import (
+	"net/http"
+	"path"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	v1 "github.com/google/go-containerregistry/pkg/v1"
+	"github.com/google/go-containerregistry/pkg/v1/empty"
+	"github.com/google/go-containerregistry/pkg/v1/mutate"
+	"github.com/google/go-containerregistry/pkg/v1/remote"
+	"github.com/google/go-containerregistry/pkg/v1/types"
+)
+
+// openWithEngines opens one argument as the command load does.
+func openWithEngines(t *testing.T, r *testRegistry, arg string) (ids map[string]v1.Hash, err error) {
+	sources := r.sources(arg)
+	sources.Engine = EngineFallback
+	_, ids, err = opened(t, sources)
+	return ids, err
+}
+
+func TestTheRefusalOfTwoImagesPrintsAnArgumentForEach(t *testing.T) {
+	ways := regexp.MustCompile(`different images of this name: write (\S+) for the image that \w+ has, or (\S+) for the`)
+	for name, tt := range map[string]struct{ program, version, naming string }{
+		"Docker has the build":       {"docker", dockerVersion, ""},
+		"the argument gives it NAME": {"podman", podmanVersion, "app:dev="},
+	} {
+		t.Run(name, func(t *testing.T) {
+			// The build was pushed under another tag.
+			e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{
+				"app:dev": sample("linux/amd64", "older"), "app:commit": sample("linux/amd64", "built"),
+			})
+			ref := r.host + "/app:dev"
+			put(e.install(tt.program, tt.version), "images", ref, "built")
+			_, err := openWithEngines(t, r, tt.naming+ref)
+			if err == nil || !ways.MatchString(err.Error()) {
+				t.Fatalf("got the error %v, want %s", err, ways)
+			}
+			loadedAs := ref
+			if tt.naming != "" {
+				loadedAs = appName
+			}
+			printed := ways.FindStringSubmatch(err.Error())
+			for arg, want := range map[string]string{printed[1]: "built", printed[2]: "older"} {
+				if ids, err := openWithEngines(t, r, arg); ids[loadedAs] != idOf(want) {
+					t.Errorf("%s: got %v and %v, want the %s image as %s", arg, ids, err, want, loadedAs)
+				}
+			}
+		})
+	}
+}
+
+func TestComparingAnImageOfTheRegistryAndTheEngine(t *testing.T) {
+	amd, arm := sample("linux/amd64", "same"), sample("linux/arm64", "same")
+	both, newerArm := indexOf(amd, arm), sample("linux/arm64", "newer")
+	attestation := sample("unknown/unknown", "provenance")
+
+	// An engineSetup installs an engine that has an image named ref.
+	type engineSetup func(t *testing.T, e engineWorld, ref string)
+	withID := func(image v1.Image) engineSetup {
+		return func(_ *testing.T, e engineWorld, ref string) {
+			store := e.install("docker", dockerVersion)
+			put(store, "ids", ref, must(image.ConfigName()).String())
+			put(store, "archives", ref, string(dockerSave(image, ref).tar()))
+		}
+	}
+	// Docker's containerd store keeps the whole index, but has pulled only the platform amd64.
+	withIndex := func(index v1.ImageIndex) engineSetup {
+		return func(t *testing.T, e engineWorld, ref string) {
+			store := e.install("docker", dockerVersion)
+			archive := ociFiles(t, entry(index, containerdName, ref))
+			put(store, "ids", ref, must(index.Digest()).String())
+			put(store, "archives", ref, string(archive.without("blobs/sha256/"+must(arm.Digest()).Hex).tar()))
+		}
+	}
+	// podman gives a list the ID of its image for podman's own platform, or none.
+	withList := func(id string) engineSetup {
+		return func(_ *testing.T, e engineWorld, ref string) {
+			store := e.install("podman", podmanVersion)
+			put(store, "images", "localhost/part:amd", "same")
+			put(store, "images", "localhost/part:arm", "same")
+			put(store, "lists", ref, "localhost/part:amd localhost/part:arm")
+			put(store, "ids", ref, id)
+		}
+	}
+	const different, failed = "have different images", "cannot be compared.*501.*write docker-daemon:.* or docker://"
+	for name, tt := range map[string]struct {
+		registry remote.Taggable
+		engine   engineSetup
+		// broken is the image whose manifest the registry fails to send.
+		broken  v1.Image
+		refusal string
+	}{
+		"the image is the same":           {registry: amd, engine: withID(amd)},
+		"the engine has the amd64 image":  {registry: both, engine: withID(amd)},
+		"the engine has the arm64 image":  {registry: both, engine: withID(arm)},
+		"the engine has no such platform": {registry: indexOf(amd), engine: withID(arm), refusal: different},
+		"the manifest has another format": {registry: mutate.MediaType(amd, types.OCIManifestSchema1), engine: withID(amd)},
+		"the index is nested": {
+			registry: mutate.AppendManifests(empty.Index, entry(both, "", "")), engine: withID(arm),
+		},
+		"the index is the same":          {registry: both, engine: withIndex(both)},
+		"only an attestation differs":    {registry: both, engine: withIndex(indexOf(amd, arm, attestation))},
+		"only another platform differs":  {registry: indexOf(amd, newerArm), engine: withIndex(both)},
+		"only one platform was pushed":   {registry: amd, engine: withIndex(both)},
+		"the pulled platform is old":     {registry: sample("linux/amd64", "newer"), engine: withIndex(both), refusal: different},
+		"a list without an ID is pushed": {registry: both, engine: withList("")},
+		"one image of a list differs": {
+			registry: indexOf(amd, newerArm), engine: withList(idOf("same").String()), refusal: different,
+		},
+		"the request for the engine's platform fails": {registry: both, engine: withID(arm), broken: arm, refusal: failed},
+		"the request for another platform fails": {
+			registry: indexOf(amd, newerArm, arm), engine: withID(arm), broken: newerArm,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"app:1": tt.registry})
+			ref := r.host + "/app:1"
+			tt.engine(t, e, ref)
+			r.intercept = func(out http.ResponseWriter, request *http.Request) bool {
+				broken := tt.broken != nil && path.Base(request.URL.Path) == must(tt.broken.Digest()).String()
+				if broken {
+					out.WriteHeader(http.StatusNotImplemented)
+				}
+				return broken
+			}
+			ids, err := openWithEngines(t, r, ref)
+			if tt.refusal != "" {
+				wantError(t, err, tt.refusal)
+			} else if ids[ref] != idOf("same") {
+				t.Errorf("got %v and %v", ids, err)
+			}
+		})
+	}
+}
+
+func TestAPulledImageCostsOneRequestForAManifestAndNoSave(t *testing.T) {
+	own := sample("linux/"+runtime.GOARCH, "same")
+	e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"app:1": indexOf(sample("linux/mips", "same"), own)})
+	store := e.install("docker", dockerVersion)
+	put(store, "ids", r.host+"/app:1", must(own.ConfigName()).String())
+	var requests atomic.Int32
+	r.intercept = func(_ http.ResponseWriter, request *http.Request) bool {
+		if strings.Contains(request.URL.Path, "/manifests/sha256:") {
+			requests.Add(1)
+		}
+		return false
+	}
+	sources := r.sources(r.host + "/app:1")
+	sources.Engine = EngineFallback
+	must(Open(t.Context(), sources, quiet)).Close()
+	if n, saves := requests.Load(), keys(store, "calls"); n != 1 || len(saves) > 0 {
+		t.Errorf("got %d requests for the manifest of a platform, and the calls %q", n, saves)
+	}
+}
