@@ -12,16 +12,16 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/hostclient"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/rig/hosts"
 	"opdev.io/guestcluster/test/rigtest"
 )
 
-// Tekton fails a TaskRun whose container the kubelet cannot create. Its releases differ in what they then report
-// about the step, so only the real program shows whether the controller knows that the step never started.
+// Tekton fails a TaskRun that times out while its pod waits. Its releases differ in what they then report about
+// the step, so only the real program shows whether the controller knows that the step never started.
 func TestUnstartedRunIsReplaced(t *testing.T) {
 	ctx := t.Context()
 	pool, err := rig.HostPool("unstarted-run", 18)
@@ -30,7 +30,7 @@ func TestUnstartedRunIsReplaced(t *testing.T) {
 	noError(t, pool.Stop(ctx))
 	noError(t, hosts.Each(ctx, pool.Machines, hosts.Host.Up))
 
-	repairTask := requireMissingSecret(t, "check-hosts")
+	repair := breakChecks(t)
 	noError(t, pool.CreateInventory(ctx))
 	inventories := hostclient.NewAPI(rig.Guest).Inventories(pool.Namespace)
 	noError(t, rigtest.Wait(ctx, "the report of a run that started no step", time.Minute,
@@ -44,25 +44,34 @@ func TestUnstartedRunIsReplaced(t *testing.T) {
 			})
 			return reported, fmt.Sprint(inventory.Status.Conditions), nil
 		}))
-	repairTask()
+	repair()
 
-	// The failed run has its own copy of the broken Task, so only a new run can check the host.
+	// The failed run has its own copy of the broken Pipeline, so only a new run can check the host.
 	mayOverlap(t)
 	_, err = pool.WaitHosts(ctx, v1alpha1.HostAvailable)
 	noError(t, err)
 }
 
-// requireMissingSecret makes the step of an installed Task take its variables from a Secret that does not exist,
+// breakChecks gives the step that checks hosts a volume that cannot be mounted, and a timeout of five seconds,
 // until repair is called or the test ends.
-func requireMissingSecret(t *testing.T, task string) (repair func()) {
+func breakChecks(t *testing.T) (repair func()) {
 	t.Helper()
-	patch := func(operation string) {
-		_, err := rig.Tekton.TektonV1().Tasks("guestcluster-system").Patch(context.WithoutCancel(t.Context()), task,
-			types.JSONPatchType, []byte("["+operation+"]"), metav1.PatchOptions{})
+	installed, err := rig.Tekton.TektonV1().Pipelines(guestcluster.SystemNamespace).
+		Get(t.Context(), "check-hosts", metav1.GetOptions{})
+	noError(t, err)
+	const setTimeout = `{op: replace, path: /spec/tasks/0/timeout, value: %s}`
+	patch := func(kind, operation string) {
+		_, err := rig.Exec(context.WithoutCancel(t.Context()), "", "kubectl", "patch", kind, "check-hosts",
+			"--namespace="+guestcluster.SystemNamespace, "--type=json", "--patch=["+operation+"]")
 		noError(t, err)
 	}
-	patch(`{"op": "add", "path": "/spec/steps/0/envFrom", "value": [{"secretRef": {"name": "missing"}}]}`)
-	repair = sync.OnceFunc(func() { patch(`{"op": "remove", "path": "/spec/steps/0/envFrom"}`) })
+	patch("task", `{op: add, path: /spec/volumes, value: [{name: missing, secret: {secretName: missing}}]}, `+
+		`{op: add, path: /spec/steps/0/volumeMounts, value: [{name: missing, mountPath: /missing}]}`)
+	patch("pipeline", fmt.Sprintf(setTimeout, 5*time.Second))
+	repair = sync.OnceFunc(func() {
+		patch("task", `{op: remove, path: /spec/volumes}, {op: remove, path: /spec/steps/0/volumeMounts}`)
+		patch("pipeline", fmt.Sprintf(setTimeout, installed.Spec.Tasks[0].Timeout.Duration))
+	})
 	t.Cleanup(repair)
 	return repair
 }
