@@ -105,13 +105,15 @@ var (
 		ParamRootVolumeSize, ParamStorageClass, ParamMemory, ParamCores, ParamNodeSelector, ParamArch}
 )
 
-// contracts lists the params that the controller fills for one topology only.
+// contracts lists the params and workspaces that the controller supplies for one topology only.
 var contracts = map[v1alpha1.ClusterType]struct {
-	params []string
-	values func(*v1alpha1.ClusterInstance) map[string]string
+	params     []string
+	values     func(*v1alpha1.ClusterInstance) map[string]string
+	workspaces []v1alpha1.Workspace
 }{
-	v1alpha1.TypeCRC: {params: crcParams, values: crcValues},
-	v1alpha1.TypeHCP: {params: hcpParams, values: hcpValues},
+	v1alpha1.TypeHost: {workspaces: []v1alpha1.Workspace{{Name: workspaceCredentials}}},
+	v1alpha1.TypeCRC:  {params: crcParams, values: crcValues},
+	v1alpha1.TypeHCP:  {params: hcpParams, values: hcpValues},
 }
 
 // InvalidError says what is wrong with a Pipeline and what to do about it.

@@ -10,13 +10,15 @@ import (
 )
 
 // ValidateDeprovision is Validate for a deprovision Pipeline, which needs no results and declares only the params
-// that it uses. It also checks what Tekton would refuse at run time, so that no cluster is created that cannot be deleted.
+// that it uses. It finds a Task's missing params and workspaces before a cluster exists. It does not find all that
+// Tekton refuses at run time, such as a value of the wrong type or a result that a Task does not declare.
 func ValidateDeprovision(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, tasks map[string]*pipelinev1.Task, template *v1alpha1.ClusterTemplate) error {
 	problem := cmp.Or(
 		valueProblem(kind, p.Spec.Params, template.Params, noValue),
 		bindingProblem(p.Spec.Workspaces, template.Workspaces),
 		tasksProblem(slices.Concat(p.Spec.Tasks, p.Spec.Finally), tasks),
-		callProblem(p, tasks, taskCall.refusal, taskCall.shadowedMatrix, unboundWorkspace(template.Workspaces)),
+		callProblem(p, tasks, taskCall.refusal,
+			unboundWorkspace(template.Workspaces), shadowedWorkspace(template.Workspaces)),
 	)
 	if problem != "" {
 		return &InvalidError{Pipeline: p.Name, Problem: problem}

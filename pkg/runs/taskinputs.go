@@ -2,8 +2,10 @@ package runs
 
 import (
 	"cmp"
+	"encoding/json"
 	"fmt"
 	"slices"
+	"strings"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	"github.com/tektoncd/pipeline/pkg/workspace"
@@ -63,16 +65,44 @@ func (c taskCall) refusal() string {
 	return ""
 }
 
-// shadowedMatrix finds a matrix param that has the name of a Pipeline param.
-// Once the Task is embedded, Tekton would give it the Pipeline's value instead of the matrix's.
-func (c taskCall) shadowedMatrix() string {
-	for _, p := range c.task.Matrix.GetAllParams() {
-		isString := func(d pipelinev1.ParamSpec) bool { return d.Name == p.Name && d.Type != pipelinev1.ParamTypeArray }
-		if c.task.TaskRef != nil && slices.ContainsFunc(c.pipeline.Spec.Params, isString) {
-			return fmt.Sprintf("would get the Pipeline's param %q in place of its matrix's: rename one of them", p.Name)
+// shadowedWorkspace returns a check for a name that a referenced Task and the Pipeline give to different workspaces.
+// Once the Task is embedded, Tekton mounts the Pipeline's if a step mentions the name, and takes "bound" from it.
+func shadowedWorkspace(entries []v1alpha1.Workspace) func(taskCall) string {
+	return func(c taskCall) string {
+		for _, w := range c.spec.Workspaces {
+			source, passed := c.source(w.Name)
+			if c.task.TaskRef == nil || !declaresWorkspace(c.pipeline, w.Name) || passed && source == w.Name {
+				continue
+			}
+			used, _ := workspace.FindWorkspacesUsedByTask(*c.spec)
+			text, _ := json.Marshal(pipelinev1.TaskSpec{Steps: c.spec.Steps, StepTemplate: c.spec.StepTemplate,
+				Sidecars: c.spec.Sidecars, Volumes: c.spec.Volumes})
+			readsBound := strings.Contains(string(text), "$(workspaces."+w.Name+".bound)")
+			switch bound := c.isBound(w.Name, entries); {
+			case !passed && w.Optional && bound && (readsBound || used.Has(w.Name)):
+				return fmt.Sprintf("would get the Pipeline's workspace %q: pass it, or rename one of them", w.Name)
+			case readsBound && bound != c.isBound(source, entries):
+				return fmt.Sprintf(`would take "bound" from the Pipeline's workspace %q: rename one of them`, w.Name)
+			}
+		}
+		return ""
+	}
+}
+
+// source names the Pipeline's workspace that the task passes for one of the Task, or else that of the same name.
+func (c taskCall) source(name string) (source string, passed bool) {
+	for _, w := range c.task.Workspaces {
+		if w.Name == name {
+			return cmp.Or(w.Workspace, name), true
 		}
 	}
-	return ""
+	return name, false
+}
+
+// isBound reports whether a run binds a workspace of the Pipeline.
+func (c taskCall) isBound(name string, entries []v1alpha1.Workspace) bool {
+	_, listed := entryNamed(entries, name)
+	return listed && declaresWorkspace(c.pipeline, name)
 }
 
 func (c taskCall) requiredWorkspaces() (names []string) {
@@ -90,16 +120,9 @@ func unboundWorkspace(entries []v1alpha1.Workspace) func(taskCall) string {
 	return func(c taskCall) string {
 		// Tekton gives an embedded Task the Pipeline's workspace of the same name if a step refers to it.
 		used, _ := workspace.FindWorkspacesUsedByTask(*c.spec) // Tekton's webhook has refused a malformed variable.
-		sources := map[string]string{}
-		for name := range used {
-			sources[name] = name
-		}
-		for _, w := range c.task.Workspaces {
-			sources[w.Name] = cmp.Or(w.Workspace, w.Name)
-		}
 		for _, name := range c.requiredWorkspaces() {
-			_, listed := entryNamed(entries, sources[name])
-			if bound := listed && declaresWorkspace(c.pipeline, sources[name]); !bound && len(c.task.When) == 0 {
+			source, passed := c.source(name)
+			if bound := (passed || used.Has(name)) && c.isBound(source, entries); !bound && len(c.task.When) == 0 {
 				return fmt.Sprintf("requires the workspace %q: pass it one that the Pipeline declares and template.workspaces binds", name)
 			}
 		}

@@ -10,22 +10,22 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-func TestAnInlinedTaskKeepsItsDefaultsAndMetadata(t *testing.T) {
+func TestAnInlinedTaskKeepsItsMetadataAndItsUnsharedNames(t *testing.T) {
 	named := fromYAML[pipelinev1.Task](t, `
 metadata:
   labels: {azure.workload.identity/use: "true"}
   annotations: {vault.hashicorp.com/agent-inject: "true", kubectl.kubernetes.io/last-applied-configuration: "{}"}
 spec:
   params: [{name: namespace, default: fleet}, {name: size, default: tiny}, {name: region, default: north},
-    {name: instance, properties: {a: {}}, default: {a: b}}]`)
+    {name: instance, type: object, properties: {a: {}}, default: {a: b}}]`)
 	run := build(t, func(in *Input) {
 		in.Tasks["make"] = named
 		in.Pipeline.Spec.Tasks[0].Params = *fromYAML[pipelinev1.Params](t, "[{name: size, value: $(params.size)}]")
 	})
 	task := run.Spec.PipelineSpec.Tasks[0]
-	want := *fromYAML[pipelinev1.Params](t, "[{name: size, value: $(params.size)}, {name: namespace, value: fleet}]")
-	if diff := cmp.Diff(want, task.Params); diff != "" {
-		t.Errorf("params (-want +got):\n%s", diff)
+	want := []string{"namespace-of-make", "size", "region", "instance-of-make"}
+	if diff := cmp.Diff(want, task.TaskSpec.Params.GetNames()); diff != "" || named.Spec.Params[0].Name != "namespace" {
+		t.Errorf("the cached Task has %v, and the inlined one (-want +got):\n%s", named.Spec.Params.GetNames(), diff)
 	}
 	metadata := pipelinev1.PipelineTaskMetadata{
 		Labels: named.Labels, Annotations: map[string]string{"vault.hashicorp.com/agent-inject": "true"},
@@ -67,7 +67,7 @@ func TestADeprovisionPipelineMustSupplyItsTasks(t *testing.T) {
 		"a param is passed":                {"", "params: [{name: id, value: a}]", needsID, ""},
 		"a matrix passes a param":          {"", matrix, needsID, ""},
 		"a matrix includes a param":        {"", "matrix: {include: [{params: [{name: id, value: a}]}]}", needsID, ""},
-		"a matrix's param is hidden":       {"params: [{name: id, default: a}], ", matrix, needsID, `"id" in place of its matrix's`},
+		"a matrix shares a param's name":   {"params: [{name: id, default: a}], ", matrix, needsID, ""},
 		"Tekton ignores a when for params": {"", when, needsID, `requires the param "id"`},
 		"a param is not passed":            {"", "", needsID, `Task "rosa" of task "delete" requires the param "id"`},
 	} {
@@ -82,6 +82,52 @@ func TestADeprovisionPipelineMustSupplyItsTasks(t *testing.T) {
 		}
 		if _, err := BuildDeprovision(in, nil); err != nil {
 			t.Errorf("%s: the teardown is blocked: %v", name, err)
+		}
+	}
+}
+
+// The package test/inlining shows with Tekton's code which Pipelines must be refused. These cases cover the messages,
+// the types of pools, and the Pipelines that are not checked.
+func TestAWorkspaceThatIsNotPassedIsRefused(t *testing.T) {
+	const (
+		byName = "taskRef: {name: clone}"
+		spec   = "{workspaces: [{name: credentials, optional: true}], " +
+			"steps: [{script: $(workspaces.credentials.bound)}]}"
+		unpassed = `Task "clone" of task "get" would get the Pipeline's workspace "credentials": ` +
+			"pass it, or rename one of them"
+		other = `Task "clone" of task "get" would take "bound" from the Pipeline's workspace "credentials": ` +
+			"rename one of them"
+	)
+	for name, tt := range map[string]struct {
+		kind          v1alpha1.ClusterType
+		call, problem string
+	}{
+		"it is not passed": {v1alpha1.TypeCustom, byName, unpassed},
+		"it is passed":     {v1alpha1.TypeCustom, byName + ", workspaces: [{name: credentials}]", ""},
+		"an unbound one is passed": {
+			v1alpha1.TypeCustom, byName + ", workspaces: [{name: credentials, workspace: unbound}]", other,
+		},
+		"the author embedded the Task":    {v1alpha1.TypeCustom, "taskSpec: " + spec, ""},
+		"the controller binds SSH keys":   {v1alpha1.TypeHost, byName, unpassed},
+		"only the setup gets the entries": {v1alpha1.TypeCRC, byName, ""},
+	} {
+		in := Input{Instance: instance(), Pipeline: goodPipeline(), Tasks: goodTasks()}
+		in.Tasks["clone"] = fromYAML[pipelinev1.Task](t, "spec: "+spec)
+		in.Pipeline.Spec.Finally = *fromYAML[[]pipelinev1.PipelineTask](t, "[{name: get, "+tt.call+"}]")
+		in.Pipeline.Spec.Workspaces = *fromYAML[[]pipelinev1.PipelineWorkspaceDeclaration](t,
+			"[{name: credentials, optional: true}, {name: unbound, optional: true}]")
+		template := fromYAML[v1alpha1.ClusterTemplate](t,
+			"{workspaces: [{name: credentials, secret: {secretName: git}}], setup: {}}")
+		in.Instance.Spec.Template = *template
+		if got := findProblem(tt.kind, in.Pipeline, in.Tasks, template); got != tt.problem {
+			t.Errorf("%s: got %q, want %q", name, got, tt.problem)
+		}
+		if _, err := BuildDeprovision(in, nil); err != nil {
+			t.Errorf("%s: the teardown is blocked: %v", name, err)
+		}
+		in.Pipeline.Spec.Params = nil
+		if err := ValidateSetup(declare(in.Pipeline, kubeconfigWorkspace), in.Tasks, template); err != nil {
+			t.Errorf("%s: the setup is refused: %v", name, err)
 		}
 	}
 }

@@ -22,12 +22,14 @@ func findProblem(kind v1alpha1.ClusterType, p *pipelinev1.Pipeline, tasks map[st
 		func() string { return resultProblem(p.Spec.Results, requiredResults) },
 		func() string {
 			if !ProvisionsWithWorkspaces(kind) {
-				return workspaceProblem(p.Spec.Workspaces)
+				shadowed := shadowedWorkspace(contracts[kind].workspaces)
+				return cmp.Or(workspaceProblem(p.Spec.Workspaces), callProblem(p, tasks, shadowed))
 			}
-			return cmp.Or(bindingProblem(p.Spec.Workspaces, template.Workspaces), callProblem(p, tasks, unboundWorkspace(template.Workspaces)))
+			return cmp.Or(bindingProblem(p.Spec.Workspaces, template.Workspaces),
+				callProblem(p, tasks, unboundWorkspace(template.Workspaces), shadowedWorkspace(template.Workspaces)))
 		},
 		func() string { return tasksProblem(slices.Concat(p.Spec.Tasks, p.Spec.Finally), tasks) },
-		func() string { return callProblem(p, tasks, taskCall.refusal, taskCall.shadowedMatrix) },
+		func() string { return callProblem(p, tasks, taskCall.refusal) },
 	}
 	for _, check := range checks {
 		if problem := check(); problem != "" {
