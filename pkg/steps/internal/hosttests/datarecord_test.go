@@ -111,7 +111,7 @@ func TestAMissingDiskQuarantinesTheHost(t *testing.T) {
 		c.must(<-c.bootstrap(c.ctx, withUnit(mountDisk, "umount /var/lib/etcd", simulatedEtcd)+users))
 		for _, mode := range []v1alpha1.HostResetMode{v1alpha1.HostResetNormal, v1alpha1.HostResetForce, v1alpha1.HostResetAcceptState} {
 			c.wantReport(c.reset(c.job.Nodes[0].Target, mode), v1alpha1.ReasonResetFailed,
-				"mounted at /var/lib/etcd; mount it there again", "delete its lines in "+recordFile)
+				"mounted at /var/lib/etcd; repeat the commands that mounted it", "delete its lines in "+recordFile)
 		}
 		c.equal("the team's logins", c.sh(0, "getent passwd team || true; grep -rl ' team$' /home || true"), "")
 		c.equal("firewalld", c.opened(0, "public"), "")
@@ -141,14 +141,43 @@ func TestResetDeletesCopiesOfTheAdminKubeconfig(t *testing.T) {
 	c := newCluster(newWorld(t, 48))
 	c.sh(0, `for name in super renewed merged other linked behind; do useradd -m $name; mkdir /home/$name/.kube; done
 rmdir /home/behind/.kube; mkdir /srv/kube; ln -s /srv/kube /home/behind/.kube; ln -s /srv/kube/config /home/linked/.kube/config
-echo 'users: [{name: owner, user: {client-key-data: b3du}}]' >/home/other/.kube/config`)
+mkdir -p /home/stranger/.kube; ln -s /srv/home /home/moved; touch /home/file
+echo 'users: [{name: owner, user: {client-key-data: b3du}}]' | tee /home/{other,stranger}/.kube/config`)
 	c.must(<-c.bootstrap(c.ctx, movedMachine("")))
 	c.sh(0, `cd /etc/kubernetes; install -D admin.conf /root/.kube/config; cp admin.conf /srv/kube/config
 cp super-admin.conf /home/super/.kube/config
+for home in /home/{ubuntu,$'-odd *\n\xff '} /srv/home; do install -D admin.conf "$home/.kube/config"; done
 sed '/^users:/a- {name: owner, user: {token: owner}}' admin.conf >/home/merged/.kube/config
 kubeadm certs renew admin.conf; cp admin.conf /home/renewed/.kube/config
 kubeadm certs renew super-admin.conf`)
 	c.release()
 	c.equal("left", c.sh(0, "find /root /home /srv -name config | sort | xargs"),
-		"/home/linked/.kube/config /home/merged/.kube/config /home/other/.kube/config /srv/kube/config")
+		"/home/linked/.kube/config /home/merged/.kube/config /home/other/.kube/config /home/stranger/.kube/config "+
+			"/srv/home/.kube/config /srv/kube/config")
+}
+
+// A FUSE server that never answers stands for an NFS server that is down. A reset that accesses it does not end.
+func TestResetSeeksNoKubeconfigOnAShare(t *testing.T) {
+	w := newWorld(t, 48)
+	w.sh(0, "usermod --move-home --home /srv/login "+hosts.User+"; [[ -e /dev/fuse ]] || mknod /dev/fuse c 10 229")
+	const copyKey = `mkdir -p /etc/kubernetes /root/.kube
+echo 'users: [{name: admin, user: {client-key-data: a2V5}}]' | tee /etc/kubernetes/admin.conf /root/.kube/config`
+	for name, tt := range map[string]struct{ prepare, share string }{
+		"all homes are on the share":   {"mkdir /home", "/home"},
+		"one home is on the share":     {"mkdir -p /home/remote", "/home/remote"},
+		"a link leads to the share":    {"ln -s /mnt /home", "/mnt"},
+		"the host has an empty /home":  {"mkdir /home", "/mnt"},
+		"the host has no /home at all": {"", "/mnt"},
+	} {
+		w.run(name, func(*testing.T) {
+			w.sh(0, "rm -rf /home; "+tt.prepare+`
+systemd-run -q --collect --unit=share bash -c 'exec 3<>/dev/fuse
+mount -ci -t fuse -o fd=3,rootmode=40000,user_id=0,group_id=0 x `+tt.share+`; exec sleep infinity'`)
+			w.await(0, "grep -q ' - fuse ' /proc/self/mountinfo")
+			defer w.sh(0, "systemctl stop share; umount -cil "+tt.share)
+			target, _ := w.claim(0, copyKey)
+			w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
+			w.sh(0, "test ! -e /root/.kube/config")
+		})
+	}
 }

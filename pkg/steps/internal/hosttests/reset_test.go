@@ -151,6 +151,19 @@ ln -s /var/lib/data etcd; ln -s /var/lib/data kubelet/link`)
 	}
 }
 
+func TestResetDeletesImmutableMountPointsButNoImmutableFile(t *testing.T) {
+	w := newWorld(t, 32)
+	const volumes = "/var/lib/kubelet/pods/a/volumes"
+	// An immutable file would keep the test from wiping the host.
+	defer w.sh(0, "chattr -Rf -i /var/lib/kubelet || true")
+	target, _ := w.claim(0, "mkdir -p "+volumes+"; cd "+volumes+`
+mkdir mounted unmounted full; touch file full/file; chattr +i *; mount -t tmpfs x mounted; touch mounted/data`)
+	w.wantReport(w.reset(target, v1alpha1.HostResetNormal), v1alpha1.ReasonResetFailed)
+	w.wantOutput("cd "+volumes+"; find * | sort | xargs", "file full full/file")
+	w.sh(0, "cd "+volumes+"; chattr -i file full; mkdir empty; chattr +i empty")
+	w.wantReport(w.reset(target, v1alpha1.HostResetNormal), "")
+}
+
 func TestResetKeepsTheOwnersFirewall(t *testing.T) {
 	w := newWorld(t, 32)
 	w.sh(0, `nft 'table inet owner { chain in { type filter hook input priority 0; counter; tcp dport 23 drop; }; }'

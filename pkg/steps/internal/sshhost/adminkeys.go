@@ -17,6 +17,8 @@ import (
 const adminKeyKind = "admin-key"
 
 const (
+	// Unlike find, a shell pattern does not access the entries of /home, each of which can be a network share.
+	listHomesScript = `section homes; [[ -L /home ]] || printf '%s\0' /home/*`
 	// has_link checks the components of a path from the root down, so that the script never follows a symbolic link.
 	readKubeconfigsScript = `has_link() { [[ $1 ]] && { has_link "${1%/*}" || [[ -L $1 ]]; }; }
 for path; do
@@ -59,14 +61,19 @@ func adminKeys(out sections) []dataRecord {
 	return keys
 }
 
-// homeKubeconfigs returns the path of each user's ~/.kube/config. It leaves out paths on network shares and below
-// autofs mounts, and files that the journal lists, which the reset restores or deletes anyway.
-func (s *survey) homeKubeconfigs() (paths []string) {
-	for _, home := range s.out.lines("homes") {
+// isLocal reports whether a path is neither on a network share nor below an autofs mount, where an access can hang.
+func (t mountTable) isLocal(name string) bool {
+	holder, shared := t.share(name)
+	return !shared && holder.fsType != "autofs"
+}
+
+// homeKubeconfigs returns the path of .kube/config in each user's home and in each of otherHomes. It leaves out paths
+// that are not local, and files that the journal lists, which the reset restores or deletes anyway.
+func (s *survey) homeKubeconfigs(otherHomes []string) (paths []string) {
+	for _, home := range slices.Concat(s.out.lines("homes"), otherHomes) {
 		name := path.Join("/", home, ".kube/config")
-		holder, shared := s.mounts.share(name)
 		inJournal := slices.ContainsFunc(s.entries, func(e entry) bool { return e.resolved() == name })
-		if !shared && holder.fsType != "autofs" && !inJournal && !slices.Contains(paths, name) {
+		if s.mounts.isLocal(name) && !inJournal && !slices.Contains(paths, name) {
 			paths = append(paths, name)
 		}
 	}
@@ -75,10 +82,20 @@ func (s *survey) homeKubeconfigs() (paths []string) {
 
 // deleteAdminCopies deletes each ~/.kube/config whose only user has a client key of the cluster's administrator.
 func (c cleaner) deleteAdminCopies(ctx context.Context, stopped *survey) error {
-	keys, paths := adminKeys(stopped.out), stopped.homeKubeconfigs()
+	keys := adminKeys(stopped.out)
 	if len(keys) == 0 {
 		return nil
 	}
+	// A command can copy the kubeconfig to the home of a user who does not exist, or who is not in /etc/passwd.
+	var otherHomes []string
+	if stopped.mounts.isLocal("/home") {
+		listing, err := c.list(ctx, sshconn.Command{Name: "list /home", Script: listHomesScript})
+		if err != nil {
+			return err
+		}
+		otherHomes = listing.out["homes"]
+	}
+	paths := stopped.homeKubeconfigs(otherHomes)
 	out, err := c.run(ctx, c.fenced(sshconn.Command{
 		Name: "read the users' kubeconfigs", Script: describeScript + readKubeconfigsScript, Args: paths,
 	}))

@@ -42,8 +42,8 @@ func TestKubeconfigsAreNotSoughtOnShares(t *testing.T) {
 		"homes":        {"/root\n/\n/\n/net/a\n/auto/a\n/home/a\n/home/b\n/home/listed"},
 		"entries":      {"10001 replaced /home/listed/.kube/config"}, "place /home/listed/.kube/": {"/home/listed/.kube"},
 	})
-	want := []string{"/root/.kube/config", "/.kube/config", "/home/a/.kube/config"}
-	if got := s.homeKubeconfigs(); !slices.Equal(got, want) {
+	want := []string{"/root/.kube/config", "/.kube/config", "/home/a/.kube/config", "/home/c /.kube/config"}
+	if got := s.homeKubeconfigs([]string{"/home/a", "/home/b", "/home/c "}); !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -32,8 +32,12 @@ var (
 	certificates = &dataKind{"certificates", "/etc/kubernetes/pki", append(withSuffixes(keyNames, ".crt", ".key"), "sa.key", "sa.pub"), false}
 	kubeletKeys  = &dataKind{"kubelet-keys", "/var/lib/kubelet/pki", patterns(kubeletKeyNames), false}
 	kubeletData  = &dataKind{"kubelet-data", "/var/lib/kubelet", patterns(kubeletNames), false}
+	// containerd stores the environment variables of each container, whose values can come from Secrets.
+	containerdData = &dataKind{"containerd-data", "/var/lib/containerd", patterns("io.containerd.*.v[0-9].*"), false}
 
-	dataKinds = []*dataKind{etcdData, etcdLog, etcdKeys, kubeconfigs, certificates, kubeletData, kubeletKeys}
+	dataKinds = []*dataKind{
+		etcdData, etcdLog, etcdKeys, kubeconfigs, certificates, kubeletData, kubeletKeys, containerdData,
+	}
 )
 
 const (
@@ -50,7 +54,7 @@ const (
 		plugins/kubernetes.io plugins_registry/*.sock pod-resources/kubelet.sock
 		checkpoints/checkpoint-*_*-DATET??:??:??*.tar image_manager/pulling image_manager/pulled
 		cpu_manager_state memory_manager_state dra_manager_state allocated_pods_state actuated_pods_state
-		graceful_node_shutdown_state`
+		graceful_node_shutdown_state config.json`
 )
 
 var kubeletFlag = regexp.MustCompile(`--(root|cert)[-_]dir[= ]+("[^"\n]+"|'[^'\n]+'|[^\s"']+)`)

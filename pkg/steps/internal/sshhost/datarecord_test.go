@@ -20,6 +20,7 @@ const storedRecords = `
 {"kind":"kubeconfigs","path":"/srv/\\xff"}
 {"kind":"kubelet-data","path":"/srv/kubelet"}
 {"kind":"kubelet-keys","path":"/srv/kubelet/pki"}
+{"kind":"containerd-data","path":"/srv/containerd"}
 {"kind":"admin-key","sha256":"2c70e12b7a0646f92279f427c7b38e7334d8e5389cff167a1dc30e73f826b683"}
 `
 
@@ -28,6 +29,7 @@ func TestStoredRecordsAreRead(t *testing.T) {
 	want := append(dataDirectories(nil), []dataDirectory{
 		{etcdData, "/srv/wal", "member/wal/"}, {etcdLog, "/srv/log", ""}, {etcdKeys, "/srv/pki", ""}, {certificates, "/srv/pki", ""},
 		{kubeconfigs, "/srv/\xff", ""}, {kubeletData, "/srv/kubelet", ""}, {kubeletKeys, "/srv/kubelet/pki", ""},
+		{containerdData, "/srv/containerd", ""},
 	}...)
 	if got := dataDirectories(out); !slices.Equal(got, want) {
 		t.Errorf("got %v, want %v", got, want)

@@ -76,8 +76,8 @@ func (s *survey) planMoved(directories []dataDirectory, swept []string) movedDat
 		}
 	}
 	if target, ok := s.missingDisk(); ok {
-		m.hidden = "on the file system that was mounted at " + boundedPath(target) + "; mount it there again, " +
-			"or if it is lost, delete its lines in " + recordFile
+		m.hidden = "on the file system that was mounted at " + boundedPath(target) + "; " +
+			"repeat the commands that mounted it, or if it is lost, delete its lines in " + recordFile
 	}
 	m.deletable, m.remaining = topmost(m.deletable), topmost(m.remaining)
 	return m

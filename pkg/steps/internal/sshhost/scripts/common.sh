@@ -54,6 +54,9 @@ remove_trees() {
   local path others=()
   for path; do
     if [[ -d $path && ! -L $path ]]; then
+      if find "$path" -xdev -ignore_readdir_race -delete 2>/dev/null; then continue; fi
+      # Some CSI drivers make a volume's empty mount point immutable. The host may have no chattr.
+      find "$path" -xdev -type d -empty -exec chattr -i {} + 2>/dev/null || true
       find "$path" -xdev -ignore_readdir_race -delete
     elif exists "$path"; then
       others+=("$path")
