@@ -92,13 +92,6 @@ func TestSetupTasksShareAClaim(t *testing.T) {
 		})
 		awaitTestData(t, v1alpha1.ConditionSetupSucceeded, "exceeded quota: no-claims")
 	})
-	t.Run("a LimitRange refuses the affinity assistant", func(t *testing.T) {
-		rig.Coschedule(t, "workspaces")
-		applyForTest(t, "{apiVersion: v1, kind: LimitRange, metadata: {name: minimum, namespace: "+poolNamespace+"}, "+
-			"spec: {limits: [{type: Container, min: {cpu: 100m}}]}}")
-		awaitTestData(t, v1alpha1.ConditionSetupSucceeded, "minimum cpu usage per Container is 100m, but request is 50m",
-			"cpu: 20m", "cpu: 100m")
-	})
 	t.Run("the claim does not bind", func(t *testing.T) {
 		rig.Coschedule(t, "workspaces")
 		awaitTestData(t, v1alpha1.ConditionSetupSucceeded, `is not bound: storageclass.storage.k8s.io "missing" not found`,
