@@ -55,6 +55,33 @@ func TestTheRefusalOfTwoImagesPrintsAnArgumentForEach(t *testing.T) {
 	}
 }
 
+func TestEveryEngineThatHasTheNameIsCompared(t *testing.T) {
+	const down = "image cannot connect"
+	for name, tt := range map[string]struct{ docker, podman, dockerFault, podmanFault, refusal string }{
+		"both have the registry's image": {docker: "pushed", podman: "pushed"},
+		"only podman's differs":          {docker: "pushed", podman: "built", refusal: "write containers-storage:"},
+		"only Docker's differs":          {docker: "built", podman: "pushed", refusal: "write docker-daemon:"},
+		"Docker is not running":          {docker: "built", podman: "pushed", dockerFault: down},
+		"podman is not running":          {docker: "pushed", podman: "built", podmanFault: down},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"app:1": sample("linux/amd64", "pushed")})
+			ref := r.host + "/app:1"
+			docker, podman := e.install("docker", dockerVersion), e.install("podman", podmanVersion)
+			put(docker, "images", ref, tt.docker)
+			put(docker, "", "fault", tt.dockerFault)
+			put(podman, "images", ref, tt.podman)
+			put(podman, "", "fault", tt.podmanFault)
+			ids, err := openWithEngines(t, r, ref)
+			if tt.refusal != "" {
+				wantError(t, err, "different images of this name: "+tt.refusal+ref)
+			} else if ids[ref] != idOf("pushed") {
+				t.Errorf("got %v and %v", ids, err)
+			}
+		})
+	}
+}
+
 func TestComparingAnImageOfTheRegistryAndTheEngine(t *testing.T) {
 	amd, arm := sample("linux/amd64", "same"), sample("linux/arm64", "same")
 	both, newerArm := indexOf(amd, arm), sample("linux/arm64", "newer")
