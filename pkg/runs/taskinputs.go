@@ -67,22 +67,37 @@ func (c taskCall) refusal() string {
 
 // shadowedWorkspace returns a check for a name that a referenced Task and the Pipeline give to different workspaces.
 // Once the Task is embedded, Tekton mounts the Pipeline's if a step mentions the name, and takes "bound" from it.
+// It also fails the run if a step mentions a workspace that the Task does not declare and the run does not bind.
 func shadowedWorkspace(entries []v1alpha1.Workspace) func(taskCall) string {
 	return func(c taskCall) string {
+		if c.task.TaskRef == nil {
+			return ""
+		}
+		used, _ := workspace.FindWorkspacesUsedByTask(*c.spec)
+		text, _ := json.Marshal(pipelinev1.TaskSpec{Steps: c.spec.Steps, StepTemplate: c.spec.StepTemplate,
+			Sidecars: c.spec.Sidecars, Volumes: c.spec.Volumes})
 		for _, w := range c.spec.Workspaces {
 			source, passed := c.source(w.Name)
-			if c.task.TaskRef == nil || !declaresWorkspace(c.pipeline, w.Name) || passed && source == w.Name {
+			if !declaresWorkspace(c.pipeline, w.Name) || passed && source == w.Name {
 				continue
 			}
-			used, _ := workspace.FindWorkspacesUsedByTask(*c.spec)
-			text, _ := json.Marshal(pipelinev1.TaskSpec{Steps: c.spec.Steps, StepTemplate: c.spec.StepTemplate,
-				Sidecars: c.spec.Sidecars, Volumes: c.spec.Volumes})
 			readsBound := strings.Contains(string(text), "$(workspaces."+w.Name+".bound)")
 			switch bound := c.isBound(w.Name, entries); {
 			case !passed && w.Optional && bound && (readsBound || used.Has(w.Name)):
 				return fmt.Sprintf("would get the Pipeline's workspace %q: pass it, or rename one of them", w.Name)
 			case readsBound && bound != c.isBound(source, entries):
 				return fmt.Sprintf(`would take "bound" from the Pipeline's workspace %q: rename one of them`, w.Name)
+			}
+		}
+		for _, name := range used.List() {
+			isNamed := func(w pipelinev1.WorkspaceDeclaration) bool { return w.Name == name }
+			// Tekton replaces "bound" of the Pipeline's workspaces before it looks for the names that the steps mention.
+			rest := strings.ReplaceAll(string(text), "$(workspaces."+name+".bound)", "")
+			replaced := declaresWorkspace(c.pipeline, name) && !strings.Contains(rest, "$(workspaces."+name+".")
+			source, _ := c.source(name)
+			if !slices.ContainsFunc(c.spec.Workspaces, isNamed) && !replaced && !c.isBound(source, entries) {
+				return fmt.Sprintf("uses the workspace %q without declaring it: "+
+					"correct that name in the Task, or declare it there as optional", name)
 			}
 		}
 		return ""

@@ -79,6 +79,57 @@ Tasks:
 	}
 }
 
+// Versions 0.2 and 0.3 of the catalog's git-cli use a workspace that they do not declare.
+func TestAnUndeclaredWorkspaceIsRefusedOnlyIfTheInlinedRunFails(t *testing.T) {
+	const refusal = `Task "git-cli" of task "push" uses the workspace "output" without declaring it`
+	for name, tt := range map[string]struct {
+		field                  string
+		declared, bound, fails bool
+	}{
+		"the Pipeline has no such workspace":       {field: "path", fails: true},
+		"the Pipeline's is not bound":              {field: "path", declared: true, fails: true},
+		"the Pipeline's is bound":                  {field: "path", declared: true, bound: true},
+		"a step asks whether it is bound":          {field: "bound", fails: true},
+		"a step asks whether the Pipeline's is so": {field: "bound", declared: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e := example{Pipeline: &pipelinev1.Pipeline{Name: "provision"}}
+			if err := yaml.UnmarshalStrict([]byte(`
+Pipeline:
+  spec:
+    params: [{name: instance}, {name: namespace}]
+    tasks: [{name: push, taskRef: {name: git-cli}}]
+    results:
+    - {name: api-endpoint, value: $(tasks.push.results.out)}
+    - {name: ocp-version, value: $(tasks.push.results.out)}
+Tasks:
+  git-cli:
+    metadata: {name: git-cli}
+    spec: {results: [{name: out}], steps: [{image: git, args: [$(workspaces.output.`+tt.field+`)]}]}
+`), &e); err != nil {
+				t.Fatal(err)
+			}
+			if tt.declared {
+				e.Pipeline.Spec.Workspaces = []pipelinev1.PipelineWorkspaceDeclaration{{Name: "output", Optional: true}}
+			}
+			if tt.bound {
+				secret := &v1alpha1.WorkspaceSecret{SecretName: "files"}
+				e.Template.Workspaces = []v1alpha1.Workspace{{Name: "output", Secret: secret}}
+			}
+			want, err := e.byReference(t)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if diff := e.difference(t, want); strings.HasPrefix(diff, "Tekton fails") != tt.fails {
+				t.Errorf("want the inlined run to fail: %v, got %s", tt.fails, diff)
+			}
+			if err := e.check(t); (err != nil) != tt.fails || err != nil && !strings.Contains(err.Error(), refusal) {
+				t.Errorf("want a refusal: %v, got %v", tt.fails, err)
+			}
+		})
+	}
+}
+
 func (e example) String() string {
 	encoded, err := yaml.Marshal(e)
 	if err != nil {
