@@ -235,6 +235,11 @@ spec:
                 x-kubernetes-list-map-keys:
                 - type
                 x-kubernetes-list-type: map
+              consumerUID:
+                description: ConsumerUID is the UID by which the Host names this machine.
+                  It is set once a moved or restored machine has resumed.
+                maxLength: 64
+                type: string
               failureDomain:
                 description: FailureDomain is the zone of the host.
                 maxLength: 256

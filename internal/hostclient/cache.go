@@ -70,6 +70,9 @@ func hostKeys(obj any) ([]string, error) {
 	if claim := h.Spec.Claim; claim != nil {
 		keys = append(keys, consumerKey(h.Namespace, h.Spec.InventoryRef.Name, claim.ConsumerUID))
 	}
+	if ref := h.Spec.ConsumerRef; ref != nil && h.Spec.Claim != nil {
+		keys = append(keys, claimedKey(h.Namespace, ref.Kind, ref.Name))
+	}
 	if key := hostnameKey(h); key != "" {
 		keys = append(keys, key)
 	}
@@ -78,6 +81,10 @@ func hostKeys(obj any) ([]string, error) {
 
 func consumerKey(namespace, inventory string, consumer types.UID) string {
 	return "consumer/" + namespace + "/" + inventory + "/" + string(consumer)
+}
+
+func claimedKey(namespace, kind, name string) string {
+	return "claimed/" + namespace + "/" + kind + "/" + name
 }
 
 func hostnameKey(h *v1alpha1.Host) string {
@@ -124,6 +131,11 @@ func (c *Client) HostsOf(namespace, inventory string) []*v1alpha1.Host {
 // HeldBy returns those of HostsOf whose consumerRef or claim names a consumer.
 func (c *Client) HeldBy(namespace, inventory string, consumer types.UID) []*v1alpha1.Host {
 	return c.indexed(consumerKey(namespace, inventory, consumer), nil)
+}
+
+// ClaimedFor returns the cached Hosts that are claimed for a consumer of this kind and name, with any UID.
+func (c *Client) ClaimedFor(namespace, kind, name string) []*v1alpha1.Host {
+	return c.indexed(claimedKey(namespace, kind, name), nil)
 }
 
 // Gather is how long a reconcile that reads all Hosts of an inventory waits for more of their events.

@@ -39,7 +39,7 @@ func newHostReleases(instances []*v1alpha1.ClusterInstance, bound BindTimes, mac
 	}
 	for _, m := range machines {
 		if m.DeletionTimestamp != nil {
-			r.deleted[m.UID] = m.DeletionTimestamp.Time
+			r.deleted[m.ConsumerUID()] = m.DeletionTimestamp.Time
 		}
 	}
 	return r

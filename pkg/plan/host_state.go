@@ -7,6 +7,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
 
 // HostFacts is what a Host's state is derived from.
@@ -39,6 +40,10 @@ func (f HostFacts) State() HostState {
 		return f.freeState()
 	case ref != nil && (h.Spec.Claim == nil || !f.ConsumerGone):
 		return f.usedState()
+	case ref != nil && ref.Kind == infrav1.MachineKind:
+		return HostState{v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost, fmt.Sprintf(
+			"SSHMachine %s is missing or has not resumed, and its Node may still run. To keep that Node, see %s. "+
+				"Only if no cluster needs it, also none that has moved: %s --force-reset", ref.Name, MoveGuide, recoverCommand(h))}
 	case reset == nil || reset.HostUID != h.UID:
 		return HostState{v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost,
 			"the consumer disappeared without releasing the host, or the Host was restored; its cluster may still be in use. To destroy it: " +
@@ -140,7 +145,7 @@ func (f HostFacts) withRemedy(p *v1alpha1.HostProblem) string {
 	case p.PresentedKey != "":
 		return cause + ". After verifying the key: " + command + " --accept-host-key " + keyFingerprint(p.PresentedKey)
 	case p.Claim != nil:
-		return cause + ". To destroy that cluster: " + command + " --force-reset"
+		return cause + ". To destroy that cluster, unless you still need its Node: " + command + " --force-reset"
 	case f.Host.Spec.Reset == nil && !loginProblem(p):
 		return cause
 	case p.Reason == v1alpha1.ReasonMachineIDChanged:

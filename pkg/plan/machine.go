@@ -23,6 +23,8 @@ type MachineFacts struct {
 	Peers []*clusterapi.Machine
 	// Host is the result of MachineHost.
 	Host *v1alpha1.Host
+	// Named are the claimed Hosts whose consumerRef names an SSHMachine of this name, with any UID.
+	Named []*v1alpha1.Host
 	// Terminating is true while the namespace is being deleted.
 	Terminating bool
 }
@@ -41,6 +43,8 @@ const (
 	MachineStartRun
 	MachineFollowRun
 	MachineLinkNode
+	// MachineResume gives a moved or restored machine its Host again, if its cluster proves that it runs there.
+	MachineResume
 	// MachineRelease releases the host and waits for its reset.
 	MachineRelease
 	// MachineAbandon removes the finalizer and leaves the host running.
@@ -71,10 +75,10 @@ func (f MachineFacts) Next() MachinePlan {
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner, Message: fmt.Sprintf("Cluster %s does not exist: create it", f.Owner.Spec.ClusterName)}
 	case !slices.Contains(m.Finalizers, infrav1.MachineFinalizer):
 		return MachinePlan{Step: MachineAddFinalizer}
-	case f.Host == nil && (m.Status.HostRef != nil || meta.IsStatusConditionTrue(m.Status.Conditions, infrav1.ConditionBootstrapped) || m.Spec.ProviderID != ""):
-		return MachinePlan{Reason: infrav1.ReasonHostLost,
-			Message: "no Host is claimed for this SSHMachine: it was moved or restored, or its Host was deleted. " +
-				"Delete the Machine to replace it; its former host is not reset" + f.deletionCaveat()}
+	case f.Host == nil:
+		if next, decided := f.hostlessPlan(); decided {
+			return next
+		}
 	case m.Status.Initialization.Provisioned:
 		return MachinePlan{Reason: v1alpha1.ReasonProvisioned}
 	}
@@ -128,17 +132,26 @@ func (f MachineFacts) deletion() MachinePlan {
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner,
 			Message: fmt.Sprintf("Machine %s still needs Host %s (%s); if this lasts, read the Machine's conditions Deleting and Paused", f.Owner.Name, host.Name, f.Owner.NodeStage())}
 	case f.Host != nil && f.isLastControlPlane():
+		advice := "Back the cluster up, then delete the Cluster"
+		if f.Cluster.Status.Initialization.ControlPlaneInitialized { // Otherwise a replacement would run kubeadm init.
+			advice = "With an endpoint of your own and a free host, you can keep the cluster: see " + replacementGuide +
+				". Otherwise back the cluster up, then delete the Cluster"
+		}
 		return MachinePlan{Reason: infrav1.ReasonLastControlPlane,
 			Message: fmt.Sprintf("Cluster %s has no other control plane that stays, so Host %s is not reset: it may have "+
-				"the only copy of etcd. Back the cluster up, then delete the Cluster", f.Cluster.Name, host.Name)}
+				"the only copy of etcd. %s", f.Cluster.Name, host.Name, advice)}
 	}
 	return MachinePlan{Step: step}
 }
 
+const replacementGuide = "docs/reference/cluster-api.md#replace-a-deleted-control-plane"
+
 // isLastControlPlane reports whether an initialized Cluster that is not being deleted has no other control plane that
 // has a Node and stays. Cluster API cannot replace this one, because a new control plane has to join a running one.
 func (f MachineFacts) isLastControlPlane() bool {
-	living := f.Cluster.Status.Initialization.ControlPlaneInitialized && f.Cluster.DeletionTimestamp == nil
+	// A move drops the Cluster's status, but a machine resumes only after the cluster's API has answered.
+	initialized := f.Cluster.Status.Initialization.ControlPlaneInitialized || f.Machine.Status.ConsumerUID != ""
+	living := initialized && f.Cluster.DeletionTimestamp == nil
 	stays := func(peer *clusterapi.Machine) bool {
 		return peer.Status.NodeRef.Name != "" && peer.DeletionTimestamp == nil
 	}
@@ -150,8 +163,8 @@ func (f MachineFacts) deletionCaveat() string {
 	if !f.isLastControlPlane() {
 		return ""
 	}
-	return ". But nothing can replace a Cluster's only control plane after its deletion: " +
-		"move this one to a free host with a rollout if it works, or else create the Cluster again"
+	return ". But Cluster API does not replace a Cluster's only control plane after its deletion (see " + replacementGuide +
+		"): move this one to a free host with a rollout if it works, or else create the Cluster again"
 }
 
 // deletionStep releases a host only while Machine and Cluster exist: Cluster API keeps
@@ -176,7 +189,7 @@ func (f MachineFacts) deletionStep() MachineStep {
 // AwaitMachineReset says what the deletion of a machine waits for after its release; nil for nothing.
 func AwaitMachineReset(m *infrav1.SSHMachine, hosts []v1alpha1.Host) *v1alpha1.HostProblem {
 	for _, h := range hosts {
-		if h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID != m.UID {
+		if h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID != m.ConsumerUID() {
 			continue
 		}
 		cause := cmp.Or(hostReady(&h), &metav1.Condition{}).Message

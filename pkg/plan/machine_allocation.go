@@ -31,11 +31,11 @@ func machineOwner(m *infrav1.SSHMachine) string {
 // LastMachine returns what the machine's host must record before it is released.
 func (f MachineFacts) LastMachine() *v1alpha1.HostLastMachine {
 	m, before := f.Machine, lastMachine(f.Host)
-	if before.UID == m.UID {
+	if before.UID == m.ConsumerUID() {
 		return before
 	}
 	provisioned, clusterStays := m.Status.Initialization.Provisioned, f.Cluster.DeletionTimestamp == nil
-	last := &v1alpha1.HostLastMachine{UID: m.UID}
+	last := &v1alpha1.HostLastMachine{UID: m.ConsumerUID()}
 	if provisioned {
 		if clusterStays {
 			last.Owner = machineOwner(m)

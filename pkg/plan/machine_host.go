@@ -12,6 +12,7 @@ import (
 	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/internal/host/hostfit"
 	"opdev.io/guestcluster/internal/host/hostjob"
+	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
 )
@@ -83,7 +84,7 @@ func MachineWaiting(m *infrav1.SSHMachine, inventory *v1alpha1.HostInventory, ho
 // MachineHost returns the Host that is claimed for a machine, or nil.
 func MachineHost(m *infrav1.SSHMachine, hosts ...*v1alpha1.Host) *v1alpha1.Host {
 	for _, h := range hosts {
-		if ref := h.Spec.ConsumerRef; ref != nil && ref.UID == m.UID && h.Spec.Claim != nil && (m.Status.HostRef == nil || m.Status.HostRef.UID == h.UID) {
+		if ref := h.Spec.ConsumerRef; ref != nil && ref.UID == m.ConsumerUID() && h.Spec.Claim != nil {
 			return h
 		}
 	}
@@ -126,7 +127,9 @@ func (f MachineFacts) Predecessor(machines []*clusterapi.Machine) (name string) 
 // nodeNames returns the names that a host's Node can get from its hostname.
 // Node names are in lower case, and the variable local_hostname ends at the first dot.
 func nodeNames(h *v1alpha1.Host) (full, short string) {
-	full = strings.ToLower(cmp.Or(h.Status.NodeInfo, &v1alpha1.HostNodeInfo{}).Hostname)
+	// A restored Host has only the label until its next reset.
+	labelled := &v1alpha1.HostNodeInfo{Hostname: h.Labels[guestcluster.GroupName+"/hostname"]}
+	full = strings.ToLower(cmp.Or(h.Status.NodeInfo, labelled).Hostname)
 	short, _, _ = strings.Cut(full, ".")
 	return full, short
 }
@@ -147,7 +150,7 @@ func (f MachineFacts) LeavesNode(h *v1alpha1.Host, machines []*infrav1.SSHMachin
 		return false
 	}
 	next := h.Spec.ConsumerRef
-	if next == nil || next.Kind != infrav1.MachineKind || h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID == f.Machine.UID {
+	if next == nil || next.Kind != infrav1.MachineKind || h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID == f.Machine.ConsumerUID() {
 		return true
 	}
 	return slices.ContainsFunc(machines, func(m *infrav1.SSHMachine) bool {

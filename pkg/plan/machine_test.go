@@ -100,6 +100,12 @@ func randomMachineFacts(r *rand.Rand) MachineFacts {
 		func() { f.Cluster = nil },
 		func() { f.Host = &v1alpha1.Host{} },
 		func() { f.Terminating = true },
+		func() { m.Status.ConsumerUID = "original" },
+		func() {
+			h := &v1alpha1.Host{}
+			h.Spec.ConsumerRef = &v1alpha1.HostConsumer{UID: "earlier"}
+			f.Named = append(f.Named, h)
+		},
 		func() { cluster.DeletionTimestamp = &metav1.Time{} },
 		func() { f.Peers = append(f.Peers, peerMachine("node", nil)) },
 		func() { f.Peers = append(f.Peers, peerMachine("", nil)) },
@@ -134,7 +140,8 @@ func TestMachineStepsAreSafe(t *testing.T) {
 		allowed, restricted := map[MachineStep]bool{
 			MachineRelease:          active && deleting && (m.Status.HostRef == nil || f.Owner.DeletionTimestamp != nil) && !metav1.HasAnnotation(m.ObjectMeta, clusterapi.DeleteForMoveAnnotation),
 			MachineAbandon:          deleting,
-			MachineRequestHost:      fresh && m.Spec.ProviderID == "" && m.Status.HostRef == nil,
+			MachineRequestHost:      fresh && m.Spec.ProviderID == "" && m.Status.HostRef == nil && f.Named == nil,
+			MachineResume:           active && !deleting && f.Host == nil && m.Spec.ProviderID != "" && f.Named != nil,
 			MachineDeleteStaleNodes: fresh && f.Host != nil && m.Status.Run == nil,
 			MachineStartRun:         fresh && f.Host != nil && m.Status.HostRef != nil,
 			MachineLinkNode:         active && f.Host != nil && meta.IsStatusConditionTrue(m.Status.Conditions, infrav1.ConditionBootstrapped),
@@ -144,7 +151,7 @@ func TestMachineStepsAreSafe(t *testing.T) {
 			t.Fatalf("seed %d: step %d for %+v with %+v", seed, step, m, f)
 		}
 		endsCluster := active && f.Host != nil && m.Status.HostRef != nil && f.Owner.Labels != nil &&
-			f.Cluster.Status.Initialization.ControlPlaneInitialized && f.Cluster.DeletionTimestamp == nil
+			(f.Cluster.Status.Initialization.ControlPlaneInitialized || m.Status.ConsumerUID != "") && f.Cluster.DeletionTimestamp == nil
 		for _, peer := range f.Peers {
 			endsCluster = endsCluster && (peer.Status.NodeRef.Name == "" || peer.DeletionTimestamp != nil)
 		}
@@ -291,6 +298,11 @@ func TestSharesNodeName(t *testing.T) {
 		if got := SharesNodeName(hosts[0], hosts); got != want {
 			t.Errorf("%q: got %t, want %t", names, got, want)
 		}
+	}
+	hosts[0].Status.NodeInfo = &v1alpha1.HostNodeInfo{Hostname: "node"}
+	setFactLabels(hosts[2], hosts[0].Status.NodeInfo)
+	if !SharesNodeName(hosts[0], hosts) {
+		t.Error("the hostname of a restored Host, which has labels but no status, was overlooked")
 	}
 }
 

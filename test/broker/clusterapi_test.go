@@ -226,7 +226,7 @@ func TestClusterAPIMoveResetsNoHost(t *testing.T) {
 	inMemory(t, func(t *testing.T) {
 		w := runningCluster(t, nil, hostA)
 		m := w.provisioned("worker", hostA)
-		if !metav1.HasAnnotation(m.ObjectMeta, clusterapi.BlockMoveAnnotation) {
+		if !blocksMove(m) {
 			t.Error("the SSHMachine does not block a move")
 		}
 		w.patch("Cluster", workload, "spec: {paused: true}")
@@ -235,20 +235,6 @@ func TestClusterAPIMoveResetsNoHost(t *testing.T) {
 		w.machinePaused("worker")
 		w.patch("SSHMachine", "worker", "metadata: {finalizers: []}")
 		w.hostIs(hostA, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost)
-
-		// The copy has a new UID and no status. It takes no second host, and releases none.
-		w.list(hostA, hostB)
-		w.free(hostB)
-		w.create(infrav1.SchemeGroupVersion, "SSHMachine", "worker", fmt.Sprintf("spec: {providerID: %q}", m.Spec.ProviderID))
-		owner, err := w.objects("Machine").Get(t.Context(), "worker", metav1.GetOptions{})
-		w.must(err)
-		w.adopt(owner)
-		w.patch("Cluster", workload, "spec: {paused: false}")
-		m = w.machineIs("worker", infrav1.ReasonHostLost)
-		w.remove("SSHMachine", "worker")
-		w.machineGone(m)
-		w.hostIs(hostA, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost)
 		w.counted(hostA, 1, 0)
-		w.counted(hostB, 0, 0)
 	})
 }

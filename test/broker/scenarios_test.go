@@ -31,7 +31,8 @@ func scenarios() []scenario {
 		scenariosIn(func(t *testing.T) hcpWorld { return newHCPWorld(brief{t}, nil) }, func(w hcpWorld) { w.world.giveBack() }, hcpStories...),
 		scenariosIn(func(t *testing.T) podWorld { w := podWorld{newWorld(t, nil)}; w.enable(); return w }, podWorld.giveBack, podStories...),
 		scenariosIn(func(t *testing.T) *hostWorld { return newHostWorld(t, broker.NewLab(t), nil) }, (*hostWorld).deleteAll, hostStories...),
-		scenariosIn(newWorkloadWorld, (*workloadWorld).deleteCluster, machineCreation, machineDeletion),
+		scenariosIn(newWorkloadWorld, (*workloadWorld).deleteCluster, machineCreation, machineDeletion, resumedMachineDeletion),
+		scenariosIn(newWorkloadWorld, func(w *workloadWorld) { w.deleteOwningCluster(); w.deleteCluster() }, machineRestore),
 	)
 }
 

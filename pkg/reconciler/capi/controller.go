@@ -59,7 +59,9 @@ func NewMachineController(ctx context.Context, _ configmap.Watcher) *controller.
 	})
 	kit.WatchBoth(ctx, r.Hosts.HostInformer, func(h *v1alpha1.Host) {
 		enqueue(h.Namespace, func(m *infrav1.SSHMachine) bool {
-			return plan.MachineInventory(m) == h.Spec.InventoryRef.Name && (m.Status.HostRef == nil || m.Status.HostRef.Name == h.Name)
+			named := h.Spec.ConsumerRef != nil && h.Spec.ConsumerRef.Name == m.Name
+			mayHold := m.Status.HostRef == nil || m.Status.HostRef.Name == h.Name
+			return named || (mayHold && plan.MachineInventory(m) == h.Spec.InventoryRef.Name)
 		})
 	})
 	kit.WatchRuns(ctx, impl, infrav1.SchemeGroupVersion.WithKind(infrav1.MachineKind).GroupKind())

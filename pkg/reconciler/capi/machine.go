@@ -51,6 +51,7 @@ func (r *clusterAPI) reconcileMachine(ctx context.Context, namespace, name strin
 
 func (r *clusterAPI) observeMachine(ctx context.Context, m *infrav1.SSHMachine) (plan.MachineFacts, error) {
 	facts := plan.MachineFacts{Machine: m, Host: r.machineHost(m), Terminating: r.Terminating(m.Namespace)}
+	facts.Named = r.Hosts.ClaimedFor(m.Namespace, infrav1.MachineKind, m.Name)
 	machine, cluster := r.CAPI.Machines.Find, r.CAPI.Clusters.Find
 	if m.DeletionTimestamp != nil {
 		// The host is about to be released, and the cache may miss a pause, a clusterctl move or a peer's deletion.
@@ -97,7 +98,7 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 		return r.identifyControlPlane(ctx, f), nil
 	case plan.MachineAddFinalizer:
 		m.Finalizers = append(m.Finalizers, infrav1.MachineFinalizer)
-		metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.BlockMoveAnnotation, "Hosts cannot move to another management cluster")
+		blockMove(m)
 	case plan.MachineRequestHost:
 		return r.requestHost(ctx, f)
 	case plan.MachineRecordHost:
@@ -111,6 +112,8 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 		return cmp.Or(poll, after), err
 	case plan.MachineLinkNode:
 		return plan.NodePollInterval(m, r.Clock.Now()), r.linkNode(ctx, f)
+	case plan.MachineResume:
+		return 0, r.resume(ctx, f)
 	case plan.MachineRelease:
 		return 0, r.releaseMachine(ctx, f)
 	case plan.MachineAbandon:
@@ -228,7 +231,7 @@ func (r *clusterAPI) releaseMachine(ctx context.Context, f plan.MachineFacts) er
 			return err
 		}
 	}
-	if err := r.Hosts.Release(ctx, m.Namespace, m.UID); err != nil {
+	if err := r.Hosts.Release(ctx, m.Namespace, m.ConsumerUID()); err != nil {
 		return err
 	}
 	// A cached Host from before the claim would look reset.

@@ -185,7 +185,7 @@ func (r *dependencies) grant(ctx context.Context, namespace string, g plan.HostG
 func (r *dependencies) liveConsumer(ctx context.Context, namespace string, ref *v1alpha1.HostConsumer) (exists, wantsHosts bool, err error) {
 	if ref.Kind == infrav1.MachineKind {
 		m, err := r.CAPI.SSHMachines.Live(ctx, namespace, ref.Name)
-		exists = m != nil && m.UID == ref.UID
+		exists = m != nil && m.ConsumerUID() == ref.UID
 		return exists, exists && plan.MachineWantsHost(m), err
 	}
 	i, err := r.Client.GuestclusterV1alpha1().ClusterInstances(namespace).Get(ctx, ref.Name, metav1.GetOptions{})

@@ -111,7 +111,7 @@ func (r *dependencies) watchInventories(ctx context.Context, impl *controller.Im
 func (r *dependencies) watchConsumers(ctx context.Context, handle func(inventory types.NamespacedName, consumer types.UID)) {
 	kit.WatchBoth(ctx, r.CAPI.SSHMachines.Informer, func(m *infrav1.SSHMachine) {
 		if inventory := plan.MachineInventory(m); inventory != "" {
-			handle(types.NamespacedName{Namespace: m.Namespace, Name: inventory}, m.UID)
+			handle(types.NamespacedName{Namespace: m.Namespace, Name: inventory}, m.ConsumerUID())
 		}
 	})
 	kit.WatchBoth(ctx, instanceinformer.Get(ctx).Informer(), func(i *v1alpha1.ClusterInstance) {

@@ -110,7 +110,7 @@ func (r *dependencies) observe(ctx context.Context, h *v1alpha1.Host) (plan.Host
 		facts.Instance = i
 		return facts, nil
 	}
-	if m := r.CAPI.SSHMachines.Cached(h.Namespace, ref.Name); m != nil && m.UID == ref.UID {
+	if m := r.CAPI.SSHMachines.Cached(h.Namespace, ref.Name); m != nil && m.ConsumerUID() == ref.UID {
 		return facts, nil
 	}
 	exists, _, err := r.liveConsumer(ctx, h.Namespace, ref)

@@ -16,14 +16,15 @@ const clusterAPISecret = "cluster.x-k8s.io/secret"
 func (a *Audit) seeMachine(m *infrav1.SSHMachine, gone bool) {
 	if gone {
 		delete(a.machines, m.UID)
+		delete(a.machines, m.ConsumerUID())
 		for _, h := range a.hosts {
-			if h.Spec.Claim != nil && h.Spec.Claim.ConsumerUID == m.UID && h.Spec.Reset != nil && !m.Spec.IgnoreResetError {
+			if h.Spec.Claim != nil && h.Spec.Claim.ConsumerUID == m.ConsumerUID() && h.Spec.Reset != nil && !m.Spec.IgnoreResetError {
 				a.breach("8: SSHMachine %s is gone before the reset of Host %s has ended", m.Name, h.Name)
 			}
 		}
 		return
 	}
-	a.machines[m.UID] = m
+	a.machines[m.UID], a.machines[m.ConsumerUID()] = m, m
 }
 
 // seeMachineRun checks invariants 8 and 17 on a bootstrap run that has not started.

@@ -1,7 +1,10 @@
 package v1alpha1
 
 import (
+	"cmp"
+
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -28,6 +31,9 @@ type SSHMachine struct {
 	Spec   SSHMachineSpec   `json:"spec,omitempty"`
 	Status SSHMachineStatus `json:"status,omitempty"`
 }
+
+// ConsumerUID returns the UID in the consumerRef and the claim of the machine's Host.
+func (m *SSHMachine) ConsumerUID() types.UID { return cmp.Or(m.Status.ConsumerUID, m.UID) }
 
 // SSHMachineSpec selects a host.
 type SSHMachineSpec struct {
@@ -59,6 +65,11 @@ type SSHMachineStatus struct {
 	// HostRef names the Host that is claimed for the machine.
 	// +optional
 	HostRef *v1alpha1.HostReference `json:"hostRef,omitempty"`
+	// ConsumerUID is the UID by which the Host names this machine. It is set once a moved or restored machine has resumed.
+	// +optional
+	// +kubebuilder:validation:Type=string
+	// +kubebuilder:validation:MaxLength=64
+	ConsumerUID types.UID `json:"consumerUID,omitempty"`
 	// Addresses of the host.
 	// +optional
 	// +listType=atomic
