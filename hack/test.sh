@@ -204,7 +204,7 @@ stage_cgroupv2() { go_test -count=1 -tags integration,e2e ./test/cgroupv2; }
 prepare_conformance() { hack/rig-deploy.sh; }
 stage_conformance() { go_test -count=1 -parallel 6 -tags integration,e2e ./test/conformance; }
 
-prepare_capi() { hack/rig-deploy.sh; }
+prepare_capi() { hack/need.sh jq && hack/rig-deploy.sh; }
 stage_capi() { only capi_tests -count=1 -tags integration,e2e ./test/capi; }
 
 # The specs are a module of their own, which the test compiles.

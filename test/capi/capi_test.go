@@ -33,7 +33,7 @@ func TestClusterAPI(t *testing.T) {
 		{"delete the cluster", world.deleteCluster},
 		{"a cluster behind a node port outlives its Service", world.nodePort},
 		{"a ClusterClass with unsupported bootstrap data takes no host", world.clusterClass},
-		{"a forced move resets no host", world.forcedMove},
+		{"a restored cluster keeps its hosts and its pods", world.restore},
 		{"clusterctl generate provider keeps the components", world.generateProvider},
 	})
 }

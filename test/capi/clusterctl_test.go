@@ -11,7 +11,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"k8s.io/apiextensions-apiserver/pkg/client/clientset/clientset"
@@ -19,10 +18,8 @@ import (
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
 
-	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/capi"
 	"opdev.io/guestcluster/test/rig/apiserver"
-	"opdev.io/guestcluster/test/rigtest"
 )
 
 // generateProvider shows that clusterctl's substitution and namespace rewriting change no object.
@@ -131,27 +128,4 @@ func (w world) blockedMove() {
 	w.contains(log, "Move blocked")
 	w.setPaused(false)
 	w.ready(2)
-}
-
-// forcedMove needs a cluster of its own, which also tests the flavor endpoint.
-func (w world) forcedMove() {
-	host := w.c.Pool.Machines[0]
-	w.c.Flavor = "endpoint"
-	noError(w, w.c.Create(w.Context(), "WORKER_MACHINE_COUNT=0", "CONTROL_PLANE_ENDPOINT_HOST="+host.DNSName()))
-	noError(w, w.c.Connect(w.Context()))
-	w.contains(string(w.c.Kubeconfig), "https://"+host.DNSName()+":6443")
-	machine, target := w.ready(1)[0], w.moveTarget()
-
-	w.kubectl("annotate", "sshmachines", "--all", "clusterctl.cluster.x-k8s.io/block-move-")
-	w.output(w.move(target), "")
-	w.contains(w.output(w.outside("kubectl", target, "get", "sshmachines", "--all-namespaces", "--output=wide"), ""), machine.Spec.ProviderID)
-	lost := w.waitHost(v1alpha1.HostQuarantined)
-	w.contains(rigtest.HostReady(lost).Reason, string(v1alpha1.ReasonConsumerLost))
-	time.Sleep(quietPeriod)
-	w.contains(w.on(host, "cat /var/lib/guestcluster/claim"), "active")
-	_, err := w.c.Pool.Kubectl(w.Context(), w.c.Kubeconfig, "", "get", "node/"+host.Name())
-	noError(w, err)
-
-	w.recoverHost(lost, "force-reset")
-	noError(w, w.c.Pool.WaitClean(w.Context()))
 }

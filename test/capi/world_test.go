@@ -126,10 +126,3 @@ func (w world) waitHost(phase v1alpha1.HostPhase) (found v1alpha1.Host) {
 	}))
 	return found
 }
-
-// recoverHost annotates a Quarantined Host and waits until it is Available.
-func (w world) recoverHost(h v1alpha1.Host, annotation string) {
-	w.Helper()
-	w.kubectl("annotate", "chost/"+h.Name, "guestcluster.opdev.io/"+annotation+"="+h.Spec.MachineID)
-	w.kubectl("wait", "chost/"+h.Name, "--for=jsonpath={.status.phase}=Available", timeout)
-}
