@@ -76,7 +76,8 @@ ko_build() {
 push_images() {
   ko_build $programs | sort >"$out/images.txt" || return
   # OpenShift's installer names no user, and the program writes to /etc/kubernetes. No installation needs this image.
-  ko_build --image-user 0:0 ./cmd/cluster-bootstrap >"$out/cluster-bootstrap-image.txt" || return
+  # oc refuses to mirror an OpenShift release that names an image with a tag, even beside a digest.
+  ko_build --image-user 0:0 ./cmd/cluster-bootstrap | sed 's/:[^:/]*@/@/' >"$out/cluster-bootstrap-image.txt" || return
   local platform
   for platform in $image_platforms; do
     compgen -G "$out/sbom/controller-${platform/\//-}*" >/dev/null ||

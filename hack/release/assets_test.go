@@ -31,7 +31,7 @@ func newDist(t *testing.T, version string) release {
 	for name, text := range map[string]string{
 		"commit.txt":                  taggedCommit + "\n",
 		"images.txt":                  "registry.test:5000/a/controller:" + version + "@sha256:01\n",
-		"cluster-bootstrap-image.txt": "registry.test:5000/a/cluster-bootstrap:" + version + "@sha256:02\n",
+		"cluster-bootstrap-image.txt": "registry.test:5000/a/cluster-bootstrap@sha256:02\n",
 		"tekton-bundle.txt":           "registry.test:5000/a/tasks@sha256:03\n",
 		"olm/catalog.yaml":            "image: " + bundleImage + "\n",
 	} {

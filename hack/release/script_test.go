@@ -84,3 +84,34 @@ echo "commit.txt: $(<"$2/../commit.txt")" >>"$RIG_CACHE/calls"
 		}
 	}
 }
+
+// The compiler writes programs that do nothing, and a ko that only prints a reference, so nothing is pushed.
+func TestTheImageOfClusterBootstrapHasNoTag(t *testing.T) {
+	const compiler = `#!/bin/bash
+while [ "$1" != -o ]; do shift; done
+if [[ $2 != */ ]]; then cp "${0%/*}/program" "$2"; fi
+for name in tekton-bundle clusterctl-layout; do
+  if [[ $* == *hack/$name* ]]; then cp "${0%/*}/program" "$2$name"; fi
+done
+`
+	const program = `#!/bin/bash
+[ "${0##*/}" = ko ] || exit 0
+while [ "$1" != --sbom-dir ]; do shift; done
+mkdir -p "$2" && touch "$2/controller-linux-amd64" "$2/../release.yaml"
+for package; do :; done
+echo "$KO_DOCKER_REPO/${package##*/}:$VERSION@sha256:02"
+`
+	tools, dist := t.TempDir(), release{out: filepath.Join(t.TempDir(), "dist")}
+	must(t, os.WriteFile(filepath.Join(tools, "go"), []byte(compiler), 0o755))
+	must(t, os.WriteFile(filepath.Join(tools, "program"), []byte(program), 0o755))
+	script := exec.Command("../release.sh")
+	script.Env = append(newCheckout(t, "v0.1.0", ""), "PATH="+tools+":"+os.Getenv("PATH"), "RIG_CACHE="+t.TempDir(),
+		"VERSION=v0.1.0", "PLATFORMS=linux/amd64", "KO_DOCKER_REPO=registry.test:5000/a", "DIST="+dist.out)
+	if out, err := script.CombinedOutput(); err != nil {
+		t.Fatalf("%v:\n%s", err, out)
+	}
+	const want = "registry.test:5000/a/cluster-bootstrap@sha256:02\n"
+	if got := string(dist.text(t, "cluster-bootstrap-image.txt")); got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
