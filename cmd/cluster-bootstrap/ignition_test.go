@@ -28,27 +28,43 @@ func TestIgnitionAcceptsTheInPlaceOutput(t *testing.T) {
 func TestTheManualsEditOfTheIgnitionFile(t *testing.T) {
 	page, err := os.ReadFile("../../docs/reference/cluster-bootstrap.md")
 	must(t, err)
-	printed := regexp.MustCompile(`(?s)jq --arg image .*?>edited.ign`).Find(page)
+	printed := regexp.MustCompile("(?s)```sh\n([^`]*>edited.ign[^`]*)```").FindSubmatch(page)
+	if printed == nil {
+		t.Fatal("the page has no command that writes edited.ign")
+	}
 	encode := func(text string) string { return base64.StdEncoding.EncodeToString([]byte(text)) }
 	file := func(path, text string) string {
 		return `{"path": "` + path + `", "mode": 365, "contents": {"source": "data:text/plain;charset=utf-8;base64,` + encode(text) + `"}}`
 	}
 	const image, script = "registry.example.com/cluster-bootstrap@sha256:0a", "#!/bin/bash\n# é\nIMAGE=$(image_for cluster-bootstrap)\n"
-	edit := func(bootkube string) (string, error) {
+	inputs := func(bootkube string) string {
 		dir := t.TempDir()
 		files{"cluster-bootstrap-image.txt": image + "\n", "bootstrap.ign": `{"ignition": {"version": "3.2.0"}, "storage": {"files": [` +
 			file("/usr/local/bin/other.sh", script) + "," + file("/usr/local/bin/bootkube.sh", bootkube) + "]}}"}.write(t, dir)
-		command := exec.Command("sh", "-ec", string(printed)+"; ignition-validate edited.ign; cat edited.ign")
+		return dir
+	}
+	edit := func(dir string) (string, error) {
+		command := exec.Command("sh", "-ec", "umask 022\n"+string(printed[1])+"ignition-validate edited.ign; cat edited.ign")
 		command.Dir = dir
 		out, err := command.CombinedOutput()
 		return string(out), err
 	}
-	edited, err := edit(script)
+	dir := inputs(script)
+	edited, err := edit(dir)
 	want := encode(strings.Replace(script, "$(image_for cluster-bootstrap)", image, 1))
 	if err != nil || !strings.Contains(edited, want) || strings.Count(edited, encode(script)) != 1 {
 		t.Errorf("%v:\n%s", err, edited)
 	}
-	if out, err := edit("#!/bin/bash\n"); err == nil {
+	info, err := os.Stat(dir + "/edited.ign")
+	must(t, err)
+	if mode := info.Mode().Perm(); mode != 0o600 {
+		t.Errorf("the file with the cluster's keys has mode %o, want 600", mode)
+	}
+	must(t, os.Remove(dir+"/cluster-bootstrap-image.txt"))
+	if out, err := edit(dir); err == nil {
+		t.Errorf("the edit succeeded without the file that names the image:\n%s", out)
+	}
+	if out, err := edit(inputs("#!/bin/bash\n")); err == nil {
 		t.Errorf("a script without the image was accepted:\n%s", out)
 	}
 }
