@@ -3,6 +3,7 @@ package settings
 import (
 	"errors"
 	"flag"
+	"fmt"
 	"slices"
 
 	"k8s.io/apimachinery/pkg/labels"
@@ -23,7 +24,8 @@ func (v *Values) Bind(flags *flag.FlagSet) {
 		"name of an image pull secret for the pods of all runs, in each run's namespace; can be repeated", v.addPullSecret)
 	flags.BoolVar(&v.SweepDryRun, "sweep-dry-run", false,
 		"report orphaned objects of deleted instances without deleting them")
-	flags.IntVar(&v.Threads, "threads-per-controller", v.Threads, "number of concurrent reconciles per controller")
+	flags.Func("threads-per-controller",
+		fmt.Sprintf("number of concurrent reconciles per controller (default %d)", v.Threads), v.setThreads)
 }
 
 func (v *Values) addLabels(text string) error {

@@ -32,10 +32,16 @@ func TestRepeatedFlagsAddUp(t *testing.T) {
 	}
 }
 
+func TestTheFlagSetsTheThreads(t *testing.T) {
+	if got, err := parseFlags("--threads-per-controller=1024"); err != nil || got.Threads != 1024 {
+		t.Errorf("got %d threads and error %v, want 1024", got.Threads, err)
+	}
+}
+
 func TestInvalidFlags(t *testing.T) {
 	for _, arg := range []string{
 		"--route-labels=ci", "--route-labels=a=b c", "--route-labels=guestcluster.opdev.io/instance-uid=x",
-		"--route-source-ranges=nodes",
+		"--route-source-ranges=nodes", "--threads-per-controller=0", "--threads-per-controller=1025",
 		"--step-pull-secret=", "--step-pull-secret=a,b", "--step-pull-secret=namespace/a", "--step-pull-secret=A",
 	} {
 		if _, err := parseFlags(arg); err == nil {

@@ -11,3 +11,8 @@ plugin:
     reason: *one-annotation
   - change: "run: --annotations: type changed from stringToString to key=value"
     reason: *one-annotation
+controller:
+  - change: "controller: --threads-per-controller: type changed from int to value"
+    reason: >-
+      The flag takes the same decimal numbers as before, from 1 to 1024, which is the documented range of its setting.
+      The upgrade notes have a step for other values.
