@@ -204,9 +204,8 @@ func (r *recoverer) patchHost(ctx context.Context, c *hostCase, dryRun bool) err
 	body := fmt.Appendf(nil, `{"metadata":{"resourceVersion":%q,"annotations":{%q:%q}}}`, h.ResourceVersion, c.Annotation, c.Value)
 	var options metav1.PatchOptions
 	if c.Change != "" {
-		// This applies in any state of the Host. The CRD of an earlier release would drop the field without an error.
+		// This applies in any state of the Host.
 		body = fmt.Appendf(nil, `{"metadata":{"uid":%q},"spec":{"drain":%t}}`, h.UID, c.Change == recovery.Drain)
-		options.FieldValidation = metav1.FieldValidationStrict
 	}
 	if dryRun {
 		options.DryRun = []string{metav1.DryRunAll}
@@ -215,9 +214,6 @@ func (r *recoverer) patchHost(ctx context.Context, c *hostCase, dryRun bool) err
 		_, err := r.Dynamic.Resource(kubeapi.Hosts).Namespace(h.Namespace).Patch(ctx, h.Name, types.MergePatchType, body, options)
 		return err
 	})
-	if err != nil && strings.Contains(err.Error(), `unknown field "spec.drain"`) {
-		return errors.New("the installed release of Guestcluster cannot drain hosts; upgrade it")
-	}
 	// An admission policy also answers with Forbidden, and says why.
 	if apierrors.IsForbidden(err) && strings.Contains(err.Error(), "cannot patch resource") {
 		return fmt.Errorf("%w in namespace %s: ask an administrator for the role admin", errCannotAnnotate, h.Namespace)

@@ -72,9 +72,6 @@ func (a *Acquirer) create(ctx context.Context) (*v1alpha1.ClusterLease, error) {
 	if err != nil {
 		return nil, a.classify("create lease", err)
 	}
-	if lease.Spec.GroupSize != a.Lease().Spec.GroupSize {
-		a.say("warning: param group-size has no effect, because the management cluster has an older release of Guestcluster")
-	}
 	a.say("created lease %s/%s on %s", lease.Namespace, lease.Name, poolselector.Target(lease))
 	return lease, nil
 }
