@@ -71,7 +71,7 @@ func (s *checkOptions) run(command *cobra.Command, _ []string) error {
 	if request.Pools, err = c.QualifyAll(s.pools); err != nil {
 		return err
 	}
-	report, err := check.Run(command.Context(), c.Authorization, request)
+	report, err := check.Run(command.Context(), c.Config, c.HTTP, request)
 	if err != nil {
 		return err
 	}

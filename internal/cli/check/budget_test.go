@@ -6,7 +6,6 @@ import (
 	"regexp"
 	"testing"
 
-	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
 )
 
@@ -26,7 +25,7 @@ func TestCustomTemplateThatCountsNothing(t *testing.T) {
 		}
 		maps.Copy(all, openShift)
 		server := httptest.NewServer(all)
-		report, err := Run(t.Context(), authorizationclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), Request{Namespace: "clusters"})
+		report, err := Run(t.Context(), &rest.Config{Host: server.URL, QPS: -1}, server.Client(), Request{Namespace: "clusters"})
 		server.Close()
 		if err != nil {
 			t.Fatal(err)

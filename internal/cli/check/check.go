@@ -5,6 +5,7 @@ package check
 import (
 	"cmp"
 	"context"
+	"net/http"
 	"slices"
 
 	appsv1 "k8s.io/api/apps/v1"
@@ -41,9 +42,10 @@ type Request struct {
 
 type checker struct {
 	Report
-	client  rest.Interface
-	reviews authorizationclient.AuthorizationV1Interface
-	clock   clock.PassiveClock
+	// client and reviews remember their answers. Polls need live, which does not.
+	client, live rest.Interface
+	reviews      authorizationclient.AuthorizationV1Interface
+	clock        clock.PassiveClock
 
 	// k3s is set if the version of the API server names that distribution.
 	k3s           bool
@@ -58,8 +60,17 @@ type checker struct {
 }
 
 // Run returns an error only if the cluster does not answer.
-func Run(ctx context.Context, reviews authorizationclient.AuthorizationV1Interface, request Request) (*Report, error) {
-	c := &checker{Report: Report{Namespace: request.Namespace}, client: reviews.RESTClient(), reviews: reviews, runAccount: optin.PipelineAccount}
+func Run(ctx context.Context, config *rest.Config, client *http.Client, request Request) (*Report, error) {
+	live, err := authorizationclient.NewForConfigAndClient(config, client)
+	if err != nil {
+		return nil, err
+	}
+	reviews, err := rememberingClient(*config, *client, live.RESTClient().GetRateLimiter())
+	if err != nil {
+		return nil, err
+	}
+	c := &checker{Report: Report{Namespace: request.Namespace}, runAccount: optin.PipelineAccount}
+	c.client, c.live, c.reviews = reviews.RESTClient(), live.RESTClient(), reviews
 	c.clock = cmp.Or[clock.PassiveClock](request.Clock, clock.RealClock{})
 	if err := c.kubernetes(ctx); err != nil {
 		return nil, err

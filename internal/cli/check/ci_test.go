@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	"k8s.io/apimachinery/pkg/runtime"
-	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
 )
 
@@ -29,7 +28,7 @@ func TestMissingLeasePermissionsAreReported(t *testing.T) {
 			}
 		}))
 		config := &rest.Config{Host: server.URL, QPS: -1, ContentConfig: rest.ContentConfig{ContentType: runtime.ContentTypeJSON}}
-		report, err := Run(t.Context(), authorizationclient.NewForConfigOrDie(config), Request{Namespace: "ci", CI: true})
+		report, err := Run(t.Context(), config, server.Client(), Request{Namespace: "ci", CI: true})
 		server.Close()
 		if err != nil {
 			t.Fatal(err)

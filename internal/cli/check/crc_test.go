@@ -7,7 +7,6 @@ import (
 	"regexp"
 	"testing"
 
-	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -111,7 +110,7 @@ func TestWhatCRCPoolsWouldMeet(t *testing.T) {
 			maps.Copy(all, tt.objects)
 			server := httptest.NewServer(all)
 			defer server.Close()
-			report, err := Run(t.Context(), authorizationclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}),
+			report, err := Run(t.Context(), &rest.Config{Host: server.URL, QPS: -1}, server.Client(),
 				Request{Namespace: "clusters", Types: []v1alpha1.ClusterType{v1alpha1.TypeCRC}, Preset: tt.preset})
 			if err != nil {
 				t.Fatal(err)

@@ -11,7 +11,6 @@ import (
 	"testing"
 
 	corev1 "k8s.io/api/core/v1"
-	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
 )
 
@@ -74,8 +73,8 @@ func TestInitContainersGetTheSecurityContextOfTektonsFlags(t *testing.T) {
 			maps.Copy(all, tt.objects)
 			server := httptest.NewServer(securityPolicy{all, tt.admits})
 			defer server.Close()
-			client := authorizationclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1})
-			report, err := Run(t.Context(), client, Request{Namespace: "clusters", CI: true})
+			config := &rest.Config{Host: server.URL, QPS: -1}
+			report, err := Run(t.Context(), config, server.Client(), Request{Namespace: "clusters", CI: true})
 			if err != nil {
 				t.Fatal(err)
 			}

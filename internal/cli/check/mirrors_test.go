@@ -9,7 +9,6 @@ import (
 	"regexp"
 	"testing"
 
-	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
 )
 
@@ -24,8 +23,8 @@ func mirrorNotes(t *testing.T, spec string, more objects) []string {
 	maps.Copy(all, more)
 	server := httptest.NewServer(all)
 	defer server.Close()
-	client := authorizationclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1})
-	report, err := Run(t.Context(), client, Request{Namespace: "clusters"})
+	config := &rest.Config{Host: server.URL, QPS: -1}
+	report, err := Run(t.Context(), config, server.Client(), Request{Namespace: "clusters"})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,7 +12,6 @@ import (
 	"strings"
 	"testing"
 
-	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
 )
@@ -52,7 +51,7 @@ func expectReports(t *testing.T, cases map[string]reportCase) {
 			maps.Copy(all, tt.objects)
 			server := httptest.NewServer(all)
 			defer server.Close()
-			report, err := Run(t.Context(), authorizationclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), Request{Namespace: "clusters"})
+			report, err := Run(t.Context(), &rest.Config{Host: server.URL, QPS: -1}, server.Client(), Request{Namespace: "clusters"})
 			if err != nil {
 				t.Fatal(err)
 			}

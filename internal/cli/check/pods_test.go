@@ -11,7 +11,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
 )
 
@@ -93,7 +92,7 @@ func TestDryRunsWarnOnlyOfWhatFails(t *testing.T) {
 		maps.Copy(all, tt.server.objects)
 		tt.server.objects = all
 		server := httptest.NewServer(tt.server)
-		report, err := Run(t.Context(), authorizationclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1}), Request{Namespace: "clusters", CI: true})
+		report, err := Run(t.Context(), &rest.Config{Host: server.URL, QPS: -1}, server.Client(), Request{Namespace: "clusters", CI: true})
 		server.Close()
 		if err != nil {
 			t.Fatal(err)

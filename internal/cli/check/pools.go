@@ -89,7 +89,7 @@ func (c *checker) afterAccess(ctx context.Context, pool v1alpha1.ClusterPool) v1
 	}
 	// After an error or the timeout, the last status is reported.
 	_ = wait.PollUntilContextCancel(ctx, accessPoll, true, func(ctx context.Context) (bool, error) {
-		current, err := kubeapi.Get[v1alpha1.ClusterPool](ctx, c.client, kubeapi.Pools, pool.Namespace, pool.Name)
+		current, err := kubeapi.Get[v1alpha1.ClusterPool](ctx, c.live, kubeapi.Pools, pool.Namespace, pool.Name)
 		if err == nil {
 			pool = *current
 		}

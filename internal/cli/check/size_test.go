@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
 	"k8s.io/client-go/rest"
 )
 
@@ -19,8 +18,8 @@ func reportOn(t *testing.T, more objects) string {
 	maps.Copy(all, more)
 	server := httptest.NewServer(all)
 	defer server.Close()
-	client := authorizationclient.NewForConfigOrDie(&rest.Config{Host: server.URL, QPS: -1})
-	report, err := Run(t.Context(), client, Request{Namespace: "clusters"})
+	config := &rest.Config{Host: server.URL, QPS: -1}
+	report, err := Run(t.Context(), config, server.Client(), Request{Namespace: "clusters"})
 	if err != nil {
 		t.Fatal(err)
 	}

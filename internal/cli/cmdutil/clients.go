@@ -28,9 +28,9 @@ type Clients struct {
 	// Namespace comes from --namespace, the context or the pod's ServiceAccount.
 	Namespace string
 	Config    *rest.Config
+	HTTP      *http.Client
 	// UsesPodAccount is set if client-go has used the pod's ServiceAccount for lack of a kubeconfig.
 	UsesPodAccount bool
-	http           *http.Client
 	login          *login
 	// Clock is the API server's, from which that of this machine may differ.
 	Clock *serverclock.Server
@@ -62,17 +62,17 @@ func (o *Options) Clients() (*Clients, error) {
 		return nil, err
 	}
 	c.Clock = serverclock.Exact()
-	c.http = &http.Client{Transport: o.warnOfToken(c, c.Clock.Wrap(c.login)), Timeout: config.Timeout}
-	if c.Guest, err = guestclient.NewForConfigAndClient(config, c.http); err != nil {
+	c.HTTP = &http.Client{Transport: o.warnOfToken(c, c.Clock.Wrap(c.login)), Timeout: config.Timeout}
+	if c.Guest, err = guestclient.NewForConfigAndClient(config, c.HTTP); err != nil {
 		return nil, err
 	}
-	if c.Core, err = coreclient.NewForConfigAndClient(config, c.http); err != nil {
+	if c.Core, err = coreclient.NewForConfigAndClient(config, c.HTTP); err != nil {
 		return nil, err
 	}
-	if c.Authorization, err = authorizationclient.NewForConfigAndClient(config, c.http); err != nil {
+	if c.Authorization, err = authorizationclient.NewForConfigAndClient(config, c.HTTP); err != nil {
 		return nil, err
 	}
-	c.Dynamic, err = dynamic.NewForConfigAndClient(config, c.http)
+	c.Dynamic, err = dynamic.NewForConfigAndClient(config, c.HTTP)
 	return c, err
 }
 

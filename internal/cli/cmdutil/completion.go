@@ -72,7 +72,7 @@ func (o *Options) CompleteContexts(_ *cobra.Command, _ []string, typed string) (
 func (c *Clients) listNames(ctx context.Context, resource schema.GroupVersionResource, namespace string) []string {
 	ctx, cancel := context.WithTimeout(ctx, completionTimeout)
 	defer cancel()
-	client, err := metadata.NewForConfigAndClient(c.Config, c.http)
+	client, err := metadata.NewForConfigAndClient(c.Config, c.HTTP)
 	if err != nil {
 		return nil
 	}

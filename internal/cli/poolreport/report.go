@@ -69,7 +69,7 @@ func (r *reporter) reportUnread(n *describe.Node) {
 }
 
 func (r *reporter) check(ctx context.Context) {
-	result, err := check.Run(ctx, r.Authorization, check.Request{Namespace: r.pool.Namespace, Clock: r.Clock})
+	result, err := check.Run(ctx, r.Config, r.HTTP, check.Request{Namespace: r.pool.Namespace, Clock: r.Clock})
 	r.Missing("check.txt", err)
 	if err == nil {
 		r.Text("check.txt", result.Text())

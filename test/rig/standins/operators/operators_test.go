@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"k8s.io/client-go/dynamic"
-	authorizationclient "k8s.io/client-go/kubernetes/typed/authorization/v1"
+	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/cli/check"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -35,10 +35,14 @@ func TestCheckTellsOperatorsFromTheirCRDs(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	httpClient, err := rest.HTTPClientFor(server.Config)
+	if err != nil {
+		t.Fatal(err)
+	}
 	await := func(want string) {
 		t.Helper()
 		for text := ""; !regexp.MustCompile(want).MatchString(text); time.Sleep(100 * time.Millisecond) {
-			report, err := check.Run(ctx, authorizationclient.NewForConfigOrDie(server.Config), check.Request{Namespace: "default", Types: []v1alpha1.ClusterType{v1alpha1.TypeHCP}})
+			report, err := check.Run(ctx, server.Config, httpClient, check.Request{Namespace: "default", Types: []v1alpha1.ClusterType{v1alpha1.TypeHCP}})
 			if err != nil {
 				t.Fatalf("%v; want %q in:\n%s", err, want, text)
 			}
