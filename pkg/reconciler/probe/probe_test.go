@@ -12,7 +12,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/clientcmd"
@@ -149,14 +148,22 @@ func TestProbeFails(t *testing.T) {
 
 func TestProbeWaitsForTheServiceAccount(t *testing.T) {
 	guest := &fakeGuest{namespaces: map[string]bool{}, noAccounts: true}
-	ca, o := serve(t, guest)
-	config := kubeconfigFor(t, exampleEndpoint, func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
-	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
+	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
+	var polls atomic.Int32
+	ca, o := serve(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasSuffix(r.URL.Path, "/serviceaccounts/default") && polls.Add(1) == 2 {
+			cancel()
+		}
+		guest.ServeHTTP(w, r)
+	}))
+	config := kubeconfigFor(t, exampleEndpoint, func(c *clientcmdapi.Cluster, _ *clientcmdapi.AuthInfo) { c.CertificateAuthorityData = ca })
 	err := ask(ctx, config, o, true)
-	if err == nil || !strings.Contains(err.Error(), "no default ServiceAccount") {
-		t.Errorf("got %v", err)
+	if err == nil || !strings.Contains(err.Error(), "no default ServiceAccount") || polls.Load() < 2 {
+		t.Errorf("got %v after %d polls", err, polls.Load())
 	}
+	guest.mu.Lock()
+	defer guest.mu.Unlock()
 	if len(guest.namespaces) != 0 {
 		t.Error("the probe's namespace was left behind")
 	}

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/apimachinery/pkg/util/wait"
@@ -173,9 +174,11 @@ func TestRetry(t *testing.T) {
 	if tries != 3 || ExitCode(err) != ExitUser {
 		t.Errorf("%d tries, %v", tries, err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 20*time.Millisecond)
-	defer cancel()
-	err = Retry(ctx, pause, io.Discard, func(context.Context) error { return errors.New("no route") })
+	synctest.Test(t, func(t *testing.T) {
+		ctx, cancel := context.WithTimeout(t.Context(), 20*time.Millisecond)
+		defer cancel()
+		err = Retry(ctx, pause, io.Discard, func(context.Context) error { return errors.New("no route") })
+	})
 	if ExitCode(err) != ExitTimeout || !strings.Contains(err.Error(), "no route") {
 		t.Errorf("a timeout does not say what was wrong: %v", err)
 	}

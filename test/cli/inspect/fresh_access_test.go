@@ -7,7 +7,6 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
-	"time"
 
 	"opdev.io/guestcluster/internal/cli/check"
 )
@@ -47,9 +46,9 @@ func TestCheckWaitsForAPoolToNoticeItsPermissions(t *testing.T) {
 	f.shell("kubectl delete rolebinding -n $NS guestcluster-namespace", "")
 	f.eventually("the permissions to end", func() bool { return f.result("-n $NS", "Controller permissions for pools").Status == check.Fail })
 	f.pool("p", custom, missing)
-	start := time.Now()
+	reads.Store(0)
 	f.match(f.result("-n $NS", "Pool p").Message, "^AccessMissing")
-	if took := time.Since(start); took > 10*time.Second {
-		t.Errorf("check waited %s although a permission is missing", took)
+	if polls := reads.Load(); polls > 0 {
+		t.Errorf("check polled the pool %d times although a permission is missing", polls)
 	}
 }
