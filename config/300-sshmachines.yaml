@@ -236,7 +236,8 @@ spec:
                 - type
                 x-kubernetes-list-type: map
               consumerUID:
-                description: ConsumerUID is the UID by which the Host names this machine.
+                description: |-
+                  ConsumerUID is the UID by which the Host names this machine.
                   It is set once a moved or restored machine has resumed.
                 maxLength: 64
                 type: string

@@ -43,7 +43,8 @@ func (f HostFacts) State() HostState {
 	case ref != nil && ref.Kind == infrav1.MachineKind:
 		return HostState{v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost, fmt.Sprintf(
 			"SSHMachine %s is missing or has not resumed, and its Node may still run. To keep that Node, see %s. "+
-				"Only if no cluster needs it, also none that has moved: %s --force-reset", ref.Name, MoveGuide, recoverCommand(h))}
+				"Only if no cluster needs it, also none that has moved: %s --force-reset",
+			ref.Name, MoveGuide, recoverCommand(h))}
 	case reset == nil || reset.HostUID != h.UID:
 		return HostState{v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost,
 			"the consumer disappeared without releasing the host, or the Host was restored; its cluster may still be in use. To destroy it: " +

@@ -163,8 +163,9 @@ func (f MachineFacts) deletionCaveat() string {
 	if !f.isLastControlPlane() {
 		return ""
 	}
-	return ". But Cluster API does not replace a Cluster's only control plane after its deletion (see " + replacementGuide +
-		"): move this one to a free host with a rollout if it works, or else create the Cluster again"
+	return ". But Cluster API does not replace a Cluster's only control plane after its deletion (see " +
+		replacementGuide + "): move this one to a free host with a rollout if it works, " +
+		"or else create the Cluster again"
 }
 
 // deletionStep releases a host only while Machine and Cluster exist: Cluster API keeps

@@ -150,7 +150,8 @@ func (f MachineFacts) LeavesNode(h *v1alpha1.Host, machines []*infrav1.SSHMachin
 		return false
 	}
 	next := h.Spec.ConsumerRef
-	if next == nil || next.Kind != infrav1.MachineKind || h.Spec.Claim == nil || h.Spec.Claim.ConsumerUID == f.Machine.ConsumerUID() {
+	claimedByMachine := next != nil && next.Kind == infrav1.MachineKind && h.Spec.Claim != nil
+	if !claimedByMachine || h.Spec.Claim.ConsumerUID == f.Machine.ConsumerUID() {
 		return true
 	}
 	return slices.ContainsFunc(machines, func(m *infrav1.SSHMachine) bool {

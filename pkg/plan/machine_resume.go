@@ -26,12 +26,12 @@ func (f MachineFacts) hostlessPlan() (_ MachinePlan, decided bool) {
 	case earlier >= 0:
 		h := f.Named[earlier]
 		message = fmt.Sprintf("Host %s is claimed for an earlier SSHMachine of this name, so this one takes no host. "+
-			"If that host's Node is still wanted, set spec.providerID to the Node's provider ID. Otherwise: %s --force-reset",
-			h.Name, recoverCommand(h))
+			"If that host's Node is still wanted, set spec.providerID to the Node's provider ID. "+
+			"Otherwise: %s --force-reset", h.Name, recoverCommand(h))
 	case m.Spec.ProviderID != "" || m.Status.HostRef != nil || bootstrapped:
 		message = "no claimed Host names this SSHMachine in spec.consumerRef. After a move or a restore, " +
-			"restore the Hosts too (" + MoveGuide + "). If its Host is gone for good, replace the Machine with a rollout; " +
-			"its former host is not reset" + f.deletionCaveat()
+			"restore the Hosts too (" + MoveGuide + "). If its Host is gone for good, " +
+			"replace the Machine with a rollout; its former host is not reset" + f.deletionCaveat()
 	default:
 		return MachinePlan{}, false
 	}
@@ -46,11 +46,13 @@ func (f MachineFacts) Resume(h *v1alpha1.Host, nodes []corev1.Node) (infrav1.SSH
 	case len(nodes) != 1:
 		missing = fmt.Sprintf("%d Nodes have its machine-id %s, and exactly one must", len(nodes), h.Spec.MachineID)
 	case nodes[0].Spec.ProviderID != m.Spec.ProviderID:
-		missing = fmt.Sprintf("its Node %s has the provider ID %q, not this machine's", nodes[0].Name, nodes[0].Spec.ProviderID)
+		missing = fmt.Sprintf("its Node %s has the provider ID %q, not this machine's",
+			nodes[0].Name, nodes[0].Spec.ProviderID)
 	}
 	if missing != "" {
 		return m.Status, &v1alpha1.HostProblem{Reason: infrav1.ReasonHostLost, Message: fmt.Sprintf(
-			"Host %s names this SSHMachine, but %s: compare the Machines with the Nodes (%s)", h.Name, missing, MoveGuide)}
+			"Host %s names this SSHMachine, but %s: compare the Machines with the Nodes (%s)",
+			h.Name, missing, MoveGuide)}
 	}
 	// A restored Host has no facts until its next reset. Its label has the full hostname, which the Node may have cut.
 	hostname, _ := nodeNames(h)

@@ -65,7 +65,8 @@ type SSHMachineStatus struct {
 	// HostRef names the Host that is claimed for the machine.
 	// +optional
 	HostRef *v1alpha1.HostReference `json:"hostRef,omitempty"`
-	// ConsumerUID is the UID by which the Host names this machine. It is set once a moved or restored machine has resumed.
+	// ConsumerUID is the UID by which the Host names this machine.
+	// It is set once a moved or restored machine has resumed.
 	// +optional
 	// +kubebuilder:validation:Type=string
 	// +kubebuilder:validation:MaxLength=64
