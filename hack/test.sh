@@ -122,7 +122,7 @@ stage_unit() {
     without=("${user_namespace_tests[@]}")
     echo "test: this system allows no user namespaces, so these tests are left out: ${without[*]}" >&2
   fi
-  except without "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/bench/queue ./test/wear ./test/compat ./test/hostconformance ./test/stages
+  except without "${flags[@]}" ./pkg/... ./internal/... ./cmd/... ./tasks/... ./examples/... ./hack/... ./test/deps/... ./test/internal/... ./test/bench/queue ./test/wear ./test/compat ./test/hostconformance ./test/inlining ./test/stages
 }
 
 # No tier has this stage, because its result is random. Stage unit runs the seeds.
