@@ -2,6 +2,7 @@ package broker_test
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -46,7 +47,7 @@ func (w *capiWorld) saveHosts() backup {
 		s.object.SetOwnerReferences(nil)
 		s.object.SetFinalizers(nil)
 	}
-	return saved
+	return slices.DeleteFunc(saved, func(s savedObject) bool { return s.object.GetName() == "kube-root-ca.crt" })
 }
 
 // saveMachines keeps the owners and finalizers, as clusterctl does. The Machines are not copied, so the owners still exist.
@@ -134,7 +135,7 @@ func (w *workloadWorld) lacksResumption(ctx context.Context) string {
 		w.t.Fatalf("the host had %d installs and %d resets", host.Installs, host.Resets)
 	}
 	if !blocksMove(m) || m.Status.ConsumerUID == "" {
-		return "the SSHMachine has not resumed, or does not block a move"
+		return fmt.Sprintf("the SSHMachine has the annotations %v and the status %+v", m.Annotations, m.Status)
 	}
 	return w.lacksHosts(ctx, phases{v1alpha1.HostInUse: 1}, 1)
 }

@@ -190,7 +190,7 @@ func (c *ClusterAPI) Register(host Machine, providerID string) *corev1.Node {
 	nodes := c.server.Kube.CoreV1().Nodes()
 	node, err := nodes.Create(c.t.Context(), &corev1.Node{
 		ObjectMeta: metav1.ObjectMeta{GenerateName: "node-"}, Spec: corev1.NodeSpec{ProviderID: providerID},
-		Status: corev1.NodeStatus{NodeInfo: corev1.NodeSystemInfo{MachineID: host.Info.MachineID}},
+		Status: corev1.NodeStatus{NodeInfo: corev1.NodeSystemInfo{MachineID: host.Info.MachineID, KubeletVersion: "v1.36.3"}},
 	}, metav1.CreateOptions{})
 	c.must(err)
 	c.t.Cleanup(func() { _ = nodes.Delete(context.Background(), node.Name, metav1.DeleteOptions{}) })
