@@ -146,7 +146,8 @@ func (f HostFacts) withRemedy(p *v1alpha1.HostProblem) string {
 	case p.PresentedKey != "":
 		return cause + ". After verifying the key: " + command + " --accept-host-key " + keyFingerprint(p.PresentedKey)
 	case p.Claim != nil:
-		return cause + ". To destroy that cluster, unless you still need its Node: " + command + " --force-reset"
+		return cause + ". To keep a Machine's Node, see " + MoveGuide + ". To destroy that cluster: " +
+			command + " --force-reset"
 	case f.Host.Spec.Reset == nil && !loginProblem(p):
 		return cause
 	case p.Reason == v1alpha1.ReasonMachineIDChanged:

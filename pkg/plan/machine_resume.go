@@ -29,9 +29,9 @@ func (f MachineFacts) hostlessPlan() (_ MachinePlan, decided bool) {
 			"If that host's Node is still wanted, set spec.providerID to the Node's provider ID. "+
 			"Otherwise: %s --force-reset", h.Name, recoverCommand(h))
 	case m.Spec.ProviderID != "" || m.Status.HostRef != nil || bootstrapped:
-		message = "no claimed Host names this SSHMachine in spec.consumerRef. After a move or a restore, " +
-			"restore the Hosts too (" + MoveGuide + "). If its Host is gone for good, " +
-			"replace the Machine with a rollout; its former host is not reset" + f.deletionCaveat()
+		message = "no claimed Host names this SSHMachine in spec.consumerRef, but its Node may still run. " +
+			"After a move or a restore, copy the saved Hosts (" + MoveGuide + "). If they are gone, replace the Machine " +
+			"with a rollout (docs/reference/cluster-api.md#without-a-backup-of-the-hosts); its former host is not reset"
 	default:
 		return MachinePlan{}, false
 	}

@@ -211,7 +211,6 @@ func TestDeletionOfAControlPlane(t *testing.T) {
 func TestAdviceToDeleteAnOnlyControlPlaneHasACaveat(t *testing.T) {
 	for name, change := range map[string]func(*MachineFacts){
 		"its bootstrap has failed":         func(f *MachineFacts) { f.Machine.MarkBootstrapped(v1alpha1.ReasonRunFailed, "") },
-		"its Host is lost":                 func(f *MachineFacts) { f.Host = nil },
 		"its SSHMachine was deleted first": func(f *MachineFacts) { f.Machine.DeletionTimestamp = &metav1.Time{} },
 	} {
 		f := onlyControlPlane()

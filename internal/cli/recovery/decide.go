@@ -59,7 +59,8 @@ func Decide(f Facts, r Request) Decision {
 	case !f.reconciled():
 		return Decision{Wait: true, Text: "wait for the controller"}
 	case f.phase() == v1alpha1.HostInUse && r.ForceReset:
-		return Refuse("its cluster is in use; release the lease, or delete the spare or the Machine")
+		return Refuse("its cluster is in use; release the lease, or delete the spare or the Machine, " +
+			"unless that is an only control plane")
 	case f.phase() == v1alpha1.HostAvailable && f.limits() != "" && r.retriesNamedHosts():
 		return recheck()
 	case f.InService():
