@@ -22,5 +22,5 @@ spec:
     timeZone: Europe/Berlin
     warmSpares: 3
   template:
-    crcVersion: "4.22.7"
+    crcVersion: "4.22.14"
     vmCPURequest: 2

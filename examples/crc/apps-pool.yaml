@@ -16,7 +16,7 @@ spec:
     maxTTL: 8h
     maxPerNamespace: 1
   template:
-    crcVersion: "4.22.7"
+    crcVersion: "4.22.14"
     vmCPURequest: 2
     appsRoutes: All # or Console, if the router does not admit wildcard Routes
     # Whoever reaches a crc cluster can administer it. Narrow these private networks to your clients

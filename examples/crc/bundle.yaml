@@ -2,6 +2,6 @@
 apiVersion: guestcluster.opdev.io/v1alpha1
 kind: CRCBundle
 metadata:
-  name: crc-4.22.7-amd64
+  name: crc-4.22.14-amd64
 spec:
-  version: 4.22.7
+  version: 4.22.14

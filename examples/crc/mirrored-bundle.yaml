@@ -2,7 +2,7 @@
 apiVersion: guestcluster.opdev.io/v1alpha1
 kind: CRCBundle
 metadata:
-  name: crc-4.22.7-amd64
+  name: crc-4.22.14-amd64
 spec:
-  version: 4.22.7
-  bundleURL: https://files.example.com/crc_libvirt_4.22.7_amd64.crcbundle
+  version: 4.22.14
+  bundleURL: https://files.example.com/crc_libvirt_4.22.14_amd64.crcbundle

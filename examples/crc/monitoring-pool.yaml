@@ -79,7 +79,7 @@ spec:
     maxTTL: 8h
     maxPerNamespace: 2
   template:
-    crcVersion: "4.22.7"
+    crcVersion: "4.22.14"
     vmCPURequest: 2
     pullSecretRef:
       name: pull-secret

@@ -8,7 +8,7 @@ spec:
   type: crc
   maxSize: 3
   template:
-    crcVersion: "4.22.7"
+    crcVersion: "4.22.14"
     vmCPURequest: 2
     pullSecretRef:
       name: pull-secret

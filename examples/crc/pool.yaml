@@ -19,7 +19,7 @@ spec:
     maxPerNamespace: 2
   template:
     # The bundle's OpenShift version. A bundle is prepared once and shared.
-    crcVersion: "4.22.7"
+    crcVersion: "4.22.14"
     # Without this, a VM reserves only a tenth of its cores.
     vmCPURequest: 2
     pullSecretRef:

@@ -16,7 +16,7 @@ spec:
     maxTTL: 8h
     maxPerNamespace: 1
   template:
-    crcVersion: "4.22.7"
+    crcVersion: "4.22.14"
     vmCPURequest: 2
     allowedSourceRanges: [10.0.0.0/16, 192.0.2.7]
     proxy:

@@ -37,7 +37,7 @@ spec:
   lease:
     maxTTL: 8h
     maxPerNamespace: 2
-  template: {crcVersion: "4.22.7", vmCPURequest: 2}
+  template: {crcVersion: "4.22.14", vmCPURequest: 2}
 ---
 apiVersion: guestcluster.opdev.io/v1alpha1
 kind: ClusterLease

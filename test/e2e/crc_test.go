@@ -26,7 +26,7 @@ import (
 
 const (
 	crcPool    = "e2e-crc"
-	crcVersion = "4.22.7"
+	crcVersion = "4.22.14"
 )
 
 var (

@@ -65,7 +65,7 @@ func (c cluster) cloud(t *testing.T) {
 }
 
 func (c cluster) crc(t *testing.T) {
-	bundle := v1alpha1.BundleName("4.22.7", "")
+	bundle := v1alpha1.BundleName("4.22.14", "")
 	c.sh(t, "kubectl delete crcbundle %s --ignore-not-found --timeout=3m", bundle)
 	must(t, c.ApplyText(t.Context(), namespace, rigtest.PullSecret("pull-secret")))
 	c.applyExample(t, "crc/namespace.yaml")

@@ -18,9 +18,12 @@ import (
 )
 
 const (
-	// bundleVersion is what the pristine disk's guest reports.
-	bundleVersion     = cluster.DefaultVersion
-	mirrorCertificate = "mirror-and-registry"
+	// bundleVersion is what the pristine disk's guest reports. The upgrade tests need it, because the examples of
+	// earlier releases name it.
+	bundleVersion = cluster.DefaultVersion
+	// exampleBundleVersion is the version in examples/crc/pool.yaml.
+	exampleBundleVersion = "4.22.14"
+	mirrorCertificate    = "mirror-and-registry"
 )
 
 func serveMirror(ctx context.Context, state confine.State) error {

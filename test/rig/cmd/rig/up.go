@@ -99,7 +99,7 @@ func (r *rig) installAddons(ctx context.Context, release []byte, with parts) err
 	if !with.bundle {
 		return nil
 	}
-	return r.bundles(ctx, []string{bundleVersion})
+	return r.bundles(ctx, []string{bundleVersion, exampleBundleVersion})
 }
 
 // startNamespaces starts what needs no compiled program: the namespaces with
