@@ -73,6 +73,11 @@ func TestEveryEngineThatHasTheNameIsCompared(t *testing.T) {
 			put(podman, "images", ref, tt.podman)
 			put(podman, "", "fault", tt.podmanFault)
 			ids, err := openWithEngines(t, r, ref)
+			for _, store := range []string{docker, podman} {
+				if n := len(keys(store, "inspections")); n > 1 {
+					t.Errorf("%s was asked for the image %d times", path.Base(store), n)
+				}
+			}
 			if tt.refusal != "" {
 				wantError(t, err, "different images of this name: "+tt.refusal+ref)
 			} else if ids[ref] != idOf("pushed") {

@@ -18,6 +18,7 @@ import (
 
 // client simulates that of Docker 26 or podman 5. Its store has the folder images, which maps a name to the text of its layer,
 // and optionally the files version and fault. It appends each save to the file calls.
+// The folder inspections gets a file for each inspection of an image.
 // The folder lists maps the name of a manifest list to the names of its images. An image whose name ends in :arm is for arm64.
 // The folders ids and archives map a name to what the client prints as its ID, and to what it saves.
 func client(store string, args []string) error {
@@ -50,6 +51,7 @@ func client(store string, args []string) error {
 		fmt.Println(version)
 		return nil
 	case len(args) == 5 && slices.Equal(args[:4], []string{"image", "inspect", "-f", "{{ .Id }}"}):
+		put(store, "inspections", fmt.Sprint(len(keys(store, "inspections"))), "")
 		if id, err := os.ReadFile(filepath.Join(store, "ids", url.PathEscape(args[4]))); err == nil {
 			fmt.Println(string(id))
 			return nil
