@@ -194,6 +194,8 @@ func TestWhereAnImageIsReadFrom(t *testing.T) {
 	wantError(t, err, "it is not an image name")
 	_, _, err = open(EngineNever, local)
 	wantError(t, err, "has no such image. If the image is only in your Docker")
+	_, _, err = open(EngineNever, "docker://"+local)
+	wantError(t, err, "has no such image$")
 	r.intercept = func(out http.ResponseWriter, request *http.Request) bool {
 		broken := strings.Contains(request.URL.Path, "manifests")
 		if broken {

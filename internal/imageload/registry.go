@@ -64,7 +64,7 @@ func readRegistry(ctx context.Context, sources *Sources, source string, report R
 		return nil, err
 	}
 	r := repository{Repository: ref.Context()}
-	if sources.Engine == EngineNever {
+	if sources.Engine == EngineNever && !prefixed {
 		r.advice = ". If the image is only in your Docker or podman, load the output of docker save " + source
 	}
 	if r.puller, err = remote.NewPuller(remote.WithAuthFromKeychain(logins.Keychain{}), remote.WithTransport(trip), remote.WithUserAgent("guestcluster")); err != nil {
