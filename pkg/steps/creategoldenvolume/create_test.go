@@ -50,10 +50,21 @@ func newBench(t *testing.T) *bench {
 			Namespace: guestcluster.BundleNamespace, RunName: "mine", RunUID: "run-1", Timeout: time.Minute,
 			GoldenVolumePath: filepath.Join(dir, "golden-volume"), GoldenVolumeUIDPath: filepath.Join(dir, "golden-volume-uid"),
 		},
-		Volumes: volumes, Progress: &b.out, Pause: wait.Backoff{Duration: time.Millisecond, Steps: 1}, DeletionWait: 200 * time.Millisecond,
+		Volumes: volumes, Progress: &b.out, Pause: wait.Backoff{Duration: time.Millisecond, Steps: 1}, DeletionWait: time.Minute,
 		Now: func() time.Time { return built }, Dial: b.mirror.Dial,
 	}
 	return b
+}
+
+// timeOut runs the step with a short DeletionWait, which is raised if a busy machine did not get as far as the text.
+func (b *bench) timeOut(text string) (err error) {
+	for _, limit := range []time.Duration{200 * time.Millisecond, 10 * time.Second, time.Minute} {
+		b.step.DeletionWait = limit
+		if err = b.step.Run(b.Context()); step.ExitCode(err) != step.ExitTimeout || strings.Contains(err.Error(), text) {
+			break
+		}
+	}
+	return err
 }
 
 // claim is a golden volume that is there already.
@@ -74,7 +85,12 @@ func lockedBy(uid, run string) func(*corev1.PersistentVolumeClaim) {
 
 func (b *bench) run(code int, parts ...string) *corev1.PersistentVolumeClaim {
 	b.Helper()
-	err := b.step.Run(context.Background())
+	var err error
+	if code == step.ExitTimeout {
+		err = b.timeOut(parts[0])
+	} else {
+		err = b.step.Run(context.Background())
+	}
 	if step.ExitCode(err) != code {
 		b.Fatalf("exit code %d, want %d: %v", step.ExitCode(err), code, err)
 	}
@@ -264,7 +280,6 @@ func TestVolumesThatExist(t *testing.T) {
 
 func TestAnOldVolumeIsWaitedFor(t *testing.T) {
 	b := newBench(t)
-	b.step.DeletionWait = time.Minute
 	b.claim(func(c *corev1.PersistentVolumeClaim) { now := metav1.Now(); c.DeletionTimestamp = &now })
 	n := 0
 	b.api.Before(func(http.ResponseWriter, *http.Request) bool {

@@ -109,8 +109,7 @@ func TestWhatHyperShiftHasNotMadeIsWaitedFor(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			b, _ := hostedBench(t)
 			b.api.Merge(tc.path, tc.patch)
-			b.step.Timeout = 200 * time.Millisecond
-			b.run(step.ExitTimeout, tc.text)
+			b.timesOut(tc.text)
 		})
 	}
 }

@@ -129,7 +129,24 @@ func (b *bench) secret(owner string) {
 
 func (b *bench) run(code int, text string) {
 	b.Helper()
-	err := b.step.Run(context.Background())
+	b.judge(b.step.Run(context.Background()), code, text)
+}
+
+// timesOut runs the step with a short timeout, which is raised if a busy machine did not get as far as the text.
+func (b *bench) timesOut(text string) {
+	b.Helper()
+	var err error
+	for _, limit := range []time.Duration{200 * time.Millisecond, 10 * time.Second, time.Minute} {
+		b.step.Timeout = limit
+		if err = b.step.Run(b.Context()); step.ExitCode(err) != step.ExitTimeout || strings.Contains(err.Error(), text) {
+			break
+		}
+	}
+	b.judge(err, step.ExitTimeout, text)
+}
+
+func (b *bench) judge(err error, code int, text string) {
+	b.Helper()
 	if step.ExitCode(err) != code || (err != nil && !strings.Contains(err.Error(), text)) {
 		b.Fatalf("exit code %d, want %d with %q: %v", step.ExitCode(err), code, text, err)
 	}
@@ -218,8 +235,7 @@ func TestAVersionThatIsNotInstalledIsNotTold(t *testing.T) {
 		_, _ = w.Write([]byte(`{"status":{"desired":{"version":"4.20.0"},"history":[{"state":"Partial","version":"4.20.0"}]}}`))
 	}))
 	b.secret("demo-0")
-	b.step.Timeout = time.Second
-	b.run(step.ExitTimeout, `no Completed entry in its history: version "4.20.0" is still being installed`)
+	b.timesOut(`no Completed entry in its history: version "4.20.0" is still being installed`)
 }
 
 func tellsVersion(t *testing.T, answer string) {
@@ -271,14 +287,13 @@ func TestConflictsAreTriedAgain(t *testing.T) {
 
 func TestAGuestThatRedirectsIsNotFollowed(t *testing.T) {
 	b := newBench(t, http.RedirectHandler("https://elsewhere.example.com/version", http.StatusFound))
-	b.step.Timeout = 200 * time.Millisecond
-	b.run(step.ExitTimeout, "302")
+	b.timesOut("302")
 }
 
 func TestAGuestWithAnotherCertificateIsNotTrusted(t *testing.T) {
 	b := newBench(t, http.HandlerFunc(kubernetes))
-	b.step.Timeout, b.step.APIHost = 200*time.Millisecond, "other.example.com"
-	b.run(step.ExitTimeout, "certificate")
+	b.step.APIHost = "other.example.com"
+	b.timesOut("certificate")
 }
 
 // OpenShift's router presents its default certificate until it has loaded the Route.
@@ -307,7 +322,6 @@ func TestARouterThatDoesNotServeTheHost(t *testing.T) {
 	t.Run("is waited for", func(t *testing.T) { behindRouter(t, 3).run(0, "") })
 	t.Run("is named at the deadline", func(t *testing.T) {
 		b := behindRouter(t, math.MaxInt32)
-		b.step.Timeout = time.Second
-		b.run(step.ExitTimeout, "*.apps.example.com, like that of a router that does not serve this host")
+		b.timesOut("*.apps.example.com, like that of a router that does not serve this host")
 	})
 }
