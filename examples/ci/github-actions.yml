@@ -14,12 +14,12 @@ jobs:
         run: |
           test -n "$CONTENT" || { echo "This job did not get the secret GUESTCLUSTER_KUBECONFIG." >&2; exit 1; }
           umask 077 && printenv CONTENT > "$RUNNER_TEMP/management.kubeconfig"
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
         with:
           repository: OWNER/REPO # Guestcluster's repository
           ref: COMMIT # the full hash of the commit that you installed
           path: guestcluster-source
-      - uses: actions/setup-go@v6
+      - uses: actions/setup-go@v7
         with:
           go-version: 1.27.x
           check-latest: true
@@ -29,7 +29,7 @@ jobs:
           GOWORK=off CGO_ENABLED=0 go build -C guestcluster-source -o "$RUNNER_TEMP/bin/" ./cmd/kubectl-guestcluster
           echo "$RUNNER_TEMP/bin" >> "$GITHUB_PATH"
           rm -rf guestcluster-source
-      - uses: actions/checkout@v6
+      - uses: actions/checkout@v7
       - name: Test on a leased cluster
         id: test
         # The runner kills a cancelled step within seconds, so the grace period is short.
