@@ -11,6 +11,7 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/pkg/steps/internal/sshconn"
@@ -20,9 +21,11 @@ import (
 const (
 	podsPath = "/api/v1/pods"
 	// podInterval is the time between two looks at the pods that a wait depends on.
-	podInterval = 3 * time.Second
+	podInterval = time.Second
 	// maxQuote leaves room for the rest of the message in the result failure.
 	maxQuote = 300
+	// servicesUnread is in the message with which a kubelet refuses a container before it has listed the Services.
+	servicesUnread = "services have not yet been read"
 )
 
 // podGroup selects pods of which at least one must work for a wait to end.
@@ -54,12 +57,29 @@ func (p *provisioner) pollForPods(ctx context.Context, needed []podGroup, try ph
 					return pod.Labels["k8s-app"] == "kube-proxy" && len(pod.Status.ContainerStatuses) > 0 && pod.Status.ContainerStatuses[0].Ready
 				})
 			}
+			p.retryEarlyStarts(ctx, pods.Items)
 			if pods.Continue == "" && watches[i].hopeless(pods.Items) {
 				return step.InfraError("%w; %s", err, p.describe(ctx, &pods.Items[0]))
 			}
 		}
 		return err
 	}))
+}
+
+// retryEarlyStarts annotates each pod that reached a joining kubelet before the list of Services did. The kubelet
+// would try that pod again after 10 to 15 seconds, but does so at once when the pod changes.
+func (p *provisioner) retryEarlyStarts(ctx context.Context, pods []corev1.Pod) {
+	ctx, cancel := context.WithTimeout(ctx, podInterval)
+	defer cancel()
+	for _, pod := range pods {
+		c := stuckContainer(&pod)
+		if c == nil || c.State.Waiting == nil || !strings.Contains(c.State.Waiting.Message, servicesUnread) {
+			continue
+		}
+		// The resource version differs at each try. If the patch fails, the kubelet still tries by itself.
+		patch := fmt.Appendf(nil, `{"metadata":{"annotations":{"guestcluster.opdev.io/retry":%q}}}`, pod.ResourceVersion)
+		p.api.Patch(types.MergePatchType).AbsPath("/api/v1/namespaces", pod.Namespace, "pods", pod.Name).Body(patch).Do(ctx)
+	}
 }
 
 // crashWatch holds each pod's restarts at the time from which all of its group were failing.

@@ -4,11 +4,14 @@ import (
 	"context"
 	"encoding/base64"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"io"
 	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"strconv"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -206,6 +209,85 @@ func TestCrashesCountOnlyAfterOtherPodsHaveStarted(t *testing.T) {
 				break
 			}
 		}
+	}
+}
+
+// earlyStart is a guest whose kubelet refuses kube-proxy's container on node a, and tries again at the end of its
+// backoff, or when an annotation changes.
+type earlyStart struct {
+	guest
+	refusal string
+	// synced is the age from which a try succeeds.
+	synced time.Duration
+	// patchStatus is the answer to a patch. With zero, none comes.
+	patchStatus int
+
+	patched string
+	version int
+}
+
+func (e *earlyStart) list(selector string, _ time.Duration) []corev1.Pod {
+	if selector != proxyPod("a").labels {
+		return nil
+	}
+	pod := waitingPod("kube-proxy", "CreateContainerConfigError", e.refusal)
+	pod.ResourceVersion = strconv.Itoa(e.version)
+	return []corev1.Pod{pod}
+}
+
+func (e *earlyStart) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method != http.MethodPatch || r.URL.Path != "/api/v1/namespaces/kube-system/pods/kube-proxy" {
+		return e.guest.RoundTrip(r)
+	}
+	if e.patchStatus == 0 {
+		<-r.Context().Done()
+		return nil, r.Context().Err()
+	}
+	if patch, _ := io.ReadAll(r.Body); e.patchStatus == http.StatusOK && string(patch) != e.patched {
+		e.patched = string(patch)
+		e.version++
+		if age := time.Since(e.began); age >= e.synced {
+			e.healed = age
+		}
+	}
+	return &http.Response{StatusCode: e.patchStatus, Header: http.Header{"Retry-After": {"30"}}, Body: http.NoBody}, nil
+}
+
+func TestAWaitCutsShortTheBackoffOfAnEarlyStart(t *testing.T) {
+	const unread = "services have not yet been read at least once, cannot construct envvars"
+	const backoff = 15 * time.Second
+	for name, tt := range map[string]struct {
+		earlyStart
+		want time.Duration
+	}{
+		"the kubelet has read the Services since": {earlyStart{refusal: unread, patchStatus: 200}, time.Second},
+		"the kubelet reads them after some tries": {
+			earlyStart{refusal: unread, patchStatus: 200, synced: 5 * time.Second}, 5 * time.Second,
+		},
+		"the annotation is refused":   {earlyStart{refusal: unread, patchStatus: 403}, backoff},
+		"the API server is busy":      {earlyStart{refusal: unread, patchStatus: 429}, backoff},
+		"a webhook does not answer":   {earlyStart{refusal: unread}, backoff},
+		"the pod has another problem": {earlyStart{refusal: `secret "a" not found`, patchStatus: 200}, backoff},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				e, p := &tt.earlyStart, newProvisioner()
+				e.began, e.healed, e.pods, p.readyTimeout = time.Now(), backoff, e.list, time.Minute
+				var err error
+				if p.api, err = newGuestAPI(&rest.Config{Host: "http://guest.test", Transport: e}); err != nil {
+					t.Fatal(err)
+				}
+				err = p.pollForPods(t.Context(), []podGroup{proxyPod("a")}, func(context.Context) error {
+					if e.sick(true) {
+						return errors.New("kube-proxy does not run")
+					}
+					return nil
+				})
+				if took := time.Since(e.began); err != nil || took < tt.want || took > tt.want+2*time.Second {
+					t.Errorf("the wait ended after %s with %v, want success after about %s", took, err, tt.want)
+				}
+			})
+		})
 	}
 }
 
