@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"k8s.io/client-go/rest"
@@ -29,12 +30,11 @@ func newProvisioner() *provisioner {
 }
 
 func withGuest(t *testing.T, handler http.HandlerFunc) *provisioner {
-	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		handler(w, r)
 	}))
-	t.Cleanup(server.Close)
-	api, err := newGuestAPI(&rest.Config{Host: server.URL})
+	api, err := newGuestAPI(&rest.Config{Host: "http://guest.test", Transport: server.Client().Transport})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -124,7 +124,9 @@ func TestManifestsAreRetriedInOrder(t *testing.T) {
 	wantError(t, p.applyManifests(t.Context()), step.ExitUser, "manifest f: apply Pod bad")
 }
 
-func TestNodeTimeoutNamesThePod(t *testing.T) {
+func TestNodeTimeoutNamesThePod(t *testing.T) { synctest.Test(t, nodeTimeoutNamesThePod) }
+
+func nodeTimeoutNamesThePod(t *testing.T) {
 	p := withGuest(t, func(w http.ResponseWriter, r *http.Request) {
 		fmt.Fprint(w, map[string]string{
 			"/api/v1/nodes/a": `{"status":{"conditions":[{"type":"Ready","status":"False","message":"no network plugin"}]}}`,
