@@ -27,3 +27,6 @@ updates:
         update-types: ["version-update:semver-minor"]
       - dependency-name: github.com/tektoncd/*
         update-types: ["version-update:semver-minor"]
+      # With a newer SDK than knative's, the controller panics at its start.
+      - dependency-name: go.opentelemetry.io/*
+        update-types: ["version-update:semver-minor"]

@@ -2,6 +2,8 @@ module opdev.io/guestcluster/test/promql
 
 go 1.27.3
 
+toolchain go1.27.5
+
 require (
 	github.com/prometheus/prometheus v0.317.0
 	sigs.k8s.io/yaml v1.6.0

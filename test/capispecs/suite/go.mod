@@ -2,6 +2,8 @@ module opdev.io/guestcluster/test/capispecs/suite
 
 go 1.27.3
 
+toolchain go1.27.5
+
 require (
 	github.com/onsi/ginkgo/v2 v2.32.0
 	github.com/onsi/gomega v1.42.1
