@@ -2,6 +2,8 @@ module opdev.io/guestcluster
 
 go 1.27.3
 
+toolchain go1.27.5
+
 require (
 	github.com/ProtonMail/go-crypto v1.5.2
 	github.com/anishathalye/porcupine v1.3.1
@@ -30,6 +32,7 @@ require (
 	go.uber.org/zap v1.28.0
 	go.yaml.in/yaml/v2 v2.4.5
 	go.yaml.in/yaml/v3 v3.0.6
+	go.yaml.in/yaml/v4 v4.0.0
 	golang.org/x/crypto v0.62.0
 	golang.org/x/exp v0.0.0-20261211212107-2c960c75c82f
 	golang.org/x/net v0.65.0
@@ -54,10 +57,10 @@ require (
 	k8s.io/streaming v0.37.4
 	k8s.io/utils v0.0.0-20261209134722-0fdc4ec4e9cd
 	knative.dev/pkg v0.0.0-20261106011441-a8ce7f3f6f84
-	kubevirt.io/api v1.9.0
-	kubevirt.io/containerized-data-importer-api v1.66.0
+	kubevirt.io/api v1.10.0
+	kubevirt.io/containerized-data-importer-api v1.66.1
 	pgregory.net/rapid v1.3.0
-	sigs.k8s.io/kind v0.33.0
+	sigs.k8s.io/kind v0.34.0
 	sigs.k8s.io/yaml v1.6.0
 )
 

@@ -102,9 +102,9 @@ func TestKindActsOnTheLeasedCluster(t *testing.T) {
 		fails kind build node-image
 		fails kind delete clusters`).exits(0, "No kind clusters found.", `Creating cluster "kind" ...`, `Set kubectl context to "kind-kind"`,
 		`No kind nodes found for cluster "other".`, `Deleted nodes: ["kind-control-plane" "kind-worker"]`)
-	want := "kind v0.33.0 " + runtime.Version() + " linux/" + runtime.GOARCH + `
-0.33.0
-kind version 0.33.0
+	want := "kind v0.34.0 " + runtime.Version() + " linux/" + runtime.GOARCH + `
+0.34.0
+kind version 0.34.0
 ERROR: could not locate any control plane nodes for cluster named 'kind'. Use the --name option to select a different cluster
 ERROR: no nodes found for cluster "kind"
 ERROR: failed to create cluster: node(s) already exist for a cluster with the name "kind"

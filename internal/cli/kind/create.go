@@ -137,15 +137,16 @@ func (k *kindProgram) deleteSeveral(ctx context.Context, names []string) error {
 		return errors.New("no cluster names provided")
 	}
 	var done []string
+	var failed []error
 	for _, name := range names {
 		if err := k.delete(ctx, name); err != nil {
-			k.printf("%v", err) // kind goes on, and exits with 0
+			failed = append(failed, err)
 		} else {
 			done = append(done, name)
 		}
 	}
 	k.printf("Deleted clusters: %q", done)
-	return nil
+	return errors.Join(failed...)
 }
 
 // delete also succeeds if the cluster does not exist.

@@ -12,13 +12,13 @@ import (
 	"slices"
 	"strings"
 
-	"go.yaml.in/yaml/v3"
+	"go.yaml.in/yaml/v4"
 	"sigs.k8s.io/kind/pkg/apis/config/v1alpha4"
 )
 
 const (
 	// KindVersion is the release of kind whose types and behaviour this package follows.
-	KindVersion = "0.33.0"
+	KindVersion = "0.34.0"
 	apiVersion  = "kind.x-k8s.io/v1alpha4"
 	proxyNone   = v1alpha4.ProxyMode("none")
 )

@@ -153,5 +153,7 @@ kind get kubeconfig --name one
 curl --silent --noproxy '*' "http://127.0.0.1:$port/"
 kind delete cluster --name one
 kind delete cluster --name two
+kind delete clusters two
+kind delete clusters two --kubeconfig text.tar 2>/dev/null
 kind get clusters; contexts
 END
