@@ -51,8 +51,8 @@ func (e *engine) reportFinish(ctx context.Context) error {
 func (e *engine) createEvent(ctx context.Context, client rest.Interface, name string, limit time.Duration) error {
 	now := metav1.Now()
 	body, err := json.Marshal(corev1.Event{
-		TypeMeta:       metav1.TypeMeta{APIVersion: "v1", Kind: "Event"},
-		ObjectMeta:     metav1.ObjectMeta{Namespace: metav1.NamespaceSystem, Name: name},
+		APIVersion: "v1", Kind: "Event",
+		Namespace: metav1.NamespaceSystem, Name: name,
 		InvolvedObject: corev1.ObjectReference{Namespace: metav1.NamespaceSystem},
 		Message:        "Required control plane pods have been created", // what OpenShift's events say
 		Count:          1, FirstTimestamp: now, LastTimestamp: now,

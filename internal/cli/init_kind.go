@@ -96,8 +96,8 @@ func (s *initOptions) printKindPool(command *cobra.Command) error {
 func kindPoolObjects(pool *kindconfig.Pool, meta metav1.ObjectMeta) (objects []json.RawMessage, err error) {
 	if len(pool.ConfigMap) > 0 {
 		files := corev1.ConfigMap{
-			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
-			ObjectMeta: metav1.ObjectMeta{Namespace: meta.Namespace, Name: pool.FilesName}, Data: map[string]string{},
+			APIVersion: "v1", Kind: "ConfigMap",
+			Namespace: meta.Namespace, Name: pool.FilesName, Data: map[string]string{},
 		}
 		for key, file := range pool.ConfigMap {
 			files.Data[key] = string(file.Content)
@@ -109,7 +109,7 @@ func kindPoolObjects(pool *kindconfig.Pool, meta metav1.ObjectMeta) (objects []j
 		objects = append(objects, encoded)
 	}
 	encoded, err := json.Marshal(poolManifest{
-		TypeMeta: metav1.TypeMeta{APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "ClusterPool"}, Metadata: meta,
+		APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: "ClusterPool", Metadata: meta,
 		Spec: v1alpha1.ClusterPoolSpec{
 			Type: v1alpha1.TypePod, WarmSpares: 1, MaxSize: 2, MaxConcurrent: 2, Template: v1alpha1.ClusterTemplate{Pod: &pool.Template},
 			Lease: &v1alpha1.LeasePolicy{DefaultTTL: cmdutil.APIDuration(4 * time.Hour), MaxTTL: cmdutil.APIDuration(24 * time.Hour)},

@@ -180,10 +180,8 @@ func (o *Order) Lease() *v1alpha1.ClusterLease {
 	hold, _ := optionalDuration(ParamHoldOnFailure, o.HoldOnFailure)
 	labels, annotations, _ := o.metadata()
 	lease := &v1alpha1.ClusterLease{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: o.Holder.LeaseName(), Namespace: o.Holder.Namespace, Finalizers: []string{guestcluster.LeaseFinalizer},
-			Labels: labels, Annotations: annotations,
-		},
+		Name: o.Holder.LeaseName(), Namespace: o.Holder.Namespace, Finalizers: []string{guestcluster.LeaseFinalizer},
+		Labels: labels, Annotations: annotations,
 		Spec: v1alpha1.ClusterLeaseSpec{
 			TTL:            ttl,
 			RequestedBy:    shortRequester(o.RequestedBy),

@@ -61,8 +61,8 @@ func SyncHosts(inventory *v1alpha1.HostInventory, hosts []*v1alpha1.Host) HostSy
 			sync.Problems = append(sync.Problems, fmt.Sprintf("spec.hosts[%d] (%s): %s", n, entry.Address, problem))
 		case h == nil:
 			sync.Create = append(sync.Create, syncedHost(inventory, entry, &v1alpha1.Host{
-				ObjectMeta: metav1.ObjectMeta{Namespace: inventory.Namespace, Name: name},
-				Spec:       v1alpha1.HostSpec{InventoryRef: v1alpha1.LocalReference{Name: inventory.Name}, HostSettings: entry.HostSettings, NodeAddressSource: source},
+				Namespace: inventory.Namespace, Name: name,
+				Spec: v1alpha1.HostSpec{InventoryRef: v1alpha1.LocalReference{Name: inventory.Name}, HostSettings: entry.HostSettings, NodeAddressSource: source},
 			}))
 		default:
 			if !inSync(inventory, entry, h) {

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"time"
 
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 
 	"opdev.io/guestcluster/internal/base/poolselector"
@@ -155,7 +154,7 @@ func (s *scheduler) observeUnpooled(i *v1alpha1.ClusterInstance, l *v1alpha1.Clu
 	case isLive(i) && s.queued(i):
 		q := &poolQueue{PoolOffer: PoolOffer{Pool: &v1alpha1.ClusterPool{}}, size: instanceAmount(i), open: 1, queued: []*v1alpha1.ClusterInstance{i}}
 		s.standalone = append(s.standalone, q)
-		s.enter(&v1alpha1.ClusterLease{ObjectMeta: metav1.ObjectMeta{Name: i.Name, CreationTimestamp: i.CreationTimestamp}}, []*poolQueue{q}, q)
+		s.enter(&v1alpha1.ClusterLease{Name: i.Name, CreationTimestamp: i.CreationTimestamp}, []*poolQueue{q}, q)
 	default:
 		s.room.countPermanent(i)
 	}

@@ -80,7 +80,7 @@ func HostJob(run *pipelinev1.PipelineRun) []byte {
 func BindCredentials(run *pipelinev1.PipelineRun, secrets []string) {
 	volume := &corev1.ProjectedVolumeSource{}
 	for _, name := range secrets {
-		source := &corev1.SecretProjection{LocalObjectReference: corev1.LocalObjectReference{Name: name}, Optional: new(true)}
+		source := &corev1.SecretProjection{Name: name, Optional: new(true)}
 		for _, key := range sshcreds.Keys {
 			source.Items = append(source.Items, corev1.KeyToPath{Key: key, Path: name + "/" + key})
 		}

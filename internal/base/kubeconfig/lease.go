@@ -59,7 +59,7 @@ func serviceName(lease *v1alpha1.ClusterLease) string {
 
 func instanceOf(lease *v1alpha1.ClusterLease) *v1alpha1.ClusterInstance {
 	ref := cmp.Or(lease.Status.InstanceRef, &v1alpha1.ObjectReference{})
-	return &v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID}}
+	return &v1alpha1.ClusterInstance{Namespace: ref.Namespace, Name: ref.Name, UID: ref.UID}
 }
 
 // Deliver checks an instance's kubeconfig as OfInstance and ParseFor do, and returns the one that its lease gets.

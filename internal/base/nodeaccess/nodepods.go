@@ -13,7 +13,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/util/rand"
 	"k8s.io/client-go/rest"
 
@@ -108,7 +107,7 @@ func (p *NodePods) list(ctx context.Context) (map[string]*url.URL, error) {
 // asNodes returns Node objects that have only their names.
 func asNodes(endpoints map[string]*url.URL) (items []corev1.Node) {
 	for name := range endpoints {
-		items = append(items, corev1.Node{ObjectMeta: metav1.ObjectMeta{Name: name}})
+		items = append(items, corev1.Node{Name: name})
 	}
 	slices.SortFunc(items, func(a, b corev1.Node) int { return cmp.Compare(a.Name, b.Name) })
 	return items

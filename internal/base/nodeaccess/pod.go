@@ -87,15 +87,13 @@ func (s Spec) pod(n Node, image, id string) *corev1.Pod {
 		if path == socket {
 			kind = corev1.HostPathSocket
 		}
-		volumes = append(volumes, corev1.Volume{Name: name, VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: path, Type: &kind}}})
+		volumes = append(volumes, corev1.Volume{Name: name, HostPath: &corev1.HostPathVolumeSource{Path: path, Type: &kind}})
 		container.VolumeMounts = append(container.VolumeMounts, corev1.VolumeMount{Name: name, MountPath: path, ReadOnly: true})
 	}
 	pod := &corev1.Pod{
-		ObjectMeta: metav1.ObjectMeta{
-			GenerateName: "guestcluster-" + s.Purpose + "-", Labels: map[string]string{labelPrefix + s.Purpose: id},
-			// kubectl drain refuses a node that has a pod without a controller.
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: n.Name, UID: n.uid, Controller: new(true)}},
-		},
+		GenerateName: "guestcluster-" + s.Purpose + "-", Labels: map[string]string{labelPrefix + s.Purpose: id},
+		// kubectl drain refuses a node that has a pod without a controller.
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: "v1", Kind: "Node", Name: n.Name, UID: n.uid, Controller: new(true)}},
 		Spec: corev1.PodSpec{
 			NodeName: n.Name, Tolerations: []corev1.Toleration{{Operator: corev1.TolerationOpExists}},
 			HostNetwork: true, HostPID: s.Privileged, DNSPolicy: corev1.DNSDefault, EnableServiceLinks: new(false), AutomountServiceAccountToken: new(false),

@@ -53,7 +53,7 @@ func (c *checker) accountCan(ctx context.Context, namespace, name string, permis
 // review prefers the local review, which a namespace's admin may create.
 func (c *checker) review(ctx context.Context, spec authorizationv1.SubjectAccessReviewSpec) (bool, error) {
 	if namespace := spec.ResourceAttributes.Namespace; namespace != "" {
-		local := &authorizationv1.LocalSubjectAccessReview{ObjectMeta: metav1.ObjectMeta{Namespace: namespace}, Spec: spec}
+		local := &authorizationv1.LocalSubjectAccessReview{Namespace: namespace, Spec: spec}
 		local, err := c.reviews.LocalSubjectAccessReviews(namespace).Create(ctx, local, metav1.CreateOptions{})
 		return err == nil && local.Status.Allowed, err
 	}

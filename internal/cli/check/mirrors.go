@@ -172,8 +172,8 @@ func isPrivateHost(host string) bool {
 	if err == nil {
 		return address.IsPrivate()
 	}
-	lastDot := strings.LastIndex(host, ".")
-	_, public := publicsuffix.PublicSuffix("name." + host[lastDot+1:])
-	isService := lastDot < 0 || strings.Contains(host, ".svc.")
+	_, topLevel, hasDot := strings.CutLast(host, ".")
+	_, public := publicsuffix.PublicSuffix("name." + topLevel)
+	isService := !hasDot || strings.Contains(host, ".svc.")
 	return isService || !public
 }

@@ -36,7 +36,7 @@ func sized(cpuRequest, memoryRequest, cpuLimit, memoryLimit string) corev1.Resou
 func trialPod(template *v1alpha1.ChildTemplate, labels map[string]string, owner schema.GroupVersionKind, spec corev1.PodSpec) *corev1.Pod {
 	reference := metav1.OwnerReference{APIVersion: owner.GroupVersion().String(), Kind: owner.Kind, Name: trialName, UID: trialName, Controller: new(true)}
 	return &corev1.Pod{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Pod"},
+		APIVersion: "v1", Kind: "Pod",
 		ObjectMeta: template.Meta(metav1.ObjectMeta{Name: trialName, Labels: labels, OwnerReferences: []metav1.OwnerReference{reference}}),
 		Spec:       spec,
 	}

@@ -62,7 +62,7 @@ func (c *Config) readPatches(texts []string, lists []v1alpha4.PatchJSON6902) ([]
 		}
 	}
 	for i, list := range lists {
-		p := patch{TypeMeta: metav1.TypeMeta{Kind: list.Kind, APIVersion: strings.TrimPrefix(list.Group+"/"+list.Version, "/")}}
+		p := patch{Kind: list.Kind, APIVersion: strings.TrimPrefix(list.Group+"/"+list.Version, "/")}
 		encoded, err := yaml.YAMLToJSON([]byte(list.Patch))
 		if err == nil {
 			p.operations, err = jsonpatch.DecodePatch(encoded)

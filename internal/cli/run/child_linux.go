@@ -16,7 +16,7 @@ func onlyZombies(group int) (found bool) {
 	files, _ := filepath.Glob("/proc/[0-9]*/stat")
 	for _, file := range files {
 		stat, _ := os.ReadFile(file) // The process may have ended.
-		afterName := stat[bytes.LastIndexByte(stat, ')')+1:]
+		_, afterName, _ := bytes.CutLast(stat, []byte(")"))
 		var state string
 		var parent, itsGroup int
 		_, _ = fmt.Sscan(string(afterName), &state, &parent, &itsGroup)

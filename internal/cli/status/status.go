@@ -157,9 +157,9 @@ func (r *reader) foreignLeases(ctx context.Context) []*v1alpha1.ClusterLease {
 		for _, i := range r.instances.read(ctx, r, kubeapi.Instances, r.namespace, "") {
 			if claim := i.Spec.ClaimRef; claim != nil && i.Spec.PoolRef != nil && i.DeletionTimestamp == nil {
 				leases = append(leases, &v1alpha1.ClusterLease{
-					ObjectMeta: metav1.ObjectMeta{Namespace: claim.LeaseNamespace, Name: claim.LeaseName},
-					Spec:       v1alpha1.ClusterLeaseSpec{PoolRef: v1alpha1.PoolReference{Namespace: i.Namespace, Name: i.Spec.PoolRef.Name}},
-					Status:     v1alpha1.ClusterLeaseStatus{Phase: phaseUnknown, InstanceRef: &v1alpha1.ObjectReference{Name: i.Name}},
+					Namespace: claim.LeaseNamespace, Name: claim.LeaseName,
+					Spec:   v1alpha1.ClusterLeaseSpec{PoolRef: v1alpha1.PoolReference{Namespace: i.Namespace, Name: i.Spec.PoolRef.Name}},
+					Status: v1alpha1.ClusterLeaseStatus{Phase: phaseUnknown, InstanceRef: &v1alpha1.ObjectReference{Name: i.Name}},
 				})
 			}
 		}

@@ -7,7 +7,6 @@ import (
 	"fmt"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/podrecord"
 	"opdev.io/guestcluster/internal/host/podjob"
@@ -41,9 +40,9 @@ func Record(job *podjob.Job) (string, error) {
 		return "", errTooManyFiles
 	}
 	manifest, err := json.Marshal(corev1.ConfigMap{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
-		ObjectMeta: metav1.ObjectMeta{Namespace: podrecord.Namespace, Name: podrecord.Name},
-		Data:       map[string]string{podrecord.Key: string(text)},
+		APIVersion: "v1", Kind: "ConfigMap",
+		Namespace: podrecord.Namespace, Name: podrecord.Name,
+		Data: map[string]string{podrecord.Key: string(text)},
 	})
 	return string(manifest), err
 }

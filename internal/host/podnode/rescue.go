@@ -50,7 +50,7 @@ func RescueSpec(node *corev1.Pod) (corev1.PodSpec, bool) {
 		RuntimeClassName:   node.Spec.RuntimeClassName,
 		ServiceAccountName: node.Spec.ServiceAccountName, ImagePullSecrets: node.Spec.ImagePullSecrets,
 		Containers:                    []corev1.Container{container},
-		Volumes:                       []corev1.Volume{{Name: "cgroups", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/sys/fs/cgroup"}}}},
+		Volumes:                       []corev1.Volume{{Name: "cgroups", HostPath: &corev1.HostPathVolumeSource{Path: "/sys/fs/cgroup"}}},
 		RestartPolicy:                 corev1.RestartPolicyOnFailure,
 		TerminationGracePeriodSeconds: new(int64(1)),
 		AutomountServiceAccountToken:  new(false),

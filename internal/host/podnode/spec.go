@@ -83,9 +83,9 @@ func Spec(job *podjob.Job, node int) corev1.PodSpec {
 		Hostname:   Name(node),
 		Containers: []corev1.Container{container},
 		Volumes: []corev1.Volume{
-			{Name: "data", VolumeSource: corev1.VolumeSource{EmptyDir: &corev1.EmptyDirVolumeSource{}}},
+			{Name: "data", EmptyDir: &corev1.EmptyDirVolumeSource{}},
 			// A mount of /lib/modules itself would create that folder on a machine that lacks it, or fail there.
-			{Name: "lib", VolumeSource: corev1.VolumeSource{HostPath: &corev1.HostPathVolumeSource{Path: "/lib"}}},
+			{Name: "lib", HostPath: &corev1.HostPathVolumeSource{Path: "/lib"}},
 		},
 		// A restarted container would have lost the node's files.
 		RestartPolicy: corev1.RestartPolicyNever,

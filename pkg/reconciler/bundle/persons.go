@@ -84,11 +84,9 @@ func (r *PersonsRuns) Reconcile(ctx context.Context, key string) error {
 
 func (r *PersonsRuns) makeBundle(ctx context.Context, run *pipelinev1.PipelineRun, spec v1alpha1.CRCBundleSpec) error {
 	bundle := &v1alpha1.CRCBundle{
-		ObjectMeta: metav1.ObjectMeta{
-			Name:   spec.Preset.BundleName(spec.Version, spec.Arch),
-			Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
-		},
-		Spec: spec,
+		Name:   spec.Preset.BundleName(spec.Version, spec.Arch),
+		Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
+		Spec:   spec,
 	}
 	if _, err := r.bundles.Get(bundle.Name); !apierrors.IsNotFound(err) {
 		return err // it exists: whether it follows the run is its own decision

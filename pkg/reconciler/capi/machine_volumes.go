@@ -81,7 +81,7 @@ func (r *clusterAPI) warnClaim(ctx context.Context, client typedcorev1.CoreV1Int
 	node *corev1.Node, message string) error {
 	now := metav1.NewTime(r.Clock.Now())
 	_, err := client.Events(claim.Namespace).Create(ctx, &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{Name: fmt.Sprintf("%s.%s", claim.UID, node.UID)},
+		Name:           fmt.Sprintf("%s.%s", claim.UID, node.UID),
 		InvolvedObject: *claim, Source: corev1.EventSource{Component: guestcluster.ManagedBy},
 		Type: corev1.EventTypeWarning, Reason: reasonVolumeEmptied, Message: message,
 		Count: 1, FirstTimestamp: now, LastTimestamp: now,

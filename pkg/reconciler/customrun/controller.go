@@ -6,7 +6,6 @@ import (
 	"github.com/tektoncd/pipeline/pkg/apis/pipeline/v1beta1"
 	tektonclient "github.com/tektoncd/pipeline/pkg/client/injection/client"
 	runinformer "github.com/tektoncd/pipeline/pkg/client/injection/informers/pipeline/v1beta1/customrun"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/client-go/tools/cache"
 	"knative.dev/pkg/configmap"
@@ -101,7 +100,7 @@ func trim(obj any) (any, error) {
 	if runs.OurCustomRun(run) {
 		return run, nil
 	}
-	return &v1beta1.CustomRun{TypeMeta: run.TypeMeta, ObjectMeta: metav1.ObjectMeta{
-		Namespace: run.Namespace, Name: run.Name, UID: run.UID, ResourceVersion: run.ResourceVersion,
-	}}, nil
+	return &v1beta1.CustomRun{
+		TypeMeta: run.TypeMeta, Namespace: run.Namespace, Name: run.Name, UID: run.UID, ResourceVersion: run.ResourceVersion,
+	}, nil
 }

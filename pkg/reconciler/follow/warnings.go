@@ -49,7 +49,7 @@ func listWarnings(ctx context.Context, kube kubernetes.Interface, namespace stri
 	err = pages.EachListItem(ctx, metav1.ListOptions{FieldSelector: "type=Warning"}, func(object runtime.Object) error {
 		e := object.(*corev1.Event)
 		warnings = append(warnings, corev1.Event{
-			ObjectMeta: metav1.ObjectMeta{CreationTimestamp: e.CreationTimestamp}, InvolvedObject: e.InvolvedObject, Reason: e.Reason, Message: e.Message})
+			CreationTimestamp: e.CreationTimestamp, InvolvedObject: e.InvolvedObject, Reason: e.Reason, Message: e.Message})
 		return nil
 	})
 	if err != nil {

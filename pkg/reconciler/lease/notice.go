@@ -87,12 +87,10 @@ func endCause(lease *v1alpha1.ClusterLease) string {
 func notice(lease *v1alpha1.ClusterLease) *corev1.Secret {
 	ref := lease.Spec.HolderRef
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: lease.AccessSecretName(), Namespace: lease.Namespace,
-			Labels:          map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
-			Annotations:     map[string]string{guestcluster.EndedLeaseAnnotation: lease.Name},
-			OwnerReferences: []metav1.OwnerReference{{APIVersion: ref.APIVersion, Kind: ref.Kind, Name: ref.Name, UID: ref.UID}},
-		},
+		Name: lease.AccessSecretName(), Namespace: lease.Namespace,
+		Labels:          map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
+		Annotations:     map[string]string{guestcluster.EndedLeaseAnnotation: lease.Name},
+		OwnerReferences: []metav1.OwnerReference{{APIVersion: ref.APIVersion, Kind: ref.Kind, Name: ref.Name, UID: ref.UID}},
 		Data: map[string][]byte{
 			guestcluster.KubeconfigKey:        kubeconfig.Ended(endCause(lease)),
 			guestcluster.OCPVersionKey:        []byte(lease.Status.OCPVersion),

@@ -107,10 +107,11 @@ func (a *Acquirer) copySecret(ctx context.Context, lease *v1alpha1.ClusterLease)
 		return "", err
 	}
 	source.Data[guestcluster.KubeconfigKey] = content
-	secret := &corev1.Secret{Data: source.Data, ObjectMeta: metav1.ObjectMeta{
+	secret := &corev1.Secret{
 		Name:   fmt.Sprintf("%s-%.8s", source.Name, lease.UID),
 		Labels: source.Labels, Annotations: source.Annotations, OwnerReferences: []metav1.OwnerReference{a.owner()},
-	}}
+		Data: source.Data,
+	}
 	secrets, err := kube.NewObjects[corev1.Secret](a.local.Config, corev1.SchemeGroupVersion.WithResource("secrets"), a.local.Namespace)
 	if err != nil {
 		return "", err

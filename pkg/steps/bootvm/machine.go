@@ -33,7 +33,7 @@ func (o *Options) Build() *virtv1.VirtualMachine {
 	inner[guestcluster.EndpointLabel] = string(o.Owner.UID)
 	template := ptr.Deref(o.Owner.Template, v1alpha1.ClusterTemplate{})
 	return &virtv1.VirtualMachine{
-		TypeMeta:   metav1.TypeMeta{APIVersion: virtv1.GroupVersion.String(), Kind: "VirtualMachine"},
+		APIVersion: virtv1.GroupVersion.String(), Kind: "VirtualMachine",
 		ObjectMeta: meta,
 		Spec: virtv1.VirtualMachineSpec{
 			RunStrategy: ptr.To(virtv1.RunStrategyAlways),
@@ -50,10 +50,8 @@ func (o *Options) Build() *virtv1.VirtualMachine {
 					TerminationGracePeriodSeconds: ptr.To(int64(0)),
 					Domain:                        o.domain(),
 					Networks:                      []virtv1.Network{*virtv1.DefaultPodNetwork()},
-					Volumes: []virtv1.Volume{{Name: diskName, VolumeSource: virtv1.VolumeSource{
-						DataVolume: &virtv1.DataVolumeSource{Name: o.Name},
-					}}},
-					ReadinessProbe: readiness(),
+					Volumes:                       []virtv1.Volume{{Name: diskName, DataVolume: &virtv1.DataVolumeSource{Name: o.Name}}},
+					ReadinessProbe:                readiness(),
 				},
 			},
 		},

@@ -10,7 +10,7 @@ import (
 // Meta is the metadata of an object of a bundle. The CRCBundle with that UID
 // owns it; a run that a person started knows no UID.
 func Meta(bundle, uid, name, namespace string) metav1.ObjectMeta {
-	b := v1alpha1.CRCBundle{ObjectMeta: metav1.ObjectMeta{Name: bundle, UID: types.UID(uid)}}
+	b := v1alpha1.CRCBundle{Name: bundle, UID: types.UID(uid)}
 	meta := b.ChildMeta(name)
 	meta.Namespace, meta.Annotations = namespace, map[string]string{}
 	if uid == "" {

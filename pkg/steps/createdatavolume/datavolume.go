@@ -19,7 +19,7 @@ const keepAnnotation = "cdi.kubevirt.io/storage.deleteAfterCompletion"
 // would be the namespace's default ServiceAccount.
 func (o *Options) Build() *cdiv1.DataVolume {
 	volume := &cdiv1.DataVolume{
-		TypeMeta:   metav1.TypeMeta{APIVersion: cdiv1.SchemeGroupVersion.String(), Kind: "DataVolume"},
+		APIVersion: cdiv1.SchemeGroupVersion.String(), Kind: "DataVolume",
 		ObjectMeta: o.Owner.Meta(o.Name),
 		Spec: cdiv1.DataVolumeSpec{
 			Source: o.source(),

@@ -9,7 +9,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/crcbundle"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -100,7 +99,7 @@ func (c *Creator) claim(virtual int64) (*corev1.PersistentVolumeClaim, error) {
 		return nil, err
 	}
 	claim := &corev1.PersistentVolumeClaim{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "PersistentVolumeClaim"},
+		APIVersion: "v1", Kind: "PersistentVolumeClaim",
 		ObjectMeta: bundle.Meta(c.Name(), c.BundleUID, c.Name(), c.Namespace),
 		Spec: corev1.PersistentVolumeClaimSpec{
 			AccessModes: []corev1.PersistentVolumeAccessMode{corev1.ReadWriteOnce},

@@ -5,7 +5,6 @@ import (
 	hyperv1 "github.com/openshift/hypershift/api/hypershift/v1beta1"
 	"github.com/openshift/hypershift/api/util/ipnet"
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/pkg/steps/virt/hosted"
@@ -17,7 +16,7 @@ import (
 // the guest: its volumes and load balancers live in the namespace that goes.
 func (o *Options) Build(mirrors []hyperv1.ImageContentSource) *hyperv1.HostedCluster {
 	return &hyperv1.HostedCluster{
-		TypeMeta:   metav1.TypeMeta{APIVersion: hyperv1.GroupVersion.String(), Kind: "HostedCluster"},
+		APIVersion: hyperv1.GroupVersion.String(), Kind: "HostedCluster",
 		ObjectMeta: o.Owner.Meta(o.HostedCluster),
 		Spec: hyperv1.HostedClusterSpec{
 			Release:                      hyperv1.Release{Image: o.ReleaseImage},

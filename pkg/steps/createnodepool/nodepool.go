@@ -19,7 +19,7 @@ const goodbye = time.Minute
 // that a test has stopped, and the controller replaces unhealthy spares itself.
 func (o *Options) Build() *hyperv1.NodePool {
 	return &hyperv1.NodePool{
-		TypeMeta:   metav1.TypeMeta{APIVersion: hyperv1.GroupVersion.String(), Kind: "NodePool"},
+		APIVersion: hyperv1.GroupVersion.String(), Kind: "NodePool",
 		ObjectMeta: o.meta(),
 		Spec: hyperv1.NodePoolSpec{
 			ClusterName: o.HostedCluster,

@@ -9,7 +9,6 @@ import (
 	"golang.org/x/crypto/ssh"
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -33,7 +32,7 @@ func checkKey(members *bundle.Members) error {
 // keepKey writes the boot key, and beside it which bundle it is of.
 func (f *Fetcher) keepKey(ctx context.Context, members *bundle.Members, sum bundle.Checksum) error {
 	secret := &corev1.Secret{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
+		APIVersion: "v1", Kind: "Secret",
 		ObjectMeta: bundle.Meta(f.Name(), f.BundleUID, v1alpha1.BootKeySecretName(f.Name()), f.Namespace),
 		Type:       corev1.SecretTypeOpaque,
 		Data:       map[string][]byte{guestcluster.BootKeyKey: members.Key()},

@@ -56,7 +56,7 @@ func (f *fixup) setConfig(ctx context.Context, name, key string, value []byte) e
 		err := api.Get(ctx, configMaps+"/"+name, &seen)
 		if apierrors.IsNotFound(err) {
 			return api.Create(ctx, configMaps, &corev1.ConfigMap{
-				TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"}, ObjectMeta: metav1.ObjectMeta{Name: name}, Data: wanted,
+				APIVersion: "v1", Kind: "ConfigMap", Name: name, Data: wanted,
 			})
 		}
 		if err != nil || seen.Data[key] == wanted[key] {
@@ -73,7 +73,7 @@ func (f *fixup) setTLSSecret(ctx context.Context, collection, name string, chain
 		err := api.Get(ctx, collection+"/"+name, &seen)
 		if apierrors.IsNotFound(err) {
 			return api.Create(ctx, collection, &corev1.Secret{
-				TypeMeta: metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"}, ObjectMeta: metav1.ObjectMeta{Name: name}, Type: corev1.SecretTypeTLS, Data: wanted,
+				APIVersion: "v1", Kind: "Secret", Name: name, Type: corev1.SecretTypeTLS, Data: wanted,
 			})
 		}
 		if err != nil || bytes.Equal(seen.Data[corev1.TLSCertKey], chain) && bytes.Equal(seen.Data[corev1.TLSPrivateKeyKey], key) {

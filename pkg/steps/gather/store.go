@@ -5,7 +5,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/pkg/steps/kube"
@@ -31,7 +30,7 @@ func (s *store) save(ctx context.Context, data map[string]string) error {
 	seen, err := s.maps.Get(ctx, s.name)
 	if apierrors.IsNotFound(err) {
 		_, err = s.maps.Create(ctx, &corev1.ConfigMap{
-			TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "ConfigMap"},
+			APIVersion: "v1", Kind: "ConfigMap",
 			ObjectMeta: s.owner.Meta(s.name), Data: data,
 		})
 		return kube.Classify("create ConfigMap "+s.name, err, virt.Hint)

@@ -6,7 +6,6 @@ import (
 	"os"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/base/denial"
@@ -32,7 +31,7 @@ func recordDenial(ctx context.Context, config *rest.Config, namespace string, de
 		return err
 	}
 	_, err = events.Create(ctx, &corev1.Event{
-		ObjectMeta:     metav1.ObjectMeta{GenerateName: pod + "-"},
+		GenerateName:   pod + "-",
 		InvolvedObject: corev1.ObjectReference{APIVersion: "v1", Kind: "Pod", Namespace: namespace, Name: pod},
 		Type:           corev1.EventTypeWarning, Reason: denial.StepEvent, Message: denial.Message(denied, nil),
 	})

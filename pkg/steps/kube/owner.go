@@ -29,7 +29,7 @@ func (o *Owner) Bind(flags *flag.FlagSet) {
 
 // Meta is the metadata of an object of the instance.
 func (o Owner) Meta(name string) metav1.ObjectMeta {
-	i := v1alpha1.ClusterInstance{ObjectMeta: metav1.ObjectMeta{Name: o.Name, Namespace: o.Namespace, UID: o.UID}}
+	i := v1alpha1.ClusterInstance{Name: o.Name, Namespace: o.Namespace, UID: o.UID}
 	return o.Template.Children().Meta(i.ChildMeta(name))
 }
 

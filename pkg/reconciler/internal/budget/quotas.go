@@ -6,7 +6,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/tools/cache"
 	"knative.dev/pkg/client/injection/kube/informers/factory"
 	"knative.dev/pkg/controller"
@@ -58,8 +57,8 @@ func trim(obj any) (any, error) {
 		}
 	}
 	return &corev1.ResourceQuota{
-		ObjectMeta: metav1.ObjectMeta{Namespace: q.Namespace, Name: q.Name, UID: q.UID, ResourceVersion: q.ResourceVersion},
-		Spec:       corev1.ResourceQuotaSpec{Hard: hard},
+		Namespace: q.Namespace, Name: q.Name, UID: q.UID, ResourceVersion: q.ResourceVersion,
+		Spec: corev1.ResourceQuotaSpec{Hard: hard},
 	}, nil
 }
 

@@ -25,14 +25,12 @@ func CopyForLease(lease *v1alpha1.ClusterLease, source *corev1.Secret) *corev1.S
 		}
 	}
 	return &corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{
-			Name: lease.AccessSecretName(), Namespace: lease.Namespace,
-			Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
-			OwnerReferences: []metav1.OwnerReference{{
-				APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: leaseKind,
-				Name: lease.Name, UID: lease.UID, Controller: &isController,
-			}},
-		},
+		Name: lease.AccessSecretName(), Namespace: lease.Namespace,
+		Labels: map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy},
+		OwnerReferences: []metav1.OwnerReference{{
+			APIVersion: v1alpha1.SchemeGroupVersion.String(), Kind: leaseKind,
+			Name: lease.Name, UID: lease.UID, Controller: &isController,
+		}},
 		Data: data,
 	}
 }

@@ -54,7 +54,7 @@ func (p *provisioner) labelNodes(ctx context.Context) error {
 		if len(labels) == 0 {
 			continue
 		}
-		patch, err := json.Marshal(metav1.PartialObjectMetadata{ObjectMeta: metav1.ObjectMeta{Labels: labels}})
+		patch, err := json.Marshal(metav1.PartialObjectMetadata{Labels: labels})
 		if err == nil {
 			err = p.poll(ctx, func(ctx context.Context) error {
 				return p.api.Patch(types.MergePatchType).AbsPath(nodesPath, n.Name).Body(patch).Do(ctx).Error()

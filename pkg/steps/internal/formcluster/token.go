@@ -8,7 +8,6 @@ import (
 	"time"
 
 	corev1 "k8s.io/api/core/v1"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/bootstrap"
 	"opdev.io/guestcluster/internal/host/kubeadm"
@@ -22,9 +21,8 @@ func (p *provisioner) createToken(ctx context.Context) (string, error) {
 	id, secret := random[:6], random[6:22]
 	name := "bootstrap-token-" + id
 	body, err := json.Marshal(corev1.Secret{
-		TypeMeta:   metav1.TypeMeta{APIVersion: "v1", Kind: "Secret"},
-		ObjectMeta: metav1.ObjectMeta{Name: name},
-		Type:       corev1.SecretTypeBootstrapToken,
+		APIVersion: "v1", Kind: "Secret", Name: name,
+		Type: corev1.SecretTypeBootstrapToken,
 		StringData: map[string]string{
 			"token-id": id, "token-secret": secret, "description": kubeadm.TokenDescription,
 			"expiration":                     p.clock.Now().Add(p.nodes[0].ahead + p.timeout).UTC().Format(time.RFC3339),

@@ -83,11 +83,8 @@ func parseNft(text string) []firewallEntry {
 	var entries []firewallEntry
 	table, chain := "", ""
 	for line := range strings.SplitSeq(text, "\n") {
-		const separator = " # handle "
-		entry := firewallEntry{tool: nft}
-		if i := strings.LastIndex(line, separator); i >= 0 {
-			line, entry.handle = line[:i], word(line[i+len(separator):], 0)
-		}
+		line, handle, _ := strings.CutLast(line, " # handle ")
+		entry := firewallEntry{tool: nft, handle: word(handle, 0)}
 		switch {
 		case strings.HasPrefix(line, "table "):
 			table, chain = word(line, 1)+" "+word(line, 2), ""

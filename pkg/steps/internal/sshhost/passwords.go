@@ -11,7 +11,6 @@ import (
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/client-go/rest"
 
 	"opdev.io/guestcluster/internal/host/hostjob"
@@ -169,7 +168,7 @@ func (g targetGuard) updateSecret(ctx context.Context, change func(passwordlog.L
 		return nil
 	}
 	patch, err := json.Marshal(corev1.Secret{
-		ObjectMeta: metav1.ObjectMeta{ResourceVersion: secret.ResourceVersion}, Data: map[string][]byte{passwordlog.Key: log.Encode()},
+		ResourceVersion: secret.ResourceVersion, Data: map[string][]byte{passwordlog.Key: log.Encode()},
 	})
 	if err == nil {
 		_, err = g.secrets.Patch(ctx, g.name, patch)
