@@ -4,6 +4,7 @@
 #  - Lists of nodes are sorted, because kind prints them in Docker's order.
 #  - Nodes are selected by label, because a leased cluster's Node objects have other names.
 #  - Kubeconfigs are read with kubectl, because addresses and credentials differ. Only contexts called kind-* count.
+#  - Errors name the types of a configuration without their Go package.
 #  - Of the exported logs, only the files that both have are listed.
 set -uo pipefail
 export image=$1 port=28462
@@ -14,7 +15,7 @@ try() {
   echo "\$ $1"
   bash -o pipefail -c "$1" 2>stderr
   status=$?
-  grep -m1 '^ERROR: ' stderr
+  grep -m1 '^ERROR: ' stderr | sed 's/v1alpha4\.//'
   echo "exit $status"
   { echo "[$SECONDS s] $1"; cat stderr; } >&2
 }
