@@ -26,6 +26,10 @@ contexts() {
 }
 
 nodes() {
+  # The controller manager removes this taint a moment after a Node has become Ready.
+  while [[ $(kubectl get nodes --output 'jsonpath={..taints[*].key}') == *not-ready* ]] && ((SECONDS < 180)); do
+    sleep 0.5
+  done
   kubectl get nodes --sort-by .metadata.labels.tier --no-headers \
     --output 'custom-columns=TIER:.metadata.labels.tier,VERSION:.status.nodeInfo.kubeletVersion,TAINTS:.spec.taints[*].key'
 }
