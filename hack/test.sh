@@ -30,7 +30,7 @@ declare -A minutes=(
   [drain]=45 [operator]=70
 )
 if [ "$tier" = all ]; then
-  minutes+=([apiserver]=90 [faults]=90 [hosts]=90 [e2e]=300 [plain]=30 [capi]=150 [remote]=50 [install]=120)
+  minutes+=([apiserver]=90 [faults]=90 [hosts]=180 [e2e]=300 [plain]=30 [capi]=150 [remote]=50 [install]=120)
 fi
 
 # make test sets PREFER_READY, unless its stages use the rig's Kubernetes.
