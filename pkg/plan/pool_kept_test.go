@@ -7,7 +7,6 @@ import (
 	"time"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"pgregory.net/rapid"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -67,36 +66,57 @@ func TestWhenAKeptGuestIsDeleted(t *testing.T) {
 	}
 }
 
-// The pool's plans are applied until it rests, and each new instance becomes Ready.
+// keepingPools returns each pool of that size that keeps a guest in its first slot.
+func keepingPools(maxSize int32) []PoolFacts {
+	mixes := [][]PoolInstance{{inSlot(0, keptSince(time.Hour))}}
+	for n := 0; len(mixes[n]) < int(maxSize); n++ {
+		for _, state := range []func(*PoolInstance){ready, claimed, failed, deleting} {
+			mixes = append(mixes, append(slices.Clone(mixes[n]), inSlot(int32(len(mixes[n])), state)))
+		}
+	}
+	var pools []PoolFacts
+	for _, instances := range mixes {
+		facts := supply(keeping(maxSize), instances...)
+		for facts.Spec.WarmSpares = range maxSize + 1 {
+			for facts.Spec.MinSize = range maxSize + 1 {
+				pools = append(pools, facts)
+			}
+		}
+	}
+	return pools
+}
+
+// afterEightMinutes applies the pool's plan once a minute, and each new instance becomes Ready.
+// The time must pass, because several failed instances open the circuit breaker, which delays the next attempt.
+func afterEightMinutes(facts PoolFacts) []PoolInstance {
+	facts.Instances = slices.Clone(facts.Instances)
+	for minute := range 8 {
+		passed := time.Duration(minute) * time.Minute
+		next := Pool(facts, noon.Add(passed))
+		facts.Status = next.Status
+		facts.Instances = slices.DeleteFunc(facts.Instances, func(i PoolInstance) bool {
+			return i.deleting() || slices.Contains(deletedNames(next), i.Name)
+		})
+		for _, slot := range next.Create {
+			facts.Instances = append(facts.Instances, inSlot(slot, readySince(-passed)))
+		}
+	}
+	return facts.Instances
+}
+
 func TestAKeptGuestYieldsOnlyToLeasesThatNeedItsSlot(t *testing.T) {
-	rapid.Check(t, func(t *rapid.T) {
-		maxSize := rapid.Int32Range(1, 5).Draw(t, "maxSize")
-		facts := supply(keeping(maxSize), inSlot(0, keptSince(time.Hour))).waiting(rapid.IntRange(0, 5).Draw(t, "leases"))
-		facts.Spec.WarmSpares = rapid.Int32Range(0, maxSize).Draw(t, "spares")
-		facts.Spec.MinSize = rapid.Int32Range(0, maxSize).Draw(t, "minSize")
-		demand := facts.Pending
-		for slot := range rapid.Int32Range(0, maxSize-1).Draw(t, "others") {
-			other := inSlot(slot+1, rapid.SampledFrom([]func(*PoolInstance){ready, claimed, failed, deleting}).Draw(t, "state"))
-			facts.Instances = append(facts.Instances, other)
-			if other.Claimed {
-				demand++
+	for maxSize := 1; maxSize <= 5; maxSize++ {
+		for _, facts := range keepingPools(int32(maxSize)) {
+			leased := slices.DeleteFunc(slices.Clone(facts.Instances), PoolInstance.free)
+			for pending := range 6 {
+				demand, instances := len(leased)+pending, afterEightMinutes(facts.waiting(pending))
+				stays := slices.ContainsFunc(instances, func(i PoolInstance) bool { return i.Kept })
+				usable := slices.DeleteFunc(slices.Clone(instances), func(i PoolInstance) bool { return !i.Ready })
+				served := len(usable) >= min(demand, maxSize)
+				if stays != (demand < maxSize) || !served || len(instances) > maxSize {
+					t.Fatalf("%d leases have %+v\nThe pool began as %+v", demand, instances, facts)
+				}
 			}
 		}
-		for range 8 {
-			next := Pool(facts, noon)
-			facts.Instances = slices.DeleteFunc(facts.Instances, func(i PoolInstance) bool {
-				return i.deleting() || slices.Contains(deletedNames(next), i.Name)
-			})
-			for _, slot := range next.Create {
-				facts.Instances = append(facts.Instances, inSlot(slot, readySince(0)))
-			}
-		}
-		stays := slices.ContainsFunc(facts.Instances, func(i PoolInstance) bool { return i.Kept })
-		usable := slices.DeleteFunc(slices.Clone(facts.Instances), func(i PoolInstance) bool { return !i.Ready })
-		served := len(usable) >= min(demand, int(maxSize))
-		withinSize := len(facts.Instances) <= int(maxSize)
-		if stays != (demand < int(maxSize)) || !served || !withinSize {
-			t.Fatalf("%d leases have %+v", demand, facts.Instances)
-		}
-	})
+	}
 }
