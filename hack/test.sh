@@ -117,6 +117,7 @@ prepare_unit() { hack/need.sh curl jq openssl qemu-img:qemu-utils ssh:openssh-cl
 stage_unit() {
   local flags=(-p $(($(nproc) + 1)) -tags integration)
   [ "$tier" = default ] || flags+=(-count=1) # Go's cache does not know what the programs of a test have read
+  local -x RAPID_SEED=1 # without a seed, the property tests that use rapid draw other cases in each run
   local without=()
   if may_leave_out && ! unshare --map-root-user --mount --net --pid --fork --mount-proc true 2>/dev/null; then
     without=("${user_namespace_tests[@]}")
