@@ -74,11 +74,12 @@ func (a *acquirer) run(ctx context.Context) error {
 	if lease, err = s.Create(ctx, lease); err != nil {
 		return err
 	}
-	if lease, err = s.AwaitBound(ctx, lease); err == nil {
-		err = a.deliver(ctx, s, lease)
+	leases := []*v1alpha1.ClusterLease{lease}
+	if err = s.AwaitBound(ctx, leases, func() {}); err == nil {
+		err = a.deliver(ctx, s, leases[0])
 	}
 	if err != nil {
-		s.ReleaseOrWarn(ctx, lease)
+		s.ReleaseOrWarn(ctx, leases[0])
 	}
 	return err
 }

@@ -190,8 +190,8 @@ func missingMembers(group *leaseGroup) string {
 		return ""
 	}
 	return fmt.Sprintf("its run has %d of the %d leases of its group for the pools of namespace %s, and none is served "+
-		"before all exist. If this lasts, see whether another acquire task has failed. All need the same group-size and "+
-		"pool-namespace and a slot of their own, and must run in parallel, not with runAfter",
+		"before all exist. If this lasts in a PipelineRun, see whether another acquire task has failed. All need the "+
+		"same group-size and pool-namespace and a slot of their own, and must run in parallel, not with runAfter",
 		len(members), size, members[0].PoolNamespace())
 }
 

@@ -10,6 +10,7 @@ import (
 
 const (
 	// RemoteRunAnnotation on a lease is the UID of the PipelineRun in another cluster that holds it.
+	// The plugin sets it to a random value that the leases of one run --group-size share.
 	RemoteRunAnnotation = guestcluster.GroupName + "/remote-run-uid"
 	// MaxSize is the API's limit of spec.groupSize, and Tekton's default limit of a matrix.
 	MaxSize = 256

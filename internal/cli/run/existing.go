@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -19,7 +20,7 @@ func (r *Runner) checkTarget(command *cobra.Command) error {
 	if command.Flags().Changed("lease") {
 		return checkLeaseFlags(command)
 	}
-	return r.order.Validate()
+	return cmp.Or(r.order.Validate(), r.checkGroupSize(command))
 }
 
 // checkLeaseFlags refuses the flags that would create or change a lease, beside --lease.
@@ -45,7 +46,7 @@ func (r *Runner) runOnExisting(ctx context.Context, lease *v1alpha1.ClusterLease
 	t := &tenancy{lease: lease, state: reserved}
 	r.tenancies = []*tenancy{t}
 	defer t.whileLeased.run()
-	status, err := r.execute(ctx, t)
+	status, err := r.execute(ctx, r.tenancies)
 	t.whileUsed.run()
 	r.saveDiagnostics(ctx, t, ending{diagnose: hasCompleted(status, err)})
 	return exitWith(ctx, status, err)

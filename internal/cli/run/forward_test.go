@@ -32,7 +32,7 @@ func TestInterruptEndsAHangingPortForward(t *testing.T) {
 		Phase: v1alpha1.LeaseBound, APIEndpoint: "https://api.clusters.svc", InstanceRef: &v1alpha1.ObjectReference{Namespace: "clusters", Name: "p-0"},
 	}}
 	for name, use := range map[string]func(context.Context, *Runner){
-		"run": func(ctx context.Context, r *Runner) { _, _ = r.execute(ctx, &tenancy{lease: lease}) },
+		"run": func(ctx context.Context, r *Runner) { _, _ = r.execute(ctx, []*tenancy{{lease: lease}}) },
 		"diagnostics": func(ctx context.Context, r *Runner) {
 			r.CollectOrWarn(ctx, lease, session.DiagnosticsFlags{Dir: r.dir})
 		},

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 
 	"github.com/spf13/cobra"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -76,6 +77,8 @@ type kindServer struct {
 	used bool
 	// createFailed is set once a kind create cluster has failed, which shows that the command calls this kind.
 	createFailed bool
+	// advisedGroup is set once the user has been told of --group-size.
+	advisedGroup atomic.Bool
 	// journal has its own mutex.
 	journal *kindcontext.Journal
 }
@@ -228,10 +231,11 @@ func (k *kindServer) leaseAnother(ctx context.Context, number int) (*tenancy, er
 	if err := k.checkRoom(ctx, wanted); err != nil {
 		return nil, err
 	}
-	t, err := k.acquire(ctx, wanted)
+	leased, err := k.acquire(ctx, []*v1alpha1.ClusterLease{wanted}, k.adviseGroup)
 	if err != nil {
 		return nil, err
 	}
+	t := leased[0]
 	if err := k.connect(ctx, t); err != nil {
 		k.end(ctx, t, ending{})
 		return nil, errors.Join(err, k.setState(t, released))
@@ -239,16 +243,29 @@ func (k *kindServer) leaseAnother(ctx context.Context, number int) (*tenancy, er
 	return t, nil
 }
 
-// checkRoom refuses a lease that would wait for the others of this run. A lessee may not be allowed to read the pool.
-func (k *kindServer) checkRoom(ctx context.Context, wanted *v1alpha1.ClusterLease) error {
-	var held int32
+// kept counts the clusters that this run has not released.
+func (k *kindServer) kept() (count int32) {
 	k.mu.Lock()
+	defer k.mu.Unlock()
 	for _, t := range k.tenancies {
 		if t.state != released {
-			held++
+			count++
 		}
 	}
-	k.mu.Unlock()
+	return count
+}
+
+// adviseGroup is called when a create has to wait.
+func (k *kindServer) adviseGroup() {
+	if k.groupSize == 1 && k.kept() > 0 && !k.advisedGroup.Swap(true) {
+		k.Printf("This run keeps a cluster while it waits for another, so jobs like it can block each other. " +
+			"To lease the clusters together, pass their number to run as --group-size, with --pool")
+	}
+}
+
+// checkRoom refuses a lease that would wait for the others of this run. A lessee may not be allowed to read the pool.
+func (k *kindServer) checkRoom(ctx context.Context, wanted *v1alpha1.ClusterLease) error {
+	held := k.kept()
 	if held == 0 {
 		return nil
 	}

@@ -15,7 +15,7 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
-// tenancy is a bound lease of run. Only --kind leads to a second.
+// tenancy is a bound lease of run. Only --kind and --group-size lead to a second.
 type tenancy struct {
 	lease *v1alpha1.ClusterLease
 	// access works on this machine, and internal is the kubeconfig as the lease has it.
@@ -55,26 +55,6 @@ func (s *stops) run() {
 		stop()
 	}
 	*s = nil
-}
-
-// acquire returns a reserved cluster, or leaves no lease.
-func (r *Runner) acquire(ctx context.Context, wanted *v1alpha1.ClusterLease) (*tenancy, error) {
-	lease, err := r.Create(ctx, wanted)
-	if err != nil {
-		return nil, err
-	}
-	t := &tenancy{state: reserved}
-	t.whileLeased.add(session.Background(ctx, func(ctx context.Context) { r.Heartbeat(ctx, lease, r.heartbeatTimeout.Duration) }))
-	if t.lease, err = r.AwaitBound(ctx, lease); err != nil {
-		r.ReleaseOrWarn(ctx, t.lease)
-		t.whileLeased.run()
-		return nil, err
-	}
-	r.ReportBound(t.lease)
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.tenancies = append(r.tenancies, t)
-	return t, nil
 }
 
 // connect makes a cluster usable from this machine, and reports its loss to the command.
@@ -122,9 +102,6 @@ func (r *Runner) loadImages(ctx context.Context, t *tenancy) error {
 	}
 	r.loading.Lock()
 	defer r.loading.Unlock()
-	if !r.kind.enabled {
-		defer r.images.Close() // frees temporary files
-	}
 	return r.images.Load(ctx, t.access.Kubeconfig, r.NodePods(t.lease), nil, r.Reporter())
 }
 

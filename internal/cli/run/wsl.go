@@ -17,6 +17,6 @@ func wslVariables(goos string, getenv func(string) string) []string {
 		name, _, _ := strings.Cut(entry, "/")
 		return name == "" || name == "KUBECONFIG"
 	})
-	// The flag p translates the path for the other system.
-	return []string{"WSLENV=" + strings.Join(append(entries, "KUBECONFIG/p"), ":")}
+	// The flag l translates each path of the list for the other system.
+	return []string{"WSLENV=" + strings.Join(append(entries, "KUBECONFIG/l"), ":")}
 }

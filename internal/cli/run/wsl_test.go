@@ -15,9 +15,9 @@ func TestWSLVariables(t *testing.T) {
 		goos, listed string
 		want         []string
 	}{
-		"Windows shares the path":        {"windows", "", []string{"WSLENV=KUBECONFIG/p"}},
-		"the user's entries stay":        {"windows", "A/l:KUBECONFIGS:", []string{"WSLENV=A/l:KUBECONFIGS:KUBECONFIG/p"}},
-		"its own entries are replaced":   {"windows", "KUBECONFIG:A:KUBECONFIG/w", []string{"WSLENV=A:KUBECONFIG/p"}},
+		"Windows shares the path":        {"windows", "", []string{"WSLENV=KUBECONFIG/l"}},
+		"the user's entries stay":        {"windows", "A/l:KUBECONFIGS:", []string{"WSLENV=A/l:KUBECONFIGS:KUBECONFIG/l"}},
+		"its own entries are replaced":   {"windows", "KUBECONFIG:A:KUBECONFIG/w", []string{"WSLENV=A:KUBECONFIG/l"}},
 		"Linux outside WSL gets nothing": {"linux", "A", nil},
 	} {
 		env := map[string]string{"WSLENV": tt.listed}
@@ -36,7 +36,7 @@ func TestACommandInWSLSharesItsKubeconfigWithWindows(t *testing.T) {
 		t.Fatal(err)
 	}
 	// Of two values of a variable, the command gets the last.
-	if slices.Index(env, "WSLENV=A:KUBECONFIG/p") < slices.Index(env, "WSLENV=A") {
+	if slices.Index(env, "WSLENV=A:KUBECONFIG/l") < slices.Index(env, "WSLENV=A") {
 		t.Error("WSLENV does not list KUBECONFIG")
 	}
 }

@@ -7,9 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"time"
 
+	"golang.org/x/sync/errgroup"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	"k8s.io/apimachinery/pkg/api/meta"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
@@ -29,38 +31,72 @@ const (
 	timeoutGrace = 10 * time.Second
 )
 
-// AwaitBound reports progress until the lease has a cluster or cannot get one. It always returns a lease.
-func (s *Session) AwaitBound(ctx context.Context, lease *v1alpha1.ClusterLease) (*v1alpha1.ClusterLease, error) {
-	limit := lease.Spec.AcquireTimeout.Duration.Duration
+// AwaitBound reports progress until all leases have a cluster, or until one cannot get or keep its own.
+// It replaces each lease with its latest state, and calls onWait after it has printed a cause of the wait.
+func (s *Session) AwaitBound(ctx context.Context, leases []*v1alpha1.ClusterLease, onWait func()) error {
+	limit := leases[0].Spec.AcquireTimeout.Duration.Duration
 	ctx, cancel := context.WithDeadline(ctx, time.Now().Add(limit).Add(timeoutGrace))
 	defer cancel()
-	var latest atomic.Pointer[v1alpha1.ClusterLease]
-	latest.Store(lease)
-	defer Background(ctx, func(ctx context.Context) { s.reportElapsed(ctx, latest.Load) })()
-	defer Background(ctx, func(ctx context.Context) { s.reportTasks(ctx, latest.Load) })()
+	// Only the last lease without a cluster is reported. An earlier one may still say that its group lacks members.
+	var reported atomic.Pointer[v1alpha1.ClusterLease]
+	reported.Store(leases[len(leases)-1])
+	defer Background(ctx, func(ctx context.Context) { s.reportElapsed(ctx, reported.Load) })()
+	defer Background(ctx, func(ctx context.Context) { s.reportTasks(ctx, reported.Load) })()
 
-	var verdict lessee.Verdict
 	var waited string
-	lease, err := s.until(ctx, lease, func(l *v1alpha1.ClusterLease) bool {
-		latest.Store(l)
-		if verdict = lessee.Judge(l, waited); verdict.Bound || verdict.Problem != nil || l.DeletionTimestamp != nil {
-			return true
+	// decide reports whether a change of a lease ends the wait, and with which error.
+	decide := func(lease *v1alpha1.ClusterLease) (bool, error) {
+		problem, pending := lessee.Judge(lease, waited).Problem, lastPending(leases)
+		switch {
+		case problem != nil:
+			return true, problem
+		case !lease.Wanted(), pending == nil:
+			return true, RequireBound(lease)
 		}
-		if reason := l.Status.BoundReason(); reason != "" && reason != v1alpha1.ReasonClaiming && boundCondition(l) != waited {
-			waited = boundCondition(l)
+		reported.Store(pending)
+		reason := pending.Status.BoundReason()
+		if reason != "" && reason != v1alpha1.ReasonClaiming && boundCondition(pending) != waited {
+			waited = boundCondition(pending)
 			s.Printf("%s", waited)
+			onWait()
 		}
-		return false
-	})
-	switch {
-	case err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded):
-		return lease, fmt.Errorf("lease %s was not bound within %s: %s", LeaseKey(lease), cmdutil.ShortDuration(limit), boundCondition(lease))
-	case err != nil:
-		return lease, err
-	case verdict.Problem != nil:
-		return lease, verdict.Problem
+		return false, nil
 	}
-	return lease, RequireBound(lease)
+	var mu sync.Mutex
+	var decided bool
+	var outcome error
+	watches, watching := errgroup.WithContext(ctx)
+	for i, lease := range slices.Clone(leases) {
+		watches.Go(func() error {
+			_, err := s.until(watching, lease, func(l *v1alpha1.ClusterLease) bool {
+				mu.Lock()
+				defer mu.Unlock()
+				if leases[i] = l; !decided {
+					decided, outcome = decide(l)
+				}
+				return decided
+			})
+			return cmp.Or(err, context.Canceled) // Any error ends the other watches.
+		})
+	}
+	err := watches.Wait()
+	switch lease := reported.Load(); {
+	case decided:
+		return outcome
+	case errors.Is(ctx.Err(), context.DeadlineExceeded):
+		return fmt.Errorf("lease %s was not bound within %s: %s", LeaseKey(lease), cmdutil.ShortDuration(limit), boundCondition(lease))
+	}
+	return err
+}
+
+// lastPending returns nil if all leases are bound.
+func lastPending(leases []*v1alpha1.ClusterLease) *v1alpha1.ClusterLease {
+	for _, lease := range slices.Backward(leases) {
+		if lease.Status.Phase != v1alpha1.LeaseBound {
+			return lease
+		}
+	}
+	return nil
 }
 
 func (s *Session) ReportBound(lease *v1alpha1.ClusterLease) {
