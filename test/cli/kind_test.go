@@ -148,8 +148,9 @@ func TestKindComparesTheConfiguration(t *testing.T) {
 	defer taken.Close()
 	w.write("kind.yaml", kindHeader+fmt.Sprintf(`name: from-file
 featureGates: {A: true}
+networking: {apiServerPort: %d}
 nodes:
-- extraPortMappings: [{containerPort: 80, hostPort: %d}]
+- role: control-plane
 - {role: worker, labels: {zone: a}}
 - role: worker`, taken.Addr().(*net.TCPAddr).Port), 0o644)
 	const create = "kind create cluster --config - --image kindest/node:v1.35.0 <kind.yaml"

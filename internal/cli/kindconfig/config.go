@@ -69,6 +69,8 @@ type Port struct {
 	// Listen is a loopback address. Port 0 is any free port.
 	Listen netip.AddrPort
 	Target int
+	// APIServer is set for apiServerPort. The kubeconfig does not name that port, so a suite may do without it.
+	APIServer bool
 }
 
 // Convert interprets a parsed configuration. An image replaces those of the nodes, as kind's --image does.
@@ -237,7 +239,7 @@ func (c *Config) addPorts(node string, mappings []v1alpha4.PortMapping) {
 			c.Unsupported.Add(Ports, "port %d/%s of node %s cannot be forwarded; only TCP can", m.ContainerPort, m.Protocol, node)
 			continue
 		}
-		port := Port{node, netip.AddrPortFrom(c.loopback(m.ListenAddress), uint16(max(m.HostPort, 0))), int(m.ContainerPort)}
+		port := Port{node, netip.AddrPortFrom(c.loopback(m.ListenAddress), uint16(max(m.HostPort, 0))), int(m.ContainerPort), false}
 		if port.Listen.Port() == 0 || !slices.Contains(c.Ports, port) {
 			c.Ports = append(c.Ports, port)
 		}
@@ -271,7 +273,11 @@ func (c *Config) addNetworking(n v1alpha4.Networking) {
 		c.Unsupported.Add(DNSSearch, "the search domains of nodes cannot be set")
 	}
 	if c.loopback(n.APIServerAddress); n.APIServerPort > 0 {
+		mapped := len(c.Ports)
 		c.addPorts(c.Nodes[0].Name, []v1alpha4.PortMapping{{ListenAddress: n.APIServerAddress, HostPort: n.APIServerPort, ContainerPort: kubeadm.APIPort}})
+		if len(c.Ports) > mapped { // Otherwise extraPortMappings has the same port.
+			c.Ports[mapped].APIServer = true
+		}
 	}
 	skipped := pathOf(initKind, "skipPhases")
 	skipsProxy := slices.Contains(s.list(skipped), "addon/kube-proxy")

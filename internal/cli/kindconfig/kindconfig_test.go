@@ -212,7 +212,7 @@ func TestPatchWithoutEffectIsNamed(t *testing.T) {
 func TestPorts(t *testing.T) {
 	c := mustConvert(t, `networking: {apiServerPort: 6444, apiServerAddress: 0.0.0.0}
 nodes: [{}, {role: worker, extraPortMappings: [{containerPort: 80, hostPort: 8080}, {containerPort: 443, hostPort: -1, listenAddress: "::1"}]}]`)
-	if got, want := fmt.Sprint(c.Ports), "[{worker 127.0.0.1:8080 80} {worker [::1]:0 443} {control-plane 127.0.0.1:6444 6443}]"; got != want {
+	if got, want := fmt.Sprint(c.Ports), "[{worker 127.0.0.1:8080 80 false} {worker [::1]:0 443 false} {control-plane 127.0.0.1:6444 6443 true}]"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }

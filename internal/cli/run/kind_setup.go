@@ -7,10 +7,13 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/netip"
 	"os"
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
@@ -61,7 +64,10 @@ func (s *kindSetup) check(ctx context.Context) (err error) {
 		return err
 	}
 	differences := s.request.Config.Compare(s.cluster)
-	s.listen(&differences)
+	if err := s.listen(&differences); err != nil {
+		s.closeListeners()
+		return err
+	}
 	var refused kindconfig.Differences
 	for _, d := range differences {
 		if slices.Contains(s.accepted, string(d.Name)) {
@@ -110,9 +116,13 @@ func (s *kindSetup) observe(ctx context.Context) (err error) {
 	return nil
 }
 
-func (s *kindSetup) listen(differences *kindconfig.Differences) {
+// listen fails for a hostPort that is in use, because the suite would reach whatever listens there.
+func (s *kindSetup) listen(differences *kindconfig.Differences) error {
 	for _, port := range s.request.Config.Ports {
 		switch listener, err := net.Listen("tcp", port.Listen.String()); {
+		case err != nil && !port.APIServer && isInUse(port.Listen, err):
+			return fmt.Errorf("hostPort %s is already in use: give each job on this machine its own hostPort, "+
+				"or run one job at a time", port.Listen)
 		case errors.Is(err, os.ErrPermission):
 			differences.Add(kindconfig.Ports, "%v; use a hostPort above 1023, or on Linux lower the sysctl net.ipv4.ip_unprivileged_port_start", err)
 		case err != nil:
@@ -121,6 +131,19 @@ func (s *kindSetup) listen(differences *kindconfig.Differences) {
 			s.ports = append(s.ports, openPort{port, listener})
 		}
 	}
+	return nil
+}
+
+// isInUse also tries to connect, because the error of a port that needs root does not say whether it is in use.
+func isInUse(address netip.AddrPort, listenErr error) bool {
+	if errors.Is(listenErr, syscall.EADDRINUSE) {
+		return true
+	}
+	conn, err := net.DialTimeout("tcp", address.String(), time.Second)
+	if err == nil {
+		_ = conn.Close()
+	}
+	return err == nil
 }
 
 func (s *kindSetup) closeListeners() {

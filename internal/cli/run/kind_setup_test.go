@@ -1,6 +1,9 @@
 package run
 
 import (
+	"net"
+	"net/netip"
+	"os"
 	"strings"
 	"testing"
 
@@ -24,5 +27,20 @@ func TestRefusalSuggestsAPoolOnlyIfOneCanHelp(t *testing.T) {
 		if strings.Contains(text, "\nprint a pool\n") != c.want || !strings.HasSuffix(text, "\nTo use this cluster anyway, add to run: --kind-accept mounts,ports") {
 			t.Errorf("%v: got\n%s", c.refused, text)
 		}
+	}
+}
+
+func TestAPortThatNeedsRootCanAlsoBeInUse(t *testing.T) {
+	server, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := netip.MustParseAddrPort(server.Addr().String())
+	if !isInUse(address, os.ErrPermission) {
+		t.Error("a port with a server counts as free")
+	}
+	_ = server.Close()
+	if isInUse(address, os.ErrPermission) {
+		t.Error("a port without a server counts as in use")
 	}
 }
