@@ -126,14 +126,6 @@ e2e: kind
 	w.run("run --pool p --kind-make -- true", 125, "needs --kind")
 }
 
-func TestReplacingTheContextOfAnotherRunWarns(t *testing.T) {
-	w := working(t)
-	w.withNodes()
-	w.kind("--pool p", `kind create cluster --kubeconfig hub
-		kubectl guestcluster run --pool p --kind -- kind create cluster --kubeconfig hub`).exits(0, "replaces the context kind-kind of lease")
-	w.expect(w.shell("kubectl config current-context").start().exits(0).stdout.String(), "hub\n")
-}
-
 func TestAMakefileCannotReplaceOurKind(t *testing.T) {
 	w := working(t)
 	w.withNodes()

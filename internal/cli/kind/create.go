@@ -58,7 +58,7 @@ func ReadConfig(path, image string, stdin io.Reader) (*kindconfig.Config, string
 
 func (k *kindProgram) create(ctx context.Context, _ []string) error {
 	if err := k.createCluster(ctx); err != nil {
-		_, _ = k.ask(ctx, Request{Verb: VerbCreateFailed}) // This only improves the advice of run.
+		_, _ = k.ask(ctx, Request{Verb: VerbCreateFailed, Lease: k.taken}) // If run has ended, it needs no report.
 		return fmt.Errorf("failed to create cluster: %w", err)
 	}
 	example := "kubectl cluster-info --context " + cmdutil.KindPrefix + k.name
@@ -86,7 +86,7 @@ func (k *kindProgram) createCluster(ctx context.Context) error {
 		return ClusterExists(k.name)
 	}
 	files := findKubeconfigs(k.kubeconfig, existing.UserKubeconfigs)
-	if err := files.checkMerge(k.name); err != nil {
+	if err := k.checkMerge(ctx, files, k.name); err != nil {
 		return err
 	}
 	k.printf("Creating cluster %q ...", k.name)
@@ -97,6 +97,7 @@ func (k *kindProgram) createCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	k.taken = response.Clusters[0].Lease
 	return k.merge(ctx, files, response.Clusters[0])
 }
 

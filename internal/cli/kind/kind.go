@@ -28,6 +28,8 @@ type kindProgram struct {
 	genericiooptions.IOStreams
 	// dir has the socket of run.
 	dir string
+	// taken is the lease that create cluster has got.
+	taken string
 
 	quiet, internal, all, retain    bool
 	name, kubeconfig, config, image string

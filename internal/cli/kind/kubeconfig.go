@@ -62,37 +62,52 @@ func (f kubeconfigFiles) isForeign(path string, config *clientcmdapi.Config, key
 }
 
 // checkMerge says why a cluster's context cannot be written.
-func (f kubeconfigFiles) checkMerge(name string) error {
+func (k *kindProgram) checkMerge(ctx context.Context, f kubeconfigFiles, name string) error {
 	config, err := kindcontext.Read(f.target())
-	if err == nil && f.isForeign(f.target(), config, cmdutil.KindPrefix+name) {
-		return fmt.Errorf("%s has a context %s%s of another cluster: keep the KUBECONFIG that run has set, or use another --name or --kubeconfig", f.target(), cmdutil.KindPrefix, name)
-	}
-	return err
-}
-
-// merge adds a cluster's context and selects it. It tells run first, which undoes that at its end.
-func (k *kindProgram) merge(ctx context.Context, f kubeconfigFiles, c Cluster) error {
-	own, err := kindKubeconfig(c, k.internal)
-	path, pathErr := filepath.Abs(f.target())
-	err = errors.Join(err, pathErr, f.checkMerge(c.Name))
 	if err != nil {
 		return err
 	}
-	var askErr error
-	err = kindcontext.Edit(ctx, path, func(config *clientcmdapi.Config) bool {
-		_, askErr = k.ask(ctx, Request{Verb: VerbEdit, Name: c.Name, Path: path, Previous: kindcontext.UsersContext(config)})
-		overwritten := kindcontext.Add(config, own)
-		if overwritten != "" {
-			k.printf("warning: this replaces the context %s of lease %s in %s. If another run still uses it, its suite now reaches "+
-				"this cluster, and your own after this run: give each run its own --name or --kubeconfig",
-				own.CurrentContext, overwritten, path)
-		}
-		return askErr == nil
-	})
-	return errors.Join(err, askErr)
+	if f.isForeign(f.target(), config, cmdutil.KindPrefix+name) {
+		return fmt.Errorf("%s has a context %s%s of another cluster: keep the KUBECONFIG that run has set, or use another --name or --kubeconfig", f.target(), cmdutil.KindPrefix, name)
+	}
+	return k.askToEdit(ctx, VerbCheckEdit, f.target(), name, config)
 }
 
-// remove deletes a cluster's context from all files. It tells run of each, because a file can lose its current context.
+// askToEdit fails if the context of a cluster's name belongs to another run.
+func (k *kindProgram) askToEdit(ctx context.Context, verb Verb, path, name string, config *clientcmdapi.Config) error {
+	path, err := filepath.Abs(path)
+	if err != nil {
+		return err
+	}
+	_, err = k.ask(ctx, Request{Verb: verb, Name: name, Path: path, Previous: kindcontext.UsersContext(config),
+		Lease: kindcontext.Lease(config, cmdutil.KindPrefix+name)})
+	return err
+}
+
+// edit changes the context of a cluster's name. It tells run first, which undoes the change at its end.
+// It asks under the file's lock, so that no other run can take the context in between.
+func (k *kindProgram) edit(ctx context.Context, path, name string, change func(*clientcmdapi.Config) bool) error {
+	var refusal error
+	err := kindcontext.Edit(ctx, path, func(config *clientcmdapi.Config) bool {
+		refusal = k.askToEdit(ctx, VerbEdit, path, name, config)
+		return refusal == nil && change(config)
+	})
+	return errors.Join(err, refusal)
+}
+
+// merge adds a cluster's context and selects it.
+func (k *kindProgram) merge(ctx context.Context, f kubeconfigFiles, c Cluster) error {
+	own, err := kindKubeconfig(c, k.internal)
+	if err := errors.Join(err, k.checkMerge(ctx, f, c.Name)); err != nil {
+		return err
+	}
+	return k.edit(ctx, f.target(), c.Name, func(config *clientcmdapi.Config) bool {
+		kindcontext.Add(config, own)
+		return true
+	})
+}
+
+// remove deletes a cluster's context from all files.
 func (k *kindProgram) remove(ctx context.Context, f kubeconfigFiles, name string) (err error) {
 	key := cmdutil.KindPrefix + name
 	for _, path := range f.paths {
@@ -103,9 +118,7 @@ func (k *kindProgram) remove(ctx context.Context, f kubeconfigFiles, name string
 		if config, readErr := kindcontext.Read(path); readErr == nil && !remove(config) {
 			continue
 		}
-		absolute, pathErr := filepath.Abs(path)
-		_, askErr := k.ask(ctx, Request{Verb: VerbEdit, Name: name, Path: absolute})
-		err = errors.Join(err, pathErr, askErr, kindcontext.Edit(ctx, path, remove))
+		err = errors.Join(err, k.edit(ctx, path, name, remove))
 	}
 	return err
 }

@@ -38,7 +38,9 @@ const (
 	VerbCreate Verb = "create"
 	VerbDelete Verb = "delete"
 	VerbLogs   Verb = "logs"
-	// VerbEdit announces that kind selects a context in a file.
+	// VerbCheckEdit asks whether kind may write or remove a context in a file.
+	VerbCheckEdit Verb = "check-edit"
+	// VerbEdit asks the same, and announces that kind then does it.
 	VerbEdit Verb = "edit"
 	// VerbCreateFailed reports that kind create cluster has failed, perhaps before it asked for a cluster.
 	VerbCreateFailed Verb = "create-failed"
@@ -52,6 +54,8 @@ type Request struct {
 	Dir string
 	// Path is the absolute name of the file of an edit, and Previous its current context.
 	Path, Previous string
+	// Lease is the one whose context an edit would change, or whose cluster a failed create has taken. It can be empty.
+	Lease string
 
 	Config *kindconfig.Config
 	// Remedy says how to get a pool for the configuration.

@@ -5,6 +5,7 @@
 package kindcontext
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 
@@ -59,6 +60,13 @@ func markOf(config *api.Config, name string) mark {
 // IsLeased reports whether a context is one that run --kind has written, or leads to such a cluster.
 func IsLeased(config *api.Config, name string) bool { return markOf(config, name).Name != "" }
 
+// Lease returns the lease whose entries Add or Remove would change for a key, as NAMESPACE/NAME, or nothing.
+// The cluster decides, because a suite may have renamed the context that uses it.
+func Lease(config *api.Config, key string) string {
+	cluster := cmp.Or(config.Clusters[key], api.NewCluster())
+	return cmp.Or(markIn(cluster.Extensions).Name, markOf(config, key).Name)
+}
+
 // UsersContext is the current context, or the one that a run has replaced.
 func UsersContext(config *api.Config) string {
 	if IsLeased(config, config.CurrentContext) {
@@ -81,8 +89,7 @@ func New(key, lease string, kubeconfig []byte) (*api.Config, error) {
 }
 
 // Add copies the entries of a kubeconfig from New into another, and selects their context.
-// It returns the lease whose context of the same name it has overwritten, if that is another.
-func Add(config, own *api.Config) (overwritten string) {
+func Add(config, own *api.Config) {
 	own = own.DeepCopy()
 	key, current := own.CurrentContext, markOf(config, config.CurrentContext)
 	added := mark{Name: markOf(own, key).Name, Previous: UsersContext(config)}
@@ -91,13 +98,9 @@ func Add(config, own *api.Config) (overwritten string) {
 	} else if current.Name != "" {
 		added.Replaced = config.CurrentContext
 	}
-	if markOf(config, key).Name != added.Name {
-		overwritten = markOf(config, key).Name
-	}
 	config.Clusters[key], config.AuthInfos[key] = own.Clusters[key], own.AuthInfos[key]
 	config.Contexts[key], config.CurrentContext = own.Contexts[key], key
 	added.putOn(config, key)
-	return overwritten
 }
 
 // Remove deletes the entries that have a key, as kind delete cluster does, and reports whether that has changed anything.

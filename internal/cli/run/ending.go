@@ -2,6 +2,7 @@ package run
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"opdev.io/guestcluster/internal/base/sleep"
@@ -29,10 +30,11 @@ func (e ending) outcome() string {
 // Some CI runners cancel a job by signalling its processes one by one, so the command fails before run gets its signal.
 // Without a terminal, a failure is therefore held only if no signal arrives within holdDelay.
 func (r *Runner) endAll(ctx context.Context, remaining []*tenancy, e ending) {
-	wantsHold := e.failed && r.holdOnFailure.Duration > 0
+	isTested := func(t *tenancy) bool { return !t.untested.Load() }
+	wantsHold := e.failed && r.holdOnFailure.Duration > 0 && slices.ContainsFunc(remaining, isTested)
 	awaitsSignal := ctx.Err() == nil && !cmdutil.IsTerminal(r.child.Stderr)
 	delayed := wantsHold && awaitsSignal
-	if !delayed || len(remaining) == 0 {
+	if !delayed {
 		for _, t := range remaining {
 			r.end(ctx, t, e)
 		}
@@ -68,7 +70,7 @@ func (r *Runner) end(ctx context.Context, t *tenancy, e ending) {
 
 func (r *Runner) holdOrRelease(ctx context.Context, t *tenancy, e ending) {
 	t.whileUsed.run()
-	if !e.hold || !r.Hold(ctx, t.lease, e.outcome()) {
+	if !e.hold || t.untested.Load() || !r.Hold(ctx, t.lease, e.outcome()) {
 		r.ReleaseOrWarn(ctx, t.lease)
 	}
 	t.whileLeased.run()

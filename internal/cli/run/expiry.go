@@ -88,7 +88,8 @@ func (r *Runner) holdBeforeExpiry(ctx context.Context, t *tenancy) (stop func())
 			requested := t.holdRequested.Load() && lease.Spec.HolderFailed
 			t.holdRequested.Store(due || requested)
 			if due && !requested {
-				requested = r.RequestHold(ctx, lease) == nil
+				// A cluster that gets no hold still stops the command, so that the run's other clusters are held.
+				requested = t.untested.Load() || r.RequestHold(ctx, lease) == nil
 			}
 			if requested {
 				r.stopCommand(fmt.Errorf("timed out after the ttl of lease %s", session.LeaseKey(lease)))

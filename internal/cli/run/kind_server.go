@@ -85,11 +85,11 @@ type kindServer struct {
 
 func (k *kindServer) handle(ctx context.Context, request kind.Request, response *kind.Response) error {
 	response.UserKubeconfigs = k.description.UserKubeconfigs()
-	if request.Verb == kind.VerbEdit {
-		k.journal.NoteEdit(request.Path, cmdutil.KindPrefix+request.Name, request.Previous)
-		return nil
+	if request.Verb == kind.VerbCheckEdit || request.Verb == kind.VerbEdit {
+		return k.allowEdit(ctx, request)
 	}
 	if request.Verb == kind.VerbCreateFailed {
+		k.forgoHolds(request.Lease)
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		k.createFailed = true
@@ -186,6 +186,7 @@ func (k *kindServer) createCluster(ctx context.Context, request kind.Request, re
 	}
 	k.mu.Lock()
 	t.kindName = request.Name
+	t.untested.Store(false)
 	k.mu.Unlock()
 	if err = setup.apply(ctx); err != nil && !request.Retain {
 		return errors.Join(err, k.deleteCluster(ctx, t))
@@ -193,6 +194,17 @@ func (k *kindServer) createCluster(ctx context.Context, request kind.Request, re
 	response.Clusters = []kind.Cluster{t.describe()}
 	k.setUsed(true)
 	return errors.Join(err, k.setState(t, created))
+}
+
+// forgoHolds follows a refusal. It affects the clusters that no create has taken, and that of a lease if one is named.
+func (k *kindServer) forgoHolds(lease string) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, t := range k.tenancies {
+		if t.state == unused || session.LeaseKey(t.lease) == lease {
+			t.untested.Store(true)
+		}
+	}
 }
 
 // reserve releases the deleted clusters, which may fill the pool, and returns an unused or a new one.

@@ -88,6 +88,7 @@ func (r *Runner) acquire(ctx context.Context, wanted []*v1alpha1.ClusterLease, o
 			return nil, err
 		}
 		t := &tenancy{state: reserved}
+		t.untested.Store(r.kind.enabled)
 		heartbeat := func(ctx context.Context) { r.Heartbeat(ctx, lease, r.heartbeatTimeout.Duration) }
 		t.whileLeased.add(session.Background(ctx, heartbeat))
 		leases, group = append(leases, lease), append(group, t)

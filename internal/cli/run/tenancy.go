@@ -27,6 +27,8 @@ type tenancy struct {
 	early *diagnostics.Summary
 	// expiring is set in the last seconds of the lease, and holdRequested just before a hold is requested in them.
 	expiring, holdRequested atomic.Bool
+	// untested is set for a cluster that kind has refused or not yet given to the command. It has nothing to debug.
+	untested atomic.Bool
 
 	// The runner's mutex guards these.
 	state    tenancyState
