@@ -70,3 +70,25 @@ func writePage(w io.Writer, r *http.Request, rowFormat string, total int) {
 	}
 	fmt.Fprintf(w, `{"metadata":{"continue":%q},"columnDefinitions":[%s{}],"rows":[%s]}`, next, strings.Repeat("{},", 9), strings.Join(rows, ","))
 }
+
+// BenchmarkWholeLogs collects 16 logs of 10 MiB, at which the kubelet rotates them. Those that fit are saved whole.
+func BenchmarkWholeLogs(b *testing.B) {
+	log, cluster := numbered(0, 10<<20/50), busyCluster(0, 16)
+	kubeconfig := serve(b, func(w http.ResponseWriter, r *http.Request) {
+		switch lines, err := strconv.Atoi(r.FormValue("tailLines")); {
+		case path.Base(r.URL.Path) != "log":
+			cluster(w, r)
+		case err == nil:
+			io.WriteString(w, log[len(log)-50*lines:])
+		default:
+			io.WriteString(w, log)
+		}
+	})
+	for b.Loop() {
+		summary, err := Collect(b.Context(), kubeconfig, b.TempDir(), Limits{})
+		if err != nil {
+			b.Fatal(err)
+		}
+		b.SetBytes(summary.Bytes)
+	}
+}

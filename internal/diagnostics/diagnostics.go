@@ -153,8 +153,12 @@ func (c *collector) collect(ctx context.Context) {
 	if c.nodeLogs { // after the pods, so that the helpers are not among them
 		c.lists.Go(func() { c.out.report("kubelet and containerd logs", c.saveNodeLogs(ctx, err != nil)) })
 	}
-	c.out.report("logs", c.saveLogs(ctx))
+	logsErr := c.saveLogs(ctx)
+	c.out.report("logs", logsErr)
 	c.lists.Wait()
+	if logsErr == nil {
+		c.completeLogs(ctx)
+	}
 }
 
 type statusError struct {

@@ -8,6 +8,7 @@ import (
 	"path"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 )
 
@@ -27,10 +28,11 @@ func collectFile(t *testing.T, name string, cluster http.HandlerFunc) string {
 
 func TestSlowEventsDoNotDelayLogs(t *testing.T) {
 	cluster, logRead := busyCluster(1, 1), make(chan struct{})
+	noteLogRead := sync.OnceFunc(func() { close(logRead) })
 	collectFile(t, "logs/shop/web-0/app.log", func(w http.ResponseWriter, r *http.Request) {
 		switch path.Base(r.URL.Path) {
 		case "log":
-			close(logRead)
+			noteLogRead()
 		case "events":
 			select {
 			case <-logRead:

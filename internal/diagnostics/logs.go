@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"maps"
 	"net/url"
 	"os"
 	"path"
@@ -22,9 +23,13 @@ import (
 )
 
 const (
-	logLines    = "2000"
+	logLines    = 2000
 	maxLogBytes = 256 << 10
 	logWorkers  = 4
+	// extraLines are requested to learn whether a log has more lines. One is too few, because the kubelet counts
+	// each 8 or 16 KiB of a long line as a line.
+	extraLines = maxLogBytes/(8<<10) + 1
+	cutMark    = "[earlier lines omitted]\n"
 )
 
 // Logs are saved in the order of these ranks, so that a limit omits the least useful.
@@ -38,6 +43,8 @@ type containerLog struct {
 	namespace, pod, container, node string
 	previous                        bool
 	rank                            int
+	// savedFrom has the first bytes after the cut, before their redaction. It is set once a cut log is saved.
+	savedFrom string
 }
 
 func (l containerLog) file() string {
@@ -77,12 +84,12 @@ func (c *collector) saveLogs(ctx context.Context) error {
 	var unresponsive sync.Map
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(logWorkers)
-	for _, l := range c.logs {
+	for i, l := range c.logs {
 		group.Go(func() error {
 			if _, skip := unresponsive.Load(l.node); skip || ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
-			switch err := c.saveLog(ctx, l); {
+			switch err := c.saveLog(ctx, &c.logs[i]); {
 			case err == nil, errors.Is(err, errSizeLimit):
 				return err
 			case ctx.Err() != nil:
@@ -100,9 +107,14 @@ func (c *collector) saveLogs(ctx context.Context) error {
 	return group.Wait()
 }
 
-func (c *collector) saveLog(ctx context.Context, l containerLog) error {
-	body, err := c.get(ctx, path.Join("api/v1/namespaces", l.namespace, "pods", l.pod, "log"), "*/*", url.Values{
-		"container": {l.container}, "previous": {strconv.FormatBool(l.previous)}, "tailLines": {logLines}, "timestamps": {"true"}})
+func (c *collector) getLog(ctx context.Context, l containerLog, query url.Values) (io.ReadCloser, error) {
+	maps.Copy(query, url.Values{
+		"container": {l.container}, "previous": {strconv.FormatBool(l.previous)}, "timestamps": {"true"}})
+	return c.get(ctx, path.Join("api/v1/namespaces", l.namespace, "pods", l.pod, "log"), "*/*", query)
+}
+
+func (c *collector) saveLog(ctx context.Context, l *containerLog) error {
+	body, err := c.getLog(ctx, *l, url.Values{"tailLines": {strconv.Itoa(logLines + extraLines)}})
 	if err != nil {
 		return err
 	}
@@ -110,7 +122,14 @@ func (c *collector) saveLog(ctx context.Context, l containerLog) error {
 	// The option limitBytes would keep the start of the log, not its end.
 	end := &tail{limit: int(min(c.limits.MaxBytes/16, maxLogBytes))}
 	_, err = io.Copy(end, body)
-	data := redactLog(printable.Text(end.String()))
+	end.keepLines(logLines)
+	log := end.String()
+	data := redactLog(printable.Text(log))
+	if err != nil && len(data) > 0 {
+		data = append(data, "\n[the transfer of this log broke off]\n"...)
+	} else if end.cut {
+		l.savedFrom = strings.Clone(log[len(cutMark):min(len(log), 1<<10)])
+	}
 	if c.logBytes.Add(int64(len(data))) > c.limits.MaxBytes/3 {
 		c.lists.Wait() // they may need the other two thirds
 	}
@@ -122,14 +141,17 @@ func redactLog(log string) []byte {
 	data := make([]byte, 0, len(log))
 	start, end, inPEM := 0, 0, false
 	for line := range strings.Lines(log) {
-		if opens, closes := strings.LastIndex(line, "-----BEGIN "), strings.LastIndex(line, "-----END "); opens != closes {
-			inPEM = opens > closes
-		}
+		inPEM = endsInPEM(line, inPEM)
 		if end += len(line); !inPEM || end == len(log) {
 			data, start = append(data, redact.Text(log[start:end])...), end
 		}
 	}
 	return data
+}
+
+func endsInPEM(line string, startsInPEM bool) bool {
+	opens, closes := strings.LastIndex(line, "-----BEGIN "), strings.LastIndex(line, "-----END ")
+	return opens > closes || opens == closes && startsInPEM
 }
 
 // tail keeps the last whole lines written to it.
@@ -147,11 +169,22 @@ func (t *tail) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
+// keepLines cuts all but the last count lines. It keeps the newline before them, which String removes.
+func (t *tail) keepLines(count int) {
+	start := len(t.data) - 1
+	for ; count > 0 && start >= 0; count-- {
+		start = bytes.LastIndexByte(t.data[:start], '\n')
+	}
+	if start >= 0 {
+		t.data, t.cut = t.data[start:], true
+	}
+}
+
 func (t *tail) String() string {
 	if !t.cut {
 		return string(t.data)
 	}
 	// A partial line could hold a credential without the name that identifies it.
 	_, lines, _ := bytes.Cut(t.data, []byte("\n"))
-	return "[earlier lines omitted]\n" + string(lines)
+	return cutMark + string(lines)
 }

@@ -8,6 +8,8 @@ import (
 	"io"
 	"net/url"
 	"path"
+	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -19,9 +21,12 @@ import (
 )
 
 const (
-	journalLines    = "10000"
+	maxJournalLines = 10000
 	maxJournalBytes = 2 << 20
 )
+
+// journalLines asks for one line more than is kept, so that a cut is recognized.
+var journalLines = strconv.Itoa(maxJournalLines + 1)
 
 // units are the services whose logs are saved for each node.
 var units = []string{"kubelet", "containerd"}
@@ -30,7 +35,8 @@ var helperSpec = nodeaccess.Spec{Purpose: "diagnostics", Privileged: true, Milli
 
 // containerLogs prints the end of each container's log. Those of the control plane are last, so the size limit keeps them.
 const containerLogs = `bash -O extglob -O nullglob -c 'cd /var/log/pods && ` +
-	`tail -v -n 200 !(kube-system_*)/*/*.log kube-system_*/*/*.log </dev/null; true'`
+	`for log in !(kube-system_*)/*/*.log kube-system_*/*/*.log; do echo "==> $log <=="; ` +
+	`[ $(tail -n 201 "$log" | wc -l) -le 200 ] || printf "` + cutMark + `"; tail -n 200 "$log"; echo; done; true'`
 
 // Option adds to a collection.
 type Option func(*collector)
@@ -96,6 +102,9 @@ func (j *journal) save(ctx context.Context) (err error) {
 func (j *journal) keep(unit string, log io.Reader) {
 	end := &tail{limit: j.limit}
 	if _, err := io.Copy(end, log); err == nil {
+		if slices.Contains(units, unit) {
+			end.keepLines(maxJournalLines)
+		}
 		j.logs[unit] = end.String()
 	}
 }

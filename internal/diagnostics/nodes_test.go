@@ -5,10 +5,14 @@ import (
 	"io"
 	"net/http"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/fstest"
+
+	"github.com/google/go-cmp/cmp"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
@@ -69,5 +73,49 @@ func TestNodeLogs(t *testing.T) {
 				t.Errorf("%s lacks %q, or has the credential: %.500s", file, part, saved)
 			}
 		}
+	}
+}
+
+func TestAJournalThatIsCutByLinesSaysSo(t *testing.T) {
+	journals := map[string]string{"kubelet": numbered(0, 10500), "containerd": numbered(0, 10000)}
+	kubeconfig := serve(t, func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Content-Type", "application/json")
+		if unit := r.FormValue("query"); unit != "" {
+			writeTail(w, r, journals[unit])
+			return
+		}
+		io.WriteString(w, `{"items":[{"metadata":{"name":"a"}}]}`)
+	})
+	lease := &v1alpha1.ClusterLease{}
+	lease.Status.Topology = string(v1alpha1.TypeHost)
+	summary, err := Collect(t.Context(), kubeconfig, t.TempDir(), Limits{}, WithNodeLogs(lease, nil))
+	if err != nil {
+		t.Fatal(err)
+	}
+	got := map[string]string{}
+	for unit := range journals {
+		data, _ := os.ReadFile(filepath.Join(summary.Dir, "nodes/a", unit+".log"))
+		got[unit] = string(data)
+	}
+	wantLogs(t, got, map[string]string{"kubelet": cutNote + numbered(500, 10000), "containerd": numbered(0, 10000)})
+}
+
+func TestALogThatIsCutOnItsNodeSaysSo(t *testing.T) {
+	dir := t.TempDir()
+	err := os.CopyFS(dir, fstest.MapFS{
+		"kube-system_etcd/etcd/0.log": {Data: []byte(numbered(0, 201))},
+		"shop_web/app/0.log":          {Data: []byte(numbered(0, 200))},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	got, err := exec.Command("sh", "-c", strings.Replace(containerLogs, "/var/log/pods", dir, 1)).Output()
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := "==> shop_web/app/0.log <==\n" + numbered(0, 200) + "\n" +
+		"==> kube-system_etcd/etcd/0.log <==\n" + cutNote + numbered(1, 200)
+	if diff := cmp.Diff(strings.TrimSpace(want), strings.TrimSpace(string(got))); diff != "" {
+		t.Errorf("the output differs (-want +got):\n%s", diff)
 	}
 }

@@ -1,7 +1,11 @@
 package diagnostics
 
 import (
+	"bufio"
+	"bytes"
+	"cmp"
 	"errors"
+	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -83,6 +87,35 @@ func (o *output) write(name string, data []byte) error {
 	o.summary.Files++
 	o.summary.Bytes += int64(len(data))
 	return nil
+}
+
+// room returns what is left of the size limit. Nothing else may be writing.
+func (o *output) room() int64 { return o.maxBytes - o.summary.Bytes }
+
+// replaceCutMark replaces the first line of a cut log with what fill writes. After an error, such as a full volume, the
+// file is unchanged. Nothing else may be writing.
+func (o *output) replaceCutMark(name string, fill func(io.Writer) error) error {
+	saved, err := o.root.ReadFile(name)
+	if err != nil {
+		return err
+	}
+	file, err := o.root.OpenFile(name+".part", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o644)
+	if err != nil {
+		return err
+	}
+	defer o.root.Remove(name + ".part")
+	w := bufio.NewWriter(file)
+	err = fill(w)
+	_, _ = w.Write(bytes.TrimPrefix(saved, []byte(cutMark))) // Flush returns its error.
+	flushErr := w.Flush()
+	size, seekErr := file.Seek(0, io.SeekCurrent)
+	if err := cmp.Or(err, flushErr, seekErr, file.Close()); err != nil {
+		return err
+	}
+	if err = o.root.Rename(name+".part", name); err == nil {
+		o.summary.Bytes += size - int64(len(saved))
+	}
+	return err
 }
 
 // report records why something is missing. A nil error is ignored.

@@ -1,0 +1,78 @@
+package diagnostics
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"io"
+	"net/url"
+	"slices"
+	"strings"
+
+	"opdev.io/guestcluster/internal/base/printable"
+)
+
+// maxLineBytes bounds the memory for one line. A log with a longer line keeps only its end.
+const maxLineBytes = 1 << 20
+
+// completeLogs adds the start to each workload's log that was cut, if it fits. It runs after all else is saved, so it
+// uses only the room and the time that are left. A log that it cannot complete keeps its end and its cutMark.
+func (c *collector) completeLogs(ctx context.Context) {
+	// The leases of one release step share their time, so the time of one request is left to the next lease.
+	deadline, _ := ctx.Deadline()
+	ctx, cancel := context.WithDeadline(ctx, deadline.Add(-c.config.Timeout))
+	defer cancel()
+	cut := slices.DeleteFunc(c.logs, func(l containerLog) bool {
+		// On OpenShift, OLM installs the user's operators in openshift-operators.
+		return l.savedFrom == "" || l.rank == rankSystem && l.namespace != "openshift-operators"
+	})
+	// Each log first gets an equal share, so that large logs cannot displace small ones.
+	share := c.out.room() / int64(max(len(cut), 1))
+	large := slices.DeleteFunc(cut, func(l containerLog) bool {
+		return !errors.Is(c.completeLog(ctx, l, share), errSizeLimit)
+	})
+	for _, l := range large {
+		if errors.Is(c.completeLog(ctx, l, c.out.room()), errSizeLimit) {
+			return // Each further log could also be read for nothing.
+		}
+	}
+}
+
+func (c *collector) completeLog(ctx context.Context, l containerLog, room int64) error {
+	body, err := c.getLog(ctx, l, url.Values{})
+	if err != nil {
+		return err
+	}
+	defer body.Close()
+	return c.out.replaceCutMark(l.file(), func(w io.Writer) error { return copyStart(w, body, l.savedFrom, room) })
+}
+
+// copyStart writes the redacted lines of a log that come before savedFrom. It fails if they need more than room bytes,
+// or if the log lacks savedFrom, as after a rotation or a restart of the container.
+func copyStart(w io.Writer, log io.Reader, savedFrom string, room int64) error {
+	lines, inPEM := bufio.NewReaderSize(log, maxLineBytes), false
+	var block strings.Builder
+	for {
+		next, _ := lines.Peek(len(savedFrom))
+		done := string(next) == savedFrom
+		if done || !inPEM || block.Len() > maxLogBytes {
+			// A PEM block without an end is redacted to its last byte, and must not take the newline along.
+			text := strings.TrimSuffix(block.String(), "\n")
+			data := append(redactLog(text), block.String()[len(text):]...)
+			if room -= int64(len(data)); room < 0 {
+				return errSizeLimit
+			}
+			if _, err := w.Write(data); err != nil || done {
+				return err
+			}
+			block.Reset()
+		}
+		raw, err := lines.ReadSlice('\n')
+		if err != nil {
+			return err
+		}
+		line := printable.Text(string(raw))
+		block.WriteString(line)
+		inPEM = endsInPEM(line, inPEM)
+	}
+}
