@@ -18,7 +18,7 @@ is standard input. It may be compressed with gzip, zstd, xz or bzip2. An IMAGE i
 read from its registry, with the login of docker or podman. If the registry lacks
 the image or cannot be reached, the image is read from your local Docker or podman.
 
-If both have the name but the images differ, the load fails. docker://IMAGE reads
+If two of them have different images of a name, the load fails. docker://IMAGE reads
 only from the registry, docker-daemon:IMAGE from Docker, and containers-storage:IMAGE
 from podman. Write NAME=ARCHIVE or NAME=IMAGE to choose the name that pods use.
 

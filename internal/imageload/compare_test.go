@@ -1,6 +1,7 @@
 package imageload
 
 import (
+	"cmp"
 	"net/http"
 	"path"
 	"regexp"
@@ -124,8 +125,9 @@ func TestComparingAnImageOfTheRegistryAndTheEngine(t *testing.T) {
 	for name, tt := range map[string]struct {
 		registry remote.Taggable
 		engine   engineSetup
-		// broken is the image whose manifest the registry fails to send.
+		// broken is the image whose manifest the registry fails to send. It answers with status, or else with 501.
 		broken  v1.Image
+		status  int
 		refusal string
 	}{
 		"the image is the same":           {registry: amd, engine: withID(amd)},
@@ -146,8 +148,14 @@ func TestComparingAnImageOfTheRegistryAndTheEngine(t *testing.T) {
 			registry: indexOf(amd, newerArm), engine: withList(idOf("same").String()), refusal: different,
 		},
 		"the request for the engine's platform fails": {registry: both, engine: withID(arm), broken: arm, refusal: failed},
-		"the request for another platform fails": {
-			registry: indexOf(amd, newerArm, arm), engine: withID(arm), broken: newerArm,
+		"the request for an earlier platform fails": {
+			registry: indexOf(amd, newerArm, arm), engine: withID(arm), broken: newerArm, refusal: failed,
+		},
+		"the registry lacks another platform": {
+			registry: indexOf(amd, newerArm, arm), engine: withID(arm), broken: newerArm, status: http.StatusNotFound,
+		},
+		"the registry lacks another platform, and the ID is that of an index": {
+			registry: indexOf(newerArm, amd), engine: withIndex(both), broken: newerArm, status: http.StatusNotFound,
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -157,7 +165,7 @@ func TestComparingAnImageOfTheRegistryAndTheEngine(t *testing.T) {
 			r.intercept = func(out http.ResponseWriter, request *http.Request) bool {
 				broken := tt.broken != nil && path.Base(request.URL.Path) == must(tt.broken.Digest()).String()
 				if broken {
-					out.WriteHeader(http.StatusNotImplemented)
+					out.WriteHeader(cmp.Or(tt.status, http.StatusNotImplemented))
 				}
 				return broken
 			}
@@ -188,5 +196,99 @@ func TestAPulledImageCostsOneRequestForAManifestAndNoSave(t *testing.T) {
 	must(Open(t.Context(), sources, quiet)).Close()
 	if n, saves := requests.Load(), keys(store, "calls"); n != 1 || len(saves) > 0 {
 		t.Errorf("got %d requests for the manifest of a platform, and the calls %q", n, saves)
+	}
+}
+
+func TestTheComparisonStopsAtAFailedRequest(t *testing.T) {
+	index := indexOf(sample("linux/amd64", "a"), sample("linux/arm64", "a"), sample("linux/s390x", "a"))
+	e, r := newEngines(t), newRegistry(t, map[string]remote.Taggable{"app:1": index})
+	store := e.install("docker", dockerVersion, r.host+"/app:1")
+	var requests atomic.Int32
+	r.intercept = func(out http.ResponseWriter, request *http.Request) bool {
+		broken := strings.Contains(request.URL.Path, "/manifests/sha256:")
+		if broken {
+			requests.Add(1)
+			out.WriteHeader(http.StatusNotImplemented)
+		}
+		return broken
+	}
+	_, err := openWithEngines(t, r, r.host+"/app:1")
+	wantError(t, err, "cannot be compared.*501")
+	if n, saves := requests.Load(), keys(store, "calls"); n != 1 || len(saves) > 0 {
+		t.Errorf("got %d requests for the manifest of a platform, and the calls %q", n, saves)
+	}
+}
+
+func TestTwoEnginesHaveANameThatTheRegistryLacks(t *testing.T) {
+	amd, arm := sample("linux/amd64", "same"), sample("linux/arm64", "same")
+	// A storeSetup gives an engine an image named ref.
+	type storeSetup func(store, ref string)
+	image := func(text string) storeSetup { return func(store, ref string) { put(store, "images", ref, text) } }
+	faulty := func(text, fault string) storeSetup {
+		return func(store, ref string) {
+			put(store, "images", ref, text)
+			put(store, "", "fault", fault)
+		}
+	}
+	// With containerd's store, Docker's ID is the digest of an index.
+	index := func(images ...v1.Image) storeSetup {
+		return func(store, ref string) {
+			put(store, "ids", ref, must(indexOf(images...).Digest()).String())
+			put(store, "archives", ref, string(ociFiles(t, entry(indexOf(images...), containerdName, ref)).tar()))
+		}
+	}
+	list := func(armText string) storeSetup {
+		return func(store, ref string) {
+			put(store, "images", "localhost/part:amd", "same")
+			put(store, "images", "localhost/part:arm", armText)
+			put(store, "lists", ref, "localhost/part:amd localhost/part:arm")
+		}
+	}
+	const ways = `write app:dev=docker-daemon:\S+ for the image that docker has, ` +
+		`or write app:dev=containers-storage:\S+ for the image that podman has$`
+	const different = "docker and podman have different images of this name: " + ways
+	for name, tt := range map[string]struct {
+		docker, podman storeSetup
+		refusal        string
+	}{
+		"the images differ":             {image("same"), image("other"), different},
+		"equal IDs need no second save": {image("same"), faulty("same", "save no space"), ""},
+		"only the IDs differ":           {index(amd), image("same"), ""},
+		"Docker has a further platform": {index(amd, arm), image("same"), ""},
+		"podman has a further platform": {image("same"), list("same"), ""},
+		"one of two platforms differs":  {index(amd, arm), list("other"), different},
+		"podman is not running":         {image("same"), faulty("other", "image cannot connect"), ""},
+		"Docker is not running":         {faulty("other", "image cannot connect"), image("same"), ""},
+		"podman's image cannot be saved": {
+			image("same"), faulty("other", "save no space"), "cannot be compared.*no space.*" + ways,
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			e, r := newEngines(t), newRegistry(t, nil)
+			ref := r.host + "/app:1"
+			tt.docker(e.install("docker", dockerVersion), ref)
+			tt.podman(e.install("podman", podmanVersion), ref)
+			ids, err := openWithEngines(t, r, "app:dev="+ref)
+			if tt.refusal != "" {
+				wantError(t, err, tt.refusal)
+			} else if ids[appName] != idOf("same") {
+				t.Errorf("got %v and %v", ids, err)
+			}
+		})
+	}
+}
+
+func TestTheRegistrysErrorIsPrintedIfALocalImageIsTaken(t *testing.T) {
+	e, r := newEngines(t), newRegistry(t, nil)
+	e.install("docker", dockerVersion, r.host+"/app:1")
+	r.intercept = func(out http.ResponseWriter, _ *http.Request) bool {
+		out.WriteHeader(http.StatusForbidden)
+		return true
+	}
+	sources := r.sources(r.host + "/app:1")
+	sources.Engine = EngineFallback
+	output, _, err := opened(t, sources)
+	if err != nil || !regexp.MustCompile(`denied access.*\nReading .* from docker\n$`).MatchString(output) {
+		t.Errorf("got %q and %v", output, err)
 	}
 }

@@ -34,6 +34,8 @@ var errPlainHTTP = errors.New("plain HTTP is not allowed")
 // errDownload is a failure after a registry has begun to send a layer. The load then starts again.
 var errDownload = errors.New("the download of a layer failed")
 
+var errStalled = fmt.Errorf("the registry sent nothing for %s", registryPatience)
+
 // repository reads one repository of a registry.
 type repository struct {
 	name.Repository
@@ -44,6 +46,11 @@ type repository struct {
 
 // notSupplied is an image that its registry lacks or denies, or whose registry cannot be reached.
 type notSupplied struct{ error }
+
+// notFound is a registry's answer 404.
+type notFound struct{ error }
+
+func isNotFound(err error) bool { return errors.As(err, new(notFound)) }
 
 func readRegistry(ctx context.Context, sources *Sources, source string, report Reporter) ([]*image, error) {
 	source, prefixed := strings.CutPrefix(source, registryPrefix)
@@ -67,7 +74,8 @@ func readRegistry(ctx context.Context, sources *Sources, source string, report R
 	if sources.Engine == EngineNever && !prefixed {
 		r.advice = ". If the image is only in your Docker or podman, load the output of docker save " + source
 	}
-	if r.puller, err = remote.NewPuller(remote.WithAuthFromKeychain(logins.Keychain{}), remote.WithTransport(trip), remote.WithUserAgent("guestcluster")); err != nil {
+	if r.puller, err = remote.NewPuller(remote.WithAuthFromKeychain(logins.Keychain{}),
+		remote.WithTransport(watchedTransport{trip}), remote.WithUserAgent("guestcluster")); err != nil {
 		return nil, err
 	}
 	root, err := r.puller.Get(ctx, ref)
@@ -76,7 +84,7 @@ func readRegistry(ctx context.Context, sources *Sources, source string, report R
 		if !prefixed && !hasTag(source) { // it may be a mistyped path
 			explained = fmt.Errorf("no archive or OCI directory has this name, so it was read as the image %s: %w", normal, explained)
 		}
-		if overloaded(err) {
+		if overloaded(err) || errors.Is(err, errStalled) {
 			return nil, explained
 		}
 		return nil, notSupplied{explained}
@@ -129,17 +137,35 @@ func (r repository) open(ctx context.Context, d v1.Descriptor) (io.ReadCloser, e
 	return download{blob}, nil
 }
 
-// download fails when the registry stops sending.
+// download marks the errors of a layer with errDownload.
 type download struct{ io.ReadCloser }
 
 func (d download) Read(p []byte) (int, error) {
-	stalled := time.AfterFunc(registryPatience, func() { _ = d.Close() })
 	n, err := d.ReadCloser.Read(p)
-	switch {
-	case !stalled.Stop():
-		return n, fmt.Errorf("%w: the registry sent nothing for %s", errDownload, registryPatience)
-	case err != nil && err != io.EOF:
+	if err != nil && err != io.EOF {
 		return n, fmt.Errorf("%w: %s", errDownload, redact.URLs(err.Error()))
+	}
+	return n, err
+}
+
+// watchedTransport ends each response that stalls. A deadline for a whole request would also end its retries.
+type watchedTransport struct{ http.RoundTripper }
+
+func (w watchedTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	response, err := w.RoundTripper.RoundTrip(r)
+	if err == nil {
+		response.Body = watchedBody{response.Body}
+	}
+	return response, err
+}
+
+type watchedBody struct{ io.ReadCloser }
+
+func (b watchedBody) Read(p []byte) (int, error) {
+	stalled := time.AfterFunc(registryPatience, func() { _ = b.Close() })
+	n, err := b.ReadCloser.Read(p)
+	if !stalled.Stop() {
+		return n, errStalled
 	}
 	return n, err
 }
@@ -152,7 +178,7 @@ func (r repository) explain(err error) error {
 	case answered && (answer.StatusCode == http.StatusUnauthorized || answer.StatusCode == http.StatusForbidden):
 		return fmt.Errorf("%s denied access, or has no such image: check the name and %s%s", registry, r.login(), r.advice)
 	case answered && answer.StatusCode == http.StatusNotFound:
-		return fmt.Errorf("%s has no such image%s", registry, r.advice)
+		return notFound{fmt.Errorf("%s has no such image%s", registry, r.advice)}
 	case strings.Contains(text, "x509: "):
 		return fmt.Errorf("%s; trust the registry's CA in the system's trust store, with SSL_CERT_FILE, "+
 			"or with the Task's workspace registry-ca", text)

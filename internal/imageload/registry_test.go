@@ -3,6 +3,7 @@ package imageload
 import (
 	"context"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"log"
@@ -15,6 +16,7 @@ import (
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"github.com/google/go-containerregistry/pkg/name"
 	"github.com/google/go-containerregistry/pkg/registry"
@@ -154,9 +156,54 @@ func TestPlainHTTPAdviceNamesTheFlags(t *testing.T) {
 func TestStalledDownload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		silent, _ := io.Pipe()
-		_, err := io.ReadAll(download{silent})
-		wantError(t, err, "sent nothing for 2m")
+		_, err := io.ReadAll(download{watchedBody{silent}})
+		wantError(t, err, "download of a layer failed: the registry sent nothing for 2m")
 	})
+}
+
+func TestARegistryThatStopsAnswering(t *testing.T) {
+	stall := func(out http.ResponseWriter, request *http.Request) {
+		_ = http.NewResponseController(out).Flush()
+		<-request.Context().Done()
+	}
+	for name, tt := range map[string]struct {
+		manifest http.HandlerFunc
+		want     string
+		fallback bool
+	}{
+		"a manifest that stalls is an error": {manifest: stall, want: "the registry sent nothing for 2m"},
+		"without an answer, a local image may be taken": {
+			manifest: func(_ http.ResponseWriter, request *http.Request) { <-request.Context().Done() },
+			want:     "timeout awaiting response headers", fallback: true,
+		},
+		"slow retries still end in the registry's own error": {
+			manifest: func(out http.ResponseWriter, _ *http.Request) {
+				time.Sleep(time.Minute)
+				out.WriteHeader(http.StatusGatewayTimeout)
+			},
+			want: "504",
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			setLogins(t, "")
+			synctest.Test(t, func(t *testing.T) {
+				mux := http.NewServeMux()
+				mux.Handle("/v2/app/manifests/", tt.manifest)
+				mux.HandleFunc("/v2/{$}", func(http.ResponseWriter, *http.Request) {})
+				// The server's transport has a network in memory, on which the simulated clock can advance.
+				usual := remote.DefaultTransport
+				remote.DefaultTransport = httptest.NewTestServer(t, mux).Client().Transport
+				defer func() { remote.DefaultTransport = usual }()
+				ctx, cancel := context.WithTimeout(t.Context(), time.Hour)
+				defer cancel()
+				_, err := readRegistry(ctx, &Sources{}, "localhost:5000/app:1", quiet)
+				wantError(t, err, tt.want)
+				if _, fallback := errors.AsType[notSupplied](err); fallback != tt.fallback {
+					t.Errorf("a local image may be taken: got %t, want %t", fallback, tt.fallback)
+				}
+			})
+		})
+	}
 }
 
 type recorder struct{ urls []string }
