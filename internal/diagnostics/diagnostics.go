@@ -103,6 +103,8 @@ type collector struct {
 	// lists are saved while the logs are: slow events must not use up the time.
 	lists    sync.WaitGroup
 	logBytes atomic.Int64
+	// unresponsive has the names of the nodes that are asked for no further log.
+	unresponsive sync.Map
 
 	nodeLogs bool
 	nodePods *nodeaccess.NodePods

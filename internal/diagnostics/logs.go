@@ -13,7 +13,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 
 	"golang.org/x/sync/errgroup"
 	corev1 "k8s.io/api/core/v1"
@@ -81,12 +80,11 @@ func logsOf(pod *corev1.Pod) []containerLog {
 
 func (c *collector) saveLogs(ctx context.Context) error {
 	slices.SortStableFunc(c.logs, func(a, b containerLog) int { return cmp.Compare(a.rank, b.rank) })
-	var unresponsive sync.Map
 	group, ctx := errgroup.WithContext(ctx)
 	group.SetLimit(logWorkers)
 	for i, l := range c.logs {
 		group.Go(func() error {
-			if _, skip := unresponsive.Load(l.node); skip || ctx.Err() != nil {
+			if _, skip := c.unresponsive.Load(l.node); skip || ctx.Err() != nil {
 				return context.Cause(ctx)
 			}
 			switch err := c.saveLog(ctx, &c.logs[i]); {
@@ -95,7 +93,7 @@ func (c *collector) saveLogs(ctx context.Context) error {
 			case ctx.Err() != nil:
 				return context.Cause(ctx)
 			case os.IsTimeout(err):
-				if _, known := unresponsive.Swap(l.node, true); !known {
+				if _, known := c.unresponsive.Swap(l.node, true); !known {
 					c.out.report("logs of node "+l.node, err)
 				}
 			default:

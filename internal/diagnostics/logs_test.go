@@ -78,19 +78,21 @@ func collectLogs(t *testing.T, limits Limits, cluster http.HandlerFunc) (map[str
 	if err != nil {
 		t.Fatal(err)
 	}
-	logs, files, size := map[string]string{}, os.DirFS(summary.Dir), int64(0)
+	logs, files := map[string]string{}, os.DirFS(summary.Dir)
+	var size, marks int64
 	err = fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || name == summaryFile {
 			return err
 		}
 		data, err := fs.ReadFile(files, name)
 		size += int64(len(data))
+		marks += int64(strings.Count(string(data), cutNote) * len(cutNote))
 		if name, isLog := strings.CutPrefix(name, "logs/"); isLog {
 			logs[strings.TrimSuffix(name, "/app.log")] = string(data)
 		}
 		return err
 	})
-	if err != nil || size != summary.Bytes || size > cmp.Or(limits.MaxBytes, DefaultMaxBytes) {
+	if err != nil || size != summary.Bytes || size-marks > cmp.Or(limits.MaxBytes, DefaultMaxBytes) {
 		t.Errorf("error %v; the files have %d bytes, with %+v and %+v", err, size, limits, summary)
 	}
 	return logs, summary
@@ -213,34 +215,46 @@ func TestALogKeepsItsEndIfItsStartCannotBeRead(t *testing.T) {
 	}
 }
 
+// collectSlowly collects ten long logs of one node on the simulated clock. hangs selects the requests that never end.
+func collectSlowly(t *testing.T, hangs func(http.ResponseWriter, *http.Request) bool) (Summary, time.Duration) {
+	logs := map[string]string{}
+	for i := range 10 {
+		logs[fmt.Sprint("shop/", i)] = numbered(0, 3000)
+	}
+	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if path.Base(r.URL.Path) == "log" && hangs(w, r) {
+			<-r.Context().Done()
+			return
+		}
+		talkingCluster(logs)(w, r)
+	}))
+	c, err := collectorFor(&rest.Config{Transport: server.Client().Transport, Host: "http://localhost"}, Limits{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	start := time.Now()
+	summary, err := c.run(t.Context(), t.TempDir(), c.collect)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return summary, time.Since(start)
+}
+
 // The step release gives each lease an equal part of one time limit, so a lease must not use all of its part.
 func TestWholeLogsLeaveAPartOfTheTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		logs, want := map[string]string{}, map[string]string{}
+		summary, took := collectSlowly(t, func(w http.ResponseWriter, r *http.Request) bool {
+			w.(http.Flusher).Flush()
+			return !r.URL.Query().Has("tailLines")
+		})
+		if len(summary.Problems) > 0 || took != 100*time.Second {
+			t.Errorf("got %+v after %s on the simulated clock", summary, took)
+		}
+		got, want := map[string]string{}, map[string]string{}
 		for i := range 10 {
-			logs[fmt.Sprint("shop/", i)], want[fmt.Sprint("shop/", i)] = numbered(0, 3000), ending(3000)
-		}
-		server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			if path.Base(r.URL.Path) == "log" && !r.URL.Query().Has("tailLines") {
-				<-r.Context().Done()
-				return
-			}
-			talkingCluster(logs)(w, r)
-		}))
-		config := &rest.Config{Transport: server.Client().Transport, Host: "http://localhost"}
-		c, err := collectorFor(config, Limits{})
-		if err != nil {
-			t.Fatal(err)
-		}
-		start := time.Now()
-		summary, err := c.run(t.Context(), t.TempDir(), c.collect)
-		if took := time.Since(start); err != nil || len(summary.Problems) > 0 || took != 100*time.Second {
-			t.Errorf("got %v and %+v after %s on the simulated clock", err, summary, took)
-		}
-		got := map[string]string{}
-		for key := range logs {
+			key := fmt.Sprint("shop/", i)
 			data, _ := os.ReadFile(path.Join(summary.Dir, "logs", key, "app.log"))
-			got[key] = string(data)
+			got[key], want[key] = string(data), ending(3000)
 		}
 		wantLogs(t, got, want)
 	})
@@ -283,4 +297,22 @@ func TestTheStartAndTheEndOfALogMakeTheWhole(t *testing.T) {
 			}
 		}
 	})
+}
+
+func TestANodeThatStopsAnsweringCostsOneRequest(t *testing.T) {
+	for name, hangs := range map[string]func(*http.Request) bool{
+		"among the ends": func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/9/log") },
+		"after the ends": func(*http.Request) bool { return false },
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				_, took := collectSlowly(t, func(_ http.ResponseWriter, r *http.Request) bool {
+					return hangs(r) || !r.URL.Query().Has("tailLines")
+				})
+				if took != DefaultTimeout/6 {
+					t.Errorf("it took %s on the simulated clock", took)
+				}
+			})
+		})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 
@@ -39,7 +40,13 @@ func (c *collector) completeLogs(ctx context.Context) {
 }
 
 func (c *collector) completeLog(ctx context.Context, l containerLog, room int64) error {
+	if _, skip := c.unresponsive.Load(l.node); skip {
+		return nil
+	}
 	body, err := c.getLog(ctx, l, url.Values{})
+	if os.IsTimeout(err) {
+		c.unresponsive.Store(l.node, true)
+	}
 	if err != nil {
 		return err
 	}
