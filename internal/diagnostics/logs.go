@@ -29,6 +29,7 @@ const (
 	// each 8 or 16 KiB of a long line as a line.
 	extraLines = maxLogBytes/(8<<10) + 1
 	cutMark    = "[earlier lines omitted]\n"
+	breakMark  = "\n[the transfer of this log broke off]\n"
 )
 
 // Logs are saved in the order of these ranks, so that a limit omits the least useful.
@@ -120,11 +121,12 @@ func (c *collector) saveLog(ctx context.Context, l *containerLog) error {
 	// The option limitBytes would keep the start of the log, not its end.
 	end := &tail{limit: int(min(c.limits.MaxBytes/16, maxLogBytes))}
 	_, err = io.Copy(end, body)
-	end.keepLines(logLines)
+	c.out.markBytes.Add(end.keepLines(logLines))
 	log := end.String()
 	data := redactLog(printable.Text(log))
 	if err != nil && len(data) > 0 {
-		data = append(data, "\n[the transfer of this log broke off]\n"...)
+		data = append(data, breakMark...)
+		c.out.markBytes.Add(int64(len(breakMark)))
 	} else if end.cut {
 		l.savedFrom = strings.Clone(log[len(cutMark):min(len(log), 1<<10)])
 	}
@@ -168,14 +170,17 @@ func (t *tail) Write(p []byte) (int, error) {
 }
 
 // keepLines cuts all but the last count lines. It keeps the newline before them, which String removes.
-func (t *tail) keepLines(count int) {
+// It returns the size of the mark that this cut needs.
+func (t *tail) keepLines(count int) int64 {
 	start := len(t.data) - 1
 	for ; count > 0 && start >= 0; count-- {
 		start = bytes.LastIndexByte(t.data[:start], '\n')
 	}
-	if start >= 0 {
-		t.data, t.cut = t.data[start:], true
+	if start < 0 {
+		return 0
 	}
+	t.data, t.cut = t.data[start:], true
+	return int64(len(cutMark))
 }
 
 func (t *tail) String() string {

@@ -299,6 +299,21 @@ func TestTheStartAndTheEndOfALogMakeTheWhole(t *testing.T) {
 	})
 }
 
+func TestCutMarksDisplaceNoLog(t *testing.T) {
+	logs, want := map[string]string{}, map[string]string{}
+	for i := range 20 {
+		logs[fmt.Sprint("shop/", i)], want[fmt.Sprint("shop/", i)] = numbered(0, 2000), ending(3000)
+	}
+	_, unmarked := collectLogs(t, Limits{}, talkingCluster(logs))
+	for key := range logs {
+		logs[key] = numbered(0, 3000)
+	}
+	got, summary := collectLogs(t, Limits{MaxBytes: unmarked.Bytes}, talkingCluster(logs))
+	if !maps.Equal(got, want) || len(summary.Problems) > 0 {
+		t.Errorf("got %d of %d logs, and the problems %q", len(got), len(want), summary.Problems)
+	}
+}
+
 func TestANodeThatStopsAnsweringCostsOneRequest(t *testing.T) {
 	for name, hangs := range map[string]func(*http.Request) bool{
 		"among the ends": func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/9/log") },
