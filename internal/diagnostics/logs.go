@@ -26,8 +26,8 @@ const (
 	maxLogBytes = 256 << 10
 	logWorkers  = 4
 	// extraLines are requested to learn whether a log has more lines. One is too few, because the kubelet counts
-	// each 8 or 16 KiB of a long line as a line.
-	extraLines = maxLogBytes/(8<<10) + 1
+	// each part of a line as a line. CRI-O starts a part after each write, and C libraries write 1 KiB or more.
+	extraLines = maxLogBytes/(1<<10) + 1
 	cutMark    = "[earlier lines omitted]\n"
 	breakMark  = "\n[the transfer of this log broke off]\n"
 )

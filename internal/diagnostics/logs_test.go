@@ -331,3 +331,21 @@ func TestANodeThatStopsAnsweringCostsOneRequest(t *testing.T) {
 		})
 	}
 }
+
+// CRI-O starts a record after each write of the program, and the kubelet counts each record as a line.
+func TestABufferedWriterDoesNotHideTheCut(t *testing.T) {
+	long := numbered(0, 3000)
+	got, _ := collectLogs(t, Limits{}, func(w http.ResponseWriter, r *http.Request) {
+		count, err := strconv.Atoi(r.FormValue("tailLines"))
+		if err != nil {
+			talkingCluster(map[string]string{"shop/a": long, "kube-system/a": long})(w, r)
+			return
+		}
+		var records []string
+		for write := range slices.Chunk([]byte(long), 1<<10) {
+			records = slices.AppendSeq(records, strings.Lines(string(write)))
+		}
+		io.WriteString(w, strings.Join(records[len(records)-count:], ""))
+	})
+	wantLogs(t, got, map[string]string{"shop/a": long, "kube-system/a": ending(3000)})
+}
