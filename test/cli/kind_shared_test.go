@@ -56,6 +56,11 @@ func TestTheContextOfARunningSuiteStays(t *testing.T) {
 			t.Errorf("after %q, a refused run has changed the file", prepare)
 		}
 	}
+	before := w.read("shared")
+	w.kind("--pool p", "export KUBECONFIG=$KUBECONFIG:shared; kind create cluster; kind delete cluster").exits(0)
+	if w.read("shared") != before {
+		t.Error("a run that has its context in another file has changed this one")
+	}
 	first.send("0\n").exits(0)
 	w.expectHeld()
 }
@@ -123,6 +128,7 @@ func TestOnlyAClusterThatTheSuiteHadIsHeld(t *testing.T) {
 		"a configuration is invalid":   {"", "kind create cluster --config script", 1, nil},
 		"a later call takes it":        {"", refused + "kind create cluster; exit 3", 3, []string{"job"}},
 		"a refused further cluster":    {"", "kind create cluster --name a; " + refused + "exit 3", 3, []string{"job"}},
+		"a locked file":                {"", "touch k.lock; fails kind create cluster --kubeconfig k; exit 3", 3, []string{"job"}},
 		"a name that exists":           {"--kind-create kind", "kind create cluster", 1, []string{"job"}},
 		"the suite never calls kind":   {"--group-size 2", "exit 3", 3, []string{"job"}},
 		"the suite takes two of three": {"--group-size 3", hubAndSpoke + "exit 3", 3, []string{"job", "job-2"}},

@@ -58,7 +58,7 @@ func ReadConfig(path, image string, stdin io.Reader) (*kindconfig.Config, string
 
 func (k *kindProgram) create(ctx context.Context, _ []string) error {
 	if err := k.createCluster(ctx); err != nil {
-		_, _ = k.ask(ctx, Request{Verb: VerbCreateFailed, Lease: k.taken}) // If run has ended, it needs no report.
+		_, _ = k.ask(ctx, Request{Verb: VerbCreateFailed}) // If run has ended, it needs no report.
 		return fmt.Errorf("failed to create cluster: %w", err)
 	}
 	example := "kubectl cluster-info --context " + cmdutil.KindPrefix + k.name
@@ -86,7 +86,11 @@ func (k *kindProgram) createCluster(ctx context.Context) error {
 		return ClusterExists(k.name)
 	}
 	files := findKubeconfigs(k.kubeconfig, existing.UserKubeconfigs)
-	if err := k.checkMerge(ctx, files, k.name); err != nil {
+	target, err := files.checkMerge(k.name)
+	if err != nil {
+		return err
+	}
+	if err := k.askToEdit(ctx, VerbCheckEdit, files.target(), k.name, target); err != nil {
 		return err
 	}
 	k.printf("Creating cluster %q ...", k.name)

@@ -61,16 +61,13 @@ func (f kubeconfigFiles) isForeign(path string, config *clientcmdapi.Config, key
 	return kindcontext.IsForeign(config, key) && slices.ContainsFunc(f.ofUser, isSame)
 }
 
-// checkMerge says why a cluster's context cannot be written.
-func (k *kindProgram) checkMerge(ctx context.Context, f kubeconfigFiles, name string) error {
+// checkMerge says why a cluster's context cannot be written. It returns what the file has.
+func (f kubeconfigFiles) checkMerge(name string) (*clientcmdapi.Config, error) {
 	config, err := kindcontext.Read(f.target())
-	if err != nil {
-		return err
+	if err == nil && f.isForeign(f.target(), config, cmdutil.KindPrefix+name) {
+		return nil, fmt.Errorf("%s has a context %s%s of another cluster: keep the KUBECONFIG that run has set, or use another --name or --kubeconfig", f.target(), cmdutil.KindPrefix, name)
 	}
-	if f.isForeign(f.target(), config, cmdutil.KindPrefix+name) {
-		return fmt.Errorf("%s has a context %s%s of another cluster: keep the KUBECONFIG that run has set, or use another --name or --kubeconfig", f.target(), cmdutil.KindPrefix, name)
-	}
-	return k.askToEdit(ctx, VerbCheckEdit, f.target(), name, config)
+	return config, err
 }
 
 // askToEdit fails if the context of a cluster's name belongs to another run.
@@ -80,7 +77,7 @@ func (k *kindProgram) askToEdit(ctx context.Context, verb Verb, path, name strin
 		return err
 	}
 	_, err = k.ask(ctx, Request{Verb: verb, Name: name, Path: path, Previous: kindcontext.UsersContext(config),
-		Lease: kindcontext.Lease(config, cmdutil.KindPrefix+name)})
+		Lease: kindcontext.Lease(config, cmdutil.KindPrefix+name), Taken: k.taken})
 	return err
 }
 
@@ -98,7 +95,8 @@ func (k *kindProgram) edit(ctx context.Context, path, name string, change func(*
 // merge adds a cluster's context and selects it.
 func (k *kindProgram) merge(ctx context.Context, f kubeconfigFiles, c Cluster) error {
 	own, err := kindKubeconfig(c, k.internal)
-	if err := errors.Join(err, k.checkMerge(ctx, f, c.Name)); err != nil {
+	_, foreignErr := f.checkMerge(c.Name)
+	if err := errors.Join(err, foreignErr); err != nil {
 		return err
 	}
 	return k.edit(ctx, f.target(), c.Name, func(config *clientcmdapi.Config) bool {
@@ -115,7 +113,12 @@ func (k *kindProgram) remove(ctx context.Context, f kubeconfigFiles, name string
 			return !f.isForeign(path, config, key) && kindcontext.Remove(config, key)
 		}
 		// A file that stays as it is needs no lock, and may be read-only.
-		if config, readErr := kindcontext.Read(path); readErr == nil && !remove(config) {
+		config, readErr := kindcontext.Read(path)
+		if readErr == nil && !remove(config.DeepCopy()) {
+			continue
+		}
+		// Another run's context is no obstacle in a file to which this run does not write its own.
+		if readErr == nil && path != f.target() && k.askToEdit(ctx, VerbCheckEdit, path, name, config) != nil {
 			continue
 		}
 		err = errors.Join(err, k.edit(ctx, path, name, remove))

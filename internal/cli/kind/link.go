@@ -54,8 +54,8 @@ type Request struct {
 	Dir string
 	// Path is the absolute name of the file of an edit, and Previous its current context.
 	Path, Previous string
-	// Lease is the one whose context an edit would change, or whose cluster a failed create has taken. It can be empty.
-	Lease string
+	// Lease is the one whose context an edit would change. Taken is the one that the edit's create cluster has got.
+	Lease, Taken string
 
 	Config *kindconfig.Config
 	// Remedy says how to get a pool for the configuration.

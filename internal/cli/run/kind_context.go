@@ -19,12 +19,16 @@ import (
 
 // allowEdit answers whether kind may replace or remove a context, and records an edit that it allows.
 func (k *kindServer) allowEdit(ctx context.Context, request kind.Request) error {
-	if err := k.requireFreeContext(ctx, request); err != nil {
-		k.forgoHolds("")
-		return errors.New(k.target.Rewrite(err.Error()))
-	}
-	if request.Verb == kind.VerbEdit {
+	err := k.requireFreeContext(ctx, request)
+	switch {
+	case request.Verb == kind.VerbCheckEdit:
+	case err != nil:
+		k.forgoHolds(request.Taken)
+	default:
 		k.journal.NoteEdit(request.Path, cmdutil.KindPrefix+request.Name, request.Previous)
+	}
+	if err != nil {
+		return errors.New(k.target.Rewrite(err.Error()))
 	}
 	return nil
 }

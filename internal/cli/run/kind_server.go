@@ -89,7 +89,7 @@ func (k *kindServer) handle(ctx context.Context, request kind.Request, response 
 		return k.allowEdit(ctx, request)
 	}
 	if request.Verb == kind.VerbCreateFailed {
-		k.forgoHolds(request.Lease)
+		k.forgoHolds("")
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		k.createFailed = true

@@ -119,8 +119,10 @@ func (s *kindSetup) observe(ctx context.Context) (err error) {
 // listen fails for a hostPort that is in use, because the suite would reach whatever listens there.
 func (s *kindSetup) listen(differences *kindconfig.Differences) error {
 	for _, port := range s.request.Config.Ports {
+		// Mappings for several addresses of this machine all become mappings for loopback.
+		repeated := slices.ContainsFunc(s.ports, func(open openPort) bool { return open.Listen == port.Listen })
 		switch listener, err := net.Listen("tcp", port.Listen.String()); {
-		case err != nil && !port.APIServer && isInUse(port.Listen, err):
+		case err != nil && !port.APIServer && !repeated && isInUse(port.Listen, err):
 			return fmt.Errorf("hostPort %s is already in use: give each job on this machine its own hostPort, "+
 				"or run one job at a time", port.Listen)
 		case errors.Is(err, os.ErrPermission):

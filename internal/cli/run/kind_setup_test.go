@@ -44,3 +44,19 @@ func TestAPortThatNeedsRootCanAlsoBeInUse(t *testing.T) {
 		t.Error("a port without a server counts as in use")
 	}
 }
+
+func TestAPortThatTheConfigurationRepeatsIsOnlyADifference(t *testing.T) {
+	free, err := net.Listen("tcp", "127.0.0.1:0")
+	if err != nil {
+		t.Fatal(err)
+	}
+	address := netip.MustParseAddrPort(free.Addr().String())
+	_ = free.Close()
+	ports := []kindconfig.Port{{Node: "worker", Listen: address}, {Node: "worker2", Listen: address}}
+	setup := kindSetup{request: kind.Request{Config: &kindconfig.Config{Ports: ports}}}
+	defer setup.closeListeners()
+	var differences kindconfig.Differences
+	if err := setup.listen(&differences); err != nil || len(differences) != 1 {
+		t.Errorf("got the differences %v and the error %v, want one difference", differences, err)
+	}
+}
