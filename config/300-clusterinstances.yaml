@@ -279,13 +279,13 @@ spec:
                       rule: self == 'openshift' || self == 'okd' || self == 'microshift'
                   crcVersion:
                     description: |-
-                      CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). If it is set,
+                      CRCVersion is the OpenShift Local bundle version, such as 4.22.14 (crc). If it is set,
                       releaseImage and bundleSSHKeyRef are ignored.
                     maxLength: 40
                     type: string
                     x-kubernetes-validations:
                     - message: write the bundle's OpenShift version as three numbers
-                        without a leading v, such as 4.22.7
+                        without a leading v, such as 4.22.14
                       rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')
                   exposure:
                     description: |-

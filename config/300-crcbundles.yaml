@@ -202,12 +202,12 @@ spec:
                     type: object
                 type: object
               version:
-                description: Version of the bundle, such as 4.22.7.
+                description: Version of the bundle, such as 4.22.14.
                 maxLength: 40
                 type: string
                 x-kubernetes-validations:
                 - message: write the bundle's OpenShift version as three numbers without
-                    a leading v, such as 4.22.7
+                    a leading v, such as 4.22.14
                   rule: self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9a-z.-]+)?$')
             required:
             - version

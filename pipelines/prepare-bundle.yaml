@@ -12,7 +12,7 @@ spec:
     prepared, the run changes nothing and returns the same results.
   params:
     - name: version
-      description: Version of the bundle, such as 4.22.7.
+      description: Version of the bundle, such as 4.22.14.
     - name: arch
       description: Architecture of the bundle, amd64 or arm64.
       default: "amd64"

@@ -14,7 +14,7 @@ spec:
     it for this run.
   params:
     - name: version
-      description: Version of the bundle, such as 4.22.7.
+      description: Version of the bundle, such as 4.22.14.
     - name: arch
       description: Architecture of the bundle, amd64 or arm64.
     - name: bundle-url

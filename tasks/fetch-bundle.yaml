@@ -14,7 +14,7 @@ spec:
     Secret. The download is streamed, so nothing else is stored.
   params:
     - name: version
-      description: Version of the bundle, such as 4.22.7.
+      description: Version of the bundle, such as 4.22.14.
     - name: arch
       description: Architecture of the bundle, amd64 or arm64.
     - name: bundle-url

@@ -13,7 +13,7 @@ spec:
     cloned and never written again. This Task does not mount the volume.
   params:
     - name: version
-      description: Version of the bundle, such as 4.22.7.
+      description: Version of the bundle, such as 4.22.14.
     - name: arch
       description: Architecture of the bundle, amd64 or arm64.
     - name: golden-volume

@@ -22,7 +22,7 @@ func TestBundle(t *testing.T) {
 		{name: "MicroShift", with: "spec: {preset: microshift}", refused: "microshift is not supported"},
 		{name: "an unknown arch", with: "spec: {arch: s390x}", refused: "spec.arch: Unsupported value"},
 		{name: "a version that is none", with: "{metadata: {name: crc-latest-amd64}, spec: {version: latest}}", refused: "spec.version"},
-		{name: "a version with v", with: "spec: {version: v4.22.7}", refused: "without a leading v, such as 4.22.7"},
+		{name: "a version with v", with: "spec: {version: v4.22.14}", refused: "without a leading v, such as 4.22.14"},
 		{name: "a version of two numbers", with: "spec: {version: '4.22'}", refused: "as three numbers"},
 		{name: "a release candidate", with: "spec: {version: 4.18.5-rc.1}"},
 		{name: "http", with: "spec: {bundleURL: 'http://x/y.crcbundle'}", refused: "spec.bundleURL"},

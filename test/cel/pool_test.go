@@ -94,7 +94,7 @@ func TestPoolOfCRC(t *testing.T) {
 		{name: "with params", with: "spec: {template: {params: {a: b}}}", refused: "template.params is for type custom only"},
 		{name: "params added", update: "spec: {template: {params: {a: b}}}", refused: "template.params is for type custom only"},
 		{name: "a version with a suffix", with: "spec: {template: {crcVersion: 4.20.0-rc.1}}"},
-		{name: "a version with v", with: "spec: {template: {crcVersion: v4.22.7}}", refused: "without a leading v, such as 4.22.7"},
+		{name: "a version with v", with: "spec: {template: {crcVersion: v4.22.14}}", refused: "without a leading v, such as 4.22.14"},
 		{name: "a version of two numbers", with: "spec: {template: {crcVersion: '4.22'}}", refused: "as three numbers"},
 		{name: "a version that YAML reads as a number", with: "spec: {template: {crcVersion: 4.22}}", refused: "must be of type string"},
 		{name: "a version that is none", with: "spec: {template: {crcVersion: latest}}", refused: "spec.template.crcVersion"},

@@ -35,7 +35,7 @@ func VersionProblem(version string) string {
 	if !crcRelease.MatchString(version) {
 		return ""
 	}
-	return version + " is a version of crc itself: write the OpenShift version that `crc version` prints, such as 4.22.7"
+	return version + " is a version of crc itself: write the OpenShift version that `crc version` prints, such as 4.22.14"
 }
 
 // PresetProblem says why a preset has no bundle of a version and architecture, or is empty.

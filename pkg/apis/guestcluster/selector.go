@@ -5,7 +5,7 @@ package guestcluster
 const (
 	// PoolTypeLabel is the pool's spec.type.
 	PoolTypeLabel = GroupName + "/type"
-	// PoolVersionLabel is the version of its clusters without a leading v, such as 4.22.7.
+	// PoolVersionLabel is the version of its clusters without a leading v, such as 4.22.14.
 	PoolVersionLabel = GroupName + "/version"
 	// PoolMinorVersionLabel is the first two numbers of that version, such as 4.22.
 	PoolMinorVersionLabel = GroupName + "/minor-version"

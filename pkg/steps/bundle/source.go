@@ -77,7 +77,7 @@ var (
 // ValidateName checks the flags of BindName.
 func (s *Source) ValidateName() error {
 	if !versionPattern.MatchString(s.Version) || len(s.Version) > 40 {
-		return step.UserError("version %q is not a version: write the bundle's OpenShift version as three numbers without a leading v, such as 4.22.7", s.Version)
+		return step.UserError("version %q is not a version: write the bundle's OpenShift version as three numbers without a leading v, such as 4.22.14", s.Version)
 	}
 	if problem := crcbundle.VersionProblem(s.Version); problem != "" {
 		return step.UserError("version %s", problem)
@@ -103,7 +103,7 @@ func (s *Source) Validate() error {
 		u, err := url.Parse(value)
 		if name == "bundle-url" && s.image() {
 			if _, err := parseImage(value); err != nil {
-				return step.UserError("bundle-url %q is not an image such as oci://quay.io/crcont/openshift-bundle:4.22.7: %w", value, err)
+				return step.UserError("bundle-url %q is not an image such as oci://quay.io/crcont/openshift-bundle:4.22.14: %w", value, err)
 			}
 			continue
 		}

@@ -36,9 +36,9 @@ type CRCBundle struct {
 // +kubebuilder:validation:XValidation:rule="!has(self.sha256URL) || !has(self.bundleURL) || !self.bundleURL.startsWith('oci://')",message="sha256URL does not apply to an image: set sha256, or the image's digest in bundleURL"
 // +kubebuilder:validation:XValidation:rule="!has(self.preset) || self.preset != 'okd' || self.arch == 'amd64'",message="OKD bundles exist only for amd64"
 type CRCBundleSpec struct {
-	// Version of the bundle, such as 4.22.7.
+	// Version of the bundle, such as 4.22.14.
 	// +kubebuilder:validation:MaxLength=40
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9a-z.-]+)?$')",message="write the bundle's OpenShift version as three numbers without a leading v, such as 4.22.7"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9a-z.-]+)?$')",message="write the bundle's OpenShift version as three numbers without a leading v, such as 4.22.14"
 	Version string `json:"version"`
 	// Arch of the bundle.
 	// +optional

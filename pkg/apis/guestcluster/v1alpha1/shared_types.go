@@ -43,11 +43,11 @@ type LocalReference struct {
 
 // ClusterTemplate describes the cluster of each instance.
 type ClusterTemplate struct {
-	// CRCVersion is the OpenShift Local bundle version, such as 4.22.7 (crc). If it is set,
+	// CRCVersion is the OpenShift Local bundle version, such as 4.22.14 (crc). If it is set,
 	// releaseImage and bundleSSHKeyRef are ignored.
 	// +optional
 	// +kubebuilder:validation:MaxLength=40
-	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')",message="write the bundle's OpenShift version as three numbers without a leading v, such as 4.22.7"
+	// +kubebuilder:validation:XValidation:rule="self.matches('^[0-9]+[.][0-9]+[.][0-9]+([-.+][0-9A-Za-z.-]+)?$')",message="write the bundle's OpenShift version as three numbers without a leading v, such as 4.22.14"
 	CRCVersion string `json:"crcVersion,omitempty"`
 	// CRCArch is the architecture of the bundle; default amd64 (crc).
 	// +optional
