@@ -94,7 +94,8 @@ const (
 	CustomRunRetry
 	// CustomRunRemoveLease: delete the lease, which still waits, if it is as it was seen.
 	CustomRunRemoveLease
-	// CustomRunGiveBack: set spec.release of the bound lease that nobody was told of.
+	// CustomRunGiveBack sets spec.release of the bound lease, because the CustomRun has ended without passing the
+	// lease to the pipeline.
 	CustomRunGiveBack
 	// CustomRunForget: take our finalizer off.
 	CustomRunForget

@@ -126,7 +126,7 @@ func store(r *corev1.ResourceRequirements, name corev1.ResourceName, request, li
 		if value == 0 || value == valueOf(*list, name) {
 			continue
 		}
-		// Requests and limits can be one map.
+		// The caller may use the same map for Requests and Limits, so change a copy to leave the other intact.
 		changed := corev1.ResourceList{}
 		maps.Copy(changed, *list)
 		changed[name] = quantity(name, value)

@@ -98,8 +98,9 @@ func InstancesOfPool(indexer cache.Indexer, pool string) ([]*v1alpha1.ClusterIns
 	return byIndex[*v1alpha1.ClusterInstance](indexer, instancesByPool, pool)
 }
 
-// InstancesInSlots are the instances whose name may be a slot of the pool
-// namespace/name, whoever owns them.
+// InstancesInSlots returns the instances in the pool's namespace whose name, up to its last hyphen, is the pool's name.
+// A pool names its instances POOL-SLOT, so these may occupy its slots even if it does not own them.
+// The argument pool has the form namespace/name.
 func InstancesInSlots(indexer cache.Indexer, pool string) ([]*v1alpha1.ClusterInstance, error) {
 	return byIndex[*v1alpha1.ClusterInstance](indexer, instancesBySlots, pool)
 }

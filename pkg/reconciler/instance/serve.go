@@ -156,8 +156,8 @@ func (r *Reconciler) target(i *v1alpha1.ClusterInstance, recovering bool) probe.
 	}
 }
 
-// kubeconfig is empty when its Secret is gone or not ours: without it the
-// instance is of no use, so that counts as a miss.
+// kubeconfig returns the instance's kubeconfig. If its Secret is missing or the instance does not own it, the result is
+// empty and there is no error. The health probe then counts as failed, because nobody can use such an instance.
 func (r *Reconciler) kubeconfig(ctx context.Context, i *v1alpha1.ClusterInstance) ([]byte, error) {
 	secret, err := r.readHandoff(ctx, i)
 	if apierrors.IsNotFound(err) {

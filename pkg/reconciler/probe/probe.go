@@ -11,8 +11,8 @@ import (
 
 // Target is what to probe.
 type Target struct {
-	// UID of what is probed, the instance or one start of its machine: results of
-	// an older one are dropped.
+	// UID identifies the instance and, if it has a VM, the current start of that VM. Results for another UID are
+	// ignored, so that a recreated instance or a restarted VM is not judged by earlier probes.
 	UID types.UID
 	// Endpoint is the assigned https URL.
 	Endpoint string

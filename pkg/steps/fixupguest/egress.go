@@ -61,8 +61,8 @@ func (f *fixup) setProxy(ctx context.Context) error {
 	return setSpec(ctx, f, "/apis/"+configAPI+"/proxies", "cluster", metav1.TypeMeta{}, spec)
 }
 
-// checkEgressFiles requires the egress settings on the node. The pool's status
-// does not prove them: they may be rendered later than the SSH key.
+// checkEgressFiles returns an error until the node's files have the template's proxy, trusted CA and image mirrors.
+// The MachineConfigPool can report that it is updated when it has the new SSH key, but not yet these settings.
 func (f *fixup) checkEgressFiles(ctx context.Context) error {
 	config := f.id.egress
 	var mirrors []string

@@ -10,7 +10,8 @@ import (
 //go:embed scripts/image.sh
 var imageScript string
 
-// ConfigureImage returns the change that replaces Install on a node that has booted from kind's node image.
+// ConfigureImage returns the command that configures a node that has booted from kind's node image. That image already
+// contains containerd and Kubernetes, so callers run this command instead of Software.Install.
 func ConfigureImage(node Node, outside egress.Config) sshconn.Command {
 	s := Software{ca: string(outside.TrustedCA), proxy: outside.Proxy}
 	// The node resolves the management cluster's Services, and a mirror may be one.
