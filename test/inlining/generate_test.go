@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
@@ -15,6 +16,8 @@ import (
 var (
 	paramNames     = []string{"namespace", "arg", "args"}
 	workspaceNames = []string{"auth", "auth-dir"}
+	// trickyNames look like a renamed param, or like a key of an object. Each example has one of them.
+	trickyNames = []string{"arg-of-task-0", "args-of-last", "namespace.suffix", "arg.suffix"}
 )
 
 // example is a provisioning Pipeline with its Tasks and its pool's template.
@@ -29,11 +32,14 @@ type generator struct {
 	example
 	random *rand.Rand
 	values int
+	// names are those that a param can have.
+	names []string
 }
 
 func generate(seed uint64) example {
 	g := &generator{random: rand.New(rand.NewPCG(seed, 0))}
 	g.Pipeline, g.Tasks = &pipelinev1.Pipeline{Name: "provision"}, map[string]*pipelinev1.Task{}
+	g.names = append(slices.Clone(paramNames), g.pick(trickyNames...))
 	g.declareInputs()
 	spec := &g.Pipeline.Spec
 	for n := range 1 + g.random.IntN(2) {
@@ -89,7 +95,7 @@ func value(p pipelinev1.ParamSpec, next func() string) pipelinev1.ParamValue {
 func (g *generator) declareInputs() {
 	spec := &g.Pipeline.Spec
 	spec.Params = pipelinev1.ParamSpecs{{Name: "instance"}, {Name: "namespace"}}
-	for _, name := range g.some(paramNames[1:]...) {
+	for _, name := range g.some(g.names[1:]...) {
 		fallback := text(g.pick(g.literal(), "", "of-$(params.instance)"))
 		spec.Params = append(spec.Params, pipelinev1.ParamSpec{Name: name, Default: &fallback})
 	}
@@ -119,7 +125,7 @@ func (g *generator) call(name string, final bool) pipelinev1.PipelineTask {
 		}
 	}
 	// Tekton ignores a param that the Task does not declare.
-	if extra := g.pick(paramNames...); g.oneIn(4) && !slices.Contains(spec.Params.GetNames(), extra) {
+	if extra := g.pick(g.names...); g.oneIn(4) && !slices.Contains(spec.Params.GetNames(), extra) {
 		g.pass(&task, g.param(extra), final)
 	}
 	outer := g.Pipeline.Spec.Workspaces
@@ -167,6 +173,9 @@ func (g *generator) pass(task *pipelinev1.PipelineTask, p pipelinev1.ParamSpec, 
 
 func (g *generator) param(name string) pipelinev1.ParamSpec {
 	p := pipelinev1.ParamSpec{Name: name, Type: pipelinev1.ParamType(g.pick("string", "string", "array", "object"))}
+	if p.Type == pipelinev1.ParamTypeObject && strings.Contains(name, ".") {
+		p.Type = pipelinev1.ParamTypeString // Tekton allows no dot in the name of an object.
+	}
 	if p.Type == pipelinev1.ParamTypeObject {
 		p.Properties = map[string]pipelinev1.PropertySpec{g.pick("url", "path"): {Type: pipelinev1.ParamTypeString}}
 	}
@@ -180,7 +189,7 @@ func (g *generator) task(name string) *pipelinev1.Task {
 		Steps:        []pipelinev1.Step{{Name: "step", Image: "image", Args: g.some("$(context.task.name)")}},
 		Sidecars:     []pipelinev1.Sidecar{{Name: "sidecar", Image: "image"}},
 	}
-	for _, name := range g.some(paramNames...) {
+	for _, name := range g.some(g.names...) {
 		spec.Params = append(spec.Params, g.param(name))
 	}
 	variables := []string{"$(workspaces." + g.pick(workspaceNames...) + ".bound)"}
