@@ -3,12 +3,18 @@ package catalog
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+	"k8s.io/client-go/dynamic"
+	"k8s.io/client-go/rest"
 )
 
 // fakeDiscovery serves the resources, or fails.
@@ -47,6 +53,35 @@ func TestWaitServed(t *testing.T) {
 			err := WaitServed(ctx, row.discovery, func(text string) { said += text; cancel() })
 			if (err == nil) != (row.says == "") || !strings.Contains(said, row.says) || (row.says == "" && said != "") {
 				t.Errorf("error %v, said %q", err, said)
+			}
+		})
+	}
+}
+
+func TestAMissingAPIIsNoMissingObject(t *testing.T) {
+	const status = `{"kind":"Status","apiVersion":"v1","status":"Failure","reason":"NotFound","code":404,%s}`
+	for name, tt := range map[string]struct {
+		contentType, body string
+		object            bool
+	}{
+		"an API before Kubernetes 1.38": {"text/plain", "404 page not found\n", false},
+		"an API from Kubernetes 1.38":   {"application/json", fmt.Sprintf(status, `"message":"404 page not found"`), false},
+		"a resource of a built-in API":  {"application/json", fmt.Sprintf(status, `"details":{}`), false},
+		"an object":                     {"application/json", fmt.Sprintf(status, `"details":{"name":"a"}`), true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+				w.Header().Set("Content-Type", tt.contentType)
+				w.WriteHeader(http.StatusNotFound)
+				_, _ = io.WriteString(w, tt.body)
+			}))
+			defer server.Close()
+			client := dynamic.NewForConfigOrDie(&rest.Config{Host: server.URL})
+			runs := schema.GroupVersionResource{Group: "tekton.dev", Version: "v1", Resource: "pipelineruns"}
+			_, err := client.Resource(runs).Namespace("ci").Get(t.Context(), "a", metav1.GetOptions{})
+			err = fmt.Errorf("get the run: %w", err)
+			if ObjectNotFound(err) != tt.object || NotServed(err) == tt.object {
+				t.Errorf("%v: ObjectNotFound is %v, and NotServed is %v", err, ObjectNotFound(err), NotServed(err))
 			}
 		})
 	}
