@@ -22,7 +22,7 @@ const (
 	claimFile = StateDir + "/claim"
 	// InstallDirs are recorded with all entries, and DataDirs to a depth of two.
 	InstallDirs = "/etc /home /opt /usr/libexec /usr/local /var/lib/longhorn"
-	DataDirs    = "/var/lib/{cni,containerd,etcd,kubelet} /var/log/{containers,pods}"
+	DataDirs    = "/var/lib/{cni,containerd,etcd,kubelet} /var/log/{containers,pods} /srv/etcd"
 
 	listChanges = `entry=(-type d,f,l -printf '%y\0%m\0%u\0%p\0%l\0')
 find ` + StateDir + ` "${entry[@]}"

@@ -53,6 +53,8 @@ var kinds = []kind{
 	{"VirtualMachine", kubeVirt, "virtualmachines", "{.spec}"},
 	{"VirtualMachineInstance", kubeVirt, "virtualmachineinstances", "{.status.phase}"},
 	{"DataVolume", "cdi.kubevirt.io/v1beta1", "datavolumes", "{.spec}"},
+	{"Pipeline", "tekton.dev/v1", "pipelines", ""},
+	{"Task", "tekton.dev/v1", "tasks", ""},
 	{"PipelineRun", "tekton.dev/v1", "pipelineruns", "{.spec.status}"},
 	{"TaskRun", "tekton.dev/v1", "taskruns", ""},
 	{"Pod", "v1", "pods", ""},

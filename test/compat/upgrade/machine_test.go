@@ -20,7 +20,7 @@ const (
 	bootstrapped         = `{.status.conditions[?(@.type=="Bootstrapped")]`
 	clusterConfiguration = `apiVersion: kubeadm.k8s.io/v1beta4
 kind: ClusterConfiguration
-controlPlaneEndpoint: "%s:443"
+controlPlaneEndpoint: "%s"
 kubernetesVersion: %s
 imageRepository: ` + hosts.ImageRepository + `
 networking: {serviceSubnet: ` + hosts.ServiceCIDR + `}
@@ -38,10 +38,12 @@ write_files:
     ExecStop=umount /var/lib/etcd
 users: [{name: owner, ssh_authorized_keys: [ssh-ed25519 AAAA machine]}]
 runcmd:
-- mkdir /srv/etcd && systemctl start etcd-directory
+- systemctl start etcd-directory
 - kubeadm init --config /run/kubeadm/kubeadm.yaml --skip-phases=addon && touch /run/cluster-api/bootstrap-success.complete
 - install -D /etc/kubernetes/admin.conf /root/.kube/config
 `
+	// createEtcdDirectory runs before the claim, because a reset deletes only etcd's files there.
+	createEtcdDirectory = "install -d -m 700 /srv/etcd"
 )
 
 // runningAndFailedMachines keeps an SSHMachine that runs a control plane behind its SSHCluster's Route, and a
@@ -57,21 +59,12 @@ func runningAndFailedMachines(c *cluster) {
 		host = pool.Machines[1]
 	}
 	requireOwnerFiles := c.setUpAsOwner(host)
-	c.createValue("bootstrap-data", bootstrapData(endpoint))
-	c.pools.CreateOwner("Machine", "workload",
-		"{clusterName: workload, version: "+hosts.KubernetesVersion+", bootstrap: {dataSecretName: bootstrap-data}}")
-	if c.pools.AwaitChange("SSHMachine/workload", bootstrapped+".status}", "") != "True" {
-		c.t.Fatal(c.pools.Get("SSHMachine/workload", bootstrapped+".message}"))
-	}
-	kubeconfig := c.sh(host, "cat /etc/kubernetes/admin.conf")
-	c.createValue("workload-kubeconfig", kubeconfig)
-	c.pools.Patch("Cluster/workload", "status: {initialization: {controlPlaneInitialized: true}}")
-	c.pools.Await("SSHMachine/workload", "{.status.initialization.provisioned}", "true")
+	kubeconfig := c.startControlPlane(host, endpoint+":443")
 	c.awaitOthers()
 	c.recheck(failed)
 	before := c.sh(host, hostState)
 	c.record()
-	c.recordHost(pool, host, ownerSetup)
+	c.recordHost(pool, host, ownerSetup+"\n"+createEtcdDirectory)
 
 	c.upgrade()
 	c.requireUntouched(host, before)
@@ -87,6 +80,22 @@ func runningAndFailedMachines(c *cluster) {
 	requireOwnerFiles()
 	c.pools.RequireFailedHostAvoided(failed, hosts.KubernetesVersion)
 	c.pools.DeleteMachine("next", func() { c.awaitClean(pool) })
+}
+
+// startControlPlane provisions the Machine workload on the host that it will get, and returns its cluster's kubeconfig.
+func (c *cluster) startControlPlane(host hosts.Host, endpoint string) string {
+	c.sh(host, createEtcdDirectory)
+	c.createValue("bootstrap-data", bootstrapData(endpoint))
+	c.pools.CreateOwner("Machine", "workload",
+		"{clusterName: workload, version: "+hosts.KubernetesVersion+", bootstrap: {dataSecretName: bootstrap-data}}")
+	if c.pools.AwaitChange("SSHMachine/workload", bootstrapped+".status}", "") != "True" {
+		c.t.Fatal(c.pools.Get("SSHMachine/workload", bootstrapped+".message}"))
+	}
+	kubeconfig := c.sh(host, "cat /etc/kubernetes/admin.conf")
+	c.createValue("workload-kubeconfig", kubeconfig)
+	c.pools.Patch("Cluster/workload", "status: {initialization: {controlPlaneInitialized: true}}")
+	c.pools.Await("SSHMachine/workload", "{.status.initialization.provisioned}", "true")
+	return kubeconfig
 }
 
 // installOwnerCRDs fails if Cluster API itself is installed, and deletes only its own CRDs.
