@@ -23,6 +23,7 @@ var Releases = []string{
 	"4b309191b43b258350f053e69b90bc01ab7c9712",
 	"050d497c9c8356816a1bb7e889ccc283ae33b18a",
 	"d6263bd365ebd009dd0a89d4f0c062015e533ce7",
+	"2519f953e02881c312f2bdb683b5f91884144896",
 }
 
 // Export writes the files of a release from a repository into an existing folder.

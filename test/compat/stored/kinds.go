@@ -47,7 +47,8 @@ var kinds = []kind{
 	{"Cluster", clusterAPI, "clusters", ""},
 	{"Machine", clusterAPI, "machines", ""},
 	{"SSHCluster", infrastructure, "sshclusters", "{.spec.controlPlaneEndpoint} {.status.initialization} " + readyReason},
-	{"SSHMachine", infrastructure, "sshmachines", "{.spec.providerID} {.status.hostRef} {.status.run.uid} {.status.initialization} " + readyReason},
+	{"SSHMachine", infrastructure, "sshmachines", "{.spec.providerID} {.status.hostRef} {.status.consumerUID} " +
+		"{.status.run.uid} {.status.initialization} " + readyReason},
 	{"HostedCluster", hyperShift, "hostedclusters", "{.spec.release}"},
 	{"NodePool", hyperShift, "nodepools", "{.spec.release} {.spec.replicas}"},
 	{"VirtualMachine", kubeVirt, "virtualmachines", "{.spec}"},

@@ -36,6 +36,22 @@ func (n Namespace) RollOut(awaitReset func()) {
 	n.DeleteMachine("workload", awaitReset)
 }
 
+// Recreate replaces an object by the copy that a restore creates, with a new UID and no status.
+// The controller must be stopped, so that it does not see the deletion.
+func (n Namespace) Recreate(object string) {
+	n.T.Helper()
+	n.Patch(object, "metadata: {finalizers: null}")
+	client, name := n.resource(object)
+	saved, err := client.Get(n.T.Context(), name, metav1.GetOptions{})
+	n.must(err)
+	n.must(client.Delete(n.T.Context(), name, metav1.DeleteOptions{}))
+	saved.SetUID("")
+	saved.SetResourceVersion("")
+	delete(saved.Object, "status")
+	_, err = client.Create(n.T.Context(), saved, metav1.CreateOptions{})
+	n.must(err)
+}
+
 // CreateFailingMachine creates a Machine whose bootstrap cannot succeed, and returns the Host that it gets.
 func (n Namespace) CreateFailingMachine(name, version string) (host string) {
 	n.T.Helper()

@@ -28,6 +28,7 @@ var batches = []batch{
 	{"pod": leasedPodClusterAndWaitingSelector, "kept": keptGuest},
 	{"host": leasedHostCluster, "machines": runningAndFailedMachines},
 	{"reset": resetInFlightAndQuarantine, "workspaces": spareWithWorkspaces},
+	{"resumed": resumedMachine}, // It stops the controller, so it runs alone.
 }
 
 // TestUpgrade replaces the rig's installation by the newest release, and upgrades to the working tree,
