@@ -58,8 +58,9 @@ func (k *kindServer) requireFreeContext(ctx context.Context, request kind.Reques
 			key, request.Path, err, shellword.Printable(request.Path))
 	case lease.Wanted() && !lease.Held():
 		return fmt.Errorf("the context %s in %s belongs to another run, whose suite would get the wrong cluster: "+
-			"give each run its own --kubeconfig\nIf that run was killed, its lease ends after its heartbeat timeout. "+
-			"To end it now, run: %s", key, request.Path, k.LeaseCommand("release", lease))
+			"give each run its own --kubeconfig\nThat run was requested by %q. If it was killed, its lease ends after "+
+			"its heartbeat timeout. To end the lease now, which also stops a run that is alive, run: %s",
+			key, request.Path, lease.Spec.RequestedBy, k.LeaseCommand("release", lease))
 	}
 	return nil
 }
