@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strings"
 
+	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/util/yaml"
+	sigsyaml "sigs.k8s.io/yaml"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 )
@@ -39,6 +41,20 @@ func (o object) namespaces() []string {
 	return all
 }
 
+// tolerateControlPlane lets a Deployment run where Cluster API's managers can. In a cluster that manages itself, only
+// the control plane is left while the only worker is replaced.
+func tolerateControlPlane(document []byte) ([]byte, error) {
+	var deployment map[string]any
+	err := yaml.Unmarshal(document, &deployment)
+	path := []string{"spec", "template", "spec", "tolerations"}
+	all, _, _ := unstructured.NestedSlice(deployment, path...)
+	all = append(all, map[string]any{"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"})
+	if err := errors.Join(err, unstructured.SetNestedSlice(deployment, all, path...)); err != nil {
+		return nil, err
+	}
+	return sigsyaml.Marshal(deployment)
+}
+
 // split separates the objects of the bundles' namespace, because a provider has only one.
 func split(manifests io.Reader) (components, bundles string, _ error) {
 	reader := yaml.NewYAMLReader(bufio.NewReader(manifests))
@@ -63,7 +79,11 @@ func split(manifests io.Reader) (components, bundles string, _ error) {
 		case slices.ContainsFunc(o.namespaces(), func(n string) bool { return n != "" && n != guestcluster.SystemNamespace }):
 			return "", "", fmt.Errorf("%s %s names a namespace that clusterctl would replace with %s: remove it from the manifests", o.Kind, o.Metadata.Name, guestcluster.SystemNamespace)
 		case o.Kind == "Deployment":
-			components += escaper.Replace(text)
+			tolerant, err := tolerateControlPlane(document)
+			if err != nil {
+				return "", "", fmt.Errorf("edit Deployment %s: %w", o.Metadata.Name, err)
+			}
+			components += "---\n" + escaper.Replace(string(tolerant))
 			hasController = true
 		default:
 			text, found := withVariable(escaper.Replace(text))

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
+	appsv1 "k8s.io/api/apps/v1"
 	corev1 "k8s.io/api/core/v1"
 	"sigs.k8s.io/yaml"
 )
@@ -17,7 +18,19 @@ import (
 const (
 	source     = "../../config/clusterctl"
 	controller = "---\nkind: Deployment\nmetadata: {name: controller, namespace: guestcluster-system}\n"
-	bundles    = `---
+	// tolerant is controller as the components have it.
+	tolerant = `kind: Deployment
+metadata:
+  name: controller
+  namespace: guestcluster-system
+spec:
+  template:
+    spec:
+      tolerations:
+      - effect: NoSchedule
+        key: node-role.kubernetes.io/control-plane
+`
+	bundles = `---
 kind: Namespace
 metadata: {name: guestcluster-bundles}
 ---
@@ -37,7 +50,7 @@ func TestLayout(t *testing.T) {
 			t.Fatal(err)
 		}
 		for file, want := range map[string]string{
-			"infrastructure-components.yaml": controller + "args: $(a) $${b} $$$$ c$\n",
+			"infrastructure-components.yaml": "---\nargs: $(a) $${b} $$$$ c$\n" + tolerant,
 			"crc-components.yaml":            bundles,
 			"metadata.yaml":                  read(t, source, "metadata.yaml"),
 			"cluster-template.yaml":          read(t, source, "cluster-template.yaml"),
@@ -49,6 +62,32 @@ func TestLayout(t *testing.T) {
 	}
 	if flavor := read(t, l.dir(), "cluster-template-endpoint.yaml"); !strings.Contains(flavor, "\n  controlPlaneEndpoint:\n") {
 		t.Errorf("the flavor has no endpoint:\n%s", flavor)
+	}
+}
+
+// In a cluster that manages itself, only the control plane is left while its only worker is replaced.
+func TestTheControllerToleratesTheControlPlane(t *testing.T) {
+	deployment := func(manifests string) (d appsv1.Deployment) {
+		_, rest, _ := strings.Cut(manifests, "apiVersion: apps/v1\n")
+		document, _, _ := strings.Cut(rest, "\n---\n")
+		if err := yaml.UnmarshalStrict([]byte(document), &d); err != nil || d.Name != "guestcluster-controller" {
+			t.Fatalf("got the Deployment %q: %v", d.Name, err)
+		}
+		return d
+	}
+	const account = "\n      serviceAccountName: guestcluster-controller\n"
+	own := strings.Replace(shipped(t), account, account+"      tolerations: [{key: own}]\n", 1)
+	for name, manifests := range map[string]string{"as it is shipped": shipped(t), "with a toleration of its own": own} {
+		components, _, err := split(strings.NewReader(manifests))
+		if err != nil {
+			t.Fatal(err)
+		}
+		want := deployment(manifests)
+		want.Spec.Template.Spec.Tolerations = append(want.Spec.Template.Spec.Tolerations,
+			corev1.Toleration{Key: "node-role.kubernetes.io/control-plane", Effect: corev1.TaintEffectNoSchedule})
+		if diff := cmp.Diff(want, deployment(components)); diff != "" {
+			t.Errorf("%s (-want +got):\n%s", name, diff)
+		}
 	}
 }
 
