@@ -123,6 +123,11 @@ func (f MachineFacts) provisioning() MachinePlan {
 func (f MachineFacts) deletion() MachinePlan {
 	step, host := f.deletionStep(), f.Machine.Status.HostRef
 	switch {
+	case step == MachineRelease && f.unresumed() && f.isLastControlPlane():
+		return MachinePlan{Reason: infrav1.ReasonLastControlPlane, Message: fmt.Sprintf(
+			"the last control plane of Cluster %s was deleted before it had resumed. It stays, because its replacement "+
+				"could create an empty cluster. To keep the cluster, make sure that the management cluster reaches "+
+				"the endpoint, add a free host if there is none, and follow %s", f.Cluster.Name, replacementGuide)}
 	case step != MachineRelease || host == nil:
 	case f.Owner.DeletionTimestamp == nil:
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner,
@@ -132,11 +137,8 @@ func (f MachineFacts) deletion() MachinePlan {
 		return MachinePlan{Reason: infrav1.ReasonWaitingForOwner,
 			Message: fmt.Sprintf("Machine %s still needs Host %s (%s); if this lasts, read the Machine's conditions Deleting and Paused", f.Owner.Name, host.Name, f.Owner.NodeStage())}
 	case f.Host != nil && f.isLastControlPlane():
-		advice := "Back the cluster up, then delete the Cluster"
-		if f.Cluster.Status.Initialization.ControlPlaneInitialized { // Otherwise a replacement would run kubeadm init.
-			advice = "With an endpoint of your own and a free host, you can keep the cluster: see " + replacementGuide +
-				". Otherwise back the cluster up, then delete the Cluster"
-		}
+		advice := "With an endpoint of your own and a free host, you can keep the cluster: see " + replacementGuide +
+			". Otherwise back the cluster up, then delete the Cluster"
 		return MachinePlan{Reason: infrav1.ReasonLastControlPlane,
 			Message: fmt.Sprintf("Cluster %s has no other control plane that stays, so Host %s is not reset: it may have "+
 				"the only copy of etcd. %s", f.Cluster.Name, host.Name, advice)}
@@ -149,8 +151,9 @@ const replacementGuide = "docs/reference/cluster-api.md#replace-a-deleted-contro
 // isLastControlPlane reports whether an initialized Cluster that is not being deleted has no other control plane that
 // has a Node and stays. Cluster API cannot replace this one, because a new control plane has to join a running one.
 func (f MachineFacts) isLastControlPlane() bool {
-	// A move drops the Cluster's status, but a machine resumes only after the cluster's API has answered.
-	initialized := f.Cluster.Status.Initialization.ControlPlaneInitialized || f.Machine.Status.ConsumerUID != ""
+	// A move drops the Cluster's status, but clusterctl moves and saves only initialized Clusters.
+	moved := f.Machine.Status.ConsumerUID != "" || f.unresumed()
+	initialized := f.Cluster.Status.Initialization.ControlPlaneInitialized || moved
 	living := initialized && f.Cluster.DeletionTimestamp == nil
 	stays := func(peer *clusterapi.Machine) bool {
 		return peer.Status.NodeRef.Name != "" && peer.DeletionTimestamp == nil
@@ -164,7 +167,7 @@ func (f MachineFacts) deletionCaveat() string {
 		return ""
 	}
 	return ". But Cluster API does not replace a Cluster's only control plane after its deletion (see " +
-		replacementGuide + "): move this one to a free host with a rollout if it works, " +
+		replacementGuide + "): if this one works, replace it with a rollout, which needs a free host, " +
 		"or else create the Cluster again"
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"time"
 
 	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/api/meta"
@@ -13,7 +14,19 @@ import (
 )
 
 // MoveGuide has the procedures that move a Cluster to another management cluster, and that restore it.
-const MoveGuide = "docs/pools/cluster-api.md#move-or-restore-a-cluster"
+const MoveGuide = "docs/operate/move-or-restore.md"
+
+// unresumed reports whether the machine was moved or restored, and has not got its Host back. Cluster API gives a
+// Machine its provider ID only after provisioning. A copy keeps that ID, but not the SSHMachine's status.
+func (f MachineFacts) unresumed() bool {
+	return f.Owner.Spec.ProviderID != "" && f.Machine.Status.HostRef == nil
+}
+
+// ResumeInterval is when a machine that cannot resume tries again. It grows with the machine's age, because each
+// attempt on an unreachable cluster occupies a worker until its timeout.
+func ResumeInterval(m *infrav1.SSHMachine, now time.Time) time.Duration {
+	return min(max(now.Sub(m.CreationTimestamp.Time), 5*time.Second), 30*time.Second)
+}
 
 // hostlessPlan decides for a machine without a Host. It reports false if the machine may ask for a free one.
 func (f MachineFacts) hostlessPlan() (_ MachinePlan, decided bool) {

@@ -89,6 +89,7 @@ func randomMachineFacts(r *rand.Rand) MachineFacts {
 		func() { metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.PausedAnnotation, "") },
 		func() { metav1.SetMetaDataAnnotation(&m.ObjectMeta, clusterapi.DeleteForMoveAnnotation, "") },
 		func() { m.Spec.ProviderID = "id" },
+		func() { owner.Spec.ProviderID = "id" },
 		func() { m.Status.HostRef = &v1alpha1.HostReference{} },
 		func() { m.Status.Run = &v1alpha1.RunStatus{UID: []types.UID{"", "run"}[r.IntN(2)]} },
 		func() {
@@ -150,8 +151,10 @@ func TestMachineStepsAreSafe(t *testing.T) {
 		if (restricted && !allowed) || blocksNamespace {
 			t.Fatalf("seed %d: step %d for %+v with %+v", seed, step, m, f)
 		}
-		endsCluster := active && f.Host != nil && m.Status.HostRef != nil && f.Owner.Labels != nil &&
-			(f.Cluster.Status.Initialization.ControlPlaneInitialized || m.Status.ConsumerUID != "") && f.Cluster.DeletionTimestamp == nil
+		runs := active && f.Host != nil && m.Status.HostRef != nil &&
+			(f.Cluster.Status.Initialization.ControlPlaneInitialized || m.Status.ConsumerUID != "")
+		mayRun := active && m.Status.HostRef == nil && f.Owner.Spec.ProviderID != ""
+		endsCluster := (runs || mayRun) && f.Owner.Labels != nil && f.Cluster.DeletionTimestamp == nil
 		for _, peer := range f.Peers {
 			endsCluster = endsCluster && (peer.Status.NodeRef.Name == "" || peer.DeletionTimestamp != nil)
 		}
@@ -204,6 +207,40 @@ func TestDeletionOfAControlPlane(t *testing.T) {
 		tt.change(&f)
 		if got := f.Next(); got.Step != tt.want || (got.Reason == infrav1.ReasonLastControlPlane) != (tt.want == MachineReport) {
 			t.Errorf("%s: got %+v, want step %d", name, got, tt.want)
+		}
+	}
+}
+
+func TestDeletionOfAControlPlaneThatHasNotResumed(t *testing.T) {
+	deleted, host := &metav1.Time{}, &v1alpha1.HostReference{Name: "a"}
+	initialize := func(f *MachineFacts) { f.Cluster.Status.Initialization.ControlPlaneInitialized = true }
+	with := func(peer *clusterapi.Machine) func(*MachineFacts) {
+		return func(f *MachineFacts) { f.Peers = append(f.Peers, peer) }
+	}
+	for name, tt := range map[string]struct {
+		change func(*MachineFacts)
+		waits  bool
+	}{
+		"the only one waits":                {func(*MachineFacts) {}, true},
+		"the Cluster has its status again":  {initialize, true},
+		"its Machine is not deleted yet":    {func(f *MachineFacts) { f.Owner.DeletionTimestamp = nil }, true},
+		"no peer has found its Node yet":    {with(peerMachine("", nil)), true},
+		"a peer with a Node stays":          {with(peerMachine("b", nil)), false},
+		"it is a worker":                    {func(f *MachineFacts) { f.Owner.Labels = nil }, false},
+		"the Cluster is being deleted":      {func(f *MachineFacts) { f.Cluster.DeletionTimestamp = deleted }, false},
+		"its Machine has never had a Node":  {func(f *MachineFacts) { f.Owner.Spec.ProviderID = "" }, false},
+		"it has had a Host in this Cluster": {func(f *MachineFacts) { f.Machine.Status.HostRef = host }, false},
+	} {
+		f := onlyControlPlane()
+		f.Host, f.Machine.Status = nil, infrav1.SSHMachineStatus{}
+		f.Cluster.Status.Initialization.ControlPlaneInitialized = false
+		f.Machine.Spec.ProviderID, f.Owner.Spec.ProviderID = "id", "id"
+		f.Machine.DeletionTimestamp, f.Owner.DeletionTimestamp = deleted, deleted
+		tt.change(&f)
+		got := f.Next()
+		waits := got.Reason == infrav1.ReasonLastControlPlane && strings.Contains(got.Message, replacementGuide)
+		if waits != tt.waits || (got.Step == MachineRelease) == tt.waits {
+			t.Errorf("%s: got %+v", name, got)
 		}
 	}
 }
@@ -271,6 +308,28 @@ func TestNodePollInterval(t *testing.T) {
 		if got := NodePollInterval(m, hostNow.Add(waited)); got != want {
 			t.Errorf("after %s: got %s, want %s", waited, got, want)
 		}
+	}
+}
+
+func TestResumeIntervalGrowsToThirtySeconds(t *testing.T) {
+	m := waitingMachine("m", "")
+	for seed := range uint64(200) {
+		// The clock of the API server, which sets the creation time, can be ahead.
+		skew := time.Duration(rand.New(rand.NewPCG(seed, 0)).Int64N(int64(time.Minute))) - 30*time.Second
+		now, last := hostNow.Add(skew), 5*time.Second
+		for range 12 {
+			got := ResumeInterval(m, now)
+			if got < last || got > 30*time.Second {
+				t.Fatalf("seed %d: got %s after %s, at the age of %s", seed, got, last, now.Sub(hostNow))
+			}
+			now, last = now.Add(got), got
+		}
+		if last != 30*time.Second {
+			t.Fatalf("seed %d: the interval has only reached %s", seed, last)
+		}
+	}
+	if got := ResumeInterval(m, hostNow); got != 5*time.Second {
+		t.Errorf("a new machine tries again after %s, want 5s", got)
 	}
 }
 

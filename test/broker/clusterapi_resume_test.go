@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"net/http"
+	"net/http/httputil"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -88,9 +91,7 @@ func TestRestoredMachinesResume(t *testing.T) {
 			}
 
 			w.deleteMachine("cp")
-			cp := w.machineIs("cp", infrav1.ReasonLastControlPlane, "etcd. Back the cluster up")
-			w.patch("Cluster", workload, initializedCluster)
-			w.machineIs("cp", infrav1.ReasonLastControlPlane, "#replace-a-deleted-control-plane")
+			cp := w.machineIs("cp", infrav1.ReasonLastControlPlane, "#replace-a-deleted-control-plane")
 			w.inUse(hostA)
 			w.deleteOwningCluster()
 			w.machineGone(cp)
@@ -112,6 +113,94 @@ func TestTheLastControlPlaneKeepsARestoredHost(t *testing.T) {
 		w.machineIs("worker", v1alpha1.ReasonProvisioned)
 		w.requireUntouched()
 	})
+}
+
+// If its SSHMachine disappeared, KubeadmControlPlane would run kubeadm init on a free host.
+func TestTheLastControlPlaneWaitsBeforeItHasResumed(t *testing.T) {
+	t.Parallel()
+	for name, restore := range map[string]func(w *longLivedCluster, hosts, machines backup) (finish func()){
+		"the endpoint is blocked": func(w *longLivedCluster, hosts, machines backup) func() {
+			healthy := w.guests.Nodes.Swap(nil)
+			w.recreate(slices.Concat(hosts, machines))
+			w.machineIs("cp", v1alpha1.ReasonGuestAPIUnreachable)
+			return func() { w.guests.Nodes.Store(healthy) }
+		},
+		"the Hosts are restored late": func(w *longLivedCluster, hosts, machines backup) func() {
+			w.recreate(machines)
+			w.machineIs("cp", infrav1.ReasonHostLost)
+			return func() { w.recreate(hosts) }
+		},
+	} {
+		runInMemory(t, name, func(t *testing.T) {
+			w := newLongLivedCluster(t)
+			hosts, machines := w.saveHosts(), w.saveMachines()
+			w.loseAll()
+			finish := restore(w, hosts, machines)
+			w.deleteMachine("cp")
+			w.machineIs("cp", infrav1.ReasonLastControlPlane, "before it had resumed")
+			finish()
+			w.machineIs("worker", v1alpha1.ReasonProvisioned)
+			w.requireUntouched()
+			cp := w.machineIs("cp", infrav1.ReasonLastControlPlane, "#replace-a-deleted-control-plane")
+
+			w.deleteOwningCluster()
+			w.machineGone(cp)
+			w.requireUntouched()
+			w.hostIs(hostA, v1alpha1.HostQuarantined, v1alpha1.ReasonConsumerLost)
+		})
+	}
+}
+
+// failingAPI counts the requests to a workload cluster's API, and fails each after a delay.
+type failingAPI struct {
+	delay    time.Duration
+	requests atomic.Int32
+}
+
+func (a *failingAPI) RoundTrip(r *http.Request) (*http.Response, error) {
+	a.requests.Add(1)
+	select {
+	case <-r.Context().Done():
+	case <-time.After(a.delay):
+	}
+	return &http.Response{StatusCode: http.StatusInternalServerError, Body: http.NoBody}, nil
+}
+
+func TestMachinesThatCannotResumeBackOff(t *testing.T) {
+	t.Parallel()
+	for name, delay := range map[string]time.Duration{"the API fails": 0, "the API hangs": time.Hour} {
+		runInMemory(t, name, func(t *testing.T) {
+			w, api := newLongLivedCluster(t), &failingAPI{delay: delay}
+			saved := slices.Concat(w.saveHosts(), w.saveMachines())
+			w.loseAll()
+			failing := &httputil.ReverseProxy{Transport: api, Rewrite: func(*httputil.ProxyRequest) {}}
+			healthy := w.guests.Nodes.Swap(failing)
+			w.recreate(saved)
+			time.Sleep(time.Minute)
+			before := w.machineIs("cp", v1alpha1.ReasonGuestAPIUnreachable)
+
+			// Each Machine of another Cluster changes the inventory too, when it takes or releases a host.
+			const rounds, machines = 60, 2
+			api.requests.Store(0)
+			for range rounds / 2 {
+				w.list(hostA, hostB)
+				time.Sleep(30 * time.Second)
+				w.list(hostA, hostB, hostC)
+				time.Sleep(30 * time.Second)
+			}
+			if got, most := api.requests.Load(), int32((rounds+1)*machines); got > most {
+				t.Errorf("got %d lists of Nodes, want at most %d", got, most)
+			}
+			after := w.machineIs("cp", v1alpha1.ReasonGuestAPIUnreachable)
+			if after.ResourceVersion != before.ResourceVersion {
+				t.Errorf("the SSHMachine was written: %v became %v", before.Status.Conditions, after.Status.Conditions)
+			}
+
+			w.guests.Nodes.Store(healthy)
+			time.Sleep(time.Minute)
+			w.resumed()
+		})
+	}
 }
 
 // nodeOf returns the Node that has the machine-id of a host.

@@ -55,7 +55,10 @@ func NewMachineController(ctx context.Context, _ configmap.Watcher) *controller.
 		enqueue(c.Namespace, func(m *infrav1.SSHMachine) bool { return m.Labels[clusterapi.ClusterNameLabel] == c.Name })
 	})
 	kit.WatchBoth(ctx, r.Hosts.InventoryInformer, func(v *v1alpha1.HostInventory) {
-		enqueue(v.Namespace, func(m *infrav1.SSHMachine) bool { return m.Status.HostRef == nil })
+		// A machine with a provider ID needs no inventory to resume, and each reconcile would bypass its backoff.
+		enqueue(v.Namespace, func(m *infrav1.SSHMachine) bool {
+			return m.Status.HostRef == nil && m.Spec.ProviderID == ""
+		})
 	})
 	kit.WatchBoth(ctx, r.Hosts.HostInformer, func(h *v1alpha1.Host) {
 		enqueue(h.Namespace, func(m *infrav1.SSHMachine) bool {

@@ -113,7 +113,7 @@ func (r *clusterAPI) advanceMachine(ctx context.Context, f plan.MachineFacts) (t
 	case plan.MachineLinkNode:
 		return plan.NodePollInterval(m, r.Clock.Now()), r.linkNode(ctx, f)
 	case plan.MachineResume:
-		return 0, r.resume(ctx, f)
+		return plan.ResumeInterval(m, r.Clock.Now()), r.resume(ctx, f)
 	case plan.MachineRelease:
 		return 0, r.releaseMachine(ctx, f)
 	case plan.MachineAbandon:

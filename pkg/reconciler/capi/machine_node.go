@@ -12,6 +12,7 @@ import (
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/types"
+	utilnet "k8s.io/apimachinery/pkg/util/net"
 	typedcorev1 "k8s.io/client-go/kubernetes/typed/core/v1"
 	"k8s.io/client-go/rest"
 	"knative.dev/pkg/controller"
@@ -46,6 +47,9 @@ func (t boundedTransport) RoundTrip(request *http.Request) (*http.Response, erro
 	return response, err
 }
 
+// WrappedRoundTripper lets client-go cancel a request after its timeout.
+func (t boundedTransport) WrappedRoundTripper() http.RoundTripper { return t.RoundTripper }
+
 // nodeUser gets the Nodes of a workload cluster that have a host's machine-id, and all its other Nodes.
 type nodeUser func(client typedcorev1.CoreV1Interface, found, others []corev1.Node) error
 
@@ -77,6 +81,10 @@ func (r *clusterAPI) withNodes(ctx context.Context, f plan.MachineFacts, h *v1al
 }
 
 func workloadProblem(f plan.MachineFacts, action string, err error) error {
+	if utilnet.IsTimeout(err) {
+		// The text depends on which timer fires first. Each new message would be written, and start another attempt.
+		err = fmt.Errorf("no answer from %s within %s", f.Cluster.Spec.ControlPlaneEndpoint.Host, nodeTimeout)
+	}
 	err = fmt.Errorf("%s of Cluster %s: %w; check its API server, and that the management cluster reaches the endpoint", action, f.Cluster.Name, err)
 	return kit.Waitf(v1alpha1.ReasonGuestAPIUnreachable, "%s", denial.Message(err, f.Machine.Status.Conditions))
 }
