@@ -48,7 +48,7 @@ clusterctl generate yaml --config "$dir/clusterctl.yaml" --from "$RIG_STATE"/clu
 	}
 }
 
-// objects maps names to objects in JSON, without the fields that clusterctl adds.
+// objects maps names to objects in JSON, without the fields that clusterctl and hack/clusterctl-layout add.
 func (w world) objects(manifests string) map[string]string {
 	all := map[string]string{}
 	for decoder := yaml.NewYAMLToJSONDecoder(strings.NewReader(manifests)); ; {
@@ -62,6 +62,7 @@ func (w world) objects(manifests string) map[string]string {
 			o.SetLabels(nil)
 			unstructured.RemoveNestedField(o.Object, "status")
 			unstructured.RemoveNestedField(o.Object, "spec", "strategy")
+			unstructured.RemoveNestedField(o.Object, "spec", "template", "spec", "tolerations")
 			text, err := json.Marshal(o.Object)
 			noError(w, err)
 			all[o.GetKind()+"/"+o.GetNamespace()+"/"+o.GetName()] = string(text)

@@ -3,11 +3,12 @@
 package capi
 
 import (
+	"fmt"
 	"os"
-	"slices"
 	"strings"
 	"time"
 
+	"opdev.io/guestcluster/internal/base/clusterapi"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/test/internal/capi"
 	"opdev.io/guestcluster/test/internal/manual"
@@ -31,15 +32,27 @@ func (w world) restore() {
 		return w.on(controlPlane, hostState) + w.on(worker, hostState+" && cat /srv/volume/starts") +
 			w.onWorkload("", "get", "pod/writer", containers)
 	}
-	before, guide := state(), w.guide()
+	w.kubectl("apply", "--filename=test/capi/testdata/healthcheck.yaml")
+	w.giveTheCredentialsAnOwner()
+	before, page := state(), w.page()
+	healthCheckIsPaused := func() bool {
+		annotations := w.kubectl("get", "machinehealthcheck/workers", "--output=jsonpath={.metadata.annotations}")
+		return strings.Contains(annotations, `"`+clusterapi.PausedAnnotation+`"`)
+	}
 
-	guide("--to-directory")
+	page.follow("Save")
 	w.loseManagementCluster()
-	w.contains(guide("get nodes"), machines[0].Spec.ProviderID+" Machine "+machines[0].Name,
-		machines[0].Spec.ProviderID+" Node "+controlPlane.Name()+" (control plane)")
-	guide(`create -f "$backup/hosts.json"`)
-	guide("--from-directory")
-	guide("--for=condition=Ready")
+	if differences := page.follow("Prepare a restore"); differences != "" {
+		w.Errorf("the comparison of a current backup printed:\n%s", differences)
+	}
+	page.follow("Copy the hosts", "Run a restore", "Wait for the machines")
+	if !healthCheckIsPaused() {
+		w.Error("the health check runs before the restore has finished")
+	}
+	page.follow("Finish a restore")
+	if healthCheckIsPaused() {
+		w.Error("the health check is still paused")
+	}
 	for n, m := range w.ready(2) {
 		if m.Name != machines[n].Name || m.UID == machines[n].UID {
 			w.Errorf("got Machine %s with the UID %s, want a new copy of %s", m.Name, m.UID, machines[n].Name)
@@ -57,7 +70,20 @@ func (w world) restore() {
 	w.onWorkload("", "delete", "pod/writer")
 	w.on(worker, "rm -r /srv/volume")
 	w.replaceWorker()
+	differences, err := page.try("Prepare a restore")
+	if err == nil || strings.Contains(differences, machines[0].Name) {
+		w.Errorf("after the worker's rollout, the comparison printed %q with the error %v", differences, err)
+	}
+	w.contains(differences, "< "+machines[1].Name, "> "+w.ready(2)[1].Name)
 	w.deleteCluster()
+}
+
+// giveTheCredentialsAnOwner makes the inventory's Secret look like one that a controller such as Sealed Secrets wrote.
+func (w world) giveTheCredentialsAnOwner() {
+	uid := w.kubectl("get", "serviceaccount/default", "--output=jsonpath={.metadata.uid}")
+	owner := fmt.Sprintf(`{"apiVersion":"v1","kind":"ServiceAccount","name":"default","uid":%q}`, uid)
+	w.kubectl("patch", "secret/"+w.c.Pool.Inventory.Spec.CredentialsRef.Name, "--type=merge",
+		`--patch={"metadata":{"ownerReferences":[`+owner+`]}}`)
 }
 
 // createWithOwnEndpoint returns the control plane and the worker. The endpoint is the name of the control plane's host.
@@ -77,22 +103,38 @@ func (w world) onWorkload(stdin string, args ...string) string {
 	return out
 }
 
-// guide returns a function that runs the guide's block of commands that contains a text.
-// The rig is both the old management cluster and the new one.
-func (w world) guide() func(text string) string {
-	blocks, dir := manual.Blocks(w.T, "../../docs/pools/cluster-api.md", "Move or restore a cluster", "sh"), w.TempDir()
-	namespace := strings.NewReplacer("-n clusters", "-n "+w.c.Pool.Namespace, "_clusters_", "_"+w.c.Pool.Namespace+"_")
+// page runs the commands of docs/operate/move-or-restore.md. The rig is both the old and the new management cluster.
+type page struct {
+	w   world
+	dir string
+}
+
+func (w world) page() page { return page{w, w.TempDir()} }
+
+// try runs the blocks of some sections in order, until one fails.
+func (p page) try(headings ...string) (output string, _ error) {
 	const prelude = `cd "$0" && cp "$KUBECONFIG" new.kubeconfig && backup=$(echo backup-*) || exit` + "\n"
-	return func(text string) string {
-		w.Helper()
-		at := slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, text) })
-		if at < 0 {
-			w.Fatalf("the guide has no command with %q", text)
+	name := p.w.c.Pool.Namespace
+	namespace := strings.NewReplacer("-n clusters", "-n "+name, "_clusters_", "_"+name+"_")
+	for _, heading := range headings {
+		for _, block := range manual.Blocks(p.w.T, "../../docs/operate/move-or-restore.md", heading, "sh") {
+			out, err := p.w.c.Rig.Exec(p.w.Context(), "", "bash", "-c", prelude+namespace.Replace(block), p.dir)
+			output += out
+			if err != nil {
+				return output, err
+			}
 		}
-		out := w.exec("bash", "-c", prelude+namespace.Replace(blocks[at]), dir)
-		w.Log(out)
-		return out
 	}
+	return output, nil
+}
+
+// follow is try for commands that must succeed.
+func (p page) follow(headings ...string) string {
+	p.w.Helper()
+	output, err := p.try(headings...)
+	noError(p.w, err)
+	p.w.Log(output)
+	return output
 }
 
 // loseManagementCluster removes the Cluster's objects, the inventory and its credentials without a reset.

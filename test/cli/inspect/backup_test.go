@@ -3,6 +3,7 @@
 package inspect
 
 import (
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -21,6 +22,12 @@ func TestAFailedBackupKeepsThePreviousFile(t *testing.T) {
 	f.apply("apiVersion: tekton.dev/v1, kind: Task, metadata: {namespace: $NS, name: t}, spec: {steps: [{name: s, image: i}]}", "")
 	f.apply("apiVersion: tekton.dev/v1, kind: Pipeline, metadata: {namespace: $NS, name: p}, spec: {}", "")
 	f.quarantinedHost()
+	const sealed = "apiVersion: v1, kind: Secret, metadata: {namespace: $NS, name: %s, " +
+		"ownerReferences: [{apiVersion: bitnami.com/v1alpha1, kind: SealedSecret, name: s, uid: u}]}"
+	f.apply(fmt.Sprintf(sealed, "named-login"), "")
+	f.apply(fmt.Sprintf(sealed, "unused-login"), "")
+	f.apply("apiVersion: guestcluster.opdev.io/v1alpha1, kind: HostInventory, metadata: {namespace: $NS, name: i}, "+
+		"spec: {credentialsRef: {name: named-login}, hosts: [{address: 192.0.2.2}]}", "")
 	// kubectl takes a plural without a group from the group that sorts first.
 	foreign := map[string]string{"getambassador.io": "Host", "pipelines.kubeflow.org": "Pipeline", "stash.appscode.com": "Task"}
 	for group, kind := range foreign {
@@ -51,6 +58,10 @@ func TestAFailedBackupKeepsThePreviousFile(t *testing.T) {
 	f.match(out, `4-clusters.json: \d+`)
 	f.match(good, `"kind": "ClusterPool"`, `"kind": "NetworkPolicy"`, `"kind": "PodDisruptionBudget"`, `"kind": "StepAction"`)
 	f.match(good, `"kind": "Host"`, `"kind": "Pipeline"`, `"kind": "Task"`)
+	f.match(good, `"kind": "Secret",\s+"metadata": \{\s+"name": "named-login"`)
+	if strings.Contains(good, "unused-login") {
+		t.Error("the backup has a Secret with an owner that no inventory names")
+	}
 
 	for name, tt := range map[string]struct{ namespace, flags string }{
 		"a user without permissions": {f.ns, "--as=nobody"},
