@@ -33,6 +33,8 @@ func (w world) restore() {
 			w.onWorkload("", "get", "pod/writer", containers)
 	}
 	w.kubectl("apply", "--filename=test/capi/testdata/healthcheck.yaml")
+	// clusterctl saves a health check only after Cluster API has given it an owner.
+	w.kubectl("wait", "machinehealthcheck/workers", "--for=jsonpath={.metadata.ownerReferences[0].kind}=Cluster", timeout)
 	w.giveTheCredentialsAnOwner()
 	before, page := state(), w.page()
 	healthCheckIsPaused := func() bool {
