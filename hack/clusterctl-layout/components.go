@@ -8,7 +8,8 @@ import (
 	"slices"
 	"strings"
 
-	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
+	appsv1 "k8s.io/api/apps/v1"
+	corev1 "k8s.io/api/core/v1"
 	"k8s.io/apimachinery/pkg/util/yaml"
 	sigsyaml "sigs.k8s.io/yaml"
 
@@ -44,14 +45,13 @@ func (o object) namespaces() []string {
 // tolerateControlPlane lets a Deployment run where Cluster API's managers can. In a cluster that manages itself, only
 // the control plane is left while the only worker is replaced.
 func tolerateControlPlane(document []byte) ([]byte, error) {
-	var deployment map[string]any
-	err := yaml.Unmarshal(document, &deployment)
-	path := []string{"spec", "template", "spec", "tolerations"}
-	all, _, _ := unstructured.NestedSlice(deployment, path...)
-	all = append(all, map[string]any{"key": "node-role.kubernetes.io/control-plane", "effect": "NoSchedule"})
-	if err := errors.Join(err, unstructured.SetNestedSlice(deployment, all, path...)); err != nil {
+	var deployment appsv1.Deployment
+	if err := sigsyaml.UnmarshalStrict(document, &deployment); err != nil {
 		return nil, err
 	}
+	pod := &deployment.Spec.Template.Spec
+	pod.Tolerations = append(pod.Tolerations,
+		corev1.Toleration{Key: "node-role.kubernetes.io/control-plane", Effect: corev1.TaintEffectNoSchedule})
 	return sigsyaml.Marshal(deployment)
 }
 

@@ -18,17 +18,25 @@ import (
 const (
 	source     = "../../config/clusterctl"
 	controller = "---\nkind: Deployment\nmetadata: {name: controller, namespace: guestcluster-system}\n"
-	// tolerant is controller as the components have it.
-	tolerant = `kind: Deployment
+	// withVariables continues controller, and escaped is both as the components have them.
+	withVariables = "spec:\n  template:\n    spec:\n      hostname: $(a) ${b} $$ c$\n"
+	escaped       = `---
+kind: Deployment
 metadata:
   name: controller
   namespace: guestcluster-system
 spec:
+  selector: null
+  strategy: {}
   template:
+    metadata: {}
     spec:
+      containers: null
+      hostname: $(a) $${b} $$$$ c$
       tolerations:
       - effect: NoSchedule
         key: node-role.kubernetes.io/control-plane
+status: {}
 `
 	bundles = `---
 kind: Namespace
@@ -43,14 +51,14 @@ subjects: [{name: default, namespace: guestcluster-bundles}]
 )
 
 func TestLayout(t *testing.T) {
-	manifests := controller + "args: $(a) ${b} $$ c$\n---\n# no object\n" + bundles
+	manifests := controller + withVariables + "---\n# no object\n" + bundles
 	l := layout{source: source, out: t.TempDir(), version: "v0.1.2-rc.1"}
 	for _, saved := range []string{manifests, "\ufeff" + strings.ReplaceAll(strings.TrimSpace(manifests), "\n", "\r\n")} {
 		if err := l.write(strings.NewReader(saved)); err != nil {
 			t.Fatal(err)
 		}
 		for file, want := range map[string]string{
-			"infrastructure-components.yaml": "---\nargs: $(a) $${b} $$$$ c$\n" + tolerant,
+			"infrastructure-components.yaml": escaped,
 			"crc-components.yaml":            bundles,
 			"metadata.yaml":                  read(t, source, "metadata.yaml"),
 			"cluster-template.yaml":          read(t, source, "cluster-template.yaml"),
