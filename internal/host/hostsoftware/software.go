@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	defaultContainerd = "v2.4.2"
-	defaultRunc       = "v1.5.3"
+	defaultContainerd = "v2.4.4"
+	defaultRunc       = "v1.5.4"
 	defaultCNIPlugins = "v1.9.1"
 )
 

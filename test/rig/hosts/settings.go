@@ -26,8 +26,8 @@ var KubernetesVersion = builds.RigKubernetes().Version()
 
 // The other versions on the mirror.
 const (
-	ContainerdVersion = "v2.4.2"
-	RuncVersion       = "v1.5.3"
+	ContainerdVersion = "v2.4.4"
+	RuncVersion       = "v1.5.4"
 	CNIPluginsVersion = "v1.9.1"
 )
 

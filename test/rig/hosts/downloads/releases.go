@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"opdev.io/guestcluster/test/rig/builds"
@@ -39,9 +40,6 @@ type release struct {
 func releases(version string) []release {
 	cni := "cni-plugins-linux-amd64-" + hosts.CNIPluginsVersion + ".tgz"
 	all := []release{{
-		dir:  "github.com/opencontainers/runc/releases/download/" + hosts.RuncVersion,
-		name: "runc.amd64", checksumName: "runc.sha256sum", programs: []builds.Program{builds.StaticRunc},
-	}, {
 		dir:  "github.com/containernetworking/plugins/releases/download/" + hosts.CNIPluginsVersion,
 		name: cni, checksumName: cni + ".sha256", archiveDir: "./", programs: builds.CNIPlugins,
 	}}
@@ -51,10 +49,26 @@ func releases(version string) []release {
 			name: p.Name, checksumName: p.Name + ".sha256", bareChecksum: true, programs: []builds.Program{p},
 		})
 	}
+	// The upgrade test runs the newest release, which gets the same programs under its own default versions.
+	return slices.Concat(all, runtimeReleases(hosts.ContainerdVersion, hosts.RuncVersion),
+		runtimeReleases(releasedContainerd, releasedRunc))
+}
+
+// These are the defaults of the newest release of Guestcluster.
+const (
+	releasedContainerd = "v2.4.2"
+	releasedRunc       = "v1.5.3"
+)
+
+func runtimeReleases(containerd, runc string) []release {
+	all := []release{{
+		dir:  "github.com/opencontainers/runc/releases/download/" + runc,
+		name: "runc.amd64", checksumName: "runc.sha256sum", programs: []builds.Program{builds.StaticRunc},
+	}}
 	for _, variant := range []string{"containerd-", "containerd-static-"} {
-		name := variant + strings.TrimPrefix(hosts.ContainerdVersion, "v") + "-linux-amd64.tar.gz"
+		name := variant + strings.TrimPrefix(containerd, "v") + "-linux-amd64.tar.gz"
 		all = append(all, release{
-			dir:  "github.com/containerd/containerd/releases/download/" + hosts.ContainerdVersion,
+			dir:  "github.com/containerd/containerd/releases/download/" + containerd,
 			name: name, checksumName: name + ".sha256sum",
 			archiveDir: "bin/", programs: []builds.Program{builds.Containerd, builds.Shim, builds.Ctr},
 		})
