@@ -39,10 +39,13 @@ jobs:
           - kubernetes: "1.35" # kind 0.31
             image: kindest/node:v1.35.0@sha256:452d707d4862f52530247495d180205e029056831160e22870e37e3f6c1ac31f
             guest: true
-          - kubernetes: "1.36" # the README as it is
+          - kubernetes: "1.36" # a further image of kind 0.33
+            image: kindest/node:v1.36.4@sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed
+            guest: true
           - kubernetes: "1.37" # kind 0.33
             image: kindest/node:v1.37.0@sha256:a1ed56cfb0e7b93589bdf97c8cd566405a265939e3620fc4f5de89adff580ae5
             guest: true
+          - kubernetes: "1.38" # the README as it is
     steps:
       - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
         with:

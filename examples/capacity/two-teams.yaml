@@ -33,4 +33,4 @@ spec:
     cores: 2
     memory: 2Gi
     pod:
-      image: docker.io/kindest/node:v1.36.4
+      image: docker.io/kindest/node:v1.38.0

@@ -16,7 +16,7 @@ spec:
   template:
     spec:
       clusterName: demo
-      version: v1.36.3
+      version: v1.38.0
       failureDomain: a
       bootstrap:
         configRef: {apiGroup: bootstrap.cluster.x-k8s.io, kind: KubeadmConfigTemplate, name: demo-zone-a}

@@ -6,7 +6,7 @@ metadata:
 spec:
   credentialsRef:
     name: lab-ssh
-  kubernetesVersion: v1.36.3
+  kubernetesVersion: v1.38.0
   reset:
     # Reboot a host on which a lease left something that the reset does not know. Without this it is quarantined.
     reboot: OnDifference

@@ -7,7 +7,7 @@ metadata:
 spec:
   credentialsRef:
     name: lab-ssh
-  kubernetesVersion: v1.36.3
+  kubernetesVersion: v1.38.0
   reset:
     reboot: OnDifference
     # Each reset deletes all that is in these directories.

@@ -16,7 +16,7 @@ spec:
           volumes: [{name: cluster, secret: {secretName: $(params.secret)}}]
           steps:
             - name: test
-              image: registry.k8s.io/kubectl:v1.36.3
+              image: registry.k8s.io/kubectl:v1.38.0
               env: [{name: KUBECONFIG, value: /cluster/kubeconfig}, {name: KUBERNETES_SERVICE_HOST}]
               volumeMounts: [{name: cluster, mountPath: /cluster}]
               command: [kubectl, get, namespaces]
@@ -28,7 +28,7 @@ spec:
           volumes: [{name: cluster, secret: {secretName: $(params.secret)}}]
           steps:
             - name: collect
-              image: registry.k8s.io/kubectl:v1.36.3
+              image: registry.k8s.io/kubectl:v1.38.0
               env: [{name: KUBECONFIG, value: /cluster/kubeconfig}, {name: KUBERNETES_SERVICE_HOST}]
               volumeMounts: [{name: cluster, mountPath: /cluster}]
               command: [kubectl, get, events, --all-namespaces]

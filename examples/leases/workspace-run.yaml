@@ -20,7 +20,7 @@ spec:
           workspaces: [{name: cluster}]
           steps:
             - name: test
-              image: registry.k8s.io/kubectl:v1.36.3
+              image: registry.k8s.io/kubectl:v1.38.0
               env: [{name: KUBECONFIG, value: $(workspaces.cluster.path)/kubeconfig}, {name: KUBERNETES_SERVICE_HOST}]
               command: [kubectl, get, namespaces]
     finally:
@@ -32,7 +32,7 @@ spec:
           workspaces: [{name: cluster}]
           steps:
             - name: collect
-              image: registry.k8s.io/kubectl:v1.36.3
+              image: registry.k8s.io/kubectl:v1.38.0
               env: [{name: KUBECONFIG, value: $(workspaces.cluster.path)/kubeconfig}, {name: KUBERNETES_SERVICE_HOST}]
               command: [kubectl, get, events, --all-namespaces]
       - name: release

@@ -20,7 +20,7 @@ spec:
     maxPerNamespace: 2
   template:
     pod:
-      image: docker.io/kindest/node:v1.36.4
+      image: docker.io/kindest/node:v1.38.0
     memory: 4Gi
     cores: 2
     setup:

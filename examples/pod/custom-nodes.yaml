@@ -23,7 +23,7 @@ spec:
   maxSize: 2
   template:
     pod:
-      image: docker.io/kindest/node:v1.36.4
+      image: docker.io/kindest/node:v1.38.0
       workers: 1
       cpuRequest: 250m
       diskLimit: 4Gi

@@ -23,7 +23,7 @@ spec:
   template:
     trustedCARef: {name: company-ca}
     pod:
-      image: docker.io/kindest/node:v1.36.4
+      image: docker.io/kindest/node:v1.38.0
       allowedEgressRanges: [10.20.0.5] # the mirror's address
       files:
         - path: /etc/containerd/certs.d/docker.io

@@ -19,7 +19,7 @@ spec:
     maxPerNamespace: 2
   template:
     pod:
-      image: docker.io/kindest/node:v1.36.4
+      image: docker.io/kindest/node:v1.38.0
       workers: 1
     # Of each node.
     memory: 2Gi

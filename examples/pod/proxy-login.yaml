@@ -23,7 +23,7 @@ spec:
     proxy:
       httpsProxy: http://proxy.example.com:3128
     pod:
-      image: docker.io/kindest/node:v1.36.4
+      image: docker.io/kindest/node:v1.38.0
       files:
         - path: /etc/systemd/system/containerd.service.d
           secretRef: {name: proxy-login}

@@ -13,5 +13,5 @@ spec:
   template:
     memory: 2Gi
     pod:
-      image: docker.io/kindest/node:v1.36.4@sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed
+      image: docker.io/kindest/node:v1.38.0@sha256:c5e78f4b27a62c386aa83d7eb06611c86cba355c32b4dfd0cd22cadeab894010
       workers: 0

@@ -13,7 +13,7 @@ spec:
   volumes:
     - {name: cluster, secret: {secretName: $(params.kubeconfig-secret)}}
   stepTemplate:
-    image: registry.k8s.io/kubectl:v1.36.3
+    image: registry.k8s.io/kubectl:v1.38.0
     env: [{name: KUBECONFIG, value: /cluster/kubeconfig}, {name: KUBERNETES_SERVICE_HOST}, {name: HOME, value: /tekton/home}]
     volumeMounts: [{name: cluster, mountPath: /cluster}]
   steps:

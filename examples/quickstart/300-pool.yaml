@@ -15,6 +15,6 @@ spec:
     timeout: 15m
   template:
     params:
-      etcd-image: registry.k8s.io/etcd:3.6.8-0
-      apiserver-image: registry.k8s.io/kube-apiserver:v1.36.3
-      controller-manager-image: registry.k8s.io/kube-controller-manager:v1.36.3
+      etcd-image: registry.k8s.io/etcd:3.7.3-0
+      apiserver-image: registry.k8s.io/kube-apiserver:v1.38.0
+      controller-manager-image: registry.k8s.io/kube-controller-manager:v1.38.0

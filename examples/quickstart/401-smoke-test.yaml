@@ -14,7 +14,7 @@ spec:
     - {name: cluster, secret: {secretName: $(params.kubeconfig-secret)}}
   steps:
     - name: test
-      image: registry.k8s.io/kubectl:v1.36.3
+      image: registry.k8s.io/kubectl:v1.38.0
       command: [kubectl, create, namespace, hello]
       env: [{name: KUBECONFIG, value: /cluster/kubeconfig}, {name: KUBERNETES_SERVICE_HOST}, {name: HOME, value: /tekton/home}]
       volumeMounts: [{name: cluster, mountPath: /cluster}]

@@ -94,7 +94,7 @@ var accepted = map[string]files{
 	"null rules and status":  one(named(rbacV1, "ClusterRole", "creationTimestamp: null", "rules: null")),
 	"null document and List": one("null\n---\n{apiVersion: v1, kind: List, items: []}\n" + configMap("")),
 
-	"typed List":      one(`{"apiVersion": "v1", "kind": "ConfigMapList", "metadata": {"resourceVersion": "9"}, "items": [{"metadata": {"name": "NAME"}, "data": {"a": "b"}}]}`),
+	"typed List":      one(`{"apiVersion": "v1", "kind": "ConfigMapList", "metadata": {"resourceVersion": "9"}, "items": [{ITEMTYPE"metadata": {"name": "NAME"}, "data": {"a": "b"}}]}`),
 	"JSON stream":     {"a.json": jsonObject + second(jsonObject) + "\n\n" + second(second(jsonObject))},
 	"JSON with tabs":  {"a.json": strings.NewReplacer(" ", "\n\t", "}}", `}, "data": {"a": "\/ \ud83d\ude00 \u007f <&>"}}`).Replace(jsonObject)},
 	"JSON, then YAML": one(jsonObject + "\n" + second(configMap(""))),

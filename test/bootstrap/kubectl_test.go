@@ -46,9 +46,11 @@ func (c *cluster) create(text string) {
 // withNames returns a folder as one tool gets it.
 func withNames(folder files, id, services string) files {
 	octet := map[byte]string{'k': "11", 'g': "12"}[id[0]]
+	// From 1.38, kubectl refuses an item of a typed List that omits its type. Users' files of that form must still work.
+	itemType := map[byte]string{'k': `"apiVersion": "v1", "kind": "ConfigMap", `}[id[0]]
 	result := files{}
 	for name, text := range folder {
-		text = strings.NewReplacer("NAME", id, "SERVICES", services, "OCTET", octet).Replace(text)
+		text = strings.NewReplacer("NAME", id, "SERVICES", services, "OCTET", octet, "ITEMTYPE", itemType).Replace(text)
 		for suffix, order := range map[string]unicode.Endianness{".le.yaml": unicode.LittleEndian, ".be.yaml": unicode.BigEndian} {
 			if strings.HasSuffix(name, suffix) {
 				text = utf16(order, text)

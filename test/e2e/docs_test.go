@@ -29,7 +29,7 @@ func leaseDocs(t *testing.T, heading, language, ns string) string {
 func forQuickstart(text, ns string) string {
 	quickstart := strings.NewReplacer("guestcluster-pods", ns, "Name: quickstart", "Name: pipeline",
 		"value: quickstart}", "value: "+poolName+"}, {name: pool-namespace, value: clusters}",
-		"registry.k8s.io/kubectl:v1.36.3", rig.GuestImage)
+		"registry.k8s.io/kubectl:v1.38.0", rig.GuestImage)
 	text = quickstart.Replace(text)
 	return regexp.MustCompile(` ci\b`).ReplaceAllString(strings.ReplaceAll(text, "okd-pool", poolName), " "+ns)
 }

@@ -36,7 +36,7 @@ func (u user) generateWithClusterctl() {
 	if got != want {
 		u.t.Errorf("the provider has these images:\n%swant those of release.yaml:\n%s", got, want)
 	}
-	u.run("HOST_INVENTORY=lab "+generate+"cluster demo --target-namespace clusters --kubernetes-version v1.36.3"+provider,
+	u.run("HOST_INVENTORY=lab "+generate+"cluster demo --target-namespace clusters --kubernetes-version v1.38.0"+provider,
 		"kind: SSHCluster\n", "kind: SSHMachineTemplate\n", "name: lab\n")
 }
 

@@ -38,6 +38,7 @@ func (r *Rig) PodPool(namespace string, workers int32) (*PodPool, error) {
 	}
 	spec := &p.Pool.Spec
 	spec.MinSize, spec.WarmSpares, spec.MaxConcurrent, spec.Template.Pod.Workers = 0, 0, 1, workers
+	spec.Template.Pod.Image = nodeimage.Name // The example of an earlier release names an image that the rig lacks.
 	return p, nil
 }
 

@@ -287,7 +287,7 @@ func TestDifferencesFromACluster(t *testing.T) {
 		want         string
 	}{
 		"kind's defaults are no requirement": {pool: "nodes: [{image: 'kindest/node:v1.33.1'}, {role: worker}]\n" + gates},
-		"another patch version":              {config: "nodes: [{image: 'kindest/node:v1.36.0'}]"},
+		"another patch version":              {config: "nodes: [{image: 'kindest/node:v1.38.9'}]"},
 		"another minor version":              {config: "nodes: [{image: 'kindest/node:v1.35.4'}]", want: "version"},
 		"an image without a version":         {config: "nodes: [{image: 'node:latest'}]", want: "version"},
 		"more workers":                       {config: "nodes: [{}]", pool: "nodes: [{}, {role: worker}]", want: "workers"},

@@ -41,5 +41,5 @@ metadata: {name: demo}
 spec:
   topology:
     classRef: {name: class}
-    version: v1.36.3
+    version: v1.38.0
     controlPlane: {replicas: 1}

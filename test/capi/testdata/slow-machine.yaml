@@ -18,7 +18,7 @@ kind: Machine
 metadata: {name: slow}
 spec:
   clusterName: demo
-  version: v1.36.3
+  version: v1.38.0
   bootstrap:
     configRef: {apiGroup: bootstrap.cluster.x-k8s.io, kind: KubeadmConfig, name: slow}
   infrastructureRef: {apiGroup: infrastructure.cluster.x-k8s.io, kind: SSHMachine, name: slow}

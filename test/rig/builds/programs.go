@@ -4,7 +4,7 @@ import "strings"
 
 // KubeVersion is the Kubernetes version that third_party/kube pins; a test
 // keeps the two equal.
-const KubeVersion = "v1.36.3"
+const KubeVersion = "v1.38.0"
 
 const componentVersion = "k8s.io/component-base/version."
 
@@ -31,7 +31,7 @@ var Kube = Program{
 	Flags: []string{"-ldflags=-s -w" +
 		" -X " + componentVersion + "gitVersion=" + KubeVersion +
 		" -X " + componentVersion + "gitMajor=1" +
-		" -X " + componentVersion + "gitMinor=36" +
+		" -X " + componentVersion + "gitMinor=38" +
 		" -X " + componentVersion + "gitTreeState=clean"},
 	Links: []string{"kube-apiserver", "kube-controller-manager", "kube-scheduler", "kubelet", "kube-proxy", "kubectl"},
 }

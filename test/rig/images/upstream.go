@@ -9,7 +9,7 @@ import (
 )
 
 // UpstreamEtcd has kubeadm's tag (DefaultEtcdVersion), whichever etcd the rig builds.
-const UpstreamEtcd = "etcd:3.6.8-0"
+const UpstreamEtcd = "etcd:3.7.3-0"
 
 // PushUpstream pushes the rig's programs with the names and layout of registry.k8s.io:
 // one program each, user root and no shell. The sources are build/server-image in

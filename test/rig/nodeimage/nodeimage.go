@@ -24,7 +24,7 @@ const (
 	// Repository is the image's path on Docker Hub and in the rig's registry.
 	Repository = "kindest/node"
 	// Tag is the one that the examples name. Upstream has no image of builds.KubeVersion.
-	Tag = "v1.36.4"
+	Tag = "v1.38.0"
 	// Name is the image as a pool names it.
 	Name = "docker.io/" + Repository + ":" + Tag
 	// UpstreamDigest is that of upstream's image with Tag, from the release notes of the pinned kind. The examples have it too.
