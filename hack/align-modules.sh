@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Gives the rig's programs the library versions of the product or of Kubernetes, so that
+# Gives the rig's programs the library versions of the product, so that
 # a package is compiled once for both. Run it after updating any of these modules.
 set -euo pipefail
 cd "$(dirname "$0")/../test/rig/third_party"
@@ -13,9 +13,6 @@ requirements() { sed -nE '/^(exclude|replace) /q; s/^(require |\t)([^ ]+) (v[^ ]
 
 # common joins two lists of MODULE@VERSION, and prints the second's entries for the modules in both.
 common() { join -t@ -o 2.1,2.2 "$1" "$2"; }
-
-# OLM has Kubernetes' minor version, so it can share client-go and all that this imports. Its OpenTelemetry must be newer.
-clients='^(golang.org/x/|google.golang.org/|go.(yaml.in|uber.org)/|(sigs.)?k8s.io/[^@]*@v(0.0.0-|0.[1-9]|[1-9])|github.com/(prometheus|go-logr|spf13|go-openapi|fxamacker|antlr4-go|google)/)'
 
 # align DIRECTORY REFERENCE [PATTERN]
 align() {
@@ -39,4 +36,3 @@ align ko ../../.. .
 align coredns ../../.. .
 align kind ../../.. .
 align kuberouter ../../.. .
-align olm kube "$clients"
