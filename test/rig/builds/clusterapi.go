@@ -6,7 +6,7 @@ const (
 	// ClusterAPIModule has Cluster API's programs and manifests.
 	ClusterAPIModule = "sigs.k8s.io/cluster-api"
 	// ClusterAPIVersion is the version that third_party/clusterapi pins; a test keeps the two equal.
-	ClusterAPIVersion = "v1.15.1"
+	ClusterAPIVersion = "v1.14.4"
 )
 
 // Clusterctl is Cluster API's command-line tool.
