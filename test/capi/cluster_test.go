@@ -24,6 +24,12 @@ func (w world) create() {
 	const containerID = "--output=jsonpath={.items[*].status.containerStatuses[*].containerID}"
 	noError(w, w.c.Stop(ctx))
 	noError(w, capi.Uninstall(ctx, w.c.Rig))
+	// clusterctl adds this toleration, which would replace the pod that has started without Cluster API.
+	const tolerant = `{"spec":{"template":{"spec":{"tolerations":` +
+		`[{"key":"node-role.kubernetes.io/control-plane","effect":"NoSchedule"}]}}}}`
+	const deployment = "deployment/guestcluster-controller"
+	w.exec("kubectl", "patch", deployment, "-n", guestcluster.SystemNamespace, "-p", tolerant)
+	w.exec("kubectl", "rollout", "status", deployment, "-n", guestcluster.SystemNamespace, "--timeout=5m")
 	controller("delete")
 	noError(w, w.c.StartHosts(ctx))
 	before := controller("get", containerID)
