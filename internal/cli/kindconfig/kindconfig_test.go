@@ -434,7 +434,13 @@ func TestCredentialsGoToASecret(t *testing.T) {
 }
 
 func TestDefaultsFollowTheRepository(t *testing.T) {
-	for file, want := range map[string]string{"go.mod": "sigs.k8s.io/kind v" + KindVersion + "\n", "examples/quickstart-pods/300-pool.yaml": DefaultImage} {
+	_, digest, _ := strings.Cut(DefaultImage, "@")
+	for file, want := range map[string]string{
+		"go.mod":                                 "sigs.k8s.io/kind v" + KindVersion + "\n",
+		"examples/quickstart-pods/300-pool.yaml": DefaultImage,
+		"README.md":                              DefaultImage,
+		"test/rig/nodeimage/nodeimage.go":        digest,
+	} {
 		if text, err := os.ReadFile(filepath.Join("../../..", file)); err != nil || !strings.Contains(string(text), want) {
 			t.Errorf("%s lacks %s: %v", file, want, err)
 		}

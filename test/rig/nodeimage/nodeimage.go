@@ -23,12 +23,12 @@ import (
 const (
 	// Repository is the image's path on Docker Hub and in the rig's registry.
 	Repository = "kindest/node"
-	// Tag is the one that the examples name. Upstream has no image of builds.KubeVersion.
+	// Tag is the one that the examples name.
 	Tag = "v1.38.0"
 	// Name is the image as a pool names it.
 	Name = "docker.io/" + Repository + ":" + Tag
-	// UpstreamDigest is that of upstream's image with Tag, from the release notes of the pinned kind. The examples have it too.
-	UpstreamDigest = "sha256:099e049362a1526b2db71494e1947aae99bd16290d7c895f2b7ea312e3cbfaed"
+	// UpstreamDigest is that of upstream's image with Tag, from the pinned kind's module. The examples have it too.
+	UpstreamDigest = "sha256:c5e78f4b27a62c386aa83d7eb06611c86cba355c32b4dfd0cd22cadeab894010"
 	// Pinned is what a kubelet looks up for the examples. No registry can serve the rig's image for it, so nodes get it as a second name.
 	Pinned = "docker.io/" + Repository + "@" + UpstreamDigest
 	// Workload is BusyBox in the rig's registry, from which nodes cannot pull.
