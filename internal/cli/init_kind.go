@@ -48,17 +48,17 @@ type manifestList struct {
 
 // printKindPool needs no cluster.
 func (s *initOptions) printKindPool(command *cobra.Command) error {
-	for _, flag := range []string{"pools", "ci", "type", "pipeline", "allow-pool"} {
-		if command.Flags().Changed(flag) {
-			return cmdutil.UsageError(command, fmt.Errorf("--from-kind only prints a pool: run init again for --%s, and name the pool's namespace with -n", flag))
-		}
-	}
 	f, namespace := s.fromKind, *s.Kube.Namespace
 	if f.file == "" && command.Flags().Changed("from-kind") {
 		return cmdutil.UsageError(command, errors.New("--from-kind needs a file, or - for standard input"))
 	}
 	if f.file == "" {
 		return cmdutil.UsageError(command, errors.New("--image and --name need --from-kind FILE"))
+	}
+	for _, flag := range []string{"pools", "ci", "type", "pipeline", "allow-pool"} {
+		if command.Flags().Changed(flag) {
+			return cmdutil.UsageError(command, fmt.Errorf("--from-kind only prints a pool: run init again for --%s, and name the pool's namespace with -n", flag))
+		}
 	}
 	if err := validateNamespace(namespace); err != nil {
 		return err

@@ -66,7 +66,7 @@ func TestInitFromKind(t *testing.T) {
 	for args, want := range map[string]string{
 		"--from-kind - --pools a": "only prints a pool", "--image a": "need --from-kind", "--from-kind missing": "no such file",
 		"--from-kind audit.yaml": "audit.yaml: could not determine", "--from-kind - --name A": "not a name for a pool",
-		"--from-kind=": "--from-kind needs a file",
+		"--from-kind=": "--from-kind needs a file", "--pools a --image a": "need --from-kind",
 	} {
 		if status, stdout, stderr := run(args); status != 1 || stdout != "" || !strings.Contains(stderr, want) {
 			t.Errorf("%s: status %d, %q, %q; want %s", args, status, stdout, stderr, want)
