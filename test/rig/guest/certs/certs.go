@@ -113,9 +113,14 @@ func (ca Pair) Write(dir string) error {
 		Replace(filepath.Join(dir, "tls.crt"), ca.Cert, 0o644))
 }
 
-// Replace writes a file so that readers see the old or the new content.
+// Replace writes a file so that readers see the old or the new content, also after a power cut.
 func Replace(file string, data []byte, mode os.FileMode) error {
-	if err := os.WriteFile(file+".new", data, mode); err != nil {
+	f, err := os.OpenFile(file+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC|os.O_SYNC, mode)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(data)
+	if err := errors.Join(err, f.Close()); err != nil {
 		return err
 	}
 	return errors.Join(os.Chmod(file+".new", mode), os.Rename(file+".new", file))

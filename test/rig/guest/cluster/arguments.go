@@ -12,12 +12,12 @@ type Ports struct{ API, Etcd, EtcdPeer int }
 // DefaultPorts are the usual ones.
 var DefaultPorts = Ports{API: 6443, Etcd: 2379, EtcdPeer: 2380}
 
-// EtcdArgs starts etcd without fsync: a guest's death leaves its page cache.
+// EtcdArgs starts etcd. It must sync its data, because stopping a real VM is a power cut.
 // The peer's name never changes, so that data made elsewhere stays valid.
 func (r Root) EtcdArgs(p Ports) []string {
 	client, peer := fmt.Sprintf("http://127.0.0.1:%d", p.Etcd), fmt.Sprintf("http://127.0.0.1:%d", DefaultPorts.EtcdPeer)
 	return []string{
-		"etcd", "--name=crc", "--data-dir=" + r.Path("var/lib/etcd"), "--unsafe-no-fsync",
+		"etcd", "--name=crc", "--data-dir=" + r.Path("var/lib/etcd"),
 		"--listen-client-urls=" + client, "--advertise-client-urls=" + client,
 		fmt.Sprintf("--listen-peer-urls=http://127.0.0.1:%d", p.EtcdPeer), "--initial-advertise-peer-urls=" + peer, "--initial-cluster=crc=" + peer,
 		"--log-level=warn", "--heartbeat-interval=50", "--election-timeout=250",
