@@ -14,10 +14,10 @@ requirements() { sed -nE '/^(exclude|replace) /q; s/^(require |\t)([^ ]+) (v[^ ]
 # common joins two lists of MODULE@VERSION, and prints the second's entries for the modules in both.
 common() { join -t@ -o 2.1,2.2 "$1" "$2"; }
 
-# align DIRECTORY REFERENCE [PATTERN]
+# align DIRECTORY [PATTERN]
 align() {
   local wanted selected
-  wanted=$(common <(requirements "$1") <(requirements "$2") | grep -E "${3:-$libraries}")
+  wanted=$(common <(requirements "$1") <(requirements ../../..) | grep -E "${2:-$libraries}")
   while :; do
     awk '{ print "-require=" $0, "-dropexclude=" $0 }' <<<"$wanted" | xargs go -C "$1" mod edit
     selected=$(go -C "$1" list -mod=mod -m -f '{{.Path}}@{{.Version}}' all | sort -t@ -k1,1)
@@ -29,10 +29,10 @@ align() {
   go -C "$1" mod tidy
 }
 
-align etcd ../../..
-align node ../../..
-align ko ../../.. .
+align etcd
+align node
+align ko .
 # These share client-go with the product, which is compiled even if Kubernetes is not.
-align coredns ../../.. .
-align kind ../../.. .
-align kuberouter ../../.. .
+align coredns .
+align kind .
+align kuberouter .
