@@ -10,10 +10,9 @@ spec:
   checks:
     # This includes the wait for a host and its downloads.
     nodeStartupTimeoutSeconds: 3600
-    unhealthyNodeConditions:
-    - {type: Ready, status: Unknown, timeoutSeconds: 600}
-    - {type: Ready, status: "False", timeoutSeconds: 600}
+    # There are no unhealthyNodeConditions, because a host that is only turned off would meet them.
+    # Its Machine would then be deleted, and the reset of the host would delete its local volumes.
   remediation:
-    # If most machines fail, the cause is elsewhere, such as a missing pod network.
+    # If most machines fail, the cause is elsewhere, such as a download that fails.
     triggerIf:
       unhealthyLessThanOrEqualTo: 50%

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"encoding/json"
 	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -161,5 +163,18 @@ func TestTheFlavorKubeVIPHasItsPodAndAHealthCheck(t *testing.T) {
 	}
 	if err != nil || pod.Name != "kube-vip" || !slices.Contains(kinds, "MachineHealthCheck") {
 		t.Errorf("the flavor has %v and the pod %q: %v", kinds, pod.Name, err)
+	}
+}
+
+// A host that is turned off meets any condition on readiness, and its reset would delete its local volumes.
+func TestTheHealthCheckHasOnlyAStartupTimeout(t *testing.T) {
+	var check struct {
+		Spec struct{ Checks map[string]json.RawMessage }
+	}
+	if err := yaml.Unmarshal([]byte(read(t, source, "health-check.yaml")), &check); err != nil {
+		t.Fatal(err)
+	}
+	if got := slices.Sorted(maps.Keys(check.Spec.Checks)); !slices.Equal(got, []string{"nodeStartupTimeoutSeconds"}) {
+		t.Errorf("got the checks %v, want only the startup timeout", got)
 	}
 }

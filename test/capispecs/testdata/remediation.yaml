@@ -3,5 +3,5 @@
 - target: {kind: MachineHealthCheck}
   patch: |
     - {op: add, path: /spec/selector/matchLabels/cluster.x-k8s.io~1deployment-name, value: "${CLUSTER_NAME}-workers"}
-    - {op: add, path: /spec/checks/unhealthyNodeConditions/0, value: {type: e2e.remediation.condition, status: "False", timeoutSeconds: 10}}
+    - {op: add, path: /spec/checks/unhealthyNodeConditions, value: [{type: e2e.remediation.condition, status: "False", timeoutSeconds: 10}]}
     - {op: remove, path: /spec/remediation}
