@@ -70,6 +70,7 @@ spec:
               hostSelector:
                 description: HostSelector selects Hosts by label; default is all of
                   the inventory. A change does not move a machine that has a host.
+                nullable: true
                 properties:
                   matchExpressions:
                     description: MatchExpressions must all match.

@@ -85,6 +85,7 @@ spec:
                         description: HostSelector selects Hosts by label; default
                           is all of the inventory. A change does not move a machine
                           that has a host.
+                        nullable: true
                         properties:
                           matchExpressions:
                             description: MatchExpressions must all match.

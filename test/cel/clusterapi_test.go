@@ -2,7 +2,12 @@
 
 package cel_test
 
-import "testing"
+import (
+	"testing"
+
+	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
+)
 
 const infrastructureGroup = "infrastructure.cluster.x-k8s.io"
 
@@ -67,4 +72,22 @@ func TestSSHTemplates(t *testing.T) {
 		{name: "another exposure", with: spec("exposure: {type: NodePort}"), update: spec("exposure: {type: LoadBalancer}")},
 		{name: "another endpoint", with: spec("controlPlaneEndpoint: {host: a}"), update: spec("controlPlaneEndpoint: {host: b}")},
 	})
+}
+
+// The cluster template's default for hostSelector is null. Unlike a creation, a server-side apply does not drop a null.
+// GitOps tools apply the templates in that way, and Cluster API the machines that it copies from them.
+func TestHostSelectorCanBeAppliedAsNull(t *testing.T) {
+	namespace := shared.Namespace(t, nil)
+	for resource, object := range map[string]func(spec string) string{
+		"sshmachines":         func(spec string) string { return "kind: SSHMachine, spec: " + spec },
+		"sshmachinetemplates": func(spec string) string { return "kind: SSHMachineTemplate, spec: {template: {spec: " + spec + "}}" },
+	} {
+		k := kind{group: infrastructureGroup, resource: resource}
+		for _, selector := range []string{"null", "{matchLabels: {role: worker}}", "null"} {
+			manifest := "{apiVersion: " + k.groupVersion().String() + ", " + object("{hostSelector: "+selector+"}") + "}"
+			_, err := k.client(namespace).Patch(t.Context(), "workers", types.ApplyPatchType, []byte(manifest),
+				metav1.PatchOptions{FieldManager: "gitops"})
+			judge(t, manifest, err, "")
+		}
+	}
 }

@@ -48,6 +48,7 @@ type SSHMachineSpec struct {
 	InventoryRef *v1alpha1.LocalReference `json:"inventoryRef,omitempty"`
 	// HostSelector selects Hosts by label; default is all of the inventory. A change does not move a machine that has a host.
 	// +optional
+	// +nullable
 	HostSelector *v1alpha1.HostSelector `json:"hostSelector,omitempty"`
 	// IgnoreResetError completes the machine's deletion when the reset of its host fails. The host stays Quarantined.
 	// +optional
