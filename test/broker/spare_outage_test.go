@@ -293,3 +293,23 @@ func TestASurplusFromBeforeARestartDeletesNoSpare(t *testing.T) {
 		w.survive(2, spares...)
 	})
 }
+
+func TestAStandaloneClusterOutlastsAPowerCut(t *testing.T) {
+	inMemory(t, func(t *testing.T) {
+		w := runningHosts(t, nil)
+		w.inventory(hostA)
+		w.standalone("mine", 1)
+		i := w.instanceCondition("mine", v1alpha1.ConditionReady, v1alpha1.ReasonInstanceReady)
+
+		restorePower := w.guests.Break("", broker.Unreachable)
+		time.Sleep(time.Hour)
+		w.survive(1, i)
+		w.instanceCondition("mine", v1alpha1.ConditionReady, v1alpha1.ReasonGuestAPIUnreachable)
+
+		restorePower()
+		time.Sleep(2 * time.Minute)
+		w.instanceCondition("mine", v1alpha1.ConditionReady, v1alpha1.ReasonInstanceReady)
+		w.counted(hostA, 1, 0)
+		w.must(w.instances.Delete(t.Context(), "mine", metav1.DeleteOptions{}))
+	})
+}

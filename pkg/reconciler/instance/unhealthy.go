@@ -122,7 +122,7 @@ func (r *Reconciler) healthFacts(i *v1alpha1.ClusterInstance, guest plan.GuestPl
 		return facts
 	}
 	if !provider.IsSpare(i) {
-		facts.Protected = i.Spec.ClaimRef != nil || facts.Answers
+		facts.Protected = true // A leased or standalone cluster can have data, and its machines may only be turned off.
 		return facts
 	}
 	pool, err := r.pools.ClusterPools(i.Namespace).Get(i.Spec.PoolRef.Name)

@@ -223,7 +223,7 @@ func (a *Audit) unhealthy(i *v1alpha1.ClusterInstance, age time.Duration) bool {
 }
 
 func (a *Audit) unhealthyAlone(i *v1alpha1.ClusterInstance) bool {
-	if i.Status.ReadyTime == nil || i.Standalone() {
+	if i.Status.ReadyTime == nil {
 		return a.unhealthy(i, lag)
 	}
 	if !a.replaceable(i) || !a.unhealthy(i, lag) {
