@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -123,6 +124,11 @@ func (f HostFacts) Duplicate() *v1alpha1.HostProblem {
 			continue
 		}
 		name := other.Namespace + "/" + other.Name
+		if f.foundClaimOf(other) {
+			return &v1alpha1.HostProblem{Reason: v1alpha1.ReasonDuplicateHost, Message: fmt.Sprintf(
+				"this machine is claimed as Host %s, with the address %s. If both addresses work, remove this entry. "+
+					"If its address has changed, see docs/pools/host.md#change-a-hosts-address", name, other.Spec.Address)}
+		}
 		if !distinctMachines(f.Host.Status.NodeInfo, other.Status.NodeInfo) {
 			return &v1alpha1.HostProblem{Reason: v1alpha1.ReasonDuplicateHost,
 				Message: fmt.Sprintf("this machine is also listed as Host %s: remove one of the two entries", name)}
@@ -131,6 +137,14 @@ func (f HostFacts) Duplicate() *v1alpha1.HostProblem {
 			"Host %s is another machine with the same machine-id: replace /etc/machine-id on this one, or set spec.regenerateMachineID in the inventory", name)}
 	}
 	return clone
+}
+
+// foundClaimOf reports whether the last check has read the claim of another Host from this Host's machine.
+// The two are then one machine, even if it has rebooted with a new address.
+func (f HostFacts) foundClaimOf(other *v1alpha1.Host) bool {
+	check := f.Host.Status.LastCheck
+	found := check != nil && check.Problem != nil && check.Problem.Claim != nil
+	return found && ptr.Equal(check.Problem.Claim, other.Spec.Claim)
 }
 
 // distinctMachines needs both facts to differ: a machine may have rebooted

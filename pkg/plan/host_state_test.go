@@ -69,6 +69,11 @@ var (
 	twinClaimed = twinNamed("z", func(h *v1alpha1.Host) { h.Spec.Claim = otherClaim.Claim })
 )
 
+// cloneClaimed adds a claimed Host with the same machine-id, but another boot ID and address.
+func cloneClaimed(f *HostFacts) {
+	twinNamed("z", func(h *v1alpha1.Host) { cloned(h); h.Spec.Claim = otherClaim.Claim })(f)
+}
+
 func resetAsksForACheck(f *HostFacts) {
 	f.Host = f.EndReset(&hostjob.Report{Recheck: true}, "", false, hostNow)
 }
@@ -86,6 +91,8 @@ func TestHostState(t *testing.T) {
 		"listed first":          {hostAfter(twinNamed("z", rebooted)), "Available HostAvailable", true},
 		"its twin is in use":    {hostAfter(twinClaimed, checkReports(otherClaim)), "Unavailable DuplicateHost", true},
 		"a clone":               {hostAfter(twinNamed("a", cloned)), "Unavailable DuplicateMachineID", true},
+		"a clone of one in use": {hostAfter(cloneClaimed), "Unavailable DuplicateMachineID", true},
+		"in use, and moved":     {hostAfter(cloneClaimed, checkReports(otherClaim)), "Unavailable DuplicateHost", true},
 		"claimed":               {hostAfter(hostClaimed), "InUse HostInUse", false},
 		"consumer vanished":     {hostAfter(hostLost), "Quarantined ConsumerLost", true},
 		"consumerRef removed":   {hostAfter(hostClaimed, func(f *HostFacts) { f.Host.Spec.ConsumerRef = nil }), "Quarantined ConsumerLost", true},
