@@ -29,6 +29,7 @@ func TestClusterAPI(t *testing.T) {
 		{"an only control plane moves by a rollout with its data", world.replaceControlPlane},
 		{"a control plane that joined with a moved etcd leaves no Secret", world.replaceMovedEtcd},
 		{"clusterctl move is blocked", world.blockedMove},
+		{"a cluster behind a Route is not saved", world.refuseToSave},
 		{"an only control plane outlives its Machine", world.deleteOnlyControlPlane},
 		{"delete the cluster", world.deleteCluster},
 		{"a cluster behind a node port outlives its Service", world.nodePort},

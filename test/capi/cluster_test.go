@@ -211,6 +211,7 @@ func (w world) nodePort() {
 	noError(w, w.c.Create(w.Context(), "WORKER_MACHINE_COUNT=0"))
 	noError(w, w.c.Connect(w.Context()))
 	w.ready(1)
+	w.refuseToSave()
 	service := strings.TrimSpace(w.kubectl("get", "services", "--selector=cluster.x-k8s.io/cluster-name="+capi.Name, "--output=name"))
 	port := func() string { return w.kubectl("get", service, "--output=jsonpath=:{.spec.ports[0].nodePort}") }
 	w.contains(string(w.c.Kubeconfig), port())

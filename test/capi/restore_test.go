@@ -5,6 +5,8 @@ package capi
 import (
 	"fmt"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -78,6 +80,31 @@ func (w world) restore() {
 	}
 	w.contains(differences, "< "+machines[1].Name, "> "+w.ready(2)[1].Name)
 	w.deleteCluster()
+}
+
+// refuseToSave follows "Save" for a Cluster whose endpoint the controller has created, in a shell whose variable
+// backup still names an earlier backup.
+func (w world) refuseToSave() {
+	page := w.page()
+	earlier := filepath.Join(page.dir, "backup-earlier")
+	noError(w, os.Mkdir(earlier, 0o700))
+	// A pause raises the generation, even if it is undone.
+	generation := func() string {
+		return w.kubectl("get", "cluster/"+capi.Name, "--output=jsonpath={.metadata.generation}")
+	}
+	before := generation()
+
+	output, err := page.try("Save")
+	if err == nil {
+		w.Fatalf("the save has passed:\n%s", output)
+	}
+	w.contains(err.Error(), "SSHCluster "+capi.Name+" cannot be moved or restored")
+	if left, _ := filepath.Glob(filepath.Join(page.dir, "backup-*")); !slices.Equal(left, []string{earlier}) {
+		w.Errorf("got the backups %q, want only the earlier one", left)
+	}
+	if after := generation(); after != before {
+		w.Errorf("the Cluster's generation has changed from %s to %s", before, after)
+	}
 }
 
 // giveTheCredentialsAnOwner makes the inventory's Secret look like one that a controller such as Sealed Secrets wrote.
