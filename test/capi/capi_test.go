@@ -25,6 +25,7 @@ func TestClusterAPI(t *testing.T) {
 		{"a second control plane that fails with a Node costs no quorum", world.failWithANode},
 		{"scale and share the inventory with a pool", world.shareInventory},
 		{"deletion during bootstrap resets the host", world.deleteDuringBootstrap},
+		{"the shipped health check lets two workers outlast a power cut", world.outlastOutage},
 		{"a MachineHealthCheck replaces a worker after a power cut", world.cutPower},
 		{"an only control plane moves by a rollout with its data", world.replaceControlPlane},
 		{"a control plane that joined with a moved etcd leaves no Secret", world.replaceMovedEtcd},
