@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"slices"
 	"time"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -23,8 +24,12 @@ type Obstacle struct {
 }
 
 // BlockedTooLong says whether a lease ends because of an obstacle.
-func BlockedTooLong(l *v1alpha1.ClusterLease, o Obstacle, now time.Time) bool {
-	return o.Final || l.Status.ClaimedTime == nil || now.Sub(l.Status.ClaimedTime.Time) >= BlockedLimit
+// For a member of a group, the time counts from the last claim in that group, before which no hand-over is tried.
+func BlockedTooLong(l *v1alpha1.ClusterLease, o Obstacle, now time.Time, group ...*v1alpha1.ClusterLease) bool {
+	isRecent := func(l *v1alpha1.ClusterLease) bool {
+		return l.Status.ClaimedTime != nil && now.Sub(l.Status.ClaimedTime.Time) < BlockedLimit
+	}
+	return o.Final || !slices.ContainsFunc(append(group, l), isRecent)
 }
 
 // ClaimPause is how long to leave an announced claim to the binding; zero when

@@ -17,6 +17,7 @@ import (
 	pipelinev1 "github.com/tektoncd/pipeline/pkg/apis/pipeline/v1"
 	corev1 "k8s.io/api/core/v1"
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/types"
 	"k8s.io/apimachinery/pkg/util/wait"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
@@ -37,8 +38,10 @@ type mixedTrace struct {
 	runsFail atomic.Bool
 	// starving is by pool. A new fault or a restart may undo what a pool has done for a lease, and clears it.
 	starving map[string]starvation
-	named    int
-	counts   map[string]int
+	// idleSince has the members that keep an instance although no member of their group lacks one.
+	idleSince map[types.UID]time.Time
+	named     int
+	counts    map[string]int
 }
 
 var (
@@ -105,6 +108,7 @@ func newMixedTrace(t *testing.T, seed uint64) *mixedTrace {
 	m := &mixedTrace{
 		hostWorld: newHostWorld(t, broker.NewLab(t), nil), random: rand.New(rand.NewPCG(seed, 0)),
 		faults: map[faultKey]lastingFault{}, starving: map[string]starvation{}, counts: map[string]int{"traces": 1},
+		idleSince: map[types.UID]time.Time{},
 	}
 	m.auditWithBystanders()
 	podWorld{m.world}.enable()

@@ -53,16 +53,20 @@ func (m *mixedTrace) snapshot() traceState {
 	return traceState{trace: m, pools: pools.Items, instances: instances.Items, hosts: hosts.Items, pods: m.machines.Pods()}
 }
 
-func isWaiting(l v1alpha1.ClusterLease) bool { return l.Wanted() && l.Status.BoundTime == nil }
+func isWaiting(l v1alpha1.ClusterLease) bool {
+	return l.Wanted() && l.Status.BoundTime == nil && !broker.AwaitsGroup(&l)
+}
 
 // requireService fails the trace if a pool has had a lease and sound capacity for too long, and has bound none.
 func (m *mixedTrace) requireService() {
 	if m.has(controllerDown) {
 		clear(m.starving)
+		clear(m.idleSince)
 		return
 	}
 	leases, err := m.leases.List(m.t.Context(), metav1.ListOptions{})
 	m.must(err)
+	m.requireWholeGroups(leases.Items)
 	if !slices.ContainsFunc(leases.Items, isWaiting) {
 		clear(m.starving)
 		return
@@ -73,8 +77,8 @@ func (m *mixedTrace) requireService() {
 		known, starving := m.starving[p.Name]
 		since, bound := known.since, max(known.bound, s.bound(p))
 		served := slices.ContainsFunc(s.leases, func(l v1alpha1.ClusterLease) bool {
-			boundSince := l.Status.BoundTime != nil && l.Status.BoundTime.Add(time.Second).After(since)
-			return boundSince && l.PoolName() == p.Name
+			claimedSince := l.Status.ClaimedTime != nil && l.Status.ClaimedTime.Add(time.Second).After(since)
+			return claimedSince && l.PoolName() == p.Name
 		})
 		switch {
 		case !s.mustServe(p):

@@ -55,7 +55,9 @@ func (s *Session) AwaitBound(ctx context.Context, leases []*v1alpha1.ClusterLeas
 		}
 		reported.Store(pending)
 		reason := pending.Status.BoundReason()
-		if reason != "" && reason != v1alpha1.ReasonClaiming && boundCondition(pending) != waited {
+		groupIsServed := reason == v1alpha1.ReasonWaitingForGroup && pending.Status.InstanceRef != nil
+		aboutToBind := reason == v1alpha1.ReasonClaiming || groupIsServed
+		if reason != "" && !aboutToBind && boundCondition(pending) != waited {
 			waited = boundCondition(pending)
 			s.Printf("%s", waited)
 			onWait()
@@ -89,14 +91,17 @@ func (s *Session) AwaitBound(ctx context.Context, leases []*v1alpha1.ClusterLeas
 	return err
 }
 
-// lastPending returns nil if all leases are bound.
-func lastPending(leases []*v1alpha1.ClusterLease) *v1alpha1.ClusterLease {
+// lastPending prefers a lease without an instance, because the others wait for it. It returns nil if all are bound.
+func lastPending(leases []*v1alpha1.ClusterLease) (unbound *v1alpha1.ClusterLease) {
 	for _, lease := range slices.Backward(leases) {
-		if lease.Status.Phase != v1alpha1.LeaseBound {
+		if lease.Status.InstanceRef == nil {
 			return lease
 		}
+		if lease.Status.Phase != v1alpha1.LeaseBound {
+			unbound = cmp.Or(unbound, lease)
+		}
 	}
-	return nil
+	return unbound
 }
 
 func (s *Session) ReportBound(lease *v1alpha1.ClusterLease) {

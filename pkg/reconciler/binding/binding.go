@@ -156,7 +156,7 @@ func (r *Reconciler) pass(ctx context.Context, pool *v1alpha1.ClusterPool) error
 	}
 	waiting = append(waiting, visitors...)
 	for n, w := range waiting {
-		waiting[n] = decided.Rank(w.InRun(r.leasesOfRun(w.Lease)))
+		waiting[n] = decided.Rank(w.InRun(index.LeasesOfRun(r.Leases, w.Lease)))
 	}
 	within, over, err := r.withinLimit(pool, waiting)
 	if err != nil {

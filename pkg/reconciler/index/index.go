@@ -6,6 +6,7 @@ package index
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"k8s.io/client-go/tools/cache"
@@ -86,6 +87,18 @@ func LeasesInGroups(indexer cache.Indexer, namespace string) ([]*v1alpha1.Cluste
 // LeasesOfHolder are the leases held by the PipelineRun of a UID, or by any run that leasegroup.Run identifies.
 func LeasesOfHolder(indexer cache.Indexer, uid string) ([]*v1alpha1.ClusterLease, error) {
 	return byIndex[*v1alpha1.ClusterLease](indexer, leasesByHolder, uid)
+}
+
+// LeasesOfRun are the leases that have the same holder and namespace of pools as a lease, which is one of them.
+// There are none for a lease without a run. The indexer needs the indexes that Leases adds.
+func LeasesOfRun(indexer cache.Indexer, l *v1alpha1.ClusterLease) []*v1alpha1.ClusterLease {
+	if leasegroup.Run(l) == "" {
+		return nil
+	}
+	leases, _ := LeasesOfHolder(indexer, leasegroup.Run(l))
+	return slices.DeleteFunc(leases, func(other *v1alpha1.ClusterLease) bool {
+		return other.Namespace != l.Namespace || other.PoolNamespace() != l.PoolNamespace()
+	})
 }
 
 // LeasesOfInstance are the leases whose instanceRef has the UID.

@@ -135,7 +135,7 @@ func (r *Reconciler) takeBack(ctx context.Context, lease *v1alpha1.ClusterLease)
 // blocked tells what stands in the way of a hand-over. A person may remove it,
 // but a claimed cluster is not held for that longer than plan.BlockedLimit.
 func (r *Reconciler) blocked(ctx context.Context, lease *v1alpha1.ClusterLease, o plan.Obstacle) error {
-	if plan.BlockedTooLong(lease, o, r.Clock.Now()) {
+	if plan.BlockedTooLong(lease, o, r.Clock.Now(), r.groupOf(lease)...) {
 		return r.end(ctx, lease, plan.LeasePlan{Step: plan.LeaseEnd, Reason: o.Reason, Message: o.Message})
 	}
 	before := lease.DeepCopy()

@@ -276,11 +276,17 @@ func (a *Audit) failsToProvision(i *v1alpha1.ClusterInstance) bool {
 	return lacksRoom || i.IsFailed()
 }
 
-// IsQueued reports whether a lease waits for a cluster, and not for the admission of its group.
+// AwaitsGroup reports whether a member of a group has an instance, and is not bound yet.
+func AwaitsGroup(l *v1alpha1.ClusterLease) bool {
+	unbound := l.Wanted() && l.Status.BoundTime == nil
+	return unbound && l.Spec.GroupSize > 1 && l.Status.InstanceRef != nil
+}
+
+// IsQueued reports whether a lease waits for a cluster, and not for its group.
 func IsQueued(l *v1alpha1.ClusterLease) bool {
 	admitted := l.Spec.GroupSize <= 1 || meta.IsStatusConditionTrue(l.Status.Conditions, v1alpha1.ConditionGroupAdmitted)
 	waits := l.Wanted() && l.Status.BoundTime == nil
-	return waits && admitted
+	return waits && admitted && !AwaitsGroup(l)
 }
 
 func (a *Audit) unservedBy(p *v1alpha1.ClusterPool) (leases []types.UID) {

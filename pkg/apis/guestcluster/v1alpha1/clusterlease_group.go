@@ -4,7 +4,7 @@ import metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 // Reasons of leases that have a groupSize.
 const (
-	// ReasonWaitingForGroup means that the lease's group is not admitted to the queue.
+	// ReasonWaitingForGroup means that the lease's group is not admitted to the queue, or still lacks an instance.
 	ReasonWaitingForGroup Reason = "WaitingForGroup"
 	// ReasonGroupAdmitted is the reason of the condition GroupAdmitted while that is True.
 	ReasonGroupAdmitted Reason = "GroupAdmitted"

@@ -77,7 +77,8 @@ type ClusterLeaseSpec struct {
 	// +optional
 	HolderRef *HolderReference `json:"holderRef,omitempty"`
 	// GroupSize is how many leases the PipelineRun needs at once from this namespace of pools, each with this value.
-	// None is served before all exist, and such groups never wait for each other in a circle. Immutable.
+	// None is served before all exist, and none is bound before all have an instance.
+	// Such groups never wait for each other in a circle. Immutable.
 	// +optional
 	// +kubebuilder:validation:Minimum=2
 	// +kubebuilder:validation:Maximum=256
