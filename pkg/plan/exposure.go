@@ -25,6 +25,11 @@ func Exposure(kind v1alpha1.ClusterType, t *v1alpha1.ClusterTemplate, routesServ
 	return v1alpha1.ExposureClusterIP
 }
 
+// AdmitsOnlyRouters reports whether an instance's NetworkPolicy closes its API to all pods but the routers.
+func AdmitsOnlyRouters(i *v1alpha1.ClusterInstance) bool {
+	return len(i.Spec.Template.AllowedSourceRanges) > 0 && !i.Status.Exposure.IsService()
+}
+
 // ExposureConflict returns the setting of a template that an exposure cannot honour, or "".
 func ExposureConflict(exposure v1alpha1.ExposureType, t *v1alpha1.ClusterTemplate) string {
 	switch restricted := len(t.AllowedSourceRanges) > 0; {

@@ -15,6 +15,10 @@ import (
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
+// RoutersOnlyAnnotation on an access Secret says that other pods reach the cluster's API only through its Route.
+// The plugin cannot learn that from the instance, which a lessee may not read.
+const RoutersOnlyAnnotation = guestcluster.GroupName + "/routers-only"
+
 // OfLease returns the kubeconfig in a Bound lease's access Secret. It checks the servers
 // against the lease's status, which those who can write the Secret cannot change.
 func OfLease(lease *v1alpha1.ClusterLease, secret *corev1.Secret) ([]byte, error) {

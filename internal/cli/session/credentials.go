@@ -16,7 +16,11 @@ import (
 const kubeconfigRole = "guestcluster-lessee-kubeconfig"
 
 // Credentials give access to a leased cluster. Only OpenShift has a password.
-type Credentials struct{ Kubeconfig, Password []byte }
+type Credentials struct {
+	Kubeconfig, Password []byte
+	// RoutersOnly is set if other pods reach the cluster's API only through its Route.
+	RoutersOnly bool
+}
 
 func (s *Session) Credentials(ctx context.Context, lease *v1alpha1.ClusterLease) (Credentials, error) {
 	ctx, cancel := context.WithTimeout(ctx, OutageLimit)
@@ -36,5 +40,6 @@ func (s *Session) Credentials(ctx context.Context, lease *v1alpha1.ClusterLease)
 	if err != nil {
 		return Credentials{}, err
 	}
-	return Credentials{content, secret.Data[guestcluster.KubeadminPasswordKey]}, nil
+	_, routersOnly := secret.Annotations[kubeconfig.RoutersOnlyAnnotation]
+	return Credentials{content, secret.Data[guestcluster.KubeadminPasswordKey], routersOnly}, nil
 }

@@ -9,6 +9,7 @@ import (
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 
 	"opdev.io/guestcluster/internal/base/childmeta"
+	"opdev.io/guestcluster/internal/base/kubeconfig"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/internal/sizelimit"
@@ -43,7 +44,11 @@ func (r *Reconciler) deliver(ctx context.Context, lease *v1alpha1.ClusterLease, 
 // accessSecret has the labels and annotations of the template and of the lease.
 // The lease's win, since the Secret must pass the policies of its namespace.
 func accessSecret(lease *v1alpha1.ClusterLease, instance *v1alpha1.ClusterInstance, source *corev1.Secret) *corev1.Secret {
-	return withMetadata(resources.CopyForLease(lease, source), lease, instance.Spec.Template.Children())
+	secret := resources.CopyForLease(lease, source)
+	if plan.AdmitsOnlyRouters(instance) {
+		secret.Annotations = map[string]string{kubeconfig.RoutersOnlyAnnotation: "true"}
+	}
+	return withMetadata(secret, lease, instance.Spec.Template.Children())
 }
 
 func withMetadata(secret *corev1.Secret, lease *v1alpha1.ClusterLease, template *v1alpha1.ChildTemplate) *corev1.Secret {

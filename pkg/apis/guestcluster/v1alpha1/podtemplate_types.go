@@ -45,6 +45,7 @@ type PodTemplate struct {
 	// +kubebuilder:validation:Pattern=`^[a-z0-9]([-.a-z0-9]*[a-z0-9])?$`
 	RuntimeClassName string `json:"runtimeClassName,omitempty"`
 	// PublicEgress says whether the NetworkPolicy of the node pods allows connections to public addresses; default Allow.
+	// Port 6443 of the namespace's other node pods stays open with Deny.
 	// +optional
 	PublicEgress PublicEgress `json:"publicEgress,omitempty"`
 	// AllowedEgressRanges are further addresses and CIDRs that the nodes and their pods may connect to, such as a company's registry.
@@ -117,7 +118,8 @@ type PublicEgress string
 const (
 	// PublicEgressAllow lets the cluster reach every public address.
 	PublicEgressAllow PublicEgress = "Allow"
-	// PublicEgressDeny leaves only DNS, the template's proxies and mirrors on private addresses, and what other NetworkPolicies allow.
+	// PublicEgressDeny leaves only DNS, the template's proxies and mirrors on private addresses, the APIs of the
+	// namespace's other clusters of type pod, and what other NetworkPolicies allow.
 	PublicEgressDeny PublicEgress = "Deny"
 )
 

@@ -10,6 +10,7 @@ import (
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/plan"
 	"opdev.io/guestcluster/pkg/reconciler/internal/kit"
 )
 
@@ -32,7 +33,7 @@ func StepsRule(i *v1alpha1.ClusterInstance) networkingv1.NetworkPolicyIngressRul
 func ServiceRule(i *v1alpha1.ClusterInstance, service *corev1.Service) networkingv1.NetworkPolicyIngressRule {
 	port := service.Spec.Ports[0]
 	rule := networkingv1.NetworkPolicyIngressRule{Ports: []networkingv1.NetworkPolicyPort{{Protocol: &port.Protocol, Port: &port.TargetPort}}}
-	if len(i.Spec.Template.AllowedSourceRanges) == 0 || i.Status.Exposure.IsService() {
+	if !plan.AdmitsOnlyRouters(i) {
 		return rule
 	}
 	for _, group := range []string{"ingress", "host-network"} {

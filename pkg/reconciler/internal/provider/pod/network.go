@@ -15,6 +15,7 @@ import (
 	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/internal/base/egress"
+	"opdev.io/guestcluster/internal/host/kubeadm"
 	"opdev.io/guestcluster/internal/host/podnode"
 	"opdev.io/guestcluster/pkg/apis/guestcluster"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
@@ -45,12 +46,17 @@ func (p *Provider) EnsureNetwork(ctx context.Context, i *v1alpha1.ClusterInstanc
 // isolation keeps others from the nodes' unauthenticated VXLAN, and the guest's
 // pods, which use their node's address, from the management cluster's networks.
 func isolation(i *v1alpha1.ClusterInstance) *networkingv1.NetworkPolicy {
-	nodes := metav1.LabelSelector{
-		MatchLabels:      map[string]string{guestcluster.InstanceUIDLabel: string(i.UID)},
+	allNodes := metav1.LabelSelector{
 		MatchExpressions: []metav1.LabelSelectorRequirement{{Key: guestcluster.NodeLabel, Operator: metav1.LabelSelectorOpExists}},
 	}
+	nodes := allNodes
+	nodes.MatchLabels = map[string]string{guestcluster.InstanceUIDLabel: string(i.UID)}
 	peers := []networkingv1.NetworkPolicyPeer{{PodSelector: &nodes}}
-	egress := append([]networkingv1.NetworkPolicyEgressRule{{To: peers}}, outsideRules(&i.Spec.Template)...)
+	// A spoke connects to the API of its hub, which is another cluster of this namespace.
+	otherAPIs := networkingv1.NetworkPolicyEgressRule{
+		To: []networkingv1.NetworkPolicyPeer{{PodSelector: &allNodes}}, Ports: ports(corev1.ProtocolTCP, kubeadm.APIPort),
+	}
+	egress := append([]networkingv1.NetworkPolicyEgressRule{{To: peers}, otherAPIs}, outsideRules(&i.Spec.Template)...)
 	return &networkingv1.NetworkPolicy{
 		ObjectMeta: i.ChildMeta(i.DerivedName()),
 		Spec: networkingv1.NetworkPolicySpec{

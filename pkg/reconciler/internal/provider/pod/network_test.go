@@ -89,6 +89,7 @@ func podsIn(network string) []party {
 		{namespace: own, tags: labels.Set{"kubevirt.io": "virt-launcher", guestcluster.EndpointLabel: "another"}},
 		{namespace: own, tags: labels.Set{"app": "containerized-data-importer"}},
 		{namespace: labels.Set{corev1.LabelMetadataName: "registry"}},
+		{namespace: labels.Set{corev1.LabelMetadataName: "other-pools"}, tags: labels.Set{guestcluster.NodeLabel: "0"}},
 		{namespace: labels.Set{corev1.LabelMetadataName: "routers", "policy-group.network.openshift.io/ingress": ""}},
 	}
 	for n := range pods {
@@ -116,8 +117,10 @@ func (s policyScene) promises(other party, to service) bool {
 	isPeer := other.tags.Has(guestcluster.NodeLabel) && other.tags[guestcluster.InstanceUIDLabel] == string(s.instance.UID)
 	isDNS := to.port == 53 || to.port == 5353
 	isProxy := to.protocol == corev1.ProtocolTCP && slices.Contains(s.proxyPorts, to.port)
+	isOtherAPI := other.tags.Has(guestcluster.NodeLabel) && to == service{corev1.ProtocolTCP, 6443} &&
+		other.namespace[corev1.LabelMetadataName] == s.instance.Namespace
 	switch {
-	case isPeer || inRanges(other.address, *template.AllowedEgressRanges...):
+	case isPeer || isOtherAPI || inRanges(other.address, *template.AllowedEgressRanges...):
 		return true
 	case local:
 		return isDNS
