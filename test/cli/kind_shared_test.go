@@ -65,6 +65,58 @@ func TestTheContextOfARunningSuiteStays(t *testing.T) {
 	w.expectHeld()
 }
 
+func TestTheCurrentContextOfARunningSuiteStays(t *testing.T) {
+	w := withHolds(t, 5)
+	first := w.usingShared("")
+	before := w.read("shared")
+	w.kind("--pool p", createShared+" --name b").exits(1, "kind-kind", "belongs to another run").expectCount("Using lease", 0)
+	w.kind("--pool p --kind-create b", "kind export kubeconfig --name b --kubeconfig shared").exits(1, "another run")
+	w.kind("--pool p --kind-create b", "kind delete cluster --name b --kubeconfig shared").exits(0)
+	w.kind("--pool p", "kind delete cluster --kubeconfig shared").exits(1, "its kind delete cluster failed").
+		expectCount("--kind-make", 0)
+	if w.read("shared") != before {
+		t.Error("another run has changed the file")
+	}
+	first.send("0\n").exits(0)
+}
+
+// A run on another management cluster leaves such a context.
+func TestAContextWhoseLeaseIsNotFoundIsSelectedAgain(t *testing.T) {
+	w := working(t)
+	w.withNodes()
+	w.kind("--pool p --name first", "kind create cluster; kind get kubeconfig >shared").exits(0)
+	w.write("shared", strings.ReplaceAll(w.read("shared"), "/first", "/elsewhere"), 0o600)
+	for _, end := range []string{"true", "kind delete cluster --name b --kubeconfig shared"} {
+		w.kind("--pool p", createShared+" --name b; "+end).exits(0, "/elsewhere").expectCount("its own --kubeconfig", 1)
+		w.expect(w.read("shared"), "current-context: kind-kind")
+	}
+	w.kind("--pool p", createShared).exits(0, "/elsewhere", "its own --kubeconfig")
+}
+
+func TestASuiteFindsNoClusterAfterAFailedCreate(t *testing.T) {
+	const refused = "fails kind create cluster --config busy.yaml"
+	for name, tt := range map[string]struct{ script, want string }{
+		"a refused cluster":         {refused, "none"},
+		"a mistake in the flags":    {"fails kind create cluster --unknown", "none"},
+		"a copy of the kubeconfig":  {"cp $KUBECONFIG copy; export KUBECONFIG=copy; " + refused, "none"},
+		"a file that is locked":     {"touch k.lock; fails kind create cluster --kubeconfig k", "none"},
+		"a cluster that is kept":    {"fails kind create cluster --retain --config rejected.yaml", "none"},
+		"a cluster that is deleted": {"fails kind create cluster --config rejected.yaml", "none"},
+		"a later create":            {refused + "; kind create cluster", "kind-kind"},
+		"an earlier cluster":        {"kind create cluster --name a; " + refused, "kind-a"},
+		"a cluster that exists":     {"kind create cluster --kubeconfig k; fails kind create cluster", "gc-"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := working(t)
+			w.withNodes()
+			w.withBusyPort()
+			w.write("rejected.yaml", kindHeader+"nodes: [{labels: {rejected: a}}, {role: worker}]", 0o644)
+			p := w.kind("--pool p", tt.script+"; echo current: $(kubectl config current-context || echo none)").exits(0)
+			w.expect(p.stdout.String(), "current: "+tt.want)
+		})
+	}
+}
+
 func TestAContextThatIsTakenDuringTheCreateStays(t *testing.T) {
 	w := withHolds(t, 5)
 	// The second run has checked the file, and waits at the first request to its cluster.

@@ -43,6 +43,10 @@ func (w *world) withNodes() (read func(name string) corev1.Node) {
 		out.Header().Set("Content-Type", "application/json")
 		if name := filepath.Base(r.URL.Path); r.Method == http.MethodPatch {
 			patch, _ := io.ReadAll(r.Body)
+			if strings.Contains(string(patch), `"rejected"`) {
+				http.Error(out, "this label is rejected", http.StatusUnprocessableEntity)
+				return
+			}
 			nodes[name], _ = jsonpatch.MergePatch(nodes[name], patch)
 			_, _ = out.Write(nodes[name])
 			return

@@ -32,6 +32,8 @@ type fileHistory struct {
 	// edited is set if kind has changed the file, and previous is the user's context that was current then.
 	edited   bool
 	previous string
+	// displaced is the context of another run that kind has deselected. It outlasts the entries that have it in a mark.
+	displaced string
 }
 
 // NewJournal reads the user's files, into which a suite may copy a leased cluster without kind.
@@ -74,11 +76,12 @@ func usersPart(config *api.Config) *api.Config {
 
 // NoteEdit records that kind is about to write or delete the entries of a key.
 // It keeps what it knows if the file has no current context, because kind delete cluster leaves none.
-func (j *Journal) NoteEdit(path, key, previous string) {
+func (j *Journal) NoteEdit(path, key, previous, displaced string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	history := j.files[resolve(path)]
 	history.path, history.edited, history.previous = path, true, cmp.Or(previous, history.previous)
+	history.displaced = cmp.Or(displaced, history.displaced)
 	j.files[resolve(path)] = history
 	j.keys = append(j.keys, key)
 }

@@ -30,7 +30,7 @@ func change(t *testing.T, path string, edit func(*api.Config)) {
 func runAround(t *testing.T, journal *Journal, path string, meanwhile func(*api.Config)) *api.Config {
 	t.Helper()
 	change(t, path, func(config *api.Config) {
-		journal.NoteEdit(path, "kind-kind", UsersContext(config))
+		journal.NoteEdit(path, "kind-kind", UsersContext(config), "")
 		Add(config, leased(t, "kind-kind", "ci/job"))
 		meanwhile(config)
 	})

@@ -93,15 +93,15 @@ func (s *suite) step() {
 	s.steps = append(s.steps, fmt.Sprint(action, " ", key, " ", ours))
 	switch {
 	case action == "export" && !IsForeign(c, key):
-		s.journal.NoteEdit("file", key, UsersContext(c))
+		s.journal.NoteEdit("file", key, UsersContext(c), "")
 		Add(c, leased(s.t, key, "ci/job"))
 	case action == "delete" && !IsForeign(c, key):
-		s.journal.NoteEdit("file", key, "")
+		s.journal.NoteEdit("file", key, "", "")
 		Remove(c, key)
 	case action == "merge":
 		merge(c, load(s.t, leasedFile))
 	case action == "overwrite":
-		s.journal.NoteEdit("the run's own file", key, "")
+		s.journal.NoteEdit("the run's own file", key, "", "")
 		merge(c, leased(s.t, key, "ci/job"))
 	case action == "redirect" && c.Clusters["kind-kind"] != nil:
 		c.Contexts["prod"].Cluster = "kind-kind"

@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"os"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 	"syscall"
@@ -28,6 +29,7 @@ import (
 	"opdev.io/guestcluster/internal/cli/kindconfig"
 	"opdev.io/guestcluster/internal/cli/kubeapi"
 	"opdev.io/guestcluster/internal/cli/session"
+	"opdev.io/guestcluster/internal/host/kubeadm"
 )
 
 const firstControlPlane = "control-plane"
@@ -81,6 +83,19 @@ func (s *kindSetup) check(ctx context.Context) (err error) {
 	}
 	s.closeListeners()
 	return refusal(s.request, s.tenancy.lease.PoolKey(), refused)
+}
+
+// nodeServer follows check. It is empty unless the nodes are pods that admit the nodes of other clusters.
+func (s *kindSetup) nodeServer() string {
+	if nodeaccess.PodInstance(s.tenancy.lease) == nil || s.tenancy.access.RoutersOnly {
+		return ""
+	}
+	for _, address := range s.cluster.Nodes[firstControlPlane].Status.Addresses {
+		if address.Type == corev1.NodeInternalIP {
+			return "https://" + net.JoinHostPort(address.Address, strconv.Itoa(kubeadm.APIPort))
+		}
+	}
+	return ""
 }
 
 func refusal(r kind.Request, pool string, refused kindconfig.Differences) error {

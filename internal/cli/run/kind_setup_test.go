@@ -7,8 +7,11 @@ import (
 	"strings"
 	"testing"
 
+	corev1 "k8s.io/api/core/v1"
+
 	"opdev.io/guestcluster/internal/cli/kind"
 	"opdev.io/guestcluster/internal/cli/kindconfig"
+	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 )
 
 func TestRefusalSuggestsAPoolOnlyIfOneCanHelp(t *testing.T) {
@@ -58,5 +61,30 @@ func TestAPortThatTheConfigurationRepeatsIsOnlyADifference(t *testing.T) {
 	var differences kindconfig.Differences
 	if err := setup.listen(&differences); err != nil || len(differences) != 1 {
 		t.Errorf("got the differences %v and the error %v, want one difference", differences, err)
+	}
+}
+
+func TestOnlyAnOpenPodClusterIsReachedAtItsNode(t *testing.T) {
+	for name, tt := range map[string]struct {
+		topology    v1alpha1.ClusterType
+		routersOnly bool
+		want        string
+	}{
+		"type pod":                   {v1alpha1.TypePod, false, "https://192.0.2.7:6443"},
+		"a Route with source ranges": {v1alpha1.TypePod, true, ""},
+		"type host":                  {v1alpha1.TypeHost, false, ""},
+	} {
+		setup := kindSetup{tenancy: &tenancy{lease: &v1alpha1.ClusterLease{}}}
+		setup.tenancy.lease.Status.Topology = string(tt.topology)
+		setup.tenancy.lease.Status.InstanceRef = &v1alpha1.ObjectReference{}
+		setup.tenancy.access.RoutersOnly = tt.routersOnly
+		setup.cluster.Nodes = map[string]corev1.Node{firstControlPlane: {Status: corev1.NodeStatus{
+			Addresses: []corev1.NodeAddress{
+				{Type: corev1.NodeHostName, Address: "control-plane"}, {Type: corev1.NodeInternalIP, Address: "192.0.2.7"},
+			},
+		}}}
+		if got := setup.nodeServer(); got != tt.want {
+			t.Errorf("%s: got %q, want %q", name, got, tt.want)
+		}
 	}
 }
