@@ -24,6 +24,7 @@ var Releases = []string{
 	"050d497c9c8356816a1bb7e889ccc283ae33b18a",
 	"d6263bd365ebd009dd0a89d4f0c062015e533ce7",
 	"2519f953e02881c312f2bdb683b5f91884144896",
+	"9236c83c912dbd8744e9babe5b8f340e456db6f8",
 }
 
 // Export writes the files of a release from a repository into an existing folder.

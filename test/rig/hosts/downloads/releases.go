@@ -56,8 +56,8 @@ func releases(version string) []release {
 
 // These are the defaults of the newest release of Guestcluster.
 const (
-	releasedContainerd = "v2.4.2"
-	releasedRunc       = "v1.5.3"
+	releasedContainerd = "v2.4.4"
+	releasedRunc       = "v1.5.4"
 )
 
 func runtimeReleases(containerd, runc string) []release {
