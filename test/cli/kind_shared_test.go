@@ -95,10 +95,12 @@ func TestAContextWhoseLeaseIsNotFoundIsSelectedAgain(t *testing.T) {
 
 func TestASuiteFindsNoClusterAfterAFailedCreate(t *testing.T) {
 	const refused = "fails kind create cluster --config busy.yaml"
+	const selected = "kubectl config view --minify -o jsonpath={.current-context}"
 	for name, tt := range map[string]struct{ script, want string }{
 		"a refused cluster":         {refused, "none"},
 		"a mistake in the flags":    {"fails kind create cluster --unknown", "none"},
 		"a copy of the kubeconfig":  {"cp $KUBECONFIG copy; export KUBECONFIG=copy; " + refused, "none"},
+		"a list of files":           {"export KUBECONFIG=$KUBECONFIG:hub; " + refused, "none"},
 		"a file that is locked":     {"touch k.lock; fails kind create cluster --kubeconfig k", "none"},
 		"a cluster that is kept":    {"fails kind create cluster --retain --config rejected.yaml", "none"},
 		"a cluster that is deleted": {"fails kind create cluster --config rejected.yaml", "none"},
@@ -111,7 +113,7 @@ func TestASuiteFindsNoClusterAfterAFailedCreate(t *testing.T) {
 			w.withNodes()
 			w.withBusyPort()
 			w.write("rejected.yaml", kindHeader+"nodes: [{labels: {rejected: a}}, {role: worker}]", 0o644)
-			p := w.kind("--pool p", tt.script+"; echo current: $(kubectl config current-context || echo none)").exits(0)
+			p := w.kind("--pool p", tt.script+"; echo current: $("+selected+" || echo none)").exits(0)
 			w.expect(p.stdout.String(), "current: "+tt.want)
 		})
 	}
