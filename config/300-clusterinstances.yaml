@@ -1075,9 +1075,9 @@ spec:
                         - message: must be an IPv4 CIDR such as 198.18.0.0/16
                           rule: self.matches('^([0-9]{1,3}[.]){3}[0-9]{1,3}/[0-9]{1,2}$')
                       publicEgress:
-                        description: PublicEgress says whether the NetworkPolicy of
-                          the node pods allows connections to public addresses; default
-                          Allow.
+                        description: |-
+                          PublicEgress says whether the NetworkPolicy of the node pods allows connections to public addresses; default Allow.
+                          Port 6443 of the namespace's other node pods stays open with Deny.
                         enum:
                         - Allow
                         - Deny

@@ -92,7 +92,8 @@ spec:
               groupSize:
                 description: |-
                   GroupSize is how many leases the PipelineRun needs at once from this namespace of pools, each with this value.
-                  None is served before all exist, and such groups never wait for each other in a circle. Immutable.
+                  None is served before all exist, and none is bound before all have an instance.
+                  Such groups never wait for each other in a circle. Immutable.
                 format: int32
                 maximum: 256
                 minimum: 2
