@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	metav1 "k8s.io/apimachinery/pkg/apis/meta/v1"
-	"k8s.io/utils/ptr"
 
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
 	infrav1 "opdev.io/guestcluster/pkg/apis/infrastructure/v1alpha1"
@@ -144,7 +143,7 @@ func (f HostFacts) Duplicate() *v1alpha1.HostProblem {
 func (f HostFacts) foundClaimOf(other *v1alpha1.Host) bool {
 	check := f.Host.Status.LastCheck
 	found := check != nil && check.Problem != nil && check.Problem.Claim != nil
-	return found && ptr.Equal(check.Problem.Claim, other.Spec.Claim)
+	return found && other.Spec.Claim != nil && *check.Problem.Claim == *other.Spec.Claim
 }
 
 // distinctMachines needs both facts to differ: a machine may have rebooted
