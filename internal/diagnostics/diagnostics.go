@@ -35,7 +35,7 @@ const writeGrace = 5 * time.Second
 // Limits bound a collection. A zero field means its default.
 type Limits struct {
 	Timeout time.Duration
-	// MaxBytes bounds the total size of all files except summary.txt. The marks of cut logs can exceed it.
+	// MaxBytes bounds the total size of all files except summary.txt.
 	MaxBytes int64
 }
 

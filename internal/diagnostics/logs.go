@@ -121,12 +121,11 @@ func (c *collector) saveLog(ctx context.Context, l *containerLog) error {
 	// The option limitBytes would keep the start of the log, not its end.
 	end := &tail{limit: int(min(c.limits.MaxBytes/16, maxLogBytes))}
 	_, err = io.Copy(end, body)
-	c.out.markBytes.Add(end.keepLines(logLines))
+	end.keepLines(logLines)
 	log := end.String()
 	data := redactLog(printable.Text(log))
 	if err != nil && len(data) > 0 {
 		data = append(data, breakMark...)
-		c.out.markBytes.Add(int64(len(breakMark)))
 	} else if end.cut {
 		l.savedFrom = strings.Clone(log[len(cutMark):min(len(log), 1<<10)])
 	}
@@ -170,17 +169,14 @@ func (t *tail) Write(p []byte) (int, error) {
 }
 
 // keepLines cuts all but the last count lines. It keeps the newline before them, which String removes.
-// It returns the size of the mark that this cut needs.
-func (t *tail) keepLines(count int) int64 {
+func (t *tail) keepLines(count int) {
 	start := len(t.data) - 1
 	for ; count > 0 && start >= 0; count-- {
 		start = bytes.LastIndexByte(t.data[:start], '\n')
 	}
-	if start < 0 {
-		return 0
+	if start >= 0 {
+		t.data, t.cut = t.data[start:], true
 	}
-	t.data, t.cut = t.data[start:], true
-	return int64(len(cutMark))
 }
 
 func (t *tail) String() string {

@@ -52,9 +52,10 @@ func writeTail(w io.Writer, r *http.Request, log string) {
 	io.WriteString(w, strings.Join(records, ""))
 }
 
-// talkingCluster has a healthy pod for each log. The keys have the form NAMESPACE/POD.
+// talkingCluster has a healthy pod for each log. The keys have the form NAMESPACE/POD. Each namespace has
+// a node of its own.
 func talkingCluster(logs map[string]string) http.HandlerFunc {
-	const row = `{"object":{"metadata":{"namespace":%q,"name":%q},` +
+	const row = `{"object":{"metadata":{"namespace":%q,"name":%q},"spec":{"nodeName":%[1]q},` +
 		`"status":{"containerStatuses":[{"name":"app","ready":true,"state":{"running":{}}}]}}}`
 	return func(w http.ResponseWriter, r *http.Request) {
 		var rows []string
@@ -79,20 +80,19 @@ func collectLogs(t *testing.T, limits Limits, cluster http.HandlerFunc) (map[str
 		t.Fatal(err)
 	}
 	logs, files := map[string]string{}, os.DirFS(summary.Dir)
-	var size, marks int64
+	var size int64
 	err = fs.WalkDir(files, ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.IsDir() || name == summaryFile {
 			return err
 		}
 		data, err := fs.ReadFile(files, name)
 		size += int64(len(data))
-		marks += int64(strings.Count(string(data), cutNote) * len(cutNote))
 		if name, isLog := strings.CutPrefix(name, "logs/"); isLog {
 			logs[strings.TrimSuffix(name, "/app.log")] = string(data)
 		}
 		return err
 	})
-	if err != nil || size != summary.Bytes || size-marks > cmp.Or(limits.MaxBytes, DefaultMaxBytes) {
+	if err != nil || size != summary.Bytes || size > cmp.Or(limits.MaxBytes, DefaultMaxBytes) {
 		t.Errorf("error %v; the files have %d bytes, with %+v and %+v", err, size, limits, summary)
 	}
 	return logs, summary
@@ -180,7 +180,7 @@ func TestTalkativePodsDisplaceNoOtherLog(t *testing.T) {
 
 func TestALogKeepsItsEndIfItsStartCannotBeRead(t *testing.T) {
 	long := numbered(0, 3000)
-	cluster := talkingCluster(map[string]string{"shop/a": long, "shop/b": long})
+	cluster := talkingCluster(map[string]string{"shop/a": long, "store/b": long})
 	sending := func(log string) http.HandlerFunc {
 		return func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, log) }
 	}
@@ -207,7 +207,7 @@ func TestALogKeepsItsEndIfItsStartCannotBeRead(t *testing.T) {
 				}
 				cluster(w, r)
 			})
-			wantLogs(t, got, map[string]string{"shop/a": ending(3000), "shop/b": long})
+			wantLogs(t, got, map[string]string{"shop/a": ending(3000), "store/b": long})
 			if len(summary.Problems) > 0 {
 				t.Errorf("got the problems %q", summary.Problems)
 			}
@@ -215,11 +215,14 @@ func TestALogKeepsItsEndIfItsStartCannotBeRead(t *testing.T) {
 	}
 }
 
-// collectSlowly collects ten long logs of one node on the simulated clock. hangs selects the requests that never end.
-func collectSlowly(t *testing.T, hangs func(http.ResponseWriter, *http.Request) bool) (Summary, time.Duration) {
+// collectSlowly collects ten long logs on the simulated clock. key formats their numbers as NAMESPACE/POD, and hangs
+// selects the requests that never end.
+func collectSlowly(
+	t *testing.T, key string, hangs func(http.ResponseWriter, *http.Request) bool,
+) (Summary, time.Duration) {
 	logs := map[string]string{}
 	for i := range 10 {
-		logs[fmt.Sprint("shop/", i)] = numbered(0, 3000)
+		logs[fmt.Sprintf(key, i)] = numbered(0, 3000)
 	}
 	server := httptest.NewTestServer(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if path.Base(r.URL.Path) == "log" && hangs(w, r) {
@@ -243,7 +246,7 @@ func collectSlowly(t *testing.T, hangs func(http.ResponseWriter, *http.Request) 
 // The step release gives each lease an equal part of one time limit, so a lease must not use all of its part.
 func TestWholeLogsLeaveAPartOfTheTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		summary, took := collectSlowly(t, func(w http.ResponseWriter, r *http.Request) bool {
+		summary, took := collectSlowly(t, "shop-%d/a", func(w http.ResponseWriter, r *http.Request) bool {
 			w.(http.Flusher).Flush()
 			return !r.URL.Query().Has("tailLines")
 		})
@@ -252,7 +255,7 @@ func TestWholeLogsLeaveAPartOfTheTime(t *testing.T) {
 		}
 		got, want := map[string]string{}, map[string]string{}
 		for i := range 10 {
-			key := fmt.Sprint("shop/", i)
+			key := fmt.Sprintf("shop-%d/a", i)
 			data, _ := os.ReadFile(path.Join(summary.Dir, "logs", key, "app.log"))
 			got[key], want[key] = string(data), ending(3000)
 		}
@@ -299,21 +302,6 @@ func TestTheStartAndTheEndOfALogMakeTheWhole(t *testing.T) {
 	})
 }
 
-func TestCutMarksDisplaceNoLog(t *testing.T) {
-	logs, want := map[string]string{}, map[string]string{}
-	for i := range 20 {
-		logs[fmt.Sprint("shop/", i)], want[fmt.Sprint("shop/", i)] = numbered(0, 2000), ending(3000)
-	}
-	_, unmarked := collectLogs(t, Limits{}, talkingCluster(logs))
-	for key := range logs {
-		logs[key] = numbered(0, 3000)
-	}
-	got, summary := collectLogs(t, Limits{MaxBytes: unmarked.Bytes}, talkingCluster(logs))
-	if !maps.Equal(got, want) || len(summary.Problems) > 0 {
-		t.Errorf("got %d of %d logs, and the problems %q", len(got), len(want), summary.Problems)
-	}
-}
-
 func TestANodeThatStopsAnsweringCostsOneRequest(t *testing.T) {
 	for name, hangs := range map[string]func(*http.Request) bool{
 		"among the ends": func(r *http.Request) bool { return strings.HasSuffix(r.URL.Path, "/9/log") },
@@ -321,7 +309,7 @@ func TestANodeThatStopsAnsweringCostsOneRequest(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				_, took := collectSlowly(t, func(_ http.ResponseWriter, r *http.Request) bool {
+				_, took := collectSlowly(t, "shop/%d", func(_ http.ResponseWriter, r *http.Request) bool {
 					return hangs(r) || !r.URL.Query().Has("tailLines")
 				})
 				if took != DefaultTimeout/6 {
@@ -330,6 +318,22 @@ func TestANodeThatStopsAnsweringCostsOneRequest(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestANodeThatSendsSlowlyCostsOneRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		summary, took := collectSlowly(t, "shop/%d", func(w http.ResponseWriter, r *http.Request) bool {
+			if r.URL.Query().Has("tailLines") {
+				return false
+			}
+			io.WriteString(w, numbered(0, 500))
+			w.(http.Flusher).Flush()
+			return true
+		})
+		if len(summary.Problems) > 0 || took != DefaultTimeout/6 {
+			t.Errorf("got %+v after %s on the simulated clock", summary, took)
+		}
+	})
 }
 
 // CRI-O starts a record after each write of the program, and the kubelet counts each record as a line.

@@ -103,7 +103,7 @@ func (j *journal) keep(unit string, log io.Reader) {
 	end := &tail{limit: j.limit}
 	if _, err := io.Copy(end, log); err == nil {
 		if slices.Contains(units, unit) {
-			j.out.markBytes.Add(end.keepLines(maxJournalLines))
+			end.keepLines(maxJournalLines)
 		}
 		j.logs[unit] = end.String()
 	}

@@ -10,7 +10,6 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"opdev.io/guestcluster/internal/base/printable"
@@ -29,8 +28,6 @@ var errSizeLimit = errors.New("reached the size limit")
 type output struct {
 	root     *os.Root
 	maxBytes int64
-	// markBytes may exceed maxBytes, so that saying that a log is cut displaces no other log.
-	markBytes atomic.Int64
 
 	mu      sync.Mutex
 	summary Summary
@@ -78,7 +75,7 @@ func (o *output) write(name string, data []byte) error {
 	switch {
 	case len(data) == 0:
 		return nil
-	case o.summary.Bytes+int64(len(data)) > o.maxBytes+o.markBytes.Load():
+	case o.summary.Bytes+int64(len(data)) > o.maxBytes:
 		return errSizeLimit
 	}
 	if err := o.root.MkdirAll(filepath.Dir(name), 0o755); err != nil {

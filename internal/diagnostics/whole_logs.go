@@ -39,14 +39,17 @@ func (c *collector) completeLogs(ctx context.Context) {
 	}
 }
 
-func (c *collector) completeLog(ctx context.Context, l containerLog, room int64) error {
+func (c *collector) completeLog(ctx context.Context, l containerLog, room int64) (err error) {
 	if _, skip := c.unresponsive.Load(l.node); skip {
 		return nil
 	}
+	// A node that is too slow for one log would spend the time of a request on each of its others too.
+	defer func() {
+		if os.IsTimeout(err) {
+			c.unresponsive.Store(l.node, true)
+		}
+	}()
 	body, err := c.getLog(ctx, l, url.Values{})
-	if os.IsTimeout(err) {
-		c.unresponsive.Store(l.node, true)
-	}
 	if err != nil {
 		return err
 	}
@@ -60,7 +63,10 @@ func copyStart(w io.Writer, log io.Reader, savedFrom string, room int64) error {
 	lines, inPEM := bufio.NewReaderSize(log, maxLineBytes), false
 	var block strings.Builder
 	for {
-		next, _ := lines.Peek(len(savedFrom))
+		next, err := lines.Peek(len(savedFrom))
+		if err != nil {
+			return err
+		}
 		done := string(next) == savedFrom
 		if done || !inPEM || block.Len() > maxLogBytes {
 			// A PEM block without an end is redacted to its last byte, and must not take the newline along.
