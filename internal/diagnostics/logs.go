@@ -135,23 +135,7 @@ func (c *collector) saveLog(ctx context.Context, l *containerLog) error {
 	return cmp.Or(c.out.write(l.file(), data), err)
 }
 
-// redactLog redacts each line or PEM block separately, so that most lines need no regular expression.
-func redactLog(log string) []byte {
-	data := make([]byte, 0, len(log))
-	start, end, inPEM := 0, 0, false
-	for line := range strings.Lines(log) {
-		inPEM = endsInPEM(line, inPEM)
-		if end += len(line); !inPEM || end == len(log) {
-			data, start = append(data, redact.Text(log[start:end])...), end
-		}
-	}
-	return data
-}
-
-func endsInPEM(line string, startsInPEM bool) bool {
-	opens, closes := strings.LastIndex(line, "-----BEGIN "), strings.LastIndex(line, "-----END ")
-	return opens > closes || opens == closes && startsInPEM
-}
+func redactLog(log string) []byte { return []byte(redact.Log(log)) }
 
 // tail keeps the last whole lines written to it.
 type tail struct {

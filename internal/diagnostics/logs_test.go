@@ -10,6 +10,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -143,9 +144,9 @@ func TestHowMuchOfEachLogIsSaved(t *testing.T) {
 			logs{"shop/a": "\x1b[1mpassword\x1b[0m=hunter2\n" + key + long},
 			logs{"shop/a": "password=[redacted]\n1 [redacted]\n" + long},
 		},
-		"a PEM block that never ends does not hide the end of the log": {
+		"a PEM header without its end hides no other line": {
 			logs{"shop/a": "no -----BEGIN CERTIFICATE----- found\n" + long},
-			logs{"shop/a": "no [redacted]\n" + numbered(1000, 2000)},
+			logs{"shop/a": "no [redacted]\n" + long},
 		},
 		"a line that is too long for the memory leaves the end": {
 			logs{"shop/a": strings.Repeat("wide ", 300<<10) + "\n" + long}, logs{"shop/a": ending(3000)},
@@ -334,6 +335,28 @@ func TestANodeThatSendsSlowlyCostsOneRequest(t *testing.T) {
 			t.Errorf("got %+v after %s on the simulated clock", summary, took)
 		}
 	})
+}
+
+func TestACredentialIsRemovedWhereverALogIsParted(t *testing.T) {
+	full := strings.Repeat("Q2Fu", 16)
+	key := "1 -----BEGIN EC PRIVATE KEY-----\n2 " + full + "\n3 " + full + "\n4 hunter2=\n" +
+		"5 -----END EC PRIVATE KEY-----\n"
+	narrow := "1 -----BEGIN X-----\n2 hunter2\n3 -----END X-----\n"
+	announced := "1 Using certificate key:\n2 " + strings.Repeat("5e", 32) + "\n"
+	logs := map[string]string{}
+	for i := range 6 {
+		logs[fmt.Sprint("shop/cut-", i)] = numbered(0, 10) + key + numbered(10, logLines-i)
+		start := numbered(0, blockBytes/50-1) + strings.Repeat(".", 10*i) + "\n"
+		logs[fmt.Sprint("shop/key-", i)] = start + narrow + numbered(1000, 3000)
+		logs[fmt.Sprint("shop/hex-", i)] = start + announced + numbered(1000, 3000)
+	}
+	got, _ := collectLogs(t, Limits{}, talkingCluster(logs))
+	for name := range logs {
+		whole := strings.HasPrefix(got[name], numbered(0, 10))
+		if leak := regexp.MustCompile(`Q2Fu|hunter2|5e5e`).FindString(got[name]); leak != "" || !whole {
+			t.Errorf("%s shows %q, and begins with %.50q", name, leak, got[name])
+		}
+	}
 }
 
 // CRI-O starts a record after each write of the program, and the kubelet counts each record as a line.

@@ -16,6 +16,9 @@ import (
 // maxLineBytes bounds the memory for one line. A log with a longer line keeps only its end.
 const maxLineBytes = 1 << 20
 
+// blockBytes of a log are redacted together, because a line can depend on its neighbors. A private key fits in them.
+const blockBytes = 32 << 10
+
 // completeLogs adds the start to each workload's log that was cut, if it fits. It runs after all else is saved, so it
 // uses only the room and the time that are left. A log that it cannot complete keeps its end and its cutMark.
 func (c *collector) completeLogs(ctx context.Context) {
@@ -60,7 +63,7 @@ func (c *collector) completeLog(ctx context.Context, l containerLog, room int64)
 // copyStart writes the redacted lines of a log that come before savedFrom. It fails if they need more than room bytes,
 // or if the log lacks savedFrom, as after a rotation or a restart of the container.
 func copyStart(w io.Writer, log io.Reader, savedFrom string, room int64) error {
-	lines, inPEM := bufio.NewReaderSize(log, maxLineBytes), false
+	lines, blockEnd := bufio.NewReaderSize(log, maxLineBytes), blockBytes
 	var block strings.Builder
 	for {
 		next, err := lines.Peek(len(savedFrom))
@@ -68,10 +71,8 @@ func copyStart(w io.Writer, log io.Reader, savedFrom string, room int64) error {
 			return err
 		}
 		done := string(next) == savedFrom
-		if done || !inPEM || block.Len() > maxLogBytes {
-			// A PEM block without an end is redacted to its last byte, and must not take the newline along.
-			text := strings.TrimSuffix(block.String(), "\n")
-			data := append(redactLog(text), block.String()[len(text):]...)
+		if done || block.Len() > blockEnd {
+			data := redactLog(block.String())
 			if room -= int64(len(data)); room < 0 {
 				return errSizeLimit
 			}
@@ -79,6 +80,7 @@ func copyStart(w io.Writer, log io.Reader, savedFrom string, room int64) error {
 				return err
 			}
 			block.Reset()
+			blockEnd = blockBytes
 		}
 		raw, err := lines.ReadSlice('\n')
 		if err != nil {
@@ -86,6 +88,8 @@ func copyStart(w io.Writer, log io.Reader, savedFrom string, room int64) error {
 		}
 		line := printable.Text(string(raw))
 		block.WriteString(line)
-		inPEM = endsInPEM(line, inPEM)
+		if strings.Contains(line, "-----BEGIN ") || strings.HasSuffix(line, ":\n") {
+			blockEnd = min(block.Len()+blockBytes, maxLogBytes) // A credential may follow.
+		}
 	}
 }

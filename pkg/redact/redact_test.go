@@ -99,3 +99,62 @@ func TestCausesAndPathsStay(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTextAroundACredentialStays(t *testing.T) {
+	const (
+		header = "-----BEGIN CERTIFICATE-----"
+		key    = "-----BEGIN PRIVATE KEY-----"
+		block  = header + "\nMIIB\n-----END CERTIFICATE-----"
+		crash  = "\npanic: boom\n\ngoroutine 1 [running]:\nFAIL\n"
+	)
+	id, full := strings.Repeat("0a", 32), strings.Repeat("Q2Fu", 16)
+	short, far := id[:12]+Mark, strings.Repeat(crash, 30)
+	for name, tt := range map[string]struct{ text, want string }{
+		"a shortened certificate":     {`"ca.crt": "` + header + `\nMIIB"...,` + crash, `"ca.crt": "` + Mark + crash},
+		"a header before a block":     {header + crash + block + crash, Mark + crash + Mark + crash},
+		"a header far from an end":    {header + far + "-----END X-----", Mark + far + "-----END X-----"},
+		"an error that names a key":   {"error: no " + key + " found" + crash, "error: no " + Mark + crash},
+		"a key without its end":       {key + "\n2 " + full + crash, Mark + "\n2 " + Mark + crash},
+		"IDs after a header":          {header + "\nid " + id + "\nid none", Mark + "\nid " + short + "\nid none"},
+		"a password after a boolean":  {`"token":false,"passwd":"a b",1`, `"token":false,"passwd":` + Mark + ",1"},
+		"a boolean after a plain key": {"password=true,x y", "password=" + Mark + " y"},
+		"a word that begins as null":  {`"password": nullify y`, `"password": ` + Mark + " y"},
+		"a container's ID":            {"containerd://" + id, "containerd://" + short},
+		"an ID in a path":             {"open /run/tasks/" + id + "/rootfs", "open /run/tasks/" + short + "/rootfs"},
+		"an image's tag":              {"app:" + id, "app:" + short},
+		"one digit more":              {"id " + id + "0", "id " + Mark},
+		"digits without a text":       {id, Mark},
+		"a key beside a checksum":     {"sha256:" + id + " secret=" + id, "sha256:" + id + " secret=" + Mark},
+		"a key on the next line":      {"1 Using certificate key:\n2 " + id, "1 Using certificate key:\n2 " + Mark},
+		"a key as a subtest":          {"--- FAIL: TestLogin/" + full, "--- FAIL: " + Mark},
+	} {
+		for _, redact := range []func(string) string{Text, Log} {
+			if got := redact(tt.text); got != tt.want {
+				t.Errorf("%s: got %q, want %q", name, got, tt.want)
+			}
+		}
+	}
+}
+
+func TestLiteralsTestNamesAndStackFramesStay(t *testing.T) {
+	const pkg = "github.com/GoogleCloudPlatform/operator/internal/controller"
+	for _, text := range []string{
+		`{"automountServiceAccountToken":false,"auth":true,"password":null}`,
+		`{\"token\": true, \"name\":\"a\"}`,
+		"pull ghcr.io/external-secrets@sha256:" + strings.Repeat("0a", 32),
+		"--- FAIL: TestALogKeepsItsEndIfItsStartCannotBeReadOverHTTP2 (0.00s)",
+		"=== RUN   TestReconcileDeployment/CreatesAServiceIfItIsMissing",
+		"open /tmp/TestALogKeepsItsEndIfItsStartCannotBeRead1234/001/a",
+		pkg + ".(*Reconciler).reconcileHorizontalPodAutoscalerOfDeployment(0xc000123456)",
+		pkg + ".(*Reconciler[...]).Reconcile",
+		pkg + ".Run.func1()",
+		"created by " + pkg + ".Start in goroutine 1",
+		"\t/src/" + pkg + "/run.go:12 +0x1d",
+		`{"stacktrace":"` + pkg + `.Run\n\t/src/` + pkg + `/run.go:12"}`,
+		"\tat org.example.AbstractAutowireCapableBeanFactoryPostProcessor.run(Main.java:12)",
+	} {
+		if got := Text(text); got != text {
+			t.Errorf("%q became %q", text, got)
+		}
+	}
+}

@@ -83,7 +83,9 @@ func credentialsIn(line string) (found []string) {
 		} else {
 			removed, rest, _ = strings.Cut(rest, kept[n])
 		}
-		removed = strings.Trim(removed, `"'\`)
+		// The first digits of what may be an ID are kept in a log, but in a Secret they are part of a credential.
+		before := kept[n-1]
+		removed = before[len(strings.TrimRight(before, "0123456789abcdef")):] + strings.Trim(removed, `"'\`)
 		_, afterUser, _ := strings.Cut(removed, ":")
 		// A pull secret has USER:PASSWORD in base64.
 		login, _ := base64.StdEncoding.DecodeString(removed)

@@ -69,6 +69,17 @@ func (s *oneSecret) Get(context.Context, string, metav1.GetOptions) (*corev1.Sec
 	return (*corev1.Secret)(s), nil
 }
 
+func TestAKeyThatLooksLikeAnIDIsHiddenWhole(t *testing.T) {
+	key := strings.Repeat("5e", 32)
+	secret := &oneSecret{Data: map[string][]byte{podjob.Key: []byte(`{"value":"` + key + `"}`)}}
+	secret.Labels = map[string]string{guestcluster.ManagedByLabel: guestcluster.ManagedBy}
+	values, _, err := Values(t.Context(), secret, []string{"identity"}, time.Time{})
+	got := Hide("+ join "+key+" "+encode(key), values)
+	if err != nil || got != "+ join [redacted] [redacted]" {
+		t.Errorf("got %q and %v", got, err)
+	}
+}
+
 func TestTheNamesInOurOwnSecretsStayInALog(t *testing.T) {
 	secret := &oneSecret{Data: map[string][]byte{
 		podjob.Key:                 []byte(`{"patches":"enable-admission-plugins"}`),
