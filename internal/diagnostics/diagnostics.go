@@ -1,4 +1,4 @@
-// Package diagnostics saves the nodes, events, pods, logs and cluster operators
+// Package diagnostics saves the nodes, events, pods, logs, conditions and cluster operators
 // of a cluster in a directory. It reads no Secrets and redacts what it writes.
 package diagnostics
 
@@ -158,6 +158,9 @@ func (c *collector) collect(ctx context.Context) {
 	logsErr := c.saveLogs(ctx)
 	c.out.report("logs", logsErr)
 	c.lists.Wait()
+	if !unanswered {
+		c.saveConditions(ctx)
+	}
 	if logsErr == nil {
 		c.completeLogs(ctx)
 	}

@@ -30,6 +30,8 @@ const (
 
 const cellPadding = 3
 
+const asTable = "application/json;as=Table;v=v1;g=meta.k8s.io"
+
 // resource is a list that is saved as a table and as YAML.
 type resource struct {
 	group, name string
@@ -74,9 +76,21 @@ type row struct {
 	text  string
 }
 
+type pageReader func(io.Reader) (next string, err error)
+
+// listBytes is the size limit of one file of objects.
+func (c *collector) listBytes() int { return int(min(c.limits.MaxBytes/12, maxListBytes)) }
+
 func (c *collector) saveList(ctx context.Context, r resource) error {
-	l := &listing{maxBytes: int(min(c.limits.MaxBytes/12, maxListBytes))}
-	err := c.readPages(ctx, r, l)
+	l := &listing{maxBytes: c.listBytes()}
+	query := url.Values{"includeObject": {"Object"}}
+	err := c.readPages(ctx, r.group+"/"+r.name, asTable, query, func(body io.Reader) (string, error) {
+		var page table
+		if err := json.NewDecoder(io.LimitReader(body, maxPageBytes)).Decode(&page); err != nil {
+			return "", fmt.Errorf("read a page of the list: %w", err)
+		}
+		return page.Metadata.Continue, l.add(r, page)
+	})
 	if status, ok := errors.AsType[*statusError](err); ok && r.optional && status.code == http.StatusNotFound {
 		return nil
 	}
@@ -85,23 +99,20 @@ func (c *collector) saveList(ctx context.Context, r resource) error {
 	return cmp.Or(err, c.out.write(file+".txt", text), c.out.write(file+".yaml", l.documents), l.truncated)
 }
 
-func (c *collector) readPages(ctx context.Context, r resource, l *listing) error {
-	query := url.Values{"limit": {pageSize}, "includeObject": {"Object"}}
+// readPages passes each page of a list to read, which returns the token of the next page.
+func (c *collector) readPages(ctx context.Context, list, accept string, query url.Values, read pageReader) error {
+	query.Set("limit", pageSize)
 	for range maxPages {
-		body, err := c.get(ctx, r.group+"/"+r.name, "application/json;as=Table;v=v1;g=meta.k8s.io", query)
+		body, err := c.get(ctx, list, accept, query)
 		if err != nil {
 			return err
 		}
-		var page table
-		err = json.NewDecoder(io.LimitReader(body, maxPageBytes)).Decode(&page)
+		next, err := read(body)
 		body.Close()
-		if err != nil {
-			return fmt.Errorf("read a page of the list: %w", err)
-		}
-		if err := l.add(r, page); err != nil || page.Metadata.Continue == "" {
+		if err != nil || next == "" {
 			return err
 		}
-		query.Set("continue", page.Metadata.Continue)
+		query.Set("continue", next)
 	}
 	return errSizeLimit
 }

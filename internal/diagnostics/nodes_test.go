@@ -27,7 +27,7 @@ func TestNodeLogs(t *testing.T) {
 	}
 	var requests atomic.Int32
 	kubeconfig := serve(t, func(w http.ResponseWriter, r *http.Request) {
-		if strings.Contains(r.Header.Get("Accept"), "as=Table") {
+		if strings.Contains(r.Header.Get("Accept"), "as=Table") || strings.HasPrefix(r.URL.Path, "/apis") {
 			writePage(w, r, "", 0)
 			return
 		}
