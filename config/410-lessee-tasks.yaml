@@ -307,7 +307,7 @@ data:
       workspaces:
         - name: diagnostics
           description: >-
-            Receives the cluster's nodes, events, pods, logs and cluster operators before
+            Receives the cluster's nodes, events, pods, logs, conditions and cluster operators before
             the release, in a directory named after the lease. The run's ServiceAccount
             then also needs ClusterRole guestcluster-lessee-kubeconfig.
           optional: true

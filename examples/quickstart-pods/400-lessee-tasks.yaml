@@ -300,7 +300,7 @@ spec:
   workspaces:
     - name: diagnostics
       description: >-
-        Receives the cluster's nodes, events, pods, logs and cluster operators before
+        Receives the cluster's nodes, events, pods, logs, conditions and cluster operators before
         the release, in a directory named after the lease. The run's ServiceAccount
         then also needs ClusterRole guestcluster-lessee-kubeconfig.
       optional: true

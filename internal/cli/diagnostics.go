@@ -24,8 +24,9 @@ func newDiagnosticsCommand(o *cmdutil.Options) *cobra.Command {
 	command := &cobra.Command{
 		Use:   "diagnostics LEASE|pool/NAME",
 		Short: "Save the logs of a leased cluster, or the bug report of a pool",
-		Long: `Save the nodes, events, pods, logs and cluster operators of a leased cluster. For the
-types pod and host, also save the logs of each node's kubelet and containerd.
+		Long: `Save the nodes, events, pods, logs and cluster operators of a leased cluster, and the
+conditions of its workloads and custom resources. For the types pod and host, also save
+the logs of each node's kubelet and containerd.
 
 The cluster's Secrets are not read. A broken cluster gives a partial result, and
 summary.txt says what is missing. The lease is not changed.

@@ -21,7 +21,7 @@ type DiagnosticsFlags struct {
 }
 
 func (f *DiagnosticsFlags) AddFlags(command *cobra.Command) {
-	command.Flags().StringVar(&f.Dir, "diagnostics", "", "Save the cluster's nodes, events, pods and logs in this `directory` before the release")
+	command.Flags().StringVar(&f.Dir, "diagnostics", "", "Save the cluster's nodes, events, pods, conditions and logs in this `directory` before the release")
 	f.AddLimits(command, "diagnostics-")
 }
 
