@@ -84,7 +84,8 @@ func TestHostSelectorCanBeAppliedAsNull(t *testing.T) {
 	} {
 		k := kind{group: infrastructureGroup, resource: resource}
 		for _, selector := range []string{"null", "{matchLabels: {role: worker}}", "null"} {
-			manifest := "{apiVersion: " + k.groupVersion().String() + ", " + object("{hostSelector: "+selector+"}") + "}"
+			manifest := "{apiVersion: " + k.groupVersion().String() + ", metadata: {name: workers}, " +
+				object("{hostSelector: "+selector+"}") + "}"
 			_, err := k.client(namespace).Patch(t.Context(), "workers", types.ApplyPatchType, []byte(manifest),
 				metav1.PatchOptions{FieldManager: "gitops"})
 			judge(t, manifest, err, "")
