@@ -29,7 +29,7 @@ func halfServed(t *testing.T, changes map[string]leaseChange) (*world, *v1alpha1
 		w.enqueue(member.name, all...)
 	}
 
-	hub := w.reason("hub", v1alpha1.ReasonWaitingForGroup, "it has a cluster")
+	hub := w.reason("hub", v1alpha1.ReasonWaitingForGroup, "the lease has a cluster")
 	instance, err := w.instances.Get(t.Context(), hub.Status.InstanceRef.Name, metav1.GetOptions{})
 	w.succeeds(err)
 	return w, instance

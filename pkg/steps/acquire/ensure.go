@@ -31,8 +31,8 @@ func (a *Acquirer) ensure(ctx context.Context) (*v1alpha1.ClusterLease, error) {
 	case lease == nil:
 		return a.create(ctx)
 	}
-	if problem := a.Conflict(lease); problem != nil {
-		return nil, step.OfProblem(problem)
+	if err := a.refuseConflict(lease); err != nil {
+		return nil, err
 	}
 	switch {
 	case lease.UID == a.followed || lease.DeletionTimestamp != nil:
@@ -44,6 +44,15 @@ func (a *Acquirer) ensure(ctx context.Context) (*v1alpha1.ClusterLease, error) {
 		a.say("adopting lease %s/%s of this run", lease.Namespace, lease.Name)
 	}
 	return lease, nil
+}
+
+// refuseConflict puts the reason into the message, because a TaskRun cannot report a reason of ours.
+func (a *Acquirer) refuseConflict(lease *v1alpha1.ClusterLease) error {
+	problem := a.Conflict(lease)
+	if problem != nil {
+		problem.Text = string(problem.Reason) + ": " + problem.Text
+	}
+	return step.OfProblem(problem)
 }
 
 // find returns nil if the lease does not exist.

@@ -72,8 +72,8 @@ func seen(event watch.Event) (*v1alpha1.ClusterLease, error) {
 // look says whether the wait is over. A lease on its way out is left alone:
 // when it is gone, the next round makes it anew.
 func (a *Acquirer) look(ctx context.Context, lease *v1alpha1.ClusterLease) (bool, error) {
-	if problem := a.Conflict(lease); problem != nil {
-		return false, step.OfProblem(problem)
+	if err := a.refuseConflict(lease); err != nil {
+		return false, err
 	}
 	if lease.DeletionTimestamp != nil {
 		a.tell("lease is being deleted; waiting for the deletion to finish", "")
