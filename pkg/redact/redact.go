@@ -69,7 +69,7 @@ var (
 	testName       = regexp.MustCompile(`(^|/)(Test|Benchmark|Fuzz|Example)[A-Z][A-Za-z0-9]*`)
 	// stackFrame matches a source line, a method, a call, and a function before its goroutine or its source line.
 	stackFrame = regexp.MustCompile(`[\w./@!+-]+\.(go:\d|\(\*?\w+(\[\.\.\.\])?\)\.[\w.]+|` +
-		`\w+((\[\.\.\.\])?\(| in goroutine \d|\\n\\t))`)
+		`\w+((\[\.\.\.\])?\(| in goroutine \d|\\n\\t[\w./@!+-]+\.go:\d))`)
 )
 
 var (

@@ -126,6 +126,7 @@ func TestTheTextAroundACredentialStays(t *testing.T) {
 		"digits without a text":       {id, Mark},
 		"a key beside a checksum":     {"sha256:" + id + " secret=" + id, "sha256:" + id + " secret=" + Mark},
 		"a key on the next line":      {"1 Using certificate key:\n2 " + id, "1 Using certificate key:\n2 " + Mark},
+		"a key in a list of errors":   {"hvs." + full + `\n\t* denied`, "hvs." + Mark + `\n\t* denied`},
 		"a key as a subtest":          {"--- FAIL: TestLogin/" + full, "--- FAIL: " + Mark},
 	} {
 		for _, redact := range []func(string) string{Text, Log} {
