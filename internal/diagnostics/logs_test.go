@@ -346,6 +346,8 @@ func TestACredentialIsRemovedWhereverALogIsParted(t *testing.T) {
 	logs := map[string]string{}
 	for i := range 6 {
 		logs[fmt.Sprint("shop/cut-", i)] = numbered(0, 10) + key + numbered(10, logLines-i)
+		escaped := strings.ReplaceAll(key, full, strings.Repeat(`Q2FuQ2Fu\/`, 8))
+		logs[fmt.Sprint("shop/escaped-", i)] = numbered(0, 10) + escaped + numbered(10, logLines-i)
 		start := numbered(0, blockBytes/50-1) + strings.Repeat(".", 10*i) + "\n"
 		logs[fmt.Sprint("shop/key-", i)] = start + narrow + numbered(1000, 3000)
 		logs[fmt.Sprint("shop/hex-", i)] = start + announced + numbered(1000, 3000)

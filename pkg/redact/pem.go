@@ -9,6 +9,9 @@ import (
 // maxPEMLines holds an RSA key of 8192 bits. An end that is further from a header may belong to something else.
 const maxPEMLines = 110
 
+// keyCharacter also matches a slash, a plus or a line break that is escaped, as in JSON.
+const keyCharacter = `([A-Za-z0-9+/]|\\+[/nru])`
+
 var (
 	// pemBlock has no five dashes inside, so that a header alone does not take the end of the next block.
 	pemBlock = regexp.MustCompile(`-----BEGIN [A-Z0-9 ]+-----(-{0,4}[^-])*-*-----END [A-Z0-9 ]+-----`)
@@ -17,26 +20,42 @@ var (
 		`-----BEGIN [A-Z0-9 ]+-----.*|(Proc-Type|DEK-Info): [\w,-]+|` +
 		`[A-Za-z0-9+/=]+(\\+[rn]| )*-----END [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----`)
 	// keyLine matches what a line of a private key has between a log's prefix and suffix, except for its last line.
-	keyLine    = regexp.MustCompile(`-----(BEGIN|END) [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----|[A-Za-z0-9+/]{64,}`)
-	base64Word = regexp.MustCompile(`[A-Za-z0-9+/]+=*`)
+	keyLine    = regexp.MustCompile(`-----(BEGIN|END) [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----|` + keyCharacter + `{64,}`)
+	base64Word = regexp.MustCompile(keyCharacter + `+=*`)
+	// frameOrWord matches a stack frame first, so that its words are not judged separately.
+	frameOrWord = regexp.MustCompile(stackFrame.String() + `|` + keyCharacter + `{8,}=*`)
+	// readable matches a number, or a name in one case or in camel case.
+	readable = regexp.MustCompile(`^[a-z0-9/]*([A-Z]{1,4}[a-z]{2,}/?)*[A-Z0-9]*=?$`)
 )
 
-// removePEM removes PEM blocks. Of one that lacks its header or its end, it leaves the full lines to removeLong.
-func removePEM(text string) string {
-	if !strings.Contains(text, "-----BEGIN ") && !strings.Contains(text, "-----END ") {
-		return text
-	}
-	text = pemBlock.ReplaceAllStringFunc(text, func(block string) string {
+func removePEMBlocks(text string) string {
+	return pemBlock.ReplaceAllStringFunc(text, func(block string) string {
 		if strings.Count(block, "\n") > maxPEMLines {
 			return block
 		}
 		return Mark
 	})
+}
 
+// removePEMParts removes what is left of blocks that lack their header or their end. It must follow removeSecrets,
+// because it can take the word that identifies another credential.
+func removePEMParts(text string) string {
+	if !strings.Contains(text, "-----BEGIN ") && !strings.Contains(text, "PRIVATE KEY") {
+		return text
+	}
 	lines := strings.Split(text, "\n")
+	nearKey := make([]bool, len(lines))
+	for i, line := range lines {
+		if strings.Contains(line, "PRIVATE KEY") {
+			for near := max(i-maxPEMLines, 0); near <= min(i+maxPEMLines, len(lines)-1); near++ {
+				nearKey[near] = true
+			}
+		}
+	}
+
 	kept := slices.Clone(lines)
 	for i, line := range lines {
-		if !strings.Contains(line, "PRIVATE KEY") && !hasBase64Run(line, 64) {
+		if !nearKey[i] && !hasBase64Run(line, 64) {
 			continue
 		}
 		neighbor := i + 1
@@ -47,7 +66,20 @@ func removePEM(text string) string {
 			kept[neighbor] = removeShortLine(kept[neighbor], line)
 		}
 	}
+	for i, line := range kept {
+		if nearKey[i] {
+			kept[i] = frameOrWord.ReplaceAllStringFunc(line, removeUnreadable)
+		}
+	}
 	return pemRemnant.ReplaceAllString(strings.Join(kept, "\n"), Mark)
+}
+
+// removeUnreadable judges a word near a private key, whose lines a log can wrap, escape or mix with other lines.
+func removeUnreadable(word string) string {
+	if isFrame := strings.Contains(word, "."); isFrame || readable.MatchString(word) || !isEncoded(word) {
+		return word
+	}
+	return Mark
 }
 
 // removeShortLine removes the word that is in the place where a neighbor has its part of a key. A key's last line can

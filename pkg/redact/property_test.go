@@ -77,6 +77,15 @@ var forms = map[string]func(generator) (string, []string){
 		lines, body := g.privateKey()
 		return strings.Join(slices.Insert(lines, 1+g.IntN(len(lines)-1), g.pick(ordinary...)), "\n"), body
 	},
+	"a part of a private key with escapes": func(g generator) (string, []string) {
+		lines, body := g.privateKey()
+		escape := strings.NewReplacer("/", g.pick("/", `\/`), "+", g.pick("+", `\u002b`, `\u002B`)).Replace
+		text := strings.Join(lines[:len(lines)-1], "\n")
+		if g.IntN(2) == 0 {
+			text = strings.Join(lines[1:], "\n")
+		}
+		return escape(text), body
+	},
 	"a password": func(g generator) (string, []string) {
 		return g.in(g.word(alphanumeric+"!#%&*+,-./:;=?^_~", 10, 30),
 			"password=@", "DB_PASSWD: @", "--api-key=@", `{"aToken":false,"clientSecret":"@"}`, `{\"token\":\"@\"}`)
@@ -136,6 +145,9 @@ func TestNoCredentialOfAKnownFormStays(t *testing.T) {
 		for seed := range seeds {
 			g := generator{rand.New(rand.NewPCG(seed, 0))}
 			text, credentials := form(g)
+			if g.IntN(3) == 0 {
+				text = "-----BEGIN PRIVATE KEY-----\n" + text // Its rules must not take the name of another credential.
+			}
 			layout, log := g.pick(layouts...), ""
 			for line := range strings.SplitSeq(g.pick(ordinary...)+"\n"+text+"\n"+g.pick(ordinary...), "\n") {
 				log += fmt.Sprintf(layout, g.word(digits, 3, 9), line) + "\n"

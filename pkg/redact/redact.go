@@ -98,16 +98,18 @@ func URLs(text string) string {
 }
 
 // Text removes what may be a credential from a text.
-func Text(text string) string { return removeLong(removeSecrets(removePEM(text))) }
+func Text(text string) string {
+	return removeLong(removePEMParts(removeSecrets(removePEMBlocks(text))))
+}
 
 // Log is Text for a log, in which only a PEM block spans lines. Most lines then need no regular expression.
 func Log(log string) string {
 	var out strings.Builder
 	out.Grow(len(log))
-	for line := range strings.Lines(removePEM(log)) {
+	for line := range strings.Lines(removePEMBlocks(log)) {
 		out.WriteString(removeSecrets(line))
 	}
-	return removeLong(out.String())
+	return removeLong(removePEMParts(out.String()))
 }
 
 func removeSecrets(text string) string {

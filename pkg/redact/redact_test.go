@@ -137,6 +137,34 @@ func TestTheTextAroundACredentialStays(t *testing.T) {
 	}
 }
 
+func TestNoLineOfACutKeyStays(t *testing.T) {
+	const (
+		header, end = "-----BEGIN EC PRIVATE KEY-----\n", "-----END EC PRIVATE KEY-----\n"
+		part        = "Q2FuYXJ5b2Yx"
+		evidence    = "CrashLoopBackOff reconcileID=0c1d2e3f4a5b at 03:04:05.123456789Z in /var/lib/kubelet/pods\n" +
+			"crypto/x509.ParsePKCS8PrivateKey({0xc000123456, 0x1})\n--- FAIL: TestP256KeyIsRead\n"
+	)
+	full := strings.Repeat(part, 6)[:64]
+	for name, text := range map[string]string{
+		"narrow lines":           "1 " + header + "2 " + part + "\n3 " + part + "\n4 " + part + "\n",
+		"narrow lines, no start": "1 " + part + "\n2 " + part + "\n3 " + part + "\n4 " + end,
+		"a foreign line":         header + full + "\nStarting workers\n" + part + "\n",
+		"a quoted last line":     "msg=" + header + "msg=" + full + "\nmsg=\"" + part + "==\"\n",
+		"the value of a name":    "token: " + header + full + "\n" + part + "\n",
+		"a comment of PGP":       "-----BEGIN PGP PRIVATE KEY BLOCK-----\nComment: a b\n\n" + part + "\n",
+		"chunks of go-cmp":       "  `" + header + "- `" + part + `\n` + part + "`,\n+ `" + part + `\nQ2Fu` + "`,\n",
+	} {
+		got := Log(evidence + text + evidence)
+		if strings.Contains(got, "Q2Fu") || strings.Count(got, evidence) != 2 {
+			t.Errorf("%s: got %q", name, got)
+		}
+	}
+	far := header + strings.Repeat("a line.\n", maxPEMLines) + "build " + part
+	if got := Log(far); !strings.HasSuffix(got, part) {
+		t.Errorf("a word that is far from a key is removed: %q", got)
+	}
+}
+
 func TestLiteralsTestNamesAndStackFramesStay(t *testing.T) {
 	const pkg = "github.com/GoogleCloudPlatform/operator/internal/controller"
 	for _, text := range []string{
