@@ -123,7 +123,7 @@ func (c *collector) saveLog(ctx context.Context, l *containerLog) error {
 	_, err = io.Copy(end, body)
 	end.keepLines(logLines)
 	log := end.String()
-	data := redactLog(printable.Text(log))
+	data := []byte(redact.Log(printable.Text(log)))
 	if err != nil && len(data) > 0 {
 		data = append(data, breakMark...)
 	} else if end.cut {
@@ -134,8 +134,6 @@ func (c *collector) saveLog(ctx context.Context, l *containerLog) error {
 	}
 	return cmp.Or(c.out.write(l.file(), data), err)
 }
-
-func redactLog(log string) []byte { return []byte(redact.Log(log)) }
 
 // tail keeps the last whole lines written to it.
 type tail struct {

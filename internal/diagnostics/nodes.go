@@ -18,6 +18,7 @@ import (
 	"opdev.io/guestcluster/internal/base/nodeaccess"
 	"opdev.io/guestcluster/internal/base/printable"
 	"opdev.io/guestcluster/pkg/apis/guestcluster/v1alpha1"
+	"opdev.io/guestcluster/pkg/redact"
 )
 
 const (
@@ -94,7 +95,8 @@ func (j *journal) save(ctx context.Context) (err error) {
 		err = j.read(ctx)
 	}
 	for unit, log := range j.logs {
-		err = cmp.Or(err, j.out.write(path.Join("nodes", url.PathEscape(j.node.Name), unit+".log"), redactLog(printable.Text(log))))
+		file := path.Join("nodes", url.PathEscape(j.node.Name), unit+".log")
+		err = cmp.Or(err, j.out.write(file, []byte(redact.Log(printable.Text(log)))))
 	}
 	return err
 }

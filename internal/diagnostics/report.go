@@ -11,6 +11,7 @@ import (
 
 	"opdev.io/guestcluster/internal/base/podlog"
 	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/pkg/redact"
 )
 
 // Report is a directory whose content the caller chooses. It redacts what it writes, and lists what is missing.
@@ -30,7 +31,7 @@ func (r Report) Missing(what string, err error) { r.c.out.report(what, err) }
 
 // Text saves a text.
 func (r Report) Text(file, text string) {
-	r.Missing(file, r.c.out.write(file, redactLog(printable.Text(text))))
+	r.Missing(file, r.c.out.write(file, []byte(redact.Log(printable.Text(text)))))
 }
 
 // Object saves an API object, which is given as JSON.

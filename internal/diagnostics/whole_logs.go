@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"opdev.io/guestcluster/internal/base/printable"
+	"opdev.io/guestcluster/pkg/redact"
 )
 
 // maxLineBytes bounds the memory for one line. A log with a longer line keeps only its end.
@@ -72,11 +73,11 @@ func copyStart(w io.Writer, log io.Reader, savedFrom string, room int64) error {
 		}
 		done := string(next) == savedFrom
 		if done || block.Len() > blockEnd {
-			data := redactLog(block.String())
+			data := redact.Log(block.String())
 			if room -= int64(len(data)); room < 0 {
 				return errSizeLimit
 			}
-			if _, err := w.Write(data); err != nil || done {
+			if _, err := io.WriteString(w, data); err != nil || done {
 				return err
 			}
 			block.Reset()
