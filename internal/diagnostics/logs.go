@@ -65,7 +65,7 @@ func logsOf(pod *corev1.Pod) []containerLog {
 		switch {
 		case !status.Ready && (ended == nil || ended.ExitCode != 0):
 			l.rank = rankFailing
-		case strings.HasPrefix(pod.Namespace, "kube-"), strings.HasPrefix(pod.Namespace, "openshift-"):
+		case systemNamespace(pod.Namespace):
 			l.rank = rankSystem
 		}
 		if status.State.Running != nil || ended != nil {

@@ -27,10 +27,7 @@ func (c *collector) completeLogs(ctx context.Context) {
 	deadline, _ := ctx.Deadline()
 	ctx, cancel := context.WithDeadline(ctx, deadline.Add(-c.config.Timeout))
 	defer cancel()
-	cut := slices.DeleteFunc(c.logs, func(l containerLog) bool {
-		// On OpenShift, OLM installs the user's operators in openshift-operators.
-		return l.savedFrom == "" || l.rank == rankSystem && l.namespace != "openshift-operators"
-	})
+	cut := slices.DeleteFunc(c.logs, func(l containerLog) bool { return l.savedFrom == "" || l.rank == rankSystem })
 	// Each log first gets an equal share, so that large logs cannot displace small ones.
 	share := c.out.room() / int64(max(len(cut), 1))
 	large := slices.DeleteFunc(cut, func(l containerLog) bool {
