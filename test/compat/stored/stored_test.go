@@ -61,6 +61,7 @@ var continuations = map[string]continuation{
 	"c0b44ec/machines":   avoidFailedHost,
 	"84ddab1/logins":     keepMirrorLogin,
 	"d6263bd/workspaces": leaseSpareAndBindWorkspace,
+	"2519f95/resumed":    deleteMachine,
 }
 
 // repeatedScenarios are like continuations, for later recordings of the same scenarios. Their objects have the same names.
