@@ -17,7 +17,9 @@ const Annotation = "openshift.io/scc"
 
 // admit returns the pod with the defaults of the first usable SCC that accepts it
 // (sccadmission/admission.go, Admit; sccmatching/matcher.go, AssignSecurityContext).
-func admit(pod *corev1.Pod, operation admissionv1.Operation, usable func(name string) (bool, error)) (*corev1.Pod, error) {
+func admit(
+	constraints []constraint, pod *corev1.Pod, operation admissionv1.Operation, usable func(name string) (bool, error),
+) (*corev1.Pod, error) {
 	var refusals []string
 	for _, c := range constraints {
 		allowed, err := usable(c.name)
@@ -135,5 +137,5 @@ func (c constraint) validateContainer(container corev1.Container, shared *corev1
 
 // refusesProfile follows seccomp/strategy.go, validateProfile.
 func (c constraint) refusesProfile(profile *corev1.SeccompProfile) bool {
-	return profile != nil && profile.Type != c.seccomp
+	return !c.anyProfile && profile != nil && profile.Type != c.seccomp
 }

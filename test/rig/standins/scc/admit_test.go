@@ -54,7 +54,7 @@ func TestAdmit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := "containers: [{securityContext: {" + row.step + "}}], " + row.pod
-			pod, err := admit(podOf(t, spec), admissionv1.Create, allow(row.granted))
+			pod, err := admit(constraints, podOf(t, spec), admissionv1.Create, allow(row.granted))
 			if err == nil && pod.Annotations[Annotation] != row.scc {
 				t.Errorf("admitted by %s, want %+v", pod.Annotations[Annotation], row)
 			}
@@ -66,7 +66,7 @@ func TestAdmit(t *testing.T) {
 }
 
 func TestRestrictedCompletesInitContainers(t *testing.T) {
-	got, err := admit(podOf(t, "initContainers: [{name: prepare}]"), admissionv1.Create, allow(""))
+	got, err := admit(constraints, podOf(t, "initContainers: [{name: prepare}]"), admissionv1.Create, allow(""))
 	if err != nil {
 		t.Fatal(err)
 	}

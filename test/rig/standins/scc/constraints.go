@@ -6,6 +6,7 @@ package scc
 
 import (
 	"hash/crc32"
+	"slices"
 
 	corev1 "k8s.io/api/core/v1"
 )
@@ -27,7 +28,9 @@ type constraint struct {
 	// fixedFSGroup is the fsGroup strategy MustRunAs.
 	fixedFSGroup bool
 	// seccomp is the only allowed profile and the default. If empty, no profile may be set.
-	seccomp           corev1.SeccompProfileType
+	seccomp corev1.SeccompProfileType
+	// anyProfile is the wildcard in seccompProfiles, which allows every profile and sets no default.
+	anyProfile        bool
 	allowEscalation   bool
 	allowedCapability corev1.Capability
 	requiredDrop      []corev1.Capability
@@ -48,6 +51,20 @@ var constraints = []constraint{
 	// KubeVirt defines this in pkg/virt-operator/resource/generate/components/scc.go. Here it allows everything,
 	// because the simulated launcher is privileged. It is last, so that it takes no pod from the SCC privileged.
 	{name: "kubevirt-controller", privileged: true, allowEscalation: true},
+}
+
+// A namespace with the label modeLabel=anySeccomp has the pipelines-scc of Tekton's operator 0.82.1 and later.
+const (
+	modeLabel  = "rig.guestcluster.opdev.io/scc"
+	anySeccomp = "any-seccomp"
+)
+
+// constraintsFor returns the SCCs of a namespace with the given value of modeLabel.
+func constraintsFor(mode string) []constraint {
+	all := slices.Clone(constraints)
+	// Commit 87dd8de54 of tektoncd/operator adds seccompProfiles: ['*'] to pipelines-scc, and changes nothing else.
+	all[0].anyProfile = mode == anySeccomp
+	return all
 }
 
 const rangeSize = 10_000

@@ -15,9 +15,9 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// webhookGranting lets each user use restricted-v2 and the given SCC.
-func webhookGranting(grants map[string]string) Webhook {
-	client := fake.NewClientset()
+// webhookGranting lets each user use restricted-v2 and the given SCC. The namespace ci has the given mode.
+func webhookGranting(grants map[string]string, mode string) Webhook {
+	client := fake.NewClientset(&corev1.Namespace{Name: "ci", Labels: map[string]string{modeLabel: mode}})
 	client.PrependReactor("create", "*", func(action clienttesting.Action) (bool, runtime.Object, error) {
 		review := action.(clienttesting.CreateAction).GetObject().(*authorizationv1.SubjectAccessReview)
 		usable := []string{"restricted-v2", grants[review.Spec.User]}
@@ -64,7 +64,7 @@ func TestUpdate(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			spec := "serviceAccountName: own, containers: [{securityContext: {" + contexts[row.createdAs] + "}}]"
-			old, err := admit(podOf(t, spec), admissionv1.Create, allow(row.createdAs))
+			old, err := admit(constraints, podOf(t, spec), admissionv1.Create, allow(row.createdAs))
 			noError(t, err)
 			pod := old.DeepCopy()
 			noError(t, yaml.Unmarshal([]byte("{"+row.change+"}"), &pod.ObjectMeta))
@@ -72,7 +72,8 @@ func TestUpdate(t *testing.T) {
 				Operation: admissionv1.Update, OldObject: encoded(t, old), Object: encoded(t, pod),
 			}
 			request.UserInfo.Username = "editor"
-			webhook := webhookGranting(map[string]string{"editor": row.user, "system:serviceaccount:ci:own": row.account})
+			grants := map[string]string{"editor": row.user, "system:serviceaccount:ci:own": row.account}
+			webhook := webhookGranting(grants, "")
 
 			patch, err := webhook.patch(t.Context(), request)
 			if row.refusal == "" {

@@ -50,8 +50,12 @@ func (h Webhook) patch(ctx context.Context, request *admissionv1.AdmissionReques
 			return []byte("[]"), nil
 		}
 	}
+	namespace, err := h.Client.CoreV1().Namespaces().Get(ctx, pod.Namespace, metav1.GetOptions{})
+	if err != nil {
+		return nil, fmt.Errorf("read the pod's namespace: %w", err)
+	}
 	usable := func(name string) (bool, error) { return h.usable(ctx, name, pod, request.UserInfo) }
-	pod, err := admit(pod, request.Operation, usable)
+	pod, err = admit(constraintsFor(namespace.Labels[modeLabel]), pod, request.Operation, usable)
 	if err != nil {
 		return nil, err
 	}
