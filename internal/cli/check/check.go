@@ -83,7 +83,7 @@ func Run(ctx context.Context, config *rest.Config, client *http.Client, request 
 	c.hive(ctx)
 	c.ifReadable(func() { c.admissionPolicy(ctx) })
 	use := c.usage(ctx, request)
-	c.tekton(ctx, use.specs)
+	c.tekton(ctx, use)
 	if c.namespace.DeletionTimestamp != nil {
 		c.add(Fail, "Namespace", "it is being deleted; wait and create it again", "")
 	}

@@ -44,7 +44,7 @@ func (c *checker) tektonMaySizeContainers(ctx context.Context) bool {
 }
 
 // initSecurityContext takes a pod that is admitted if its init container has the security context of a step, and tries
-// it with the one that Tekton's flags give it. On OpenShift, an SCC fills in that context.
+// it with the one that Tekton's flags give it. On OpenShift, the user's own SCCs would decide that trial.
 func (c *checker) initSecurityContext(ctx context.Context, pod *corev1.Pod) {
 	flags, _ := c.findTektonConfigMap(ctx, "feature-flags")
 	if flags == nil || c.served(ctx, securityConstraints) == nil {
