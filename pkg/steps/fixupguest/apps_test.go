@@ -58,8 +58,10 @@ func TestAppsHostsResumeAtEveryStage(t *testing.T) {
 		t.Errorf("dnsmasq:\n%s", conf)
 	}
 	// The order matters only to an older dnsmasq than the tests run (see appsDNS), so the test checks the file's text.
-	ordered := "address=/apps-1.test/" + fakeguest.Address + "\nlocal=/apps-1.test/\n"
-	if conf := b.guest.File(dnsmasqConf); !strings.Contains(conf, ordered) {
-		t.Errorf("dnsmasq lacks %q:\n%s", ordered, conf)
+	for _, domain := range []string{"apps-1.test", "apps-crc.testing"} {
+		ordered := "address=/" + domain + "/" + fakeguest.Address + "\nlocal=/" + domain + "/\n"
+		if conf := b.guest.File(dnsmasqConf); !strings.Contains(conf, ordered) {
+			t.Errorf("dnsmasq lacks %q:\n%s", ordered, conf)
+		}
 	}
 }
