@@ -134,7 +134,9 @@ func table(cluster *hyperv1.HostedCluster) []row {
 			namespace+": it needs a StorageClass and a node with free capacity"),
 		ofCluster("KubeAPIServerAvailable", no).stage("is waiting for its API server",
 			"see pod kube-apiserver in "+namespace+": it needs a node with free capacity"),
-		ofCluster("Available", no).saying(`components to be available: ([\w-]+-catalog(, |$))+$`).
+		// Control planes say "unavailable" from 5.1, and can add the first failure after the list.
+		ofCluster("Available", no).
+			saying(`components? (to be |un)available: ([\w-]+-catalog, )*[\w-]+-catalog($|\. First failure: )`).
 			stage("is waiting for Red Hat's catalogs",
 				"their pull is slow, or the site cannot pull from registry.redhat.io: then set template.hcp.catalogs to None").
 			within(slow).blaming(user),

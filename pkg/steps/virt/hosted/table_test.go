@@ -145,3 +145,26 @@ func TestALongTimeoutExtendsALimitAndANewOrderDoesNot(t *testing.T) {
 		t.Errorf("the wait ended after %s, with the log:\n%s", waited, &log)
 	}
 }
+
+// The messages are from controlPlaneComponentsAvailable in openshift/hypershift, before and after commit 7a649a09fc.
+func TestCatalogsAreBlamedOnlyIfNothingElseIsUnavailable(t *testing.T) {
+	const failure = ". First failure: a-catalog — ImagePullBackOff: cannot pull the image of a-catalog"
+	for message, want := range map[string]bool{
+		"Waiting for components to be available: a-catalog, b-catalog": true,
+		"Waiting for components to be available: a-catalog, router":    false,
+		"Waiting for components to be available: router, a-catalog":    false,
+		"1 component unavailable: a-catalog":                           true,
+		"1 component unavailable: a-catalog" + failure:                 true,
+		"2 components unavailable: a-catalog, b-catalog" + failure:     true,
+		"2 components unavailable: a-catalog, router" + failure:        false,
+		"2 components unavailable: a-catalog, catalog-operator":        false,
+	} {
+		var log strings.Builder
+		cluster := &hyperv1.HostedCluster{}
+		cluster.Status.Conditions = []metav1.Condition{{Type: "Available", Status: no, Message: message}}
+		err := NewWait(&log, time.Now).ForControlPlane(cluster)
+		if got := strings.Contains(log.String(), "Red Hat's catalogs"); got != want {
+			t.Errorf("%s: the catalogs are blamed: %t, want %t: %v\n%s", message, got, want, err, &log)
+		}
+	}
+}
