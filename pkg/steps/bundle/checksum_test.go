@@ -50,7 +50,13 @@ func TestABundleThatWasNotMovedIsFound(t *testing.T) {
 }
 
 func TestThePublicMirrorMustSignItsList(t *testing.T) {
-	for _, code := range []int{http.StatusForbidden, http.StatusNotFound} {
+	for code, want := range map[int]struct {
+		exit   int
+		advice string
+	}{
+		http.StatusForbidden: {step.ExitInfra, "gave up after 10 tries"},
+		http.StatusNotFound:  {step.ExitUser, "set the bundle's sha256"},
+	} {
 		b := newBench(t)
 		b.mirror.Before(func(w http.ResponseWriter, r *http.Request) bool {
 			signed := strings.HasSuffix(r.URL.Path, ".sig")
@@ -60,7 +66,7 @@ func TestThePublicMirrorMustSignItsList(t *testing.T) {
 			return signed
 		})
 		_, err := b.client().Checksum(t.Context())
-		wants(t, err, step.ExitUser, "sha256sum.txt.sig", "set the bundle's sha256")
+		wants(t, err, want.exit, "sha256sum.txt.sig", want.advice)
 	}
 }
 

@@ -237,15 +237,18 @@ func busy(code int) bool {
 
 func (m *Mirror) judge(url string, response *http.Response) error {
 	answer := fmt.Sprintf("%s: %s from %s", url, response.Status, response.Request.URL.Host)
+	public := strings.HasPrefix(url, mirror) || strings.HasPrefix(url, formerMirror)
+	// The public mirror needs no login, and answers 403 when it limits a client.
+	rateLimited := public && response.StatusCode == http.StatusForbidden
 	switch code := response.StatusCode; {
 	case code == http.StatusOK, code == http.StatusPartialContent:
 		return nil
 	case code == http.StatusNotFound, code == http.StatusGone:
 		return step.UserError("%s: %w; available versions are listed at %s", answer, errMissing, m.Source.versionsURL())
+	case busy(code), rateLimited:
+		return errors.New(answer)
 	case code == http.StatusUnauthorized, code == http.StatusForbidden:
 		return step.UserError("%s: %s", answer, loginAdvice(response))
-	case busy(code):
-		return errors.New(answer)
 	case code == http.StatusRequestedRangeNotSatisfiable:
 		return errNoRange
 	default:

@@ -214,7 +214,6 @@ func TestWhatMirrorsAnswer(t *testing.T) {
 	}{
 		"a version that is not there": {func(b *bench) { b.source.Version = "4.16.0" }, step.ExitUser,
 			[]string{"openshift/4.16.0/crc_libvirt_4.16.0_amd64.crcbundle: 404", "no such bundle", "listed at https://mirror.openshift.com/pub/cgw/crc/bundles/openshift/"}},
-		"no right":                      {status(403), step.ExitUser, []string{"403"}},
 		"an error that stays":           {status(503), step.ExitInfra, []string{"503", "gave up after 10 tries"}},
 		"too much":                      {func(b *bench) { b.source.MaxBundleSize = "1Ki" }, step.ExitUser, []string{"larger than 1024 bytes"}},
 		"a redirect to a host we know":  {redirect("https://developers.redhat.com" + file), 0, nil},
@@ -230,6 +229,45 @@ func TestWhatMirrorsAnswer(t *testing.T) {
 			tt.arrange(b)
 			_, _, err := b.download()
 			wants(t, err, tt.code, tt.parts...)
+		})
+	}
+}
+
+func TestOnlyThePublicMirrorIsAskedAgainAfterA403(t *testing.T) {
+	const (
+		file   = "4.20.5/" + bundletest.FileName
+		own    = "https://mirror.example.com/" + file
+		former = "https://mirror.openshift.com/pub/openshift-v4/clients/crc/bundles/openshift/" + file
+	)
+	for name, tt := range map[string]struct {
+		url, redirect  string
+		code, refusals int
+	}{
+		"the public mirror":          {code: step.ExitInfra, refusals: maxTries},
+		"its former path":            {url: former, code: step.ExitInfra, refusals: maxTries},
+		"a host that it leads to":    {redirect: own, code: step.ExitInfra, refusals: maxTries},
+		"a user's server":            {url: own, code: step.ExitUser, refusals: 1},
+		"a user's redirect to there": {url: own, redirect: former, code: step.ExitUser, refusals: 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t)
+			b.source.BundleURL = tt.url
+			refusals := 0
+			b.mirror.Before(func(w http.ResponseWriter, r *http.Request) bool {
+				if tt.redirect != "" && !strings.Contains(tt.redirect, r.Host) {
+					http.Redirect(w, r, tt.redirect, http.StatusFound)
+					return true
+				}
+				refusals++
+				w.WriteHeader(http.StatusForbidden)
+				return true
+			})
+
+			_, _, err := b.download()
+			wants(t, err, tt.code, "403")
+			if refusals != tt.refusals {
+				t.Errorf("got %d refusals, want %d", refusals, tt.refusals)
+			}
 		})
 	}
 }
