@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net"
 	"net/http"
+	"os"
+	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -121,24 +123,22 @@ func TestASuiteFindsNoClusterAfterAFailedCreate(t *testing.T) {
 
 func TestAContextThatIsTakenDuringTheCreateStays(t *testing.T) {
 	w := withHolds(t, 5)
-	// The second run has checked the file, and waits at the first request to its cluster.
-	checked, taken := make(chan struct{}), make(chan struct{})
-	var once sync.Once
+	first := w.usingShared("")
+	file, hidden := filepath.Join(w.dir, "shared"), filepath.Join(w.dir, "hidden")
+	w.must(os.Rename(file, hidden))
 	second := w.plugin("run --pool p --kind --hold-on-failure 1h -- sh -ec 'echo started; read go; " + createShared + "'")
 	second.start().prints("started")
+	// The first run's context appears when the second has checked the file and connects to its cluster.
+	// That request must not wait for the first run, because it has a time limit.
+	restore := sync.OnceValue(func() error { return os.Rename(hidden, file) })
 	w.inject(func(out http.ResponseWriter, r *http.Request, next http.Handler) {
 		if r.Method == http.MethodConnect {
-			once.Do(func() { close(checked) })
-			<-taken
+			_ = restore() // The test checks the error below.
 		}
 		next.ServeHTTP(out, r)
 	})
-	second.send("\n").prints("Creating cluster")
-	<-checked
-	w.fault.Store(nil)
-	first := w.usingShared("")
-	close(taken)
-	second.exits(1, "Using lease", "belongs to another run")
+	second.send("\n").exits(1, "Using lease", "belongs to another run")
+	w.must(restore())
 	first.send("0\n").exits(0)
 	w.expectHeld()
 }
