@@ -227,5 +227,8 @@ func (s *Server) runControllerManager(ctx context.Context) error {
 		return err
 	}
 	args := append(s.plan.ControllerManagerArgs(file), "--secure-port=0", "--kube-api-qps=1000", "--kube-api-burst=2000")
+	// No kubelet runs here. Within a minute, these two controllers would delete each pod whose Node does not exist,
+	// and mark each Node as unreachable, so the result of a test would depend on its speed.
+	args = append(args, "--controllers=*,-pod-garbage-collector-controller,-node-lifecycle-controller")
 	return s.run(controllerManager, binary, args)
 }
