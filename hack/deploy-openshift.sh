@@ -37,6 +37,22 @@ refuse_foreign_logins() {
     "secrets would replace the login for the cluster's registry. Upgrade with make deploy, or remove them: see $manual"
 }
 
+# give_ko_the_token adds a login to the environment, because ko login would store it in the user's Docker configuration.
+give_ko_the_token() {
+  local login others
+  login=$(printf 'unused:%s' "$token" | base64 | tr -d '\n')
+  # The variable may have logins already. ko ignores all of it if an entry has another form than these.
+  others=$(tr -d '[:space:]' <<<"${DOCKER_AUTH_CONFIG:-}" | grep -oE '"[^"]+":\{"auth":"[^"]+"\}' | tr '\n' , || true)
+  export DOCKER_AUTH_CONFIG="{\"auths\":{$others\"$1\":{\"auth\":\"$login\"}}}"
+  # ko reads that variable only if it finds a file with logins: Docker's, or else the first of podman's.
+  # An empty file therefore comes last.
+  for REGISTRY_AUTH_FILE in "${REGISTRY_AUTH_FILE:-}" \
+    {"${XDG_RUNTIME_DIR:-}","${XDG_CONFIG_HOME:-$HOME/.config}"}/containers/auth.json /dev/null; do
+    [ ! -f "$REGISTRY_AUTH_FILE" ] || break
+  done
+  export REGISTRY_AUTH_FILE
+}
+
 open_registry() {
   local route state exposed config=configs.imageregistry.operator.openshift.io/cluster
   state=$(oc get $config -o jsonpath='{.spec.managementState}')
@@ -49,7 +65,7 @@ open_registry() {
   oc wait -n openshift-image-registry route/default-route --for=create --timeout=2m
   route=$(oc get route default-route -n openshift-image-registry -o jsonpath='{.spec.host}')
   ensure_namespace $project
-  ko login "$route" --username unused --password-stdin <<<"$token"
+  give_ko_the_token "$route"
   export KO_DOCKER_REPO=$route/$project
 }
 
@@ -104,6 +120,7 @@ esac
 for program in oc kubectl ko; do
   command -v $program >/dev/null || refuse "$program is missing: install it"
 done
+[[ ! $(ko version) =~ ^v?0\.1[0-8]\. ]] || refuse "ko is too old: go install github.com/google/ko@v0.19.1"
 token=$(oc whoami --show-token) || refuse "the registry needs a token: run oc login, instead of using the installer's kubeconfig"
 hack/check-crds.sh
 step_secrets=$(oc get "${settings[@]}" --ignore-not-found -o jsonpath='{.data.step-pull-secrets}')

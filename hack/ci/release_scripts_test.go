@@ -144,8 +144,8 @@ func TestPublishedReleaseScript(t *testing.T) {
 	}
 }
 
-// The stubs stand for oc and ko. test/cli/inspect runs the script against an API server.
-func TestDeployOnOpenShift(t *testing.T) {
+// newOpenShiftMachine has stubs for oc and ko. test/cli/inspect runs the script against an API server.
+func newOpenShiftMachine(t *testing.T) machine {
 	m := newMachine(t)
 	must(t, os.Remove(m.path("bin/make")))
 	m.stub("kubectl", `[ "$2" != nodes ] || echo linux/arm64`)
@@ -153,10 +153,15 @@ func TestDeployOnOpenShift(t *testing.T) {
 	m.stub("oc", `case "$*" in
 		"get configs"*) echo "${REGISTRY_STATE:-Managed}" ;;
 		"get route"*) echo route.test ;;
-		"whoami"*) echo token ;;
+		"whoami"*) echo `+openShiftToken+` ;;
 		"apply -f -") cat >>"$HOME/calls" ;;
 		"auth"*) cat >/dev/null ;;
 	esac`)
+	return m
+}
+
+func TestDeployOnOpenShift(t *testing.T) {
+	m := newOpenShiftMachine(t)
 	out, err := m.makeTarget("deploy-openshift", "FAILING=oc whoami*")
 	if err == nil || !strings.Contains(out, "oc login") {
 		t.Errorf("without a token, got %v: %s", err, out)
@@ -171,7 +176,7 @@ func TestDeployOnOpenShift(t *testing.T) {
 	}
 	// A pod that is created before its ServiceAccount has a login never gets one.
 	m.expect(`oc apply [^\n]*200-serviceaccount.yaml\noc wait [^\n]*imagePullSecrets[^\n]*\n.*ko resolve [^\n]*-f config/ `)
-	m.expect(`ko login route.test .*ko resolve [^\n]*-f config/ [^\n]*--platform=linux/arm64\noc apply -f -\n` +
+	m.expect(`ko resolve [^\n]*-f config/ [^\n]*--platform=linux/arm64\noc apply -f -\n` +
 		`image: image-registry.openshift-image-registry.svc:5000/guestcluster-images/controller\n` +
 		`.*create namespace clusters\n.*rollout status .*quickstart-pods/ --platform=linux/arm64`)
 	out, err = m.makeTarget("deploy-openshift", "QUICKSTART=unprivilegd")
@@ -181,4 +186,9 @@ func TestDeployOnOpenShift(t *testing.T) {
 	_, err = m.makeTarget("deploy-openshift", "QUICKSTART=unprivileged")
 	must(t, err)
 	m.expect(`quickstart/ --platform=linux/arm64\noc apply -f -\nimage: image-registry`)
+	m.stub("ko", "echo v0.18.0")
+	out, err = m.makeTarget("deploy-openshift")
+	if err == nil || !strings.Contains(out, "ko is too old") {
+		t.Errorf("with an old ko, got %v: %s", err, out)
+	}
 }

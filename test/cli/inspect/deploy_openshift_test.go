@@ -27,7 +27,7 @@ func onOpenShift(t *testing.T) *fixture {
 	f := newFixture(t)
 	f.applied("kind: Namespace, metadata: {name: $NS, labels: {team: a}, annotations: {openshift.io/node-selector: a=b}}")
 	f.file("kubectl", "#!/bin/sh")
-	f.file("ko", "#!/bin/sh\n[ $1 = login ] || cat config/100-namespace.yaml")
+	f.file("ko", "#!/bin/sh\n[ $1 = version ] || cat config/100-namespace.yaml")
 	f.file("oc", `#!/bin/sh
 case "$*" in
 *'{.spec.defaultRoute}') echo "$DEFAULT_ROUTE" ;;
