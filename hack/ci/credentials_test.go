@@ -5,6 +5,7 @@ package ci
 import (
 	"encoding/base64"
 	"fmt"
+	"io/fs"
 	"os/exec"
 	"path/filepath"
 	"strings"
@@ -80,5 +81,44 @@ func TestDeployOnOpenShiftStoresNoTokenAndKeepsOtherLogins(t *testing.T) {
 				}
 			}
 		})
+	}
+}
+
+func TestBackupsAreForTheirOwnerAndIgnoredByGit(t *testing.T) {
+	for page, c := range map[string]struct{ heading, before string }{
+		"backup.md":          {"Back up", "mkdir backup; touch backup/4-earlier.json backup/1-system.json.new"},
+		"move-or-restore.md": {"Save", ""},
+	} {
+		t.Run(page, func(t *testing.T) {
+			m := newMachine(t)
+			m.stub("kubectl", `echo '{"items": [{"kind": "Host", "spec": {"consumerRef": {"kind": "SSHMachine"}}}]}'`)
+			m.stub("clusterctl", "")
+			out, err := m.run(exec.Command("bash", "-ec", `block=$(./doc-block.sh "$0" "$1")
+				umask 022; git init -q ~/work; cd ~/work; eval "$2"; bash -c "$block" >/dev/null; git status --short`,
+				root+"/docs/operate/"+page, c.heading, c.before))
+			if err != nil || out != "" {
+				t.Errorf("got %v, and git shows:\n%s", err, out)
+			}
+			backups, _ := filepath.Glob(m.path("work/backup*"))
+			if len(backups) != 1 {
+				t.Fatalf("got the backups %q, want one", backups)
+			}
+			must(t, filepath.Walk(backups[0], func(path string, info fs.FileInfo, err error) error {
+				if err == nil && info.Name() != ".gitignore" && info.Mode().Perm()&0o077 != 0 {
+					t.Errorf("%s has the mode %s", path, info.Mode())
+				}
+				return err
+			}))
+		})
+	}
+}
+
+func TestGitIgnoresTheManualsCredentialFiles(t *testing.T) {
+	for file := range strings.FieldsSeq(`backup/1-system.json backup-vBo1wr/hosts.json kubeconfig new.kubeconfig
+		registry.json pull-secret.json id_ed25519 admin.conf edited.ign crc_libvirt_4.22.14_amd64/id_ecdsa_crc
+		tls/tls.key`) {
+		if out, err := exec.Command("git", "-C", root, "check-ignore", file).CombinedOutput(); err != nil {
+			t.Errorf("git does not ignore %s: %v %s", file, err, out)
+		}
 	}
 }
