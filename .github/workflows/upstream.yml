@@ -21,7 +21,7 @@ jobs:
           - test-tekton
           - test-tekton TEKTON=latest GOTOOLCHAIN=auto # Tekton may need a newer Go than Guestcluster
     steps:
-      - uses: actions/checkout@d23441a48e516b6c34aea4fa41551a30e30af803 # v6.1.0
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           persist-credentials: false
       - run: make ci-runner
