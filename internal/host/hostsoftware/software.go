@@ -19,8 +19,8 @@ import (
 
 const (
 	defaultContainerd = "v2.4.4"
-	defaultRunc       = "v1.5.4"
-	defaultCNIPlugins = "v1.9.1"
+	defaultRunc       = "v1.6.1"
+	defaultCNIPlugins = "v1.10.0"
 )
 
 // Resolve validates the settings for a release of Kubernetes, and returns them normalized and with defaults.

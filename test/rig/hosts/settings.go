@@ -27,8 +27,8 @@ var KubernetesVersion = builds.RigKubernetes().Version()
 // The other versions on the mirror.
 const (
 	ContainerdVersion = "v2.4.4"
-	RuncVersion       = "v1.5.4"
-	CNIPluginsVersion = "v1.9.1"
+	RuncVersion       = "v1.6.1"
+	CNIPluginsVersion = "v1.10.0"
 )
 
 const (

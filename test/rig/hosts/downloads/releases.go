@@ -38,11 +38,7 @@ type release struct {
 }
 
 func releases(version string) []release {
-	cni := "cni-plugins-linux-amd64-" + hosts.CNIPluginsVersion + ".tgz"
-	all := []release{{
-		dir:  "github.com/containernetworking/plugins/releases/download/" + hosts.CNIPluginsVersion,
-		name: cni, checksumName: cni + ".sha256", archiveDir: "./", programs: builds.CNIPlugins,
-	}}
+	var all []release
 	for _, p := range []builds.Program{builds.Kubeadm, builds.Kubelet} {
 		all = append(all, release{
 			dir:  "dl.k8s.io/release/" + version + "/bin/linux/amd64",
@@ -50,20 +46,25 @@ func releases(version string) []release {
 		})
 	}
 	// The upgrade test runs the newest release, which gets the same programs under its own default versions.
-	return slices.Concat(all, runtimeReleases(hosts.ContainerdVersion, hosts.RuncVersion),
-		runtimeReleases(releasedContainerd, releasedRunc))
+	return slices.Concat(all, runtimeReleases(hosts.ContainerdVersion, hosts.RuncVersion, hosts.CNIPluginsVersion),
+		runtimeReleases(releasedContainerd, releasedRunc, releasedCNIPlugins))
 }
 
 // These are the defaults of the newest release of Guestcluster.
 const (
 	releasedContainerd = "v2.4.4"
 	releasedRunc       = "v1.5.4"
+	releasedCNIPlugins = "v1.9.1"
 )
 
-func runtimeReleases(containerd, runc string) []release {
+func runtimeReleases(containerd, runc, cniPlugins string) []release {
+	cni := "cni-plugins-linux-amd64-" + cniPlugins + ".tgz"
 	all := []release{{
 		dir:  "github.com/opencontainers/runc/releases/download/" + runc,
 		name: "runc.amd64", checksumName: "runc.sha256sum", programs: []builds.Program{builds.StaticRunc},
+	}, {
+		dir:  "github.com/containernetworking/plugins/releases/download/" + cniPlugins,
+		name: cni, checksumName: cni + ".sha256", archiveDir: "./", programs: builds.CNIPlugins,
 	}}
 	for _, variant := range []string{"containerd-", "containerd-static-"} {
 		name := variant + strings.TrimPrefix(containerd, "v") + "-linux-amd64.tar.gz"
