@@ -7,6 +7,7 @@ import (
 	"path"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"opdev.io/guestcluster/internal/base/podrecord"
 	"opdev.io/guestcluster/internal/cli/cmdutil"
@@ -25,13 +26,14 @@ func TestPoliciesThatNothingEnforcesGetAWarning(t *testing.T) {
 		"a pool that enforces":      {listed: policy, record: "Enforce"},
 		"the job's own enforcer":    {listed: policy, daemonSet: "calico-node"},
 	} {
-		t.Run(name, func(t *testing.T) {
+		check := func(t *testing.T) {
 			watched := make(chan struct{})
 			guest := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				w.Header().Set("Content-Type", "application/json")
 				switch resource := path.Base(r.URL.Path); {
 				case r.URL.Query().Has("watch"):
 					defer close(watched)
+					w.Header().Set("Connection", "close") // Otherwise the client drains the body until a timer fires.
 					if tt.watched != "" {
 						fmt.Fprintf(w, `{"type":"ADDED","object":%s}`, tt.watched)
 						_ = http.NewResponseController(w).Flush()
@@ -57,6 +59,8 @@ func TestPoliciesThatNothingEnforcesGetAWarning(t *testing.T) {
 			if strings.Contains(stderr.String(), "NetworkPolicy app/deny had no effect") != tt.warns {
 				t.Errorf("got %q", &stderr)
 			}
-		})
+		}
+		// A bubble's clock stands still while the server listens, so a slow machine cannot reach the check's timeout.
+		t.Run(name, func(t *testing.T) { synctest.Test(t, check) })
 	}
 }
