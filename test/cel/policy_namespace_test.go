@@ -159,14 +159,14 @@ func TestNamespacePoliciesFailOpenAndResume(t *testing.T) {
 		object.SetAnnotations(map[string]string{confirmation: "true"})
 		must(t, s.Apply(ctx, object))
 	}
-	var namespaces []string
+	clients := map[string]dynamic.ResourceInterface{}
 	for object, status := range map[string]string{host(hostClaim): "", cloudInstance: "", cloudPool: "totalInstances: 1"} {
-		namespace, _ := occupied(t, s, object, status)
-		namespaces = append(namespaces, namespace)
+		namespace, client := occupied(t, s, object, status)
+		clients[namespace] = client
 	}
 	expect := func(refused bool) {
 		t.Helper()
-		for _, namespace := range namespaces {
+		for namespace := range clients {
 			awaitDeletion(t, s, namespace, refused, deletable)
 		}
 		deletable()
@@ -175,9 +175,21 @@ func TestNamespacePoliciesFailOpenAndResume(t *testing.T) {
 	must(t, s.Restart(ctx, apiserver.APIServer, 0))
 	expect(true)
 
+	// The objects go first, as in an uninstallation. The API server caches a policy's params with a watch, and that
+	// cache keeps an object forever if the CRD disappears before the watch has delivered the object's deletion.
+	for _, client := range clients {
+		must(t, client.Delete(ctx, "mine", metav1.DeleteOptions{}))
+	}
+	expect(false)
 	for _, object := range crds {
 		resource, _ := meta.UnsafeGuessKindToResource(object.GroupVersionKind())
-		must(t, s.Dynamic.Resource(resource).Delete(ctx, object.GetName(), metav1.DeleteOptions{}))
+		definitions := s.Dynamic.Resource(resource)
+		must(t, definitions.Delete(ctx, object.GetName(), metav1.DeleteOptions{}))
+		must(t, wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, paramDelay, true,
+			func(ctx context.Context) (bool, error) {
+				_, err := definitions.Get(ctx, object.GetName(), metav1.GetOptions{})
+				return apierrors.IsNotFound(err), nil
+			}))
 	}
 	expect(false)
 	must(t, s.Restart(ctx, apiserver.APIServer, 0))
