@@ -26,6 +26,14 @@ func (w *world) expectCollections(want int) {
 	}
 }
 
+// advanceServerClock changes the time that the plugin reads from the API server. The controllers keep the true time.
+func (w *world) advanceServerClock(by time.Duration) {
+	w.inject(func(out http.ResponseWriter, r *http.Request, api http.Handler) {
+		out.Header().Set("Date", time.Now().Add(by).UTC().Format(http.TimeFormat))
+		api.ServeHTTP(out, r)
+	})
+}
+
 func TestAHangIsHeldBeforeItsGracePeriod(t *testing.T) {
 	w := working(t)
 	p := w.plugin(shortRun + `--hold-on-failure 1h --grace-period 1h -- sh -c 'trap "" TERM; read x'`).start()
@@ -53,7 +61,9 @@ func TestAHangOnAnExistingLeaseLeavesOnlyDiagnostics(t *testing.T) {
 
 func TestACommandThatEndsInTimeGetsOneCollection(t *testing.T) {
 	w := working(t)
-	w.plugin(shortRun + "-- head -n 1").start().prints("Collecting").send("\n").exits(0)
+	w.advanceServerClock(45 * time.Minute) // The early collection is due, and the expiry is 15 minutes away.
+	p := w.plugin("run --pool p --ttl 1h --diagnostics out --diagnostics-timeout 20m -- head -n 1").start()
+	p.prints("Collecting").send("\n").exits(0)
 	w.expectCollections(1)
 }
 
@@ -71,10 +81,7 @@ func TestAnExtensionDiscardsTheEarlyDiagnosticsAndTheHold(t *testing.T) {
 // By this machine's clock the lease has an hour left, and by the API server's it is about to expire.
 func TestTheExpiryIsMeasuredByTheAPIServersClock(t *testing.T) {
 	w := working(t)
-	w.inject(func(out http.ResponseWriter, r *http.Request, api http.Handler) {
-		out.Header().Set("Date", time.Now().Add(time.Hour).UTC().Format(http.TimeFormat))
-		api.ServeHTTP(out, r)
-	})
+	w.advanceServerClock(time.Hour)
 	w.run("run --pool p --ttl 1h --hold-on-failure 1h -- cat", 125, "is held until")
 }
 
