@@ -185,11 +185,10 @@ func TestNamespacePoliciesFailOpenAndResume(t *testing.T) {
 		resource, _ := meta.UnsafeGuessKindToResource(object.GroupVersionKind())
 		definitions := s.Dynamic.Resource(resource)
 		must(t, definitions.Delete(ctx, object.GetName(), metav1.DeleteOptions{}))
-		must(t, wait.PollUntilContextTimeout(ctx, 200*time.Millisecond, paramDelay, true,
-			func(ctx context.Context) (bool, error) {
-				_, err := definitions.Get(ctx, object.GetName(), metav1.GetOptions{})
-				return apierrors.IsNotFound(err), nil
-			}))
+		eventually(t, "the deletion of "+object.GetName(), func(ctx context.Context) (bool, error) {
+			_, err := definitions.Get(ctx, object.GetName(), metav1.GetOptions{})
+			return apierrors.IsNotFound(err), nil
+		})
 	}
 	expect(false)
 	must(t, s.Restart(ctx, apiserver.APIServer, 0))
