@@ -51,10 +51,10 @@ const (
 		kubelet-server-current.pem kubelet-server-updated.pem kubelet-server-DATE-??-??-??.pem`
 	// A static pod's UID is a hash, and that of any other pod is a UUID.
 	kubeletNames = `pods/HEX16HEX16 pods/HEX4HEX4-HEX4-HEX4-HEX4-HEX4HEX4HEX4
-		plugins/kubernetes.io plugins_registry/*.sock pod-resources/kubelet.sock
+		plugins/kubernetes.io plugins_registry/*.sock pod-resources/kubelet.sock pods-api/pods-api.sock
 		checkpoints/checkpoint-*_*-DATET??:??:??*.tar image_manager/pulling image_manager/pulled
 		cpu_manager_state memory_manager_state dra_manager_state allocated_pods_state actuated_pods_state
-		graceful_node_shutdown_state config.json`
+		dra_health_state graceful_node_shutdown_state config.json`
 )
 
 var kubeletFlag = regexp.MustCompile(`--(root|cert)[-_]dir[= ]+("[^"\n]+"|'[^'\n]+'|[^\s"']+)`)

@@ -31,6 +31,19 @@ func TestDataDirectoriesAreLearnedFromTheHost(t *testing.T) {
 	}
 }
 
+// The kubelet writes these files only with a DRA driver or from Kubernetes 1.37 on, so a test on a host can miss them.
+func TestTheKubeletsOptionalFilesAreFound(t *testing.T) {
+	for _, name := range []string{"dra_health_state", "pods-api/pods-api.sock"} {
+		matches := func(pattern string) bool {
+			matched, err := path.Match(pattern, name)
+			return err == nil && matched
+		}
+		if !slices.ContainsFunc(kubeletData.patterns, matches) {
+			t.Errorf("a reset leaves %s in a moved directory of the kubelet", name)
+		}
+	}
+}
+
 func TestKeysOfAnExternalEtcdStay(t *testing.T) {
 	for server, want := range map[string]bool{"127.0.0.1": true, "etcd.example.com": false} {
 		got := dataDirectories(sections{"static-pod kube-apiserver": {`spec:
